@@ -31,7 +31,7 @@ import placement_peers as peers  # noqa: E402
 
 from reference.validate import validate  # noqa: E402
 from solver_placement import solve  # noqa: E402
-from solver_placement.reduction import reduce_cluster  # noqa: E402
+from solver_placement.classes.reduction import reduce_cluster  # noqa: E402
 
 Json = dict[str, Any]
 LOAD = Fraction(11, 10)

@@ -12,7 +12,7 @@ from typing import Any
 from ortools.linear_solver import pywraplp
 from ortools.sat.python import cp_model
 
-from solver_placement.problem import Problem
+from solver_placement.classes.problem import Problem
 
 ENGINES = ("highs", "cpsat")
 MOST_VARIABLES = 1_000_000

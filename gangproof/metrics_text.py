@@ -10,7 +10,7 @@ from gangproof.answers import fraction_json, percent
 from gangproof.output import paragraph, table
 from reference.cluster import PODS
 from reference.placement_metrics import PlacementMetrics
-from solver_placement.compare import Comparison
+from solver_placement.comparison.compare import Comparison
 
 
 def metrics_json(metrics: PlacementMetrics) -> dict[str, Any]:

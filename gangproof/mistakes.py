@@ -5,7 +5,7 @@ from __future__ import annotations
 from model.errors import FileError, GraphTooLarge, QueryError
 from model.language import SpecError
 from reference.errors import InputError
-from solver_placement.problem import ProblemTooLarge
+from solver_placement.classes.problem import ProblemTooLarge
 from specs.loading import SpecLoadError
 from specs.slicing import SliceError
 

@@ -8,7 +8,7 @@ from html import escape
 from pathlib import Path
 
 from reference.cluster import PODS, Cluster, Placement, Resources, total
-from solver_placement.compare import Comparison
+from solver_placement.comparison.compare import Comparison
 
 WIDTH, LABEL, BAR, GAP = 860, 230, 18, 8
 COLOURS = ("#4477aa", "#ee6677", "#228833", "#ccbb44", "#66ccee", "#aa3377")

@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from gangproof.review.pictures import show_resources
 from reference.cluster import Application, Cluster, Constraints, Node, Requirement, TaskGroup
 from reference.cluster.node import Operator, Taint, TaintEffect, Toleration
-from solver_placement.witness import Witness
+from solver_placement.comparison.witness import Witness
 
 
 def members(app: Application) -> str:

@@ -4,12 +4,12 @@
 """
 
 from solver_placement.answer import Objective, Phase, Solution, Status
-from solver_placement.compare import Comparison, PolicyResult, compare
+from solver_placement.classes.problem import ProblemTooLarge
+from solver_placement.comparison.compare import Comparison, PolicyResult, compare
+from solver_placement.comparison.witness import Witness
 from solver_placement.engine import Watch
-from solver_placement.goals import OBJECTIVES
-from solver_placement.problem import ProblemTooLarge
+from solver_placement.objectives.goals import OBJECTIVES
 from solver_placement.solve import METHODS, solve
-from solver_placement.witness import Witness
 
 __all__ = [
     "METHODS",

@@ -16,17 +16,17 @@ from reference.cluster import Application, Cluster, Placement
 from reference.cluster.features import Feature, refuse
 from reference.errors import InputError
 from solver_placement.answer import Objective, Phase, Solution, Status
-from solver_placement.bound import nodes_bound, weight_bound
+from solver_placement.classes.launches import offer
+from solver_placement.classes.problem import Packing, Problem, ProblemTooLarge, Unsound, better
+from solver_placement.classes.reduction import reduce_cluster
 from solver_placement.engine import Effort, Watch
-from solver_placement.exact import Found, two_phases
-from solver_placement.goals import OBJECTIVES, Goal, goals_of, lexicographic
-from solver_placement.greedy_start import greedy_start
-from solver_placement.launches import offer
-from solver_placement.model_cpsat import Formulation, NodeModel
-from solver_placement.model_patterns import PatternModel, all_patterns
-from solver_placement.problem import Packing, Problem, ProblemTooLarge, Unsound, better
-from solver_placement.reduction import reduce_cluster
-from solver_placement.search import search
+from solver_placement.formulations.model_cpsat import Formulation, NodeModel
+from solver_placement.formulations.model_patterns import PatternModel, all_patterns
+from solver_placement.methods.bound import nodes_bound, weight_bound
+from solver_placement.methods.exact import Found, two_phases
+from solver_placement.methods.greedy_start import greedy_start
+from solver_placement.methods.search import search
+from solver_placement.objectives.goals import OBJECTIVES, Goal, goals_of, lexicographic
 
 Method = Callable[[Problem, Packing, Effort], Found]
 """From a problem and a packing to start from, never to a worse one."""

@@ -15,8 +15,8 @@ if TYPE_CHECKING:
     from collections.abc import Mapping
 
     from reference.cluster import Cluster
-    from solver_placement.compare import Comparison
-    from solver_placement.witness import Witness
+    from solver_placement.comparison.compare import Comparison
+    from solver_placement.comparison.witness import Witness
 
 UNPROVED = 3
 
@@ -57,8 +57,8 @@ def command(
     """
     from gangproof.names import known_policy
     from reference.schedulers.all_policies import ALL_POLICIES
-    from solver_placement.compaction import compaction
-    from solver_placement.compare import compare
+    from solver_placement.comparison.compaction import compaction
+    from solver_placement.comparison.compare import compare
 
     for name in policies:
         known_policy(name, *ALL_POLICIES, "all")

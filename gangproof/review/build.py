@@ -14,8 +14,8 @@ from model.verdict import Outcome, Verdict
 from reference.cluster import Application, Cluster, Placement
 from reference.schedulers import schedule
 from solver_placement import Solution, Status
-from solver_placement.compare import compare
-from solver_placement.witness import Witness
+from solver_placement.comparison.compare import compare
+from solver_placement.comparison.witness import Witness
 
 PICTURES = 40
 ROWS = 60

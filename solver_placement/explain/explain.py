@@ -22,13 +22,13 @@ from reference.cluster.features import Feature, refuse
 from reference.errors import InputError, sample
 from reference.schedulers.amounts import show
 from reference.validate import validate
+from solver_placement.classes.problem import Unsound
 from solver_placement.engine import Effort
 from solver_placement.explain.constraints import Constraint, Kind, constraints
 from solver_placement.explain.edits import settled_pods
 from solver_placement.explain.fit import Answer, Counts, Fit, decide
 from solver_placement.explain.ground import Ground
 from solver_placement.explain.minimal import Found, Memory, Numbers, explore
-from solver_placement.problem import Unsound
 
 KNOWS = frozenset(
     {Feature.TOPOLOGY, Feature.ELASTIC, Feature.MIN_MEMBERS, Feature.COMPOSITE, Feature.RESERVED}

@@ -12,9 +12,9 @@ import numpy as np
 import numpy.typing as npt
 
 from reference.cluster import PODS, Application, Cluster, Queue, TaskGroup
+from solver_placement.classes.problem import ProblemTooLarge
 from solver_placement.explain import edits
 from solver_placement.explain.constraints import Constraint, Kind, owners, repels, taint_text, topologies
-from solver_placement.problem import ProblemTooLarge
 
 Amounts = npt.NDArray[np.int64]
 Mask = npt.NDArray[np.bool_]

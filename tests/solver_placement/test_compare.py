@@ -25,9 +25,9 @@ from reference.schedulers import schedule
 from reference.strategies import clusters
 from reference.validate import validate
 from solver_placement import Solution, compare, solve
-from solver_placement.problem import Unsound
-from solver_placement.shrink import passes, without_idle_queues
-from solver_placement.witness import Search, find_witness, weight_of
+from solver_placement.classes.problem import Unsound
+from solver_placement.comparison.shrink import passes, without_idle_queues
+from solver_placement.comparison.witness import Search, find_witness, weight_of
 
 
 def yunikorn(cluster: Cluster) -> Placement:
@@ -153,7 +153,7 @@ def test_no_witness_where_greedy_is_optimal() -> None:
 
 
 def test_a_good_placement_above_the_bound_is_a_fault_of_the_solver(monkeypatch: pytest.MonkeyPatch) -> None:
-    module = sys.modules["solver_placement.compare"]
+    module = sys.modules["solver_placement.comparison.compare"]
 
     def too_low(*arguments: object, **options: object) -> Solution:
         found = solve(*arguments, **options)  # type: ignore[arg-type]

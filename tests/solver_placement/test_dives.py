@@ -14,12 +14,12 @@ import pytest
 from reference.cluster import Cluster
 from reference.validate import validate
 from solver_placement import solve
-from solver_placement.columns import Columns, Master
-from solver_placement.dive import Diver
+from solver_placement.classes.reduction import reduce_cluster
 from solver_placement.engine import Effort
-from solver_placement.greedy_start import greedy_start
-from solver_placement.integer_master import integer_master
-from solver_placement.reduction import reduce_cluster
+from solver_placement.methods.columns import Columns, Master
+from solver_placement.methods.dive import Diver
+from solver_placement.methods.greedy_start import greedy_start
+from solver_placement.methods.integer_master import integer_master
 
 pytestmark = pytest.mark.no_cover
 

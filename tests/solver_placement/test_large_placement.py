@@ -11,8 +11,8 @@ from reference.cluster import Cluster, Placement
 from reference.manifests import load
 from reference.validate import validate
 from solver_placement import compare, solve
-from solver_placement.greedy_start import FirstFit
-from solver_placement.reduction import reduce_cluster
+from solver_placement.classes.reduction import reduce_cluster
+from solver_placement.methods.greedy_start import FirstFit
 
 
 @pytest.fixture(scope="module")

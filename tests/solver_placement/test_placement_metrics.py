@@ -40,7 +40,7 @@ from reference.simulation.fragmentation import PodClass
 from reference.strategies import clusters
 from reference.validate import validate
 from solver_placement import compare
-from solver_placement.compaction import compaction
+from solver_placement.comparison.compaction import compaction
 
 GPU = "nvidia.com/gpu"
 

@@ -22,9 +22,9 @@ from reference.cluster import (
 from reference.strategies import clusters
 from reference.validate import validate
 from solver_placement import ProblemTooLarge, solve
-from solver_placement.greedy_start import greedy_start
-from solver_placement.problem import Packing, Unsound
-from solver_placement.reduction import reduce_cluster
+from solver_placement.classes.problem import Packing, Unsound
+from solver_placement.classes.reduction import reduce_cluster
+from solver_placement.methods.greedy_start import greedy_start
 
 OPEN = QueueTree(Queue("root", children=(Queue("root.a"),)))
 

@@ -15,13 +15,13 @@ from reference.cluster import Assignment, Cluster, Node, Placement
 from reference.strategies import clusters, nodes
 from reference.validate import validate
 from solver_placement import METHODS, Status, solve
-from solver_placement.columns import Columns, Master
+from solver_placement.classes.problem import Problem
+from solver_placement.classes.reduction import reduce_cluster
 from solver_placement.engine import Effort
-from solver_placement.exact import Found, two_phases
-from solver_placement.model_cpsat import Formulation, NodeModel
-from solver_placement.model_patterns import PatternModel, all_patterns
-from solver_placement.problem import Problem
-from solver_placement.reduction import reduce_cluster
+from solver_placement.formulations.model_cpsat import Formulation, NodeModel
+from solver_placement.formulations.model_patterns import PatternModel, all_patterns
+from solver_placement.methods.columns import Columns, Master
+from solver_placement.methods.exact import Found, two_phases
 
 # A tracer would take more time here than the tests do; what they run is run by others too.
 pytestmark = pytest.mark.no_cover

@@ -25,9 +25,9 @@ from reference.cluster.features import Feature, features
 from reference.strategies_rich import rich_clusters
 from reference.validate import validate
 from solver_placement import Status, solve
-from solver_placement.arrange import arrange
-from solver_placement.problem import ProblemTooLarge
-from solver_placement.reduction import reduce_cluster
+from solver_placement.classes.arrange import arrange
+from solver_placement.classes.problem import ProblemTooLarge
+from solver_placement.classes.reduction import reduce_cluster
 from solver_placement.solve import KNOWS
 
 pytestmark = pytest.mark.no_cover

@@ -17,7 +17,7 @@ from dataclasses import dataclass, field, replace
 from reference.cluster import Application, Cluster, Placement
 from reference.validate import validate
 from solver_placement.answer import Solution
-from solver_placement.shrink import passes, without_idle_queues
+from solver_placement.comparison.shrink import passes, without_idle_queues
 from solver_placement.solve import solve
 
 Policy = Callable[[Cluster], Placement]

@@ -16,9 +16,9 @@ from reference.cluster import Cluster, Placement
 from reference.placement_metrics import PlacementMetrics, measure
 from reference.validate import validate
 from solver_placement.answer import Objective, Solution, gap
-from solver_placement.problem import Unsound
+from solver_placement.classes.problem import Unsound
+from solver_placement.comparison.witness import Policy, Search, Witness, find_witness, weight_of
 from solver_placement.solve import solve
-from solver_placement.witness import Policy, Search, Witness, find_witness, weight_of
 
 WITNESS_SHARE = 4
 """One part in this many of the time is kept for the witness."""

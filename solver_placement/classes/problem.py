@@ -13,7 +13,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 
 from reference.cluster import Application, Assignment, Placement
-from solver_placement.arrange import Devices, arrange
+from solver_placement.classes.arrange import Devices, arrange
 
 Pattern = tuple[tuple[int, int], ...]
 """What one node holds: (pod class, count), by pod class, counts at least 1. ``()`` is an empty node."""

@@ -17,11 +17,11 @@ from dataclasses import replace
 from ortools.linear_solver import pywraplp
 from ortools.sat.python import cp_model
 
-from solver_placement.columns import Master
+from solver_placement.classes.problem import Packing, Pattern, Problem, better
 from solver_placement.engine import Effort, run
-from solver_placement.greedy_start import round_off
-from solver_placement.model_cpsat import add_gangs, demand_of, weight_of
-from solver_placement.problem import Packing, Pattern, Problem, better
+from solver_placement.formulations.model_cpsat import add_gangs, demand_of, weight_of
+from solver_placement.methods.columns import Master
+from solver_placement.methods.greedy_start import round_off
 
 KEPT = (0.5, 0.7, 0.8, 0.9)
 """Shares of the best packing's nodes that a later dive keeps."""

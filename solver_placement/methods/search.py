@@ -14,16 +14,16 @@ from dataclasses import dataclass, field, replace
 
 import numpy as np
 
-from solver_placement.bound import nodes_bound, weight_bound
-from solver_placement.columns import Columns, Master
-from solver_placement.dive import Diver
+from solver_placement.classes.problem import Packing, Problem, better, packing_of
 from solver_placement.engine import Effort, run
-from solver_placement.exact import Found
-from solver_placement.greedy_start import round_off
-from solver_placement.integer_master import integer_master
-from solver_placement.model_cpsat import NodeModel
-from solver_placement.model_patterns import PatternModel
-from solver_placement.problem import Packing, Problem, better, packing_of
+from solver_placement.formulations.model_cpsat import NodeModel
+from solver_placement.formulations.model_patterns import PatternModel
+from solver_placement.methods.bound import nodes_bound, weight_bound
+from solver_placement.methods.columns import Columns, Master
+from solver_placement.methods.dive import Diver
+from solver_placement.methods.exact import Found
+from solver_placement.methods.greedy_start import round_off
+from solver_placement.methods.integer_master import integer_master
 
 NEIGHBOURHOOD = 20
 """Nodes emptied at once, at first; the search adapts it."""

@@ -12,10 +12,10 @@ from datetime import timedelta
 
 from ortools.linear_solver import pywraplp
 
-from solver_placement.columns import Master
-from solver_placement.dive import packing_from
+from solver_placement.classes.problem import Packing, Pattern, Problem, better
 from solver_placement.engine import Effort
-from solver_placement.problem import Packing, Pattern, Problem, better
+from solver_placement.methods.columns import Master
+from solver_placement.methods.dive import packing_from
 
 MOST_COLUMNS = 6_000
 WORTH = 0.05

@@ -13,9 +13,9 @@ from typing import Protocol
 
 from ortools.sat.python import cp_model
 
-from solver_placement.devices import device_rows
+from solver_placement.classes.devices import device_rows
+from solver_placement.classes.problem import Packing, Problem, packing_of
 from solver_placement.engine import set_hint
-from solver_placement.problem import Packing, Problem, packing_of
 
 LinearExpr = cp_model.LinearExpr
 

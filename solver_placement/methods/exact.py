@@ -5,9 +5,9 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
+from solver_placement.classes.problem import Packing, Problem, Unsound, better
 from solver_placement.engine import Effort, Outcome, run
-from solver_placement.model_cpsat import Formulation
-from solver_placement.problem import Packing, Problem, Unsound, better
+from solver_placement.formulations.model_cpsat import Formulation
 
 
 @dataclass(frozen=True, slots=True)

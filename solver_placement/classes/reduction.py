@@ -16,12 +16,12 @@ from dataclasses import dataclass, field, replace
 from reference.cluster import Application, Cluster, Constraints, Resources, total
 from reference.cluster.features import Feature, reduce_to
 from reference.cluster.node import DEVICE
-from solver_placement.arrange import Devices
-from solver_placement.devices import room_alone
-from solver_placement.hopeless import find_hopeless, why_no_way
-from solver_placement.kinds import NO_PRICES, NodeKind, node_kinds
-from solver_placement.options import Domain, Part, Way, required_keys, ways
-from solver_placement.problem import (
+from solver_placement.classes.arrange import Devices
+from solver_placement.classes.devices import room_alone
+from solver_placement.classes.hopeless import find_hopeless, why_no_way
+from solver_placement.classes.kinds import NO_PRICES, NodeKind, node_kinds
+from solver_placement.classes.options import Domain, Part, Way, required_keys, ways
+from solver_placement.classes.problem import (
     LARGEST,
     LARGEST_WEIGHT,
     GangClass,
@@ -33,7 +33,7 @@ from solver_placement.problem import (
     Problem,
     ProblemTooLarge,
 )
-from solver_placement.queue_rows import queue_rows
+from solver_placement.classes.queue_rows import queue_rows
 
 Amounts = tuple[int, ...]
 

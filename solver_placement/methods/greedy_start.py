@@ -13,8 +13,8 @@ from collections.abc import Callable, Sequence
 import numpy as np
 import numpy.typing as npt
 
-from solver_placement.devices import DeviceState
-from solver_placement.problem import Packing, Pattern, Problem, better, packing_of
+from solver_placement.classes.devices import DeviceState
+from solver_placement.classes.problem import Packing, Pattern, Problem, better, packing_of
 
 Amounts = npt.NDArray[np.int64]
 

@@ -11,8 +11,8 @@ from collections.abc import Mapping, Sequence
 
 from reference.cluster import Application, Cluster, Constraints, Queue, TaskGroup
 from reference.errors import one_line
-from solver_placement.kinds import NodeKind
-from solver_placement.options import required_keys
+from solver_placement.classes.kinds import NodeKind
+from solver_placement.classes.options import required_keys
 
 UNLIMITED = 2**62
 """Members that a node holds where nothing that they ask for is limited on it."""

@@ -12,8 +12,8 @@ from collections.abc import Iterator, Sequence
 import numpy as np
 import numpy.typing as npt
 
-from solver_placement.arrange import Devices, GaveUp, arrange
-from solver_placement.problem import NodeClass, Pattern, Problem
+from solver_placement.classes.arrange import Devices, GaveUp, arrange
+from solver_placement.classes.problem import NodeClass, Pattern, Problem
 
 Amounts = npt.NDArray[np.int64]
 

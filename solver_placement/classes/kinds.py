@@ -9,7 +9,7 @@ from types import MappingProxyType
 
 from reference.cluster import PODS, Cluster, Node
 from reference.cluster.node import DEVICE
-from solver_placement.options import required_keys
+from solver_placement.classes.options import required_keys
 
 Free = Mapping[str, int | None]
 """Free amount per type that a node lists, at least 0; ``pods`` is None (any number) where the node does not list it."""

@@ -8,7 +8,7 @@ from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 
 from reference.cluster import Cluster, Queue, Resources
-from solver_placement.problem import GangClass, Limit, ProblemTooLarge
+from solver_placement.classes.problem import GangClass, Limit, ProblemTooLarge
 
 MOST_FORMS = 4096
 """Rows of one maximum, from the queues below it that have something reserved: twice as many for each."""

@@ -11,7 +11,7 @@ import random
 from dataclasses import replace
 
 from reference.cluster import Cluster
-from solver_placement.witness import Policy
+from solver_placement.comparison.witness import Policy
 
 
 def compaction(cluster: Cluster, policy: Policy, *, trials: int, seed: int = 0) -> tuple[int, ...]:

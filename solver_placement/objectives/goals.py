@@ -23,10 +23,10 @@ from ortools.sat.python import cp_model
 
 from reference.cluster import PODS, Cluster
 from solver_placement.answer import Phase
+from solver_placement.classes.launches import Offer
+from solver_placement.classes.problem import Packing, Problem, ProblemTooLarge, Unsound
 from solver_placement.engine import Effort, Outcome, run
-from solver_placement.launches import Offer
-from solver_placement.model_cpsat import Formulation, LinearExpr
-from solver_placement.problem import Packing, Problem, ProblemTooLarge, Unsound
+from solver_placement.formulations.model_cpsat import Formulation, LinearExpr
 
 OBJECTIVES = ("admission", "priority", "fairness", "cost", "nodes")
 SHARES = 10_000

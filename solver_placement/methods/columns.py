@@ -18,10 +18,10 @@ import numpy as np
 from ortools.linear_solver import pywraplp
 from ortools.sat.python import cp_model
 
-from solver_placement.devices import DeviceState, cut_to_fit, device_rows
+from solver_placement.classes.devices import DeviceState, cut_to_fit, device_rows
+from solver_placement.classes.problem import LARGEST, Packing, Pattern, Problem
 from solver_placement.engine import Effort, Outcome, run
-from solver_placement.model_cpsat import LinearExpr
-from solver_placement.problem import LARGEST, Packing, Pattern, Problem
+from solver_placement.formulations.model_cpsat import LinearExpr
 
 FINEST = 1 << 24
 """Prices are multiples of 1 / scale, and no scale is finer than this."""

@@ -12,7 +12,7 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
 from reference.cluster import Application, TaskGroup, TopologyConstraint
-from solver_placement.problem import ProblemTooLarge
+from solver_placement.classes.problem import ProblemTooLarge
 
 Domain = tuple[tuple[str, ...], tuple[str, ...]]
 """Node labels, and their values in it."""

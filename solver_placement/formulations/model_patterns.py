@@ -10,10 +10,10 @@ from collections.abc import Sequence
 
 from ortools.sat.python import cp_model
 
-from solver_placement.arrange import GaveUp
+from solver_placement.classes.arrange import GaveUp
+from solver_placement.classes.problem import NodeClass, Packing, Pattern, Problem, packing_of
 from solver_placement.engine import set_hint
-from solver_placement.model_cpsat import LinearExpr, add_gangs, demand_of, weight_of
-from solver_placement.problem import NodeClass, Packing, Pattern, Problem, packing_of
+from solver_placement.formulations.model_cpsat import LinearExpr, add_gangs, demand_of, weight_of
 
 
 def maximal_patterns(problem: Problem, node: NodeClass, most: int) -> list[Pattern] | None:

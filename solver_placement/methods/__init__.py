@@ -1,0 +1,1 @@
+"""How packings and bounds are found: greedy, exact, relaxation, column generation, neighbourhood search."""

@@ -1,0 +1,1 @@
+"""Objectives by name, solved one after the other."""
