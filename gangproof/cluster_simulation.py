@@ -10,7 +10,7 @@ from typing import Any
 
 from gangproof.answers import fraction_json, percent
 from gangproof.output import paragraph, print_json, table, warn
-from gangproof.placement_text import cut
+from gangproof.text.placement import cut
 from reference.cluster import Cluster
 from reference.cluster.features import reduce_to
 from reference.errors import InputError

@@ -9,7 +9,7 @@ from collections.abc import Iterable
 import click
 
 from gangproof.output import paragraph, print_json, warn
-from gangproof.placement_text import cut
+from gangproof.text.placement import cut
 from reference.schedulers.ray import NodeStatus, SchedulingReply, Source, load_files, reply_json, schedule
 from reference.schedulers.ray.request import Counted, ResourceRequest
 

@@ -10,8 +10,8 @@ import click
 
 from gangproof.interrupts import Interrupts
 from gangproof.output import paragraph, print_json
-from gangproof.progress import Bar
 from gangproof.sizes import Seconds
+from gangproof.text.progress import Bar
 
 _FILE = click.Path(dir_okay=False, path_type=Path)
 # Options that a run goes on without.
@@ -83,8 +83,8 @@ def command(
     """
     from gangproof.names import known_property
     from gangproof.sizes import bytes_of
+    from gangproof.text.verdict import headline, verdict_text
     from gangproof.trace_output import check_file, write_trace
-    from gangproof.verdict_text import headline, verdict_text
     from model.explore import INTERRUPTED, Saving, explore
     from model.explore.search.checkpoint import check_target
     from model.verdict import Outcome

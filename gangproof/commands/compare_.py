@@ -90,7 +90,7 @@ def command(
 
 def _json(comparison: Comparison, enough: Mapping[str, tuple[int, ...]], warnings: list[str]) -> dict[str, Any]:
     from gangproof.answers import fraction_json, placement_json
-    from gangproof.metrics_text import metrics_json
+    from gangproof.text.metrics import metrics_json
 
     solution = comparison.solution
     return {
@@ -143,8 +143,8 @@ def _witness_json(witness: Witness) -> dict[str, Any]:
 
 def _text(cluster: Cluster, comparison: Comparison, enough: Mapping[str, tuple[int, ...]]) -> str:
     from gangproof.answers import percent
-    from gangproof.metrics_text import compaction_text, metrics_text
     from gangproof.review.pictures import show_limit
+    from gangproof.text.metrics import compaction_text, metrics_text
     from gangproof.witness_rows import free, members, reasons
 
     gangs, solution = len(cluster.applications), comparison.solution

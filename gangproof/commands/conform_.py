@@ -8,8 +8,8 @@ from typing import TYPE_CHECKING
 import click
 
 from gangproof.output import print_json
-from gangproof.progress import Bar
 from gangproof.sizes import Seconds
+from gangproof.text.progress import Bar
 
 if TYPE_CHECKING:
     from model.conform import Conformance
@@ -58,7 +58,7 @@ def command(
     the log has no record that could be refused.
     """
     from gangproof import simulated_logs
-    from gangproof.conformance_text import conformance_text
+    from gangproof.text.conformance import conformance_text
     from model.conform import Ending, Limits, conform
     from model.errors import FileError
     from specs.loading import load_spec

@@ -6,8 +6,8 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
-from gangproof.progress import Bar
 from gangproof.sizes import Seconds
+from gangproof.text.progress import Bar
 
 if TYPE_CHECKING:
     from model.explain.reach import Reached
@@ -50,9 +50,9 @@ def command(
 
     Exit status: 0 answered, 2 bad input, 3 unknown (a budget ran out), 4 no reachable state is such.
     """
-    from gangproof.explain_text import explanation_text
     from gangproof.output import print_json
     from gangproof.sizes import bytes_of
+    from gangproof.text.explain import explanation_text
     from model.explain.guards import explain_call
     from model.explain.reach import nearest
     from model.query import read_condition

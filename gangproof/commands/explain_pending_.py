@@ -102,7 +102,7 @@ def _text(found: Explanation, policy: str | None) -> str:
     if found.status is Status.UNKNOWN:
         return paragraph(f"UNKNOWN: the time limit came before it was known whether {found.gang} fits {beside}.")
     if found.placement is not None:
-        from gangproof.placement_text import cut
+        from gangproof.text.placement import cut
 
         rows = [(a.node, f"{a.task_group} x{a.count}") for a in found.placement.assignments]
         why = "No constraint blocks it; that it waits is a matter of order."

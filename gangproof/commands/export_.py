@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING
 
 import click
 
-from gangproof.progress import Bar
+from gangproof.text.progress import Bar
 
 if TYPE_CHECKING:
     from model.language import Machine

@@ -7,8 +7,8 @@ import os
 import click
 
 from gangproof.output import print_json
-from gangproof.progress import Bar
 from gangproof.sizes import Seconds
+from gangproof.text.progress import Bar
 
 
 @click.command("mutants")
@@ -39,7 +39,7 @@ def command(
 
     Exit status: 0 all are caught, 1 one survives, 2 bad input, 3 unknown (a time limit ran out).
     """
-    from gangproof.mutants_text import listed_text, trial_text, trials_text
+    from gangproof.text.mutants import listed_text, trial_text, trials_text
     from specs.own_mutants import load_mutants
     from specs.registry import SHIPPED
     from specs.trials import Fate, run_trials

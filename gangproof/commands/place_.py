@@ -11,8 +11,8 @@ import click
 from gangproof.inputs import cluster_input, read_cluster, solver
 from gangproof.interrupts import Interrupts
 from gangproof.output import paragraph, print_json, warn
-from gangproof.progress import Bar
 from gangproof.sizes import Seconds
+from gangproof.text.progress import Bar
 
 if TYPE_CHECKING:
     from reference.cluster import Cluster
@@ -48,7 +48,7 @@ def command(
     Exit status: 0 proved optimal, 3 answered but not proved within the time limit, 1 the independent judge refuses the
     placement, 2 bad input.
     """
-    from gangproof.placement_text import refusals_text
+    from gangproof.text.placement import refusals_text
     from reference.validate import validate
     from solver_placement import METHODS, OBJECTIVES, Status
 
@@ -117,7 +117,7 @@ def _json(solution: Solution, refusals: list[Violation], warnings: list[str]) ->
 
 def _text(cluster: Cluster, solution: Solution) -> str:
     from gangproof.answers import percent
-    from gangproof.placement_text import placement_text
+    from gangproof.text.placement import placement_text
 
     head = (
         f"{solution.status.value}: weight {solution.objective.weight} of at most {solution.bound} "

@@ -10,8 +10,8 @@ from click.core import ParameterSource
 
 from gangproof.interrupts import Interrupts
 from gangproof.output import print_json, warn
-from gangproof.progress import Bar
 from gangproof.sizes import Seconds
+from gangproof.text.progress import Bar
 from model.proof_limits import LENGTH, LONGEST_K, MOST_ATOMS, MOST_K, SAMPLES
 
 
@@ -117,7 +117,7 @@ def command(
     Exit status: 0 holds, 1 violated, 2 bad input, 3 unknown, 4 vacuous.
     """
     from gangproof.names import known_property
-    from gangproof.proof_text import proof_text
+    from gangproof.text.proof import proof_text
     from model.proof import Method
     from model.prove import prove
     from model.prove.needs import Limits
@@ -167,8 +167,8 @@ def command(
 def _any_size(
     spec: str, parameters: tuple[str, ...], only: tuple[str, ...], samples: int, time_limit: float | None, as_json: bool
 ) -> int:
-    from gangproof.any_size_text import any_size_text, slice_json, without_slice
     from gangproof.names import known_property
+    from gangproof.text.any_size import any_size_text, slice_json, without_slice
     from model.prove.any_size import SAMPLES as SAMPLES_OF_EACH
     from model.prove.any_size import prove_any_size
     from model.prove.solving import INTERRUPTED, Deadline, OutOfTime

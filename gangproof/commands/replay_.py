@@ -75,7 +75,7 @@ def command(spec: str, parameters: tuple[str, ...], file: Path, as_json: bool) -
 
 def _why(machine: Machine, found: Replayed) -> str | None:
     """Which conjunct of its guard forbids the action that is not enabled; None where that is not what is wrong."""
-    from gangproof.explain_text import explanation_text
+    from gangproof.text.explain import explanation_text
     from model.errors import QueryError
     from model.explain.guards import explain_call
     from model.semantics import Semantics

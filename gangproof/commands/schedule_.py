@@ -28,7 +28,7 @@ def command(paths: tuple[str, ...], gang_seed: int, policy: str, as_json: bool) 
     """
     from gangproof.answers import placement_json, refusals_json
     from gangproof.names import known_policy
-    from gangproof.placement_text import placement_text, refusals_text
+    from gangproof.text.placement import placement_text, refusals_text
     from reference.schedulers import schedule
     from reference.validate import validate
 

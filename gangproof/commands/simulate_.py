@@ -6,8 +6,8 @@ import click
 from click.core import ParameterSource
 
 from gangproof.output import print_json
-from gangproof.progress import Bar
 from gangproof.sizes import Seconds
+from gangproof.text.progress import Bar
 
 _OF_WALKS = ("walks", "steps", "time_limit", "shown")
 _OF_TRACES = ("trace", "order", "strict", "settings", "steps_per_second", "log")
@@ -81,7 +81,7 @@ def command(
             as_json=as_json,
         )
     from gangproof.names import known_property
-    from gangproof.simulation_text import simulation_text
+    from gangproof.text.simulation import simulation_text
     from model.explore import simulate
     from specs.loading import load_spec
 

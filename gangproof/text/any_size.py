@@ -7,8 +7,8 @@ from dataclasses import replace
 from typing import TYPE_CHECKING, Any
 
 from gangproof.output import WIDTH, paragraph, table
-from gangproof.proof_text import blocked_text, lemmas_text
-from gangproof.verdict_text import also_violated, trace_text
+from gangproof.text.proof import blocked_text, lemmas_text
+from gangproof.text.verdict import also_violated, trace_text
 from model.proof import AnySize, Claimed, Proof
 from model.verdict import Outcome, typed
 

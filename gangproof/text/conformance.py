@@ -45,7 +45,7 @@ def _verdict(machine: Machine, found: Conformance) -> str:
 
 
 def _divergence(machine: Machine, d: Divergence) -> str:
-    from gangproof.explain_text import explanation_text
+    from gangproof.text.explain import explanation_text
     from model.explain.guards import explain_call
 
     states = "1 state" if d.states == 1 else f"{d.states:,} states"

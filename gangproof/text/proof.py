@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from gangproof.output import paragraph, table
-from gangproof.verdict_text import also_violated, trace_text
+from gangproof.text.verdict import also_violated, trace_text
 from model.language import Machine, PropertyKind
 from model.proof import Claimed, Proof
 from model.trace import in_steps

@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from gangproof.coverage_text import never_taken
 from gangproof.output import paragraph, table
-from gangproof.verdict_text import also_violated, trace_text
+from gangproof.text.coverage import never_taken
+from gangproof.text.verdict import also_violated, trace_text
 from model.language import Machine
 from model.simulation import Simulation
 from model.verdict import Outcome, typed
