@@ -232,6 +232,11 @@ class World:
         """The rows of two instances change their parts."""
         self.row[instance], self.row[other] = self.row[other], self.row[instance]
 
+    def waits_for_another(self, row: str) -> bool:
+        """Whether the launch that is still to come for a row is of another request than the row's own."""
+        instance = self.instance_of(row)
+        return instance in self.orders and self.orders[instance][1] != self.managed(instance).launch_request
+
     def instance_of(self, row: str) -> str:
         """The instance that a row is now."""
         return next(instance for instance, name in self.row.items() if name == row)

@@ -8,6 +8,8 @@ The spec's rows of one type are alike, Ray's launches have names. Where the clou
 row that was requested first; so the follower has two rows change their parts where the spec gives it to the other. An
 error of one launch while another is under way is left out (`Follower.may_happen`): if the failed row is given the
 instance of the other, its error is not heard and the other waits for its time out, while the spec fails the first.
+Where the error comes after the rows have changed parts, it names a request that no row waits for. Ray ignores it, so
+for the spec that order is lost, not failed.
 Time is told by the test, which may let it jump only where the spec lets rows be stuck (`Follower.may_jump`).
 """
 
@@ -62,8 +64,10 @@ class Follower(SpecWalk):
 
     def happen(self, call: Call) -> None:
         """One action of the spec's world, in both."""
+        action, arguments = call
+        unheard = action == "fail_launch" and self.world.waits_for_another(*arguments)
         self.world.happen(call)
-        self.fire(call)
+        self.fire(("lose_order", arguments) if unheard else call)
 
     def loop(self, *, jumps: bool = False, idle: bool = True) -> list[Call]:
         """A loop of the autoscaler, and what it is in the spec. ``jumps``: so late that what is stuck times out;

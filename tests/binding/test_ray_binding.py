@@ -110,6 +110,20 @@ def test_nothing_is_stuck_unless_time_jumps(name: str) -> None:
     assert follower.world.observed()["status[instance1]"] == "REQUESTED"
 
 
+@pytest.mark.parametrize("name", ["seed", "fast"])
+def test_an_error_that_names_the_request_of_another_row_is_a_lost_order(name: str) -> None:
+    """Two requests; the second is granted and Ray gives the instance to the first row, whose request then fails."""
+    follower = started(name)
+    for _ in range(2):
+        follower.happen(("submit_job", ()))
+        follower.loop()
+    follower.happen(("launch_instance", ("instance2",)))
+    follower.loop()
+    follower.happen(("start_ray", ("instance2",)))
+    follower.happen(("fail_launch", ("instance1",)))
+    assert ("request_timed_out", ("instance1",)) in follower.loop(jumps=True)
+
+
 def test_a_launch_too_many_is_caught(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(step, "launch_limit", lambda *_: 2)
     follower = started()
