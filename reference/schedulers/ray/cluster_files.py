@@ -6,7 +6,8 @@ say, all of them idle. What is taken, and what is assumed where a field is absen
 
 - RayCluster: ``minReplicas`` and ``maxReplicas`` times ``numOfHosts``; the sum of the maxima bounds all workers; idle
   after 60 s. A group's resources are its ``resources``, else ``rayStartParams``, else the first container's limits (or
-  requests), cores rounded up.
+  requests), cores rounded up. Of several kinds of GPU Ray takes the first above 0, limits before requests, in the
+  order in which the API server gives them: by name.
 - cluster YAML: ``max_workers`` is 2 in all, and for each type what it is in all; idle after 5 minutes.
 """
 
@@ -34,6 +35,7 @@ HEAD: Final = "headgroup"
 _MOST: Final = 1_000_000
 _FINEST: Final = 10_000
 _WORKERS: Final = 2
+_NAMES: Final = {"cpu": "CPU", "memory": "memory", "google.com/tpu": "TPU"}
 _EXPECTED: Final = "a RayCluster (kind), a cluster YAML (available_node_types) or the JSON of a request"
 
 
@@ -177,17 +179,21 @@ class _Reader:
         if not listed:
             raise containers.error("at least one container")
         resources = listed[0].get("resources")
-        merged: dict[str, Field] = {}
-        for part in ("requests", "limits"):
+        stated: list[tuple[str, Field]] = []
+        for part in ("limits", "requests"):
             each = resources.get(part) if resources else None
-            merged.update(each.members() if each else ())
+            stated += sorted(each.members() if each else (), key=lambda member: member[0])
         found: dict[str, Amount] = {}
-        for key, quantity in merged.items():
-            name = "CPU" if key == "cpu" else "memory" if key == "memory" else "GPU" if key.endswith("gpu") else None
-            if key == "google.com/tpu":
-                name = "TPU"
-            if name is not None:
-                found[name] = self._quantity(quantity, units=1)
+        gpu = ""
+        for key, quantity in stated:
+            if key in _NAMES:
+                found.setdefault(_NAMES[key], self._quantity(quantity, units=1))
+            elif key.endswith("gpu") and (amount := self._quantity(quantity, units=1)):
+                if not gpu:
+                    gpu, found["GPU"] = key, amount
+                elif key != gpu:
+                    text = f"Ray counts one kind of GPU in a container, here {gpu}: {key} is passed over"
+                    self._notices.add(quantity, text, f"second GPU {key}")
         return found
 
     # The cluster launcher

@@ -21,6 +21,7 @@ from gangproof.cli import run
 from reference.errors import InputError
 from reference.manifests import ManifestError
 from reference.schedulers.ray import NodeKind, SchedulingRequest, load_files, schedule
+from reference.schedulers.ray.cluster_files import HEAD, read_files
 
 EXAMPLE = Path(__file__).parents[3] / "examples" / "raycluster"
 KUBERAY = """
@@ -206,3 +207,23 @@ def test_the_example(capsys: pytest.CaptureFixture[str]) -> None:
         "spec.autoscalerOptions.upscalingMode: not looked at in autoscalerOptions: upscalingMode",
         "items[0]: an object of kind 'Node' is passed over (and 1 more like this)",
     ]
+
+
+@pytest.mark.parametrize(
+    ("resources", "gpus", "passed_over"),
+    [
+        ("limits: {amd.com/gpu: 1, nvidia.com/gpu: 2}", 1, "nvidia.com/gpu"),
+        ("limits: {nvidia.com/gpu: 2, amd.com/gpu: 1}", 1, "nvidia.com/gpu"),
+        ("limits: {nvidia.com/gpu: 2}, requests: {amd.com/gpu: 1}", 2, "amd.com/gpu"),
+        ("limits: {nvidia.com/gpu: 2, amd.com/gpu: 0}", 2, ""),
+        ("limits: {nvidia.com/gpu: 2}, requests: {nvidia.com/gpu: 1}", 2, ""),
+    ],
+)
+def test_of_several_kinds_of_gpu_the_first_counts(tmp_path: Path, resources: str, gpus: int, passed_over: str) -> None:
+    path = tmp_path / "cluster.yaml"
+    path.write_text(KUBERAY.replace("limits: {cpu: 1, memory: 1Gi}", resources))
+    found = read_files([path])
+    assert found.cluster is not None
+    assert found.cluster.node_types[HEAD].resources == {"GPU": gpus}
+    told = [f"{passed_over} is passed over" in str(each) for each in found.warnings if "kind of GPU" in str(each)]
+    assert told == [True] * bool(passed_over)
