@@ -10,8 +10,8 @@
 #   make bench-specs    what a check of each shipped spec costs
 #   make peer-ray       Ray, in environments of its own: the tests then hold the reference against the real scheduler
 #   make features-ray   how often each feature decides a random problem for Ray's scheduler: 5 of 100 at least
-#   make bench-schedule the reference of Ray's scheduler against the real one, as ratios (after make peer-ray); Kubernetes'
-#                       on a large cluster
+#   make bench-schedule the reference of Ray's scheduler against the real one, as ratios (after make peer-ray); each policy
+#                       on openb (GANGPROOF_DATA=DIR), on 5,000 nodes, and its growth in nodes
 #   make small-scope    all small worlds under every policy: the counts and witnesses of docs/small-scope.md
 #   make bench-place    placements of large clusters against their bounds, HiGHS and plain CP-SAT beside; vector bin
 #                       packing against published optima (GANGPROOF_DATA=DIR names the data)
@@ -109,7 +109,7 @@ bench-specs: $(READY)
 
 bench-schedule: $(READY)
 	$(BIN)/python bench/schedule.py
-	$(BIN)/python bench/kubernetes.py
+	$(BIN)/python bench/policies.py
 
 small-scope: $(READY)
 	$(BIN)/python -m solver_placement.small_scope

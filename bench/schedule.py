@@ -28,7 +28,9 @@ from reference.schedulers.ray import read_problem, reply_json, schedule  # noqa:
 
 Json = dict[str, Any]
 AIM = 20
-"""How many times faster than Ray the reference is meant to be."""
+"""How many times faster than Ray the reference is meant to be on the cases in ``AIMED``."""
+AIMED = ("identical", "fifty-shapes", "idle-nodes")
+"""Those on which Ray is slow; ``gangs`` is shown beside them, and only its answer has to agree."""
 
 
 def types(most: int = 100_000) -> Json:
@@ -139,7 +141,8 @@ def main() -> int:
             print("  ".join(f"{key} {value}" for key, value in row.items()), flush=True)
     if chosen.json:
         print(json.dumps(rows, indent=2))
-    return int(any(not row.get("same", True) or row.get("ratio", AIM) < AIM for row in rows))
+    missed = any(row["case"] in AIMED and row.get("ratio", AIM) < AIM for row in rows)
+    return int(missed or not all(row.get("same", True) for row in rows))
 
 
 if __name__ == "__main__":

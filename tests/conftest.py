@@ -1,9 +1,13 @@
-"""What all tests share: Hypothesis profiles and the place of large data sets."""
+"""What all tests share: Hypothesis profiles, the place of large data sets, an installed Ray."""
 
 from __future__ import annotations
 
+import json
 import os
+import subprocess
+from collections.abc import Callable
 from pathlib import Path
+from typing import Any
 
 import pytest
 from hypothesis import HealthCheck, settings
@@ -49,3 +53,31 @@ def large_data() -> Path:
     if not beside.is_dir():
         pytest.skip("no large data sets here; set GANGPROOF_DATA to their directory")
     return beside
+
+
+@pytest.fixture(scope="session")
+def ask_ray() -> Callable[[str, str, list[Any]], list[Any]]:
+    """``ask_ray(release, script, questions)``: what Ray 2.60 or 2.48 answers through a script of bench/.
+
+    The test is skipped where Ray is absent: ``make peer-ray`` installs it apart, or GANGPROOF_RAY names a Python that
+    has it (GANGPROOF_RAY_SEED one with 2.48).
+    """
+    places = {"2.60": ("GANGPROOF_RAY", "peer-ray"), "2.48": ("GANGPROOF_RAY_SEED", "peer-ray-2.48")}
+
+    def ask(release: str, script: str, questions: list[Any]) -> list[Any]:
+        variable, folder = places[release]
+        python = os.environ.get(variable) or str(ROOT / ".venv" / folder / "bin" / "python")
+        if not Path(python).exists():
+            if variable in os.environ:
+                pytest.fail(f"{variable} is {python!r}, which is not there")
+            pytest.skip("Ray is not installed: make peer-ray")
+        lines = "".join(json.dumps(each) + "\n" for each in questions)
+        done = subprocess.run(
+            [python, ROOT / "bench" / script], input=lines, capture_output=True, text=True, check=True
+        )
+        answers = [json.loads(line) for line in done.stdout.splitlines()]
+        assert len(answers) == len(questions)
+        assert all(each["ray_version"].startswith(release) for each in answers)
+        return answers
+
+    return ask

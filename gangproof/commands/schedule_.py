@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 import time
 
 import click
@@ -15,9 +16,21 @@ RAY = "ray"
 
 @click.command("schedule")
 @cluster_input
-@click.option("--policy", default="yunikorn", show_default=True, help="Which reference scheduler.")
+@click.option(
+    "--policy",
+    default="yunikorn",
+    show_default=True,
+    help="yunikorn (the design of 2020/21), yunikorn-current (today's code), volcano, kubernetes or ray.",
+)
+@click.option(
+    "--option",
+    "given",
+    multiple=True,
+    metavar="NAME=VALUE",
+    help="An option of the policy, such as scoring_strategy=MostAllocated. Repeat for more.",
+)
 @click.option("--json", "as_json", is_flag=True, help="Answer in JSON.")
-def command(paths: tuple[str, ...], gang_seed: int, policy: str, as_json: bool) -> int:
+def command(paths: tuple[str, ...], gang_seed: int, policy: str, given: tuple[str, ...], as_json: bool) -> int:
     """Run a reference scheduler on INPUT: manifests, queues, openb CSV or native JSON.
 
     With --policy ray, INPUT is a JSON file with node types, instances and demand, or a RayCluster or cluster YAML with
@@ -29,18 +42,21 @@ def command(paths: tuple[str, ...], gang_seed: int, policy: str, as_json: bool) 
     from gangproof.answers import placement_json, refusals_json
     from gangproof.names import known_policy
     from gangproof.text.placement import placement_text, refusals_text
-    from reference.schedulers import schedule
+    from reference.schedulers import POLICIES
     from reference.validate import validate
 
     known_policy(policy, RAY)
+    options = dict(map(_option, given))
     if policy == RAY:
         from gangproof.ray_decision import decide
 
+        if options:
+            raise click.BadParameter(f"--option {given[0]}: the policy ray has no options")
         decide(paths, as_json)
         return 0
     cluster, warnings = read_cluster(paths, gang_seed, known_to(policy))
     started = time.monotonic()
-    placement = schedule(cluster, policy=policy).placement
+    placement = POLICIES[policy](cluster, **options).placement
     seconds = time.monotonic() - started
     refusals = validate(cluster, placement)
     if as_json:
@@ -60,3 +76,12 @@ def command(paths: tuple[str, ...], gang_seed: int, policy: str, as_json: bool) 
         warn([refusals_text(refusals)])
         return 1
     return 0
+
+
+def _option(text: str) -> tuple[str, object]:
+    name, equals, value = text.partition("=")
+    if not equals or name in ("cluster", "cls"):  # those would be taken for the arguments before the options
+        raise click.BadParameter(f"--option is NAME=VALUE with the name of an option, found {text!r}")
+    if re.fullmatch("[0-9]{1,18}", value):
+        return name, int(value)
+    return name, {"true": True, "false": False}.get(value, value)

@@ -52,6 +52,8 @@ class Cluster:
     running: tuple[RunningPod, ...] = ()
     node_types: tuple[NodeType, ...] = ()
     topologies: tuple[Topology, ...] = ()
+    node_sort_policy: str = "fair"
+    """Which nodes YuniKorn tries first: ``fair``, the emptiest, or ``binpacking``, the fullest."""
 
     def free(self, node: Node) -> Resources:
         """What ``node`` has left beside its running pods; see ``Node.counted`` for nodes that do not list ``pods``."""

@@ -60,5 +60,10 @@ class Neighbours:
         """The labels by key."""
         return dict(self.labels)
 
+    @property
+    def minds_others(self) -> bool:
+        """Whether the pod demands anything of where others are."""
+        return bool(self.affinity or self.anti_affinity or self.spread)
+
 
 ALONE = Neighbours()

@@ -154,6 +154,17 @@ class Node:
         """The first rule that keeps a pod with ``constraints`` off this node, or None; resources are not looked at."""
         if not self.schedulable:
             return "node is cordoned"
+        if (reason := self.why_not_selected(constraints)) is not None:
+            return reason
+        for taint in self.taints:
+            if taint.effect is TaintEffect.PREFER_NO_SCHEDULE:
+                continue
+            if not any(t.tolerates(taint) for t in constraints.tolerations):
+                return f"taint {taint.key}={taint.value}:{taint.effect.value} is not tolerated"
+        return None
+
+    def why_not_selected(self, constraints: Constraints) -> str | None:
+        """The same by nodeSelector and required node affinity alone."""
         for key, value in constraints.node_selector:
             if self.labels.get(key) != value:
                 return f"nodeSelector {key}={value} does not match"
@@ -161,11 +172,6 @@ class Node:
         # an empty term matches no node (Kubernetes: "empty or null term matches no objects")
         if terms and not any(term and all(r.matches(self.labels) for r in term) for term in terms):
             return "required node affinity does not match"
-        for taint in self.taints:
-            if taint.effect is TaintEffect.PREFER_NO_SCHEDULE:
-                continue
-            if not any(t.tolerates(taint) for t in constraints.tolerations):
-                return f"taint {taint.key}={taint.value}:{taint.effect.value} is not tolerated"
         return None
 
     def admits(self, constraints: Constraints) -> bool:

@@ -36,8 +36,8 @@ class Resources(Mapping[str, int]):
         for name, amount in merged.items():
             if type(amount) is not int:
                 raise TypeError(f"resource {name!r}: amount must be an int in its base unit, got {amount!r}")
-        self._amounts: Final = dict(sorted(merged.items()))
-        self._hash: Final = hash(tuple(self._amounts.items()))
+        self._amounts: dict[str, int] = dict(sorted(merged.items()))
+        self._hash: int = hash(tuple(self._amounts.items()))
 
     def __getitem__(self, name: str) -> int:
         return self._amounts[name]
@@ -69,10 +69,21 @@ class Resources(Mapping[str, int]):
         return self._amounts.get(name, 0)
 
     def __add__(self, other: Resources) -> Resources:
-        return Resources({name: self.amount(name) + other.amount(name) for name in {*self, *other}})
+        return self._plus(other, 1)
 
     def __sub__(self, other: Resources) -> Resources:
-        return Resources({name: self.amount(name) - other.amount(name) for name in {*self, *other}})
+        return self._plus(other, -1)
+
+    def _plus(self, other: Resources, sign: int) -> Resources:
+        """Schedulers add all the time: a sum of integers needs no check, and the same names need no sorting."""
+        amounts = self._amounts.copy()
+        for name, amount in other._amounts.items():
+            amounts[name] = amounts.get(name, 0) + sign * amount
+        if len(amounts) > len(self._amounts):
+            return Resources(amounts)
+        made = Resources.__new__(Resources)
+        made._amounts, made._hash = amounts, hash(tuple(amounts.items()))
+        return made
 
     def __mul__(self, count: int) -> Resources:
         return Resources({name: amount * count for name, amount in self.items()})
@@ -91,7 +102,7 @@ class Resources(Mapping[str, int]):
 
     def is_zero(self) -> bool:
         """Whether no type has an amount other than 0."""
-        return not any(self.values())
+        return not any(self._amounts.values())
 
 
 NOTHING: Final = Resources()

@@ -23,6 +23,7 @@ from reference.manifests.document import Field
 from reference.manifests.neighbours import neighbours_of
 from reference.manifests.notices import Notices, PlaceOf
 from reference.manifests.pods import Pod
+from reference.manifests.priorities import Priorities
 from reference.manifests.queues import DEFAULT_QUEUE, ROOT
 from reference.manifests.taskgroups import read_policy, read_task_groups
 
@@ -59,10 +60,15 @@ class Workload:
 
 
 def assemble(
-    pods: Iterable[Pod], nodes: Mapping[str, object], queues: QueueTree, notices: Notices, result: Workload
+    pods: Iterable[Pod],
+    nodes: Mapping[str, object],
+    queues: QueueTree,
+    priorities: Priorities,
+    notices: Notices,
+    result: Workload,
 ) -> None:
     """Sorts ``pods``, in file order, into applications and running pods of ``result``. Raises ManifestError."""
-    _Assembly(nodes, queues, notices, result).run(list(pods))
+    _Assembly(nodes, queues, priorities, notices, result).run(list(pods))
 
 
 def refuse_repeats(pods: Iterable[Pod]) -> None:
@@ -91,9 +97,12 @@ def weight_of(stated: Iterable[Field | None]) -> int:
 
 
 class _Assembly:
-    def __init__(self, nodes: Mapping[str, object], queues: QueueTree, notices: Notices, result: Workload) -> None:
+    def __init__(
+        self, nodes: Mapping[str, object], queues: QueueTree, priorities: Priorities, notices: Notices, result: Workload
+    ) -> None:
         self._nodes = nodes
         self._queues = queues
+        self._priorities = priorities
         self._notices = notices
         self._result = result
         self._definitions: dict[tuple[str, str], tuple[TaskGroup, ...]] = {}
@@ -170,7 +179,8 @@ class _Assembly:
         policy = next((p.policy for p in sorted(pods, key=lambda p: p.task_groups is None) if p.policy), None)
         style, timeout = read_policy(policy, self._notices)
         created = min((p.created for p in pods if p.created is not None), default=None)
-        self._notices.place(PlaceOf.GANG, name, next((p for p in pods if p.task_groups is not None), pods[0]).source)
+        originator = next((p for p in pods if p.task_groups is not None), pods[0])
+        self._notices.place(PlaceOf.GANG, name, originator.source)
         application = Application(
             name,
             queue,
@@ -178,8 +188,13 @@ class _Assembly:
             weight=weight_of(pod.weight for pod in pods),
             style=style,
             placeholder_timeout_seconds=timeout,
+            priority=self._priority(originator),  # placeholders are given its class
         )
         self._result.waiting.append(Waiting(created, pods[0].number, application))
+
+    def _priority(self, pod: Pod) -> int:
+        stated = None if pod.spec is None else self._priorities.of(pod.spec)
+        return self._priorities.default if stated is None else stated
 
     def _single(self, name: str, pod: Pod, queue: str) -> None:
         spec = pod.source.need("spec", "the pod's spec")
@@ -187,7 +202,9 @@ class _Assembly:
         group = TaskGroup(
             "pod", 1, request, read_constraints(spec, self._notices), neighbours=neighbours_of(pod, self._notices)
         )
-        application = Application(f"{name}/{pod.name}", queue, (group,), weight=weight_of([pod.weight]))
+        application = Application(
+            f"{name}/{pod.name}", queue, (group,), weight=weight_of([pod.weight]), priority=self._priority(pod)
+        )
         text = "a waiting pod of an application without task groups is taken as an application, a gang of one"
         self._notices.add(pod.source, text, "single")
         self._notices.place(PlaceOf.GANG, application.name, pod.source)

@@ -26,14 +26,12 @@ class LoadResult:
     """What the files say.
 
     ``warnings`` are what was dropped or assumed, in reading order; ``sources`` the files that were read;
-    ``node_sort_policy`` the partition's order of nodes, ``fair`` or ``binpacking``; ``places`` where queues and gangs
-    stand, as far as their files say.
+    ``places`` where queues and gangs stand, as far as their files say.
     """
 
     cluster: Cluster
     warnings: tuple[InputWarning, ...] = ()
     sources: tuple[str, ...] = ()
-    node_sort_policy: str = "fair"
     places: Mapping[tuple[PlaceOf, str], Place] = field(default_factory=dict)
 
 
@@ -60,7 +58,7 @@ def load(
     first = str(files[0][0])
     node_table = choose([t for t in collection.tables if t.is_nodes], "gpu_node", collection.notices)
     pod_table = choose([t for t in collection.tables if not t.is_nodes], "default", collection.notices)
-    cluster, policy = _native(collection) or _assembled(collection, node_table, pod_table, gang_seed, shared_gpus)
+    cluster = _native(collection) or _assembled(collection, node_table, pod_table, gang_seed, shared_gpus)
     if require_nodes and not cluster.nodes:
         raise ManifestError("no node", "at least one Node, such as kubectl get nodes -o yaml prints them", first)
     if require_applications and not cluster.applications:
@@ -70,10 +68,10 @@ def load(
     unread = {t.file for t in collection.tables if t is not node_table and t is not pod_table}
     sources = tuple(str(path) for path, _ in files if str(path) not in unread)
     notices = collection.notices
-    return LoadResult(cluster, notices.result(), sources, policy, notices.places())
+    return LoadResult(cluster, notices.result(), sources, notices.places())
 
 
-def _native(collection: Collection) -> tuple[Cluster, str] | None:
+def _native(collection: Collection) -> Cluster | None:
     if collection.native is None:
         return None
     root, cluster = collection.native
@@ -89,12 +87,12 @@ def _native(collection: Collection) -> tuple[Cluster, str] | None:
     if files:
         raise root.error("it alone: it describes a whole cluster", f"a native cluster beside {files[0]}")
     note_places(root, collection.notices)
-    return cluster, "fair"
+    return cluster
 
 
 def _assembled(
     collection: Collection, node_table: Table | None, pod_table: Table | None, gang_seed: int, shared_gpus: bool
-) -> tuple[Cluster, str]:
+) -> Cluster:
     for node, row in read_nodes(node_table, shared_gpus) if node_table else ():
         collection.add_node(node, row)
     refuse_repeats(collection.pods)
@@ -102,7 +100,7 @@ def _assembled(
     systems = read_systems(collection, workload)
     queues = systems.queues
     pods = [pod for pod in collection.pods if pod.number not in systems.claimed]
-    assemble(pods, collection.nodes, queues.tree, collection.notices, workload)
+    assemble(pods, collection.nodes, queues.tree, systems.priorities, collection.notices, workload)
     applications = workload.applications(collection.notices)
     if pod_table:
         gangs = _gangs(pod_table, queues, gang_seed, shared_gpus, collection)
@@ -113,7 +111,7 @@ def _assembled(
     )
     running = tuple(workload.running)
     cluster = Cluster(tuple(nodes), queues.tree, tuple(applications), running, systems.node_types, systems.topologies)
-    return cluster, queues.node_sort_policy
+    return replace(cluster, node_sort_policy=queues.node_sort_policy)
 
 
 def _gangs(

@@ -2,7 +2,7 @@
 units (thousandths of a core or GPU, bytes, counts), nothing assumed. ``native_write.to_native`` writes it, ``load``
 reads it back to an equal cluster. ::
 
-    {"gangproof": "cluster/v1",
+    {"gangproof": "cluster/v1", "node_sort_policy": "fair",
      "nodes": [{"name": "n1", "capacity": {"vcore": 8000, "memory": 17179869184}, "labels": {"disk": "ssd"},
                 "taints": [{"key": "dedicated", "value": "ml", "effect": "NoSchedule"}],
                 "schedulable": true, "occupied": {"vcore": 100}, "node_type": "big"}],
@@ -61,6 +61,7 @@ from reference.manifests.native_neighbours import read_native_neighbours, read_n
 from reference.manifests.notices import Notices, PlaceOf
 from reference.manifests.quantity import INT64_MAX
 from reference.manifests.queue_parts import only_keys
+from reference.manifests.queues import node_sort_type
 
 FORMAT: Final = "cluster/v1"
 MARK: Final = "gangproof"
@@ -72,7 +73,7 @@ def read_native(root: Field) -> tuple[Cluster, dict[str, Field]]:
 
     Whether names are unique and references resolve is left to ``Cluster.problems``.
     """
-    only_keys(root, MARK, "nodes", "queues", "applications", "running", "node_types", "topologies")
+    only_keys(root, MARK, "nodes", "queues", "applications", "running", "node_types", "topologies", "node_sort_policy")
     version = root.need(MARK, f"{FORMAT!r}")
     if version.value != FORMAT:
         raise version.error(f"{FORMAT!r}, the only format of this file that there is")
@@ -84,6 +85,7 @@ def read_native(root: Field) -> tuple[Cluster, dict[str, Field]]:
         running=tuple(_running(pod) for pod in root.list_of("running")),
         node_types=tuple(_node_type(kind) for kind in root.list_of("node_types")),
         topologies=tuple(_topology(each) for each in root.list_of("topologies")),
+        node_sort_policy=root.optional("node_sort_policy", node_sort_type, "fair"),
     )
     return cluster, dict(zip((node.name for node in cluster.nodes), nodes, strict=True))
 

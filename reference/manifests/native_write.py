@@ -41,6 +41,7 @@ def to_native(cluster: Cluster) -> dict[str, Any]:
         ],
         "node_types": [_node_type_json(kind) for kind in cluster.node_types],
         "topologies": [{"name": each.name, "levels": list(each.levels)} for each in cluster.topologies],
+        "node_sort_policy": cluster.node_sort_policy,
     }
 
 

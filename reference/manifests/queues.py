@@ -86,7 +86,7 @@ def read_queue_config(config: Field, notices: Notices) -> QueueConfig:
     resolver = partition.get("usergroupresolver")
     if resolver:
         only_keys(resolver, "type")
-    return QueueConfig(QueueTree(_build(root, "", "fifo", notices)), _node_sort_policy(partition))
+    return QueueConfig(QueueTree(_build(root, "", "fifo", notices)), _node_sort_policy(partition, notices))
 
 
 def _default_partition(partitions: Field, notices: Notices) -> Field:
@@ -219,19 +219,26 @@ def _build(queue: _Declared, above: str, policy: str, notices: Notices) -> Queue
     )
 
 
-def _node_sort_policy(partition: Field) -> str:
+def node_sort_type(kind: Field) -> str:
+    """The name of a node sort policy. Raises ManifestError for another one."""
+    if kind.string() not in ("fair", "binpacking"):
+        raise kind.error("fair or binpacking")
+    return kind.string()
+
+
+def _node_sort_policy(partition: Field, notices: Notices) -> str:
     policy = partition.get("nodesortpolicy")
     if policy is None:
         return "fair"
     only_keys(policy, "type", "resourceweights")
     kind, weights = policy.get("type"), policy.get("resourceweights")
-    if kind and kind.string() not in ("fair", "binpacking"):
-        raise kind.error("fair or binpacking")
     for _, weight in weights.members() if weights else ():
         number = weight.value
         if isinstance(number, bool) or not isinstance(number, (int, Decimal)) or number < 0:
             raise weight.error("a number, 0 or more")
-    return kind.string() if kind else "fair"
+    if weights is not None:
+        notices.add(weights, "resourceweights are not modelled: vcore and memory weigh the same", "resourceweights")
+    return node_sort_type(kind) if kind else "fair"
 
 
 def _check_preemption(preemption: Field | None, notices: Notices) -> None:

@@ -53,6 +53,7 @@ class Systems:
 
     queues: QueueConfig
     claimed: frozenset[int]
+    priorities: Priorities
     topologies: tuple[Topology, ...] = ()
     node_types: tuple[NodeType, ...] = ()
 
@@ -88,7 +89,7 @@ class _Reader:
         queues = self._ray_clusters(self._pod_groups(self._queues()))
         if c.dump:
             read_dump_applications(c.dump, queues.tree, c.nodes, self.notices, self.gangs.result)
-        return Systems(queues, frozenset(self.claimed), self.topologies)
+        return Systems(queues, frozenset(self.claimed), self.priorities, self.topologies)
 
     def _queues(self) -> QueueConfig:
         c = self.collection

@@ -16,6 +16,7 @@ from reference.cluster.features import Feature, refuse
 from reference.errors import InputError
 from reference.schedulers import kubernetes, volcano, yunikorn
 from reference.schedulers.result import LogEntry, ScheduleResult
+from reference.schedulers.yunikorn.current import batch as current
 
 
 class Scheduler(Protocol):
@@ -25,12 +26,17 @@ class Scheduler(Protocol):
 
 
 POLICIES: Final[Mapping[str, Scheduler]] = MappingProxyType(
-    {"yunikorn": yunikorn.schedule, "volcano": volcano.schedule, "kubernetes": kubernetes.schedule}
+    {
+        "yunikorn": yunikorn.schedule,
+        current.NAME: current.schedule,
+        "volcano": volcano.schedule,
+        "kubernetes": kubernetes.schedule,
+    }
 )
 
 
 KNOWS: Final[Mapping[str, frozenset[Feature]]] = MappingProxyType(
-    {"yunikorn": frozenset(), "volcano": volcano.KNOWS, "kubernetes": kubernetes.KNOWS}
+    {"yunikorn": yunikorn.KNOWS, current.NAME: current.KNOWS, "volcano": volcano.KNOWS, "kubernetes": kubernetes.KNOWS}
 )
 """What each policy knows of a cluster beyond plain gangs."""
 

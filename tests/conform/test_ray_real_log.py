@@ -6,11 +6,8 @@ Skipped where Ray is absent: ``make peer-ray`` installs it apart, or GANGPROOF_R
 
 from __future__ import annotations
 
-import json
-import os
 import random
-import subprocess
-from pathlib import Path
+from collections.abc import Callable
 from typing import Any
 
 import pytest
@@ -21,26 +18,15 @@ from reference.schedulers.ray import AutoscalingConfig
 from reference.schedulers.ray.autoscaler import Loop
 from specs.loading import build_spec
 from specs.ray import Edition
+from specs.ray.binding import release_of, scope_of
 from specs.ray.following import Follower, NoRowLeft
 from specs.ray.log import read
 
-ROOT = Path(__file__).resolve().parents[2]
-PLACES = {Edition.CURRENT: ("GANGPROOF_RAY", "peer-ray"), Edition.SEED: ("GANGPROOF_RAY_SEED", "peer-ray-2.48")}
 SCOPES: dict[Edition, dict[str, Any]] = {
     Edition.CURRENT: {"instances": 3},
     Edition.SEED: {"edition": Edition.SEED, "crash": False, "instances": 3},
 }
 Json = dict[str, Any]
-
-
-def python_of(edition: Edition) -> str:
-    variable, folder = PLACES[edition]
-    python = os.environ.get(variable) or str(ROOT / ".venv" / folder / "bin" / "python")
-    if not Path(python).exists():
-        if variable in os.environ:
-            pytest.fail(f"{variable} is {python!r}, which is not there")
-        pytest.skip("Ray is not installed: make peer-ray")
-    return python
 
 
 def script_of(machine: Machine, chance: random.Random, steps: int) -> Json:
@@ -114,18 +100,12 @@ def script_of(machine: Machine, chance: random.Random, steps: int) -> Json:
 
 
 @pytest.mark.parametrize("edition", list(Edition), ids=lambda edition: edition.value)
-def test_what_ray_logs_is_a_run_of_the_spec(edition: Edition) -> None:
+def test_what_ray_logs_is_a_run_of_the_spec(edition: Edition, ask_ray: Callable[..., list[Json]]) -> None:
     machine = build_spec("ray", SCOPES[edition])
     scripts = [script_of(machine, random.Random(seed), 50) for seed in range(6)]
-    done = subprocess.run(
-        [python_of(edition), str(ROOT / "bench" / "ray_loop_peer.py")],
-        input="".join(json.dumps(each) + "\n" for each in scripts),
-        capture_output=True,
-        text=True,
-        check=True,
-    )
+    answers = ask_ray(release_of(scope_of(machine)).value, "ray_loop_peer.py", scripts)
     told = 0
-    for number, answer in enumerate(map(json.loads, done.stdout.splitlines())):
+    for number, answer in enumerate(answers):
         found = conform(machine, read(machine, answer["log"], "monitor.log"))
         assert found.ending is Ending.CONFORMS, (number, found.divergence)
         told += found.matched

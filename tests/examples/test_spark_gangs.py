@@ -31,7 +31,7 @@ def cluster(loaded: LoadResult) -> Cluster:
 
 def test_the_files_are_read_without_a_remark(loaded: LoadResult) -> None:
     assert loaded.warnings == ()
-    assert loaded.node_sort_policy == "fair"
+    assert loaded.cluster.node_sort_policy == "fair"
     assert [Path(s).name for s in loaded.sources] == ["nodes.yaml", "pods.yaml", "queues.yaml"]
 
 

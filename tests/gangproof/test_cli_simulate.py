@@ -250,7 +250,10 @@ def test_bad_settings_are_told_in_one_line(
 @pytest.mark.parametrize(
     ("arguments", "found"),
     [
-        ([EXAMPLE, "--policy", "lifo"], "'lifo', expected one of yunikorn, volcano, kubernetes, first-fit"),
+        (
+            [EXAMPLE, "--policy", "lifo"],
+            "'lifo', expected one of yunikorn, yunikorn-current, volcano, kubernetes, first-fit",
+        ),
         ([EXAMPLE, "--policy", "first-fit", "--order", "random"], "'random', expected one of fifo, size, density"),
         ([EXAMPLE, "--policy", "yunikorn", "--order", "size"], "order: found size"),
         ([EXAMPLE, "--policy", "volcano", "--order", "size"], "order: found size, expected fifo: Volcano orders"),

@@ -43,7 +43,7 @@ def test_a_kubectl_dump() -> None:
     assert one.occupied == Resources({"vcore": 100, "pods": 1})
     assert [t.effect for t in two.taints] == [TaintEffect.NO_SCHEDULE, TaintEffect.NO_EXECUTE]
     assert (one.schedulable, two.schedulable) == (True, False)
-    assert result.node_sort_policy == "binpacking"
+    assert result.cluster.node_sort_policy == "binpacking"
     assert [(q.name, q.sort_policy) for q in cluster.queues.leaves()] == [
         ("root.batch.gang", SortPolicy.FIFO),
         ("root.batch.inherits", SortPolicy.FAIR),
@@ -74,7 +74,10 @@ def test_a_kubectl_dump() -> None:
     )
     notebook = Resources({"vcore": 1000, "memory": 2**30, "nvidia.com/gpu": 1000, "pods": 1})
     assert cluster.running == (RunningPod("ml/notebook-0", "worker-1", "root.batch.gang", notebook, "notebook"),)
-    assert [w.text for w in result.warnings] == ["an application whose pods have all finished is passed over"]
+    assert [w.text for w in result.warnings] == [
+        "resourceweights are not modelled: vcore and memory weigh the same",
+        "an application whose pods have all finished is passed over",
+    ]
     assert [Path(s).name for s in result.sources] == ["nodes.yaml", "pods.json", "yunikorn-configs.yaml"]
 
 

@@ -127,9 +127,9 @@ def test_cpu_limits_nothing(load_objects: Load) -> None:
 
 
 def test_node_sort_policy(load_objects: Load) -> None:
-    assert read(load_objects, partition("[]")).node_sort_policy == "fair"
+    assert read(load_objects, partition("[]")).cluster.node_sort_policy == "fair"
     text = partition("[]", "  nodesortpolicy: {type: binpacking, resourceweights: {vcore: 2.5, memory: 1}}\n")
-    assert read(load_objects, text).node_sort_policy == "binpacking"
+    assert read(load_objects, text).cluster.node_sort_policy == "binpacking"
 
 
 DROPPED = [

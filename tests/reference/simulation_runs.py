@@ -23,7 +23,7 @@ from reference.simulation.log import lines
 from reference.simulation.ray_autoscaler import RayAutoscaler
 from reference.strategies import clusters
 
-POLICIES = ("yunikorn", "volcano", "kubernetes", "first-fit", "best-fit", "dot-product")
+POLICIES = ("yunikorn", "yunikorn-current", "volcano", "kubernetes", "first-fit", "best-fit", "dot-product")
 LAUNCHED = NodeTypeSettings("small", Resources(vcore=6, memory=6), 2, launch_ms=700)
 
 
@@ -50,7 +50,7 @@ class Case:
 
 def _orders(policy: str) -> st.SearchStrategy[tuple[str, bool]]:
     """What a policy may be told of the order of gangs, and whether one that waits holds up others."""
-    if policy in ("volcano", "kubernetes"):
+    if policy in ("yunikorn-current", "volcano", "kubernetes"):
         return st.just(("fifo", False))
     orders = ("fifo",) if policy == "yunikorn" else ("fifo", "size", "density")
     return st.tuples(st.sampled_from(orders), st.booleans())

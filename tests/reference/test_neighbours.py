@@ -25,7 +25,7 @@ from reference.cluster import (
     SpreadConstraint,
     TaskGroup,
 )
-from reference.cluster.features import Feature, features, reduce_to
+from reference.cluster.features import Feature, features, reduce_to, refuse
 from reference.schedulers import schedule
 from reference.validate import Rule, validate
 
@@ -125,7 +125,7 @@ def test_who_does_not_know_gets_a_smaller_question(feature: Feature, group: Neig
     assert feature not in features(reduced)
     assert any(feature.value in line for line in said)
     with pytest.raises(Exception, match=feature.value):
-        schedule(made, "yunikorn")
+        refuse(made, frozenset({Feature.ELASTIC}), "it")
 
 
 def test_kubernetes_heeds_pods_that_run() -> None:

@@ -112,20 +112,20 @@ def _elastic(name: str, least: int, most: int) -> Application:
 
 
 def apart_from_each_other() -> Cluster:
-    """Two pods that may not share a node, and a first node with room for both."""
+    """Two pods that may not share a rack, and a first rack with room for both."""
     (group,) = gang("a", "root.a", 2).task_groups
     apart = PodAffinityTerm("rack", (Requirement("app", Operator.IN, ("db",)),))
     group = replace(group, neighbours=Neighbours((("app", "db"),), anti_affinity=(apart,)))
-    return Cluster(racks(9, 1, size=1), QUEUE, (replace(gang("a", "root.a", 2), task_groups=(group,)),))
+    return Cluster(racks(9, 9, 1), QUEUE, (replace(gang("a", "root.a", 2), task_groups=(group,)),))
 
 
 def spread_over_zones() -> Cluster:
-    """Four pods, evenly over two zones, of which the first has room for all."""
-    (group,) = gang("a", "root.a", 4).task_groups
+    """Three pods, evenly over two zones, of which the first has room for all."""
+    (group,) = gang("a", "root.a", 3).task_groups
     even = SpreadConstraint("zone", 1, (Requirement("app", Operator.IN, ("web",)),))
     group = replace(group, neighbours=Neighbours((("app", "web"),), spread=(even,)))
     nodes = racks(9, 9, 9, 9, 2, 2)
-    return Cluster(nodes, QUEUE, (replace(gang("a", "root.a", 4), task_groups=(group,)),))
+    return Cluster(nodes, QUEUE, (replace(gang("a", "root.a", 3), task_groups=(group,)),))
 
 
 SHOWN: dict[Feature, Callable[[], Cluster]] = {
@@ -139,7 +139,7 @@ SHOWN: dict[Feature, Callable[[], Cluster]] = {
     Feature.PRIORITY: the_later_is_dearer,
     Feature.SHARES: one_queue_weighs_three,
 }
-KNOWN = [(policy, feature) for policy in BOTH for feature in sorted(KNOWS[policy], key=lambda f: f.name)]
+KNOWN = [(policy, feature) for policy in POLICIES for feature in sorted(KNOWS[policy], key=lambda f: f.name)]
 
 
 @pytest.mark.parametrize(("policy", "feature"), KNOWN)
@@ -160,7 +160,7 @@ def test_a_rule_that_is_not_known_is_refused_and_none_is_claimed_that_no_test_sh
             schedule(SHOWN[feature](), policy)
 
 
-@pytest.mark.parametrize("policy", BOTH)
+@pytest.mark.parametrize("policy", POLICIES)
 @settings(max_examples=30)
 @given(rich_clusters(KNOWS["volcano"] | KNOWS["kubernetes"]))
 def test_the_judge_accepts_what_is_answered(policy: str, question: Cluster) -> None:
@@ -169,7 +169,7 @@ def test_the_judge_accepts_what_is_answered(policy: str, question: Cluster) -> N
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("policy", BOTH)
+@pytest.mark.parametrize("policy", POLICIES)
 @settings(max_examples=1500)
 @given(rich_clusters(KNOWS["volcano"] | KNOWS["kubernetes"]))
 def test_the_judge_accepts_whatever_is_answered(policy: str, question: Cluster) -> None:

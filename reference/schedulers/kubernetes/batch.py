@@ -33,12 +33,9 @@ from reference.schedulers.kubernetes.events import Outcome, Record
 from reference.schedulers.kubernetes.options import Options
 from reference.schedulers.kubernetes.plan import Plan, keys_of, plan_of, pod_spec
 from reference.schedulers.kubernetes.scheduler import Scheduler
+from reference.schedulers.limits import refuse_too_many_pods
 from reference.schedulers.names import group_name, part
 from reference.schedulers.result import ScheduleResult
-
-MOST_PODS = 2_000_000
-"""Each pod is an object of its own here; memory lasts for these."""
-
 
 KNOWS: Final = frozenset(
     {
@@ -58,13 +55,9 @@ pending: see ``_blind``."""
 def schedule(cluster: Cluster, **options: object) -> ScheduleResult:
     """Place the gangs of ``cluster`` by priority, then in the order of submission; ``options`` as in ``Options``.
 
-    Raises InputError for a bad option, and for more than ``MOST_PODS`` pods in all: each is followed on its own.
+    Raises InputError for a bad option, and for too many pods (``reference.schedulers.limits``).
     """
-    pods = sum(group.most for app in cluster.applications for group in app.task_groups)
-    if pods > MOST_PODS:
-        raise InputError(
-            f"{pods:,} pods in all gangs", f"at most {MOST_PODS:,} for a reference scheduler", where="gangs"
-        )
+    refuse_too_many_pods(cluster)
     _check_names(cluster)
     run = _Run(cluster, Options.parse(**options))
     order = sorted(cluster.applications, key=lambda a: (-a.priority, a.submitted, a.name))

@@ -22,11 +22,7 @@ MAX_SCORE = 100
 
 def allows(spec: PodSpec, node: Node) -> bool:
     """Whether the pod's nodeSelector and required node affinity match."""
-    labels, constraints = node.labels, spec.constraints
-    if any(labels.get(key) != value for key, value in constraints.node_selector):
-        return False
-    terms = constraints.affinity_terms
-    return not terms or any(term and all(r.matches(labels) for r in term) for term in terms)
+    return node.why_not_selected(spec.constraints) is None
 
 
 def _chosen(spec: PodSpec, kind: WhenUnsatisfiable) -> list[TopologySpreadConstraint]:

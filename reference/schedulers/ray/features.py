@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import copy
 import json
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from types import MappingProxyType
 from typing import Any, Final
 
@@ -138,10 +138,10 @@ FEATURES: Final[Mapping[str, Without]] = MappingProxyType(
 )
 
 
-def deciding(problem: Json) -> list[str]:
-    """The features without which the decision of 2.60 is another one."""
+def deciding(problem: Json, among: Iterable[str] = FEATURES) -> list[str]:
+    """The features, ``among`` these, without which the decision of 2.60 is another one."""
     decided = _decision(problem)
-    changed = ((name, without(problem, name)) for name in FEATURES)
+    changed = ((name, without(problem, name)) for name in among)
     return [name for name, other in changed if other != problem and _decision(other) != decided]
 
 

@@ -10,7 +10,7 @@ import enum
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 
-from reference.cluster import ANYWHERE, NOTHING, PODS, Constraints, Resources
+from reference.cluster import ALONE, ANYWHERE, NOTHING, PODS, Constraints, Neighbours, Resources
 from reference.schedulers.volcano.amounts import Amounts, change
 
 ROOT = "root"
@@ -71,6 +71,7 @@ class TaskSpec:
     preemptable: bool = True
     preempts: bool = True
     critical: bool = False
+    neighbours: Neighbours = ALONE
 
 
 @dataclass(frozen=True, slots=True)

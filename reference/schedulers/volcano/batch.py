@@ -11,16 +11,15 @@ from reference.cluster import PODS, Application, Assignment, Cluster, Placement,
 from reference.cluster import Queue as ClusterQueue
 from reference.cluster.features import Feature
 from reference.errors import InputError, one_line
+from reference.schedulers.limits import refuse_too_many_pods
 from reference.schedulers.names import part
+from reference.schedulers.neighbourhood import with_lasting_company
 from reference.schedulers.result import ScheduleResult
 from reference.schedulers.volcano.api import ROOT, Job, JobSpec, PodGroupPhase, Queue, TaskSpec, TaskStatus
 from reference.schedulers.volcano.gangs import job_of, network_of, why_inexpressible
 from reference.schedulers.volcano.options import Options
 from reference.schedulers.volcano.scheduler import Record, Scheduler
 from reference.schedulers.volcano.statement import Step, StepKind
-
-MOST_PODS = 2_000_000
-"""Each pod is an object of its own here; memory lasts for these."""
 
 KNOWS: Final = frozenset(
     {
@@ -30,6 +29,8 @@ KNOWS: Final = frozenset(
         Feature.MIN_MEMBERS,
         Feature.PRIORITY,
         Feature.SHARES,
+        Feature.POD_AFFINITY,
+        Feature.SPREAD,
     }
 )
 """What of a cluster is read beyond plain gangs."""
@@ -44,15 +45,15 @@ def schedule(cluster: Cluster, **options: object) -> ScheduleResult:
     is pending, and why. Queues are Volcano's: maximum is capability, guaranteed is guarantee, deserved or else
     guaranteed is what a queue deserves. Weights count where the plugin ``proportion`` is taken: where queues have
     some, and nothing that only ``capacity`` knows. Sessions are enqueue, allocate, backfill; nothing ends in between.
-    Raises InputError for a bad option, for queues that a plugin cannot express, and for more than ``MOST_PODS`` pods:
-    each is followed on its own.
+    Raises InputError for a bad option, for queues that a plugin cannot express, and for too many pods
+    (``reference.schedulers.limits``).
     """
     chosen = Options.parse(options)
-    pods = sum(group.most for app in cluster.applications for group in app.task_groups)
-    if pods > MOST_PODS:
-        raise InputError(
-            f"{pods:,} pods in all gangs", f"at most {MOST_PODS:,} for a reference scheduler", where="gangs"
-        )
+    refuse_too_many_pods(cluster)
+    return with_lasting_company(cluster, lambda asked: _run(asked, chosen))
+
+
+def _run(cluster: Cluster, chosen: Options) -> tuple[ScheduleResult, dict[str, str]]:
     plugin = chosen.queues or plugin_for(cluster.queues)
     queues = queues_of(cluster.queues, plugin)
     log: list[Step] = []
@@ -72,7 +73,10 @@ def schedule(cluster: Cluster, **options: object) -> ScheduleResult:
     scheduler = Scheduler(chosen.configuration(plugin), cluster.nodes, queues, network.hyper_nodes, beside)
     for name, queue in running.items():
         pods_there = [pod for pod in cluster.running if queue_of(pod.queue) == queue]
-        tasks = tuple(TaskSpec(_running_name(pod), pod.resources, preemptable=False) for pod in pods_there)
+        tasks = tuple(
+            TaskSpec(_running_name(pod), pod.resources, preemptable=False, neighbours=pod.neighbours)
+            for pod in pods_there
+        )
         spec = JobSpec(name, queue, 0, tasks, phase=PodGroupPhase.RUNNING)
         _taken(scheduler.add_job(spec, {_running_name(pod): pod.node for pod in pods_there}))
     refused: dict[str, str] = {}
@@ -85,12 +89,16 @@ def schedule(cluster: Cluster, **options: object) -> ScheduleResult:
             _taken(scheduler.add_job(job_of(app, queue, network)))
         else:
             refused[app.name] = f"Volcano cannot say: {reason}"
+    had_nodes: set[str] = set()
     while True:
         record = scheduler.run_session()
         log += [step for step in record.steps if step.kind in _TOLD]
+        had_nodes.update(step.job for step in record.steps if step.kind in (StepKind.COMMIT, StepKind.BACKFILL))
         if not record.bound:
             break
-    return ScheduleResult("volcano", _placement(cluster, scheduler, refused), tuple(log))
+    placement = _placement(cluster, scheduler, refused)
+    partial = {name: why for name, why in placement.pending.items() if name in had_nodes}
+    return ScheduleResult("volcano", placement, tuple(log)), partial
 
 
 def _taken(record: Record) -> None:

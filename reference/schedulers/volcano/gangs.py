@@ -110,7 +110,8 @@ def _tasks(app: Application) -> Iterator[TaskSpec]:
     least = [(group, i) for group in app.task_groups for i in range(group.min_member)]
     more = [(group, i) for group in app.task_groups for i in range(group.min_member, group.most)]
     for group, i in (*least, *more):
-        yield TaskSpec(pod_name(app.name, group.name, i), group.min_resource, group.name, group.constraints)
+        name = pod_name(app.name, group.name, i)
+        yield TaskSpec(name, group.min_resource, group.name, group.constraints, neighbours=group.neighbours)
 
 
 def _named(cluster: Cluster) -> Iterator[Keys]:

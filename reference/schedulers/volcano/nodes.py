@@ -6,6 +6,7 @@ import sys
 from collections.abc import Mapping
 
 from reference.cluster import PODS, Node
+from reference.schedulers.neighbourhood import Neighbourhood
 from reference.schedulers.volcano.amounts import Amounts, change
 from reference.schedulers.volcano.api import Task, TaskStatus
 
@@ -14,11 +15,14 @@ class NodeInfo:
     """Idle, releasing and pipelined amounts, and the tasks that cause them.
 
     A node that does not list ``pods`` does not limit them. What pods hold that no queue accounts for is not idle.
+    ``around`` is told of the node and of its tasks, those that are promised it or run down too.
     """
 
-    __slots__ = ("_amounts", "allocatable", "idle", "name", "node", "pipelined", "releasing", "tasks")
+    __slots__ = ("_amounts", "_around", "allocatable", "idle", "name", "node", "pipelined", "releasing", "tasks")
 
-    def __init__(self, node: Node, held: Mapping[str, int]) -> None:
+    def __init__(self, node: Node, held: Mapping[str, int], around: Neighbourhood) -> None:
+        self._around = around
+        around.nodes[node.name] = node
         self.node, self.name = node, node.name
         self.allocatable: Amounts = dict(node.capacity)
         self.idle: Amounts = dict(node.available)
@@ -76,6 +80,8 @@ class NodeInfo:
 
     def _change(self, task: Task, sign: int) -> None:
         self._amounts = None
+        if task.status is not TaskStatus.SUCCEEDED:
+            self._around.change(self.name, task.spec.neighbours, sign)
         if task.status is TaskStatus.PIPELINED:
             _count(self.pipelined, task.resreq, sign)
             return

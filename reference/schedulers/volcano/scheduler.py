@@ -14,6 +14,7 @@ from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass, replace
 
 from reference.cluster import Node, Resources, RunningPod
+from reference.schedulers.neighbourhood import Neighbourhood
 from reference.schedulers.volcano.actions import ACTIONS
 from reference.schedulers.volcano.amounts import Amounts, change
 from reference.schedulers.volcano.api import ROOT, HyperNode, Job, JobSpec, Queue, Task, TaskSpec, TaskStatus
@@ -93,10 +94,12 @@ class Scheduler:
         self._given_hyper_nodes = tuple(hyper_nodes)
         self._numbers = itertools.count()
         self._held: dict[str, Resources] = {}
+        self._around = Neighbourhood()
         for pod in running:
+            self._around.change(pod.node, pod.neighbours, 1)
             self._held[pod.node] = self._held.get(pod.node, Resources()) + pod.resources
         self.nodes: dict[str, NodeInfo] = {}
-        self._set_nodes({n.name: NodeInfo(n, self._held.get(n.name, {})) for n in nodes})
+        self._set_nodes({n.name: NodeInfo(n, self._held.get(n.name, {}), self._around) for n in nodes})
         for queue in queues:
             self.add_queue(queue)
 
@@ -106,7 +109,7 @@ class Scheduler:
         """A node joins, empty; one that is there already is not changed by this."""
         if node.name in self.nodes:
             return Record(EventName.ADD_NODE, node.name, "the node is there already")
-        self._set_nodes({**self.nodes, node.name: NodeInfo(node, {})})
+        self._set_nodes({**self.nodes, node.name: NodeInfo(node, {}, self._around)})
         return Record(EventName.ADD_NODE, node.name)
 
     def remove_node(self, name: str) -> Record:
@@ -118,6 +121,7 @@ class Scheduler:
         lost = sorted(node.tasks)
         for task in [node.tasks[task_name] for task_name in lost]:
             self._make_anew(task)
+        self._around.remove_node(name)
         self._set_nodes({n: info for n, info in self.nodes.items() if n != name})
         return Record(EventName.REMOVE_NODE, name, evicted=tuple(lost))
 
@@ -283,6 +287,7 @@ class Scheduler:
             note,
             self._total,
             self.ties,
+            self._around,
         )
 
     def held(self, node: str) -> Resources:

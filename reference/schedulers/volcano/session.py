@@ -8,9 +8,10 @@ count is counted anew in each session.
 from __future__ import annotations
 
 import functools
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from fractions import Fraction
 
+from reference.schedulers.neighbourhood import Filter, Neighbourhood
 from reference.schedulers.volcano.api import Job, PodGroupPhase, Queue, Task, TaskStatus, TopologyMode
 from reference.schedulers.volcano.hypernodes import HyperNodes
 from reference.schedulers.volcano.index import NodeIndex, Rank
@@ -40,13 +41,14 @@ class Session:
         note: Callable[[Step], None],
         total: Mapping[str, int],
         ties: Ties,
+        around: Neighbourhood,
     ) -> None:
         self.configuration, self.queues, self.nodes = configuration, queues, nodes
         self.jobs = {name: job for name, job in jobs.items() if job.queue in queues}
         self.hyper_nodes, self._index = hyper_nodes, index
         self._weights = dict(weights)
         self._failing_binds, self._note = failing_binds, note
-        self._ties = ties
+        self._ties, self._around = ties, around
         self.action = ""
         self.total = total
         self.touched: dict[str, Task] = {}
@@ -258,6 +260,10 @@ class Session:
         short = node.short_of(task.resreq)
         return f"insufficient {short}" if short else self.why_never(task, node)
 
+    def pre_predicate(self, task: Task) -> Filter | None:
+        """What other pods allow the task as they are placed now; None where they do not matter."""
+        return self._around.filter(task.spec.neighbours, task.spec.constraints) if self._predicates else None
+
     def score(self, task: Task, node: NodeInfo) -> int:
         score = 0
         for plugin in self._node_order:
@@ -267,6 +273,11 @@ class Session:
     def admits(self, task: Task, node: NodeInfo) -> bool:
         """Whether the task may run on the node at all; that does not change while the node is there."""
         return self.why_never(task, node) is None
+
+    def admitting(self, task: Task, nodes: Iterable[NodeInfo]) -> list[NodeInfo]:
+        """Those that admit the task, and that other pods leave open to it now."""
+        others = self.pre_predicate(task)
+        return [node for node in nodes if self.admits(task, node) and not (others and others.why_not(node.node))]
 
     def rank(self, task: Task, node: NodeInfo) -> Rank | None:
         """What a node that admits the task is to it: None without room; room now before room to come, then score."""
@@ -280,14 +291,14 @@ class Session:
 
     def best(self, task: Task) -> NodeInfo | None:
         """The best of all nodes, or None."""
-        if self.configuration.index:
+        if self.configuration.index and self.pre_predicate(task) is None:
             return self._index.best(task, self.admits, self.rank)
         return self.best_of(task, list(self.nodes.values()), "")
 
     def best_of(self, task: Task, nodes: Sequence[NodeInfo], near: str) -> NodeInfo | None:
         """The rule: with room now before room to come, the highest score, the first by name. ``near``: the HyperNode in
         which the job's other tasks are, for one that has a topology."""
-        admitting = [node for node in nodes if self.admits(task, node)]
+        admitting = self.admitting(task, nodes)
         ranks = [(rank, node) for node in admitting if (rank := self.rank(task, node)) is not None]
         if not ranks:
             return None

@@ -3,7 +3,7 @@
 Start reading at ``core.py`` (events), then ``state.py`` (what an application is) and ``cycle.py`` (who is next).
 """
 
-from reference.schedulers.yunikorn.batch import schedule
+from reference.schedulers.yunikorn.batch import KNOWS, schedule
 from reference.schedulers.yunikorn.books import NotEnabledError
 from reference.schedulers.yunikorn.core import Core
 from reference.schedulers.yunikorn.enabled import Environment, Timers
@@ -13,6 +13,7 @@ from reference.schedulers.yunikorn.state import Allocation, ApplicationState, As
 
 __all__ = [
     "CORE_DECIDES",
+    "KNOWS",
     "Allocation",
     "ApplicationState",
     "Ask",

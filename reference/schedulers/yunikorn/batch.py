@@ -10,7 +10,10 @@ from collections import Counter
 from collections.abc import Iterator
 
 from reference.cluster import Assignment, Cluster, Placement
-from reference.errors import InputError, one_line
+from reference.cluster.features import Feature
+from reference.errors import one_line
+from reference.schedulers.limits import refuse_too_many_pods
+from reference.schedulers.neighbourhood import with_lasting_company
 from reference.schedulers.result import ScheduleResult
 from reference.schedulers.yunikorn.core import Core
 from reference.schedulers.yunikorn.events import EventName, Record
@@ -18,8 +21,8 @@ from reference.schedulers.yunikorn.options import Options
 from reference.schedulers.yunikorn.reasons import why_pending, why_timed_out
 from reference.schedulers.yunikorn.state import ApplicationState, TrackedApplication
 
-MOST_PODS = 2_000_000
-"""Each pod is an object of its own here; memory lasts for these."""
+KNOWS = frozenset({Feature.POD_AFFINITY, Feature.SPREAD})
+"""What of a cluster is read beyond plain gangs."""
 
 
 def schedule(cluster: Cluster, **options: object) -> ScheduleResult:
@@ -28,14 +31,14 @@ def schedule(cluster: Cluster, **options: object) -> ScheduleResult:
     A gang that is reserved whole has its placeholders replaced by real pods and is admitted. When no cycle can do
     anything, the half-reserved gang that began first times out; the room it frees goes to those behind it.
 
-    Raises InputError for a bad option, and for more than ``MOST_PODS`` pods in all: each is followed on its own.
+    Raises InputError for a bad option, and for too many pods (``reference.schedulers.limits``).
     """
-    pods = sum(app.members for app in cluster.applications)
-    if pods > MOST_PODS:
-        raise InputError(
-            f"{pods:,} pods in all gangs", f"at most {MOST_PODS:,} for a reference scheduler", where="gangs"
-        )
-    core = Core(cluster, Options.parse(**{"strict": False, **options}))
+    refuse_too_many_pods(cluster)
+    chosen = Options.of(cluster, options)
+    return with_lasting_company(cluster, lambda asked: _place(Core(asked, chosen)))
+
+
+def _place(core: Core) -> tuple[ScheduleResult, dict[str, str]]:
     log = list(_run(core))
     admitted = {name for name, app in core.applications.items() if app.state is ApplicationState.RUNNING}
     cells = Counter(
@@ -47,7 +50,8 @@ def schedule(cluster: Cluster, **options: object) -> ScheduleResult:
         if name not in admitted
     }
     assignments = tuple(Assignment(*cell, count) for cell, count in sorted(cells.items()))
-    return ScheduleResult("yunikorn", Placement(assignments, tuple(sorted(admitted)), pending), tuple(log))
+    killed = {name: why for name, why in pending.items() if core.applications[name].state is ApplicationState.KILLED}
+    return ScheduleResult("yunikorn", Placement(assignments, tuple(sorted(admitted)), pending), tuple(log)), killed
 
 
 def _run(core: Core) -> Iterator[Record]:

@@ -86,9 +86,10 @@ class Books:
         if node:
             require(node in self.nodes.index, f"no node is named {node!r}")
             fits = self.nodes.fits(node, ask.resources, ask.constraints)
+            fits = fits and self.nodes.suits(node, ask.constraints, ask.neighbours)
             require(fits, f"{node!r} cannot take a pod of {app.name!r}")
             return node
-        first = self.nodes.first(ask.resources, ask.constraints)
+        first = self.nodes.first(ask.resources, ask.constraints, ask.neighbours)
         if first is None:
             raise NotEnabledError(f"no node can take a pod of {app.name!r}")
         return first
@@ -96,7 +97,8 @@ class Books:
     def _hold(self, app: TrackedApplication, pod: Allocation) -> None:
         """``pod`` now runs: in application, node and queues."""
         (app.placeholders if pod.placeholder else app.reals)[pod.key] = pod
-        self.nodes.take(pod.node, pod.resources)
+        if self.nodes.take(pod.node, pod.resources, pod.neighbours):
+            self.epoch += 1
         self.queues.take(app.leaf, pod.resources)
         if not app.counted:
             app.counted = True
@@ -104,7 +106,9 @@ class Books:
 
     def _run(self, app: TrackedApplication, ask: Ask, node: str) -> None:
         """A real pod starts; its application runs."""
-        self._hold(app, Allocation(ask.key, ask.task_group, node, ask.resources, False, ask.constraints))
+        self._hold(
+            app, Allocation(ask.key, ask.task_group, node, ask.resources, False, ask.constraints, ask.neighbours)
+        )
         app.state = ApplicationState.RUNNING
         self._has_started(app)
 
@@ -113,7 +117,7 @@ class Books:
         del (app.placeholders if pod.placeholder else app.reals)[pod.key]
         if pod.placeholder:
             self.times_released[pod.key] += 1
-        self.nodes.give(pod.node, pod.resources)
+        self.nodes.give(pod.node, pod.resources, pod.neighbours)
         self.queues.give(app.leaf, pod.resources)
         self.epoch += 1
 

@@ -120,7 +120,9 @@ class Core(Books):
         require(1 <= number <= left, f"{name!r} may ask for 1 to {left} more placeholders of {group!r}, not {number}")
         for _ in range(number):
             key = next(self._keys)
-            app.placeholder_asks[key] = Ask(key, group, task_group.pod_resource, task_group.constraints)
+            app.placeholder_asks[key] = Ask(
+                key, group, task_group.pod_resource, task_group.constraints, task_group.neighbours
+            )
         counts.asked += number
         before, app.state = app.state, ApplicationState.ACCEPTED
         self.queues.leaf(app.leaf).cursor = 0  # it may have been passed over while it was New
@@ -141,7 +143,7 @@ class Core(Books):
         key = next(self._keys)
         if resources is None:
             member = self._group(app, group)
-            app.real_asks[key] = Ask(key, group, member.pod_resource, member.constraints)
+            app.real_asks[key] = Ask(key, group, member.pod_resource, member.constraints, member.neighbours)
         else:
             app.real_asks[key] = Ask(key, group, resources, constraints)
         if group in app.groups:
@@ -169,7 +171,7 @@ class Core(Books):
         owed, started = app.owed(), app.begun
         app.groups[group].allocated += 1
         app.reserved = app.reserved + ask.resources
-        self._hold(app, Allocation(ask.key, group, node, ask.resources, True, ask.constraints))
+        self._hold(app, Allocation(ask.key, group, node, ask.resources, True, ask.constraints, ask.neighbours))
         self._count_reserved(app, owed, started)
         return Record(
             Event(EventName.ALLOCATE_PLACEHOLDER, name, group, node, ask.key), before=app.state, after=app.state
@@ -245,19 +247,20 @@ class Core(Books):
         else:
             counts.replaced += 1
             outcome, node = self._place_parked(app, parked, placeholder.node)
-            if outcome is Outcome.SAME_NODE and parked.resources == placeholder.resources:
-                self.epoch = epoch  # nothing was given back
+            if outcome is Outcome.SAME_NODE and parked.resources == placeholder.resources and self.epoch == epoch + 1:
+                self.epoch = epoch  # nothing was given back, and no pod waited for this one
         self._settle(app)
         event = Event(EventName.CONFIRM_RELEASE, name, placeholder.task_group, placeholder.node, key)
         return Record(event, outcome, before, app.state, to_node=node)
 
     def _place_parked(self, app: TrackedApplication, ask: Ask, same: str) -> tuple[Outcome, str]:
-        """Steps 4-6 of the replacement, the placeholder being gone."""
+        """Steps 4-6 of the replacement, the placeholder being gone. Rules between pods were asked for the placeholder,
+        and are not asked again on its node."""
         if self.queues.fits(app.leaf, ask.resources):
             if self.nodes.fits(same, ask.resources, ask.constraints):
                 self._run(app, ask, same)
                 return Outcome.SAME_NODE, same
-            other = self.nodes.first(ask.resources, ask.constraints)
+            other = self.nodes.first(ask.resources, ask.constraints, ask.neighbours)
             if other is not None:
                 self._run(app, ask, other)
                 return Outcome.OTHER_NODE, other

@@ -47,7 +47,7 @@ def all_decisions(core: Core) -> Iterator[Event]:
             if is_in_turn(core, app) and stopped_by_gate(core, app) is None and not _too_many(core, app):
                 for ask in _first_of_each_group(app.placeholder_asks.values()):
                     if core.queues.fits(leaf.name, ask.resources):
-                        for node in core.nodes.choices(ask.resources, ask.constraints):
+                        for node in core.nodes.choices(ask.resources, ask.constraints, ask.neighbours):
                             yield Event(EventName.ALLOCATE_PLACEHOLDER, app.name, ask.task_group, node)
         for app in leaf.placing:
             yield from replacements(core, app)
@@ -131,7 +131,7 @@ def placeholder_allocation(core: Core, app: TrackedApplication) -> Event | None:
         return None
     for ask in _first_of_each_group(app.placeholder_asks.values()):
         if core.queues.fits(app.leaf, ask.resources):
-            node = core.nodes.first(ask.resources, ask.constraints)
+            node = core.nodes.first(ask.resources, ask.constraints, ask.neighbours)
             if node is not None:
                 return Event(EventName.ALLOCATE_PLACEHOLDER, app.name, ask.task_group, node)
     return None
@@ -152,7 +152,7 @@ def real_allocations(core: Core, app: TrackedApplication) -> Iterator[Event]:
         return
     for ask in _first_of_each_kind(app.real_asks.values()):
         if next(unmarked(app, ask.task_group), None) is None and core.queues.fits(app.leaf, ask.resources):
-            for node in core.nodes.choices(ask.resources, ask.constraints):
+            for node in core.nodes.choices(ask.resources, ask.constraints, ask.neighbours):
                 yield Event(EventName.ALLOCATE_REAL, app.name, ask.task_group, node, ask.key)
 
 

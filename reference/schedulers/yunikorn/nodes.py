@@ -8,12 +8,16 @@ YuniKorn computes the score in floats; here it is an exact fraction.
 from __future__ import annotations
 
 import bisect
+import itertools
+import math
 from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import replace
 from fractions import Fraction
 
-from reference.cluster import MEMORY, PODS, VCORE, Constraints, Node, Resources, RunningPod
+from reference.cluster import ALONE, MEMORY, PODS, VCORE, Constraints, Neighbours, Node, Resources, RunningPod
+from reference.cluster.neighbours import Selector
+from reference.schedulers.neighbourhood import Neighbourhood, company, selects
 from reference.schedulers.yunikorn.options import NodeOrder
 
 Pod = tuple[Resources, Constraints]
@@ -52,11 +56,15 @@ class Nodes:
         # them had been: room only shrinks else, so only the nodes after those need a second look
         self._given: list[str] = []
         self._no_room: dict[Pod, int] = {}
+        self._least_lacking: dict[Resources, str | None] = {}
+        self.around = Neighbourhood()
+        self._awaited: set[Selector] = set()
         for node in nodes:
             self._enter(node)
         self._closed_at_start = frozenset(self.cordoned)
         for pod in running:
             self._change(self.index[pod.node], pod.resources, -1)
+            self.around.change(pod.node, pod.neighbours, 1)
         self._scores = [self._score(i) for i in range(len(self.nodes))]
         self._sorted = sorted(self._scores)
 
@@ -64,6 +72,7 @@ class Nodes:
         """A node at the end of the tables, not in the order yet."""
         i = self.index[node.name] = len(self.nodes)
         self.nodes.append(replace(node, schedulable=True))
+        self.around.nodes[node.name] = self.nodes[i]
         self._free.append(dict(node.available))
         self._lists_pods.append(PODS in node.capacity)
         if not node.schedulable:
@@ -78,12 +87,15 @@ class Nodes:
         self._scores.append(self._score(i))
         bisect.insort(self._sorted, self._scores[i])
         self._allowed.clear()
+        self._least_lacking.clear()
         self._refusals.clear()
         self._no_room.clear()
 
     def remove(self, node: str) -> Node:
         """A node is gone, with what it has; its place in the tables stays empty."""
         i = self.index.pop(node)
+        self.around.remove_node(node)
+        self._least_lacking.clear()
         del self._sorted[bisect.bisect_left(self._sorted, self._scores[i])]
         self.cordoned.discard(node)
         return self.nodes[i]
@@ -100,10 +112,6 @@ class Nodes:
         """All that ``node`` has."""
         return self.nodes[self.index[node]].capacity
 
-    def in_order(self) -> Iterator[str]:
-        """All nodes, in the order in which they are tried."""
-        return (self.nodes[score[-1]].name for score in self._sorted)
-
     def admits(self, node: str, constraints: Constraints) -> bool:
         """Whether a pod may run on ``node``, room aside."""
         return self._admits(constraints)[self.index[node]]
@@ -113,8 +121,31 @@ class Nodes:
         i = self.index[node]
         return self._admits(constraints)[i] and self._has_room(i, self._wanted(resources))
 
-    def choices(self, resources: Resources, constraints: Constraints) -> Iterator[str]:
+    def suits(self, node: str, constraints: Constraints, neighbours: Neighbours) -> bool:
+        """Whether the pods that are placed now let a pod go to ``node``."""
+        others = self.around.filter(neighbours, constraints)
+        return others is None or others.why_not(self.around.nodes[node]) is None
+
+    def choices(self, resources: Resources, constraints: Constraints, neighbours: Neighbours = ALONE) -> Iterator[str]:
         """The nodes that can take a pod now, in the order in which they are tried."""
+        pod = (resources, constraints)
+        roomy = self._with_room(*pod)
+        first = next(roomy, None) if self._may_have_room(pod) else None
+        if first is None:
+            self._no_room[pod] = len(self._given)
+            return
+        others = self.around.filter(neighbours, constraints)
+        for node in itertools.chain((first,), roomy):
+            if others is None or others.why_not(self.around.nodes[node]) is None:
+                yield node
+        self._awaited.update(company(neighbours))
+
+    def _may_have_room(self, pod: Pod) -> bool:
+        """False where no node had room for it, and none has that was given something back since."""
+        looked = self._no_room.pop(pod, None)
+        return looked is None or any(n in self.index and self.fits(n, *pod) for n in set(self._given[looked:]))
+
+    def _with_room(self, resources: Resources, constraints: Constraints) -> Iterator[str]:
         allowed, wants, frees, lists = self._admits(constraints), self._wanted(resources), self._free, self._lists_pods
         for score in self._sorted:
             i = score[-1]
@@ -126,27 +157,42 @@ class Nodes:
                 else:
                     yield self.nodes[i].name
 
-    def first(self, resources: Resources, constraints: Constraints) -> str | None:
+    def first(self, resources: Resources, constraints: Constraints, neighbours: Neighbours = ALONE) -> str | None:
         """The node that a pod goes to now, or None."""
-        pod = (resources, constraints)
-        looked = self._no_room.get(pod)
-        if looked is None or any(
-            node in self.index and self.fits(node, *pod) for node in dict.fromkeys(self._given[looked:])
-        ):
-            found = next(self.choices(resources, constraints), None)
-            if found is not None:
-                self._no_room.pop(pod, None)
-                return found
-        self._no_room[pod] = len(self._given)
-        return None
+        return next(self.choices(resources, constraints, neighbours), None)
 
-    def take(self, node: str, resources: Resources) -> None:
-        """A pod of ``resources`` now runs on ``node``."""
+    def least_lacking(self, resources: Resources) -> str | None:
+        """Of the open nodes that could hold a pod if they were empty, the first that lacks least of it (FitInScore):
+        for each type the part that is missing. Upstream adds floats; here parts have one denominator."""
+        if resources not in self._least_lacking:
+            wants = self._wanted(resources)
+            whole = math.prod(amount for _, amount in wants[True])
+            lacking: dict[str, int] = {}
+            for score in self._sorted:
+                node, free, part = self.nodes[score[-1]], self._free[score[-1]], 0
+                for name, amount in wants[self._lists_pods[score[-1]]]:
+                    missing = amount - free.get(name, 0)
+                    if missing > 0:
+                        if amount > node.capacity.amount(name):
+                            break
+                        part += whole // amount * min(missing, amount)
+                else:
+                    if node.name not in self.cordoned:
+                        lacking[node.name] = part
+            self._least_lacking[resources] = min(lacking, key=lacking.__getitem__, default=None)
+        return self._least_lacking[resources]
+
+    def take(self, node: str, resources: Resources, neighbours: Neighbours = ALONE) -> bool:
+        """A pod now runs on ``node``. True where that may open a node to a pod that has found none."""
         i = self.index[node]
         self._change(i, resources, -1)
         self._sort_again(i)
+        self.around.change(node, neighbours, 1)
+        met = {selector for selector in self._awaited if selects(selector, neighbours)}
+        self._awaited -= met
+        return bool(met)
 
-    def give(self, node: str, resources: Resources) -> None:
+    def give(self, node: str, resources: Resources, neighbours: Neighbours = ALONE) -> None:
         """A pod of ``resources`` has left ``node``; on one that is gone this changes nothing."""
         i = self.index.get(node)
         if i is None:
@@ -154,16 +200,19 @@ class Nodes:
         self._change(i, resources, 1)
         self._sort_again(i)
         self._given.append(node)
+        self.around.change(node, neighbours, -1)
 
     def cordon(self, node: str) -> None:
         """``node`` takes no new pods; those on it stay."""
         self.cordoned.add(node)
         self._allowed.clear()
+        self._least_lacking.clear()
 
     def uncordon(self, node: str) -> None:
         """``node`` takes pods again."""
         self.cordoned.discard(node)
         self._allowed.clear()
+        self._least_lacking.clear()
         self._no_room.clear()
 
     def why_not(self, node: str, resources: Resources, constraints: Constraints) -> str | None:
@@ -178,12 +227,15 @@ class Nodes:
         short = next((name for name, amount in wants if amount > self._free[i].get(name, 0)), None)
         return None if short is None else f"not enough {short}"
 
-    def why_none(self, resources: Resources, constraints: Constraints) -> Counter[str | None]:
+    def why_none(
+        self, resources: Resources, constraints: Constraints, neighbours: Neighbours = ALONE
+    ) -> Counter[str | None]:
         """How many nodes keep a pod off for each reason (``why_not``); None counts those that could take it."""
         refusals = self._refusals.get(constraints)
         if refusals is None:
             refusals = self._refusals[constraints] = [node.why_not(constraints) for node in self.nodes]
         wants = self._wanted(resources)
+        others = self.around.filter(neighbours, constraints)
         counts: Counter[str | None] = Counter()
         for node, i in self.index.items():
             reason = "node is cordoned" if node in self.cordoned else refusals[i]
@@ -193,6 +245,8 @@ class Nodes:
                     if amount > free.get(name, 0):
                         reason = f"not enough {name}"
                         break
+            if reason is None and others is not None:
+                reason = others.why_not(self.nodes[i])
             counts[reason] += 1
         return counts
 
@@ -237,6 +291,7 @@ class Nodes:
         return (parts[0] / parts[1], exact, node.name if self._ties_by_name else "", i)
 
     def _sort_again(self, i: int) -> None:
+        self._least_lacking.clear()
         place = bisect.bisect_left(self._sorted, self._scores[i])
         if place == len(self._sorted) or self._sorted[place] != self._scores[i]:
             return  # the node is gone

@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 import enum
+from collections.abc import Mapping
 from dataclasses import dataclass, fields
 from typing import Self
 
-from reference.cluster import SortPolicy
+from reference.cluster import Cluster, SortPolicy
 from reference.errors import InputError
 
 
@@ -45,6 +46,11 @@ class Options:
     gate: Gate = Gate.FITS
     node_order: NodeOrder = NodeOrder.FAIR
     strict: bool = True
+
+    @classmethod
+    def of(cls, cluster: Cluster, given: Mapping[str, object]) -> Self:
+        """For a run over ``cluster``: its node sort policy, and not ``strict``, unless ``given`` says otherwise."""
+        return cls.parse(**{"strict": False, "node_order": cluster.node_sort_policy, **given})
 
     @classmethod
     def parse(cls, **given: object) -> Self:

@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from typing import TYPE_CHECKING
 
 from reference.cluster import Application, SortPolicy
 from reference.schedulers.amounts import show
 from reference.schedulers.yunikorn import cycle
 from reference.schedulers.yunikorn.queues import Shortage
-from reference.schedulers.yunikorn.state import ApplicationState, Ask, TrackedApplication
+from reference.schedulers.yunikorn.state import ApplicationState, TrackedApplication
 
 if TYPE_CHECKING:
     from reference.schedulers.yunikorn.books import Books
@@ -58,17 +59,20 @@ def _why_no_placeholder(core: Core, app: TrackedApplication) -> str:
         return "no placeholder ask is pending"
     shortage = core.queues.shortage(app.leaf, ask.resources)
     if shortage is not None:
-        return f"one more pod of {ask.task_group} exceeds the quota of queue {_over(shortage)}"
-    return _why_no_node(core, ask)
+        return why_no_quota(ask.task_group, shortage)
+    return why_no_node(ask.task_group, core.nodes.why_none(ask.resources, ask.constraints, ask.neighbours))
 
 
-def _why_no_node(core: Core, ask: Ask) -> str:
+def why_no_quota(group: str, shortage: Shortage) -> str:
+    """Which quota has no room for a pod of the task group."""
+    return f"one more pod of {group} exceeds the quota of queue {_over(shortage)}"
+
+
+def why_no_node(group: str, reasons: Counter[str | None]) -> str:
     """What nodes lack, counted: ``0 of 3 nodes can take a pod of workers: 2 not enough vcore, 1 node is cordoned``."""
-    reasons = core.nodes.why_none(ask.resources, ask.constraints)
-    fitting = reasons.pop(None, 0)
-    told = sorted(((-count, reason or "") for reason, count in reasons.items()))
+    told = sorted((-count, reason) for reason, count in reasons.items() if reason)
     text = "".join((", " if i else ": ") + f"{-count} {reason}" for i, (count, reason) in enumerate(told))
-    return f"{fitting} of {len(core.nodes.index)} nodes can take a pod of {ask.task_group}{text}"
+    return f"{reasons[None]} of {reasons.total()} nodes can take a pod of {group}{text}"
 
 
 def _over(shortage: Shortage) -> str:

@@ -6,7 +6,17 @@ import enum
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 
-from reference.cluster import ANYWHERE, NOTHING, Application, Constraints, Resources, TaskGroup, total
+from reference.cluster import (
+    ALONE,
+    ANYWHERE,
+    NOTHING,
+    Application,
+    Constraints,
+    Neighbours,
+    Resources,
+    TaskGroup,
+    total,
+)
 
 
 class ApplicationState(enum.Enum):
@@ -34,6 +44,7 @@ class Ask:
     task_group: str
     resources: Resources
     constraints: Constraints = ANYWHERE
+    neighbours: Neighbours = ALONE
 
 
 @dataclass(slots=True)
@@ -49,6 +60,7 @@ class Allocation:
     resources: Resources
     placeholder: bool
     constraints: Constraints = ANYWHERE
+    neighbours: Neighbours = ALONE
     marked: bool = False
     parked: Ask | None = None
 

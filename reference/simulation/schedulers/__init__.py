@@ -14,6 +14,7 @@ from reference.simulation.schedulers.kubernetes import KubernetesScheduler
 from reference.simulation.schedulers.room import NodeRule
 from reference.simulation.schedulers.volcano import VolcanoScheduler
 from reference.simulation.schedulers.yunikorn import YuniKornScheduler
+from reference.simulation.schedulers.yunikorn_current import CurrentYuniKornScheduler
 
 
 def _heuristic(rule: NodeRule) -> Callable[[Cluster, Order, bool, int], OnlineScheduler]:
@@ -24,6 +25,11 @@ def _yunikorn(cluster: Cluster, order: Order, strict: bool, release_ms: int) -> 
     if order is not Order.FIFO:
         raise InputError(order.value, "fifo: YuniKorn's queues have sort policies of their own", where="order")
     return YuniKornScheduler(cluster, strict=strict, release_ms=release_ms)
+
+
+def _yunikorn_current(cluster: Cluster, order: Order, strict: bool, release_ms: int) -> OnlineScheduler:
+    _has_its_own_order("today's YuniKorn", order, strict)
+    return CurrentYuniKornScheduler(cluster, release_ms=release_ms)
 
 
 def _volcano(cluster: Cluster, order: Order, strict: bool, _: int) -> OnlineScheduler:
@@ -46,6 +52,7 @@ def _has_its_own_order(who: str, order: Order, strict: bool) -> None:
 POLICIES: Final = MappingProxyType(
     {
         "yunikorn": _yunikorn,
+        CurrentYuniKornScheduler.name: _yunikorn_current,
         "volcano": _volcano,
         "kubernetes": _kubernetes,
         **{rule.value: _heuristic(rule) for rule in NodeRule},

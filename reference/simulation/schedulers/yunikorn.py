@@ -32,7 +32,7 @@ class YuniKornScheduler:
     name = "yunikorn"
 
     def __init__(self, cluster: Cluster, *, release_ms: int = 0, waiting_ms: int = 30_000, **options: object) -> None:
-        self.core = ChangingCore(cluster, Options.parse(**{"strict": False, **options}))
+        self.core = ChangingCore(cluster, Options.of(cluster, options))
         self._release_ms, self._waiting_ms = release_ms, waiting_ms
         self._changes: list[Change] = []
         self._timers: list[_Timer] = []

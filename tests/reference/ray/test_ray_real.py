@@ -8,9 +8,8 @@ Skipped where Ray is absent: ``make peer-ray`` installs it apart, or GANGPROOF_R
 from __future__ import annotations
 
 import json
-import os
-import subprocess
-from pathlib import Path
+from collections import Counter
+from collections.abc import Callable
 from typing import Any
 
 import pytest
@@ -19,34 +18,13 @@ from ray_answers import FILES, answer, comparable, scenarios
 
 from reference.manifests.document import json_field
 from reference.schedulers.ray import Edition
+from reference.schedulers.ray.features import FEATURES, deciding
 from reference.schedulers.ray.script import play
 from reference.schedulers.ray.script_strategies import scripts
 from reference.schedulers.ray.strategies import problems
 
-ROOT = Path(__file__).resolve().parents[3]
-PLACES = {Edition.CURRENT: ("GANGPROOF_RAY", "peer-ray"), Edition.SEED: ("GANGPROOF_RAY_SEED", "peer-ray-2.48")}
 Json = dict[str, Any]
-
-
-def ask_ray(edition: Edition, questions: list[Json], peer: str = "ray_peer.py") -> list[Json]:
-    """Ray's answers."""
-    variable, folder = PLACES[edition]
-    python = os.environ.get(variable) or str(ROOT / ".venv" / folder / "bin" / "python")
-    if not Path(python).exists():
-        if variable in os.environ:
-            pytest.fail(f"{variable} is {python!r}, which is not there")
-        pytest.skip("Ray is not installed: make peer-ray")
-    done = subprocess.run(
-        [python, str(ROOT / "bench" / peer)],
-        input="".join(json.dumps(each) + "\n" for each in questions),
-        capture_output=True,
-        text=True,
-        check=True,
-    )
-    answers = [json.loads(line) for line in done.stdout.splitlines()]
-    assert len(answers) == len(questions)
-    assert all(each["ray_version"].startswith(edition.value) for each in answers)
-    return answers
+Ask = Callable[[str, str, list[Json]], list[Json]]
 
 
 def drawn(count: int, edition: Edition, decimals: bool) -> list[Json]:
@@ -66,8 +44,8 @@ def drawn(count: int, edition: Edition, decimals: bool) -> list[Json]:
     return made
 
 
-def compare(edition: Edition, questions: list[Json]) -> None:
-    for problem, theirs in zip(questions, ask_ray(edition, questions), strict=True):
+def compare(ask_ray: Ask, edition: Edition, questions: list[Json]) -> None:
+    for problem, theirs in zip(questions, ask_ray(edition.value, "ray_peer.py", questions), strict=True):
         assert comparable(answer(problem, edition)) == comparable(theirs), json.dumps(problem)
 
 
@@ -76,7 +54,7 @@ def plain(value: Any) -> Any:
     return json.loads(json.dumps(value, default=float))
 
 
-def test_decisions_of_the_scenarios_are_what_ray_answers() -> None:
+def test_decisions_of_the_scenarios_are_what_ray_answers(ask_ray: Ask) -> None:
     problems: dict[Edition, list[Json]] = {edition: [] for edition in Edition}
     for scenario in map(plain, (field.mapping() for field in scenarios(FILES[0]))):
         for step in scenario["steps"]:
@@ -85,22 +63,24 @@ def test_decisions_of_the_scenarios_are_what_ray_answers() -> None:
                 del problem["op"]
                 problems[Edition(scenario.get("edition", "2.60"))].append(problem)
     for edition, questions in problems.items():
-        compare(edition, questions)
+        compare(ask_ray, edition, questions)
 
 
-def compare_loops(edition: Edition, questions: list[Json]) -> None:
-    for script, theirs in zip(questions, ask_ray(edition, questions, "ray_loop_peer.py"), strict=True):
+def compare_loops(ask_ray: Ask, edition: Edition, questions: list[Json]) -> None:
+    for script, theirs in zip(questions, ask_ray(edition.value, "ray_loop_peer.py", questions), strict=True):
         ours = play(json_field(json.dumps(script), "script"), edition)
         for number, (mine, its) in enumerate(zip(ours, theirs["loops"], strict=True)):
             assert mine == its, f"loop {number} of {json.dumps(script)}"
 
 
-def test_loops_of_the_scenarios_are_what_ray_does() -> None:
+def test_loops_of_the_scenarios_are_what_ray_does(ask_ray: Ask) -> None:
     found = [plain(field.mapping()) for field in scenarios(FILES[1])]
     for edition in Edition:
         of_it = [each for each in found if each.get("edition", "2.60") == edition.value]
         scripts = [[step for step in each["steps"] if step["op"] != "expect"] for each in of_it]
-        compare_loops(edition, [{"cluster": e["cluster"], "steps": s} for e, s in zip(of_it, scripts, strict=True)])
+        compare_loops(
+            ask_ray, edition, [{"cluster": e["cluster"], "steps": s} for e, s in zip(of_it, scripts, strict=True)]
+        )
 
 
 def drawn_scripts(count: int, edition: Edition) -> list[Json]:
@@ -116,22 +96,32 @@ def drawn_scripts(count: int, edition: Edition) -> list[Json]:
     return made
 
 
-def test_random_scripts() -> None:
-    compare_loops(Edition.CURRENT, drawn_scripts(20, Edition.CURRENT))
+def test_random_scripts(ask_ray: Ask) -> None:
+    compare_loops(ask_ray, Edition.CURRENT, drawn_scripts(20, Edition.CURRENT))
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("edition", list(Edition), ids=lambda edition: edition.value)
-def test_many_random_scripts(edition: Edition) -> None:
-    compare_loops(edition, drawn_scripts(500, edition))
+def test_many_random_scripts(ask_ray: Ask, edition: Edition) -> None:
+    compare_loops(ask_ray, edition, drawn_scripts(500, edition))
 
 
-def test_random_problems() -> None:
-    compare(Edition.CURRENT, drawn(60, Edition.CURRENT, decimals=True))
+def test_random_problems(ask_ray: Ask) -> None:
+    compare(ask_ray, Edition.CURRENT, drawn(60, Edition.CURRENT, decimals=True))
+
+
+@pytest.mark.slow
+def test_ten_thousand_problems_of_which_each_feature_decides_500(ask_ray: Ask) -> None:
+    questions = [each for decimals in (False, True) for each in drawn(5000, Edition.CURRENT, decimals)]
+    assert len(questions) == 10_000
+    compare(ask_ray, Edition.CURRENT, questions)
+    lacking = Counter(dict.fromkeys(FEATURES, 500))
+    for problem in questions:
+        lacking -= Counter(deciding(problem, lacking))
+    assert not lacking
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("decimals", [False, True])
-@pytest.mark.parametrize("edition", list(Edition), ids=lambda edition: edition.value)
-def test_many_random_problems(edition: Edition, decimals: bool) -> None:
-    compare(edition, drawn(2500, edition, decimals))
+def test_many_random_problems_of_the_older_release(ask_ray: Ask, decimals: bool) -> None:
+    compare(ask_ray, Edition.SEED, drawn(2500, Edition.SEED, decimals))

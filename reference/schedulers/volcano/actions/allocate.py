@@ -9,6 +9,8 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
+from reference.cluster import Neighbours
+from reference.schedulers.neighbourhood import company
 from reference.schedulers.volcano.actions.turns import Turns, tasks_in_order
 from reference.schedulers.volcano.api import Job, PodGroupPhase, Shape, Task, TaskStatus, TopologyMode
 from reference.schedulers.volcano.hypernodes import TOP
@@ -122,7 +124,7 @@ def _place(session: Session, job: Job, tasks: list[Task], domain: str) -> Statem
             continue
         node = errors.best(task, domain, near if topology else "")
         if node is None:
-            job.fit_errors[task.name] = job.reason = f"no node for {task.name}"
+            job.fit_errors[task.name] = job.reason = f"no node for {task.name}{errors.blame(task, domain)}"
             if _goes_on(job):
                 continue
             break
@@ -160,17 +162,20 @@ class ErrorCache:
     """Which nodes are no longer asked about: within a statement, those on which a task with the same role failed.
 
     Upstream's key is job and role (the annotation volcano.sh/task-spec). Tasks of one shape fail on the same nodes, so
-    the cache shows only where tasks of one role differ; there every node is asked, as upstream does, and what it said
-    is kept. Without a role tasks share nothing since August 2024; before, all of them shared one key.
+    the cache shows only where tasks of one role differ, or where a pod that is placed opens a node to the next, as
+    under topology spread. There every node is asked, as upstream does, and what it said is kept.
+    Without a role tasks share nothing since August 2024; before, all of them shared one key.
     """
 
     def __init__(self, session: Session, tasks: list[Task]) -> None:
         self._session = session
-        shapes: dict[str, set[Shape]] = {}
+        shapes: dict[str, set[tuple[Shape, Neighbours]]] = {}
         for task in tasks:
             if session.configuration.predicate_error_cache and (task.role or session.is_seed()):
-                shapes.setdefault(task.role, set()).add(task.shape)
-        self._mixed = {role for role, found in shapes.items() if len(found) > 1}
+                shapes.setdefault(task.role, set()).add((task.shape, task.spec.neighbours))
+        self._mixed = {
+            role for role, found in shapes.items() if len(found) > 1 or any(company(pod) for _, pod in found)
+        }
         self._errors: dict[str, dict[str, str]] = {}
 
     def best(self, task: Task, domain: str, near: str) -> NodeInfo | None:
@@ -181,12 +186,20 @@ class ErrorCache:
             return self._session.best_of(task, self._session.hyper_nodes.nodes(domain), near)
         errors = self._errors.setdefault(task.role, {})
         left = []
+        others = self._session.pre_predicate(task)
         for node in self._session.hyper_nodes.nodes(domain):
             if node.name in errors:
                 continue
-            error = self._session.why_not(task, node)
+            error = self._session.why_not(task, node) or (others.why_not(node.node) if others else None)
             if error is None:
                 left.append(node)
             else:
                 errors[node.name] = error
         return self._session.best_of(task, left, near)
+
+    def blame(self, task: Task, domain: str) -> str:
+        """What to add to the reason of a task without a node: whether only the cache kept it from one."""
+        if task.role not in self._mixed:
+            return ""
+        node = self._session.best_of(task, self._session.hyper_nodes.nodes(domain), "")
+        return "" if node is None else f"; {node.name} would take it, but is in the predicate error cache of its role"

@@ -38,7 +38,7 @@ def would_fit(task: Task, node: NodeInfo, victims: Sequence[Task]) -> bool:
 
 def candidate_nodes(session: Session, task: Task) -> list[NodeInfo]:
     """Nodes that the task may run on if there is room, in order of their names."""
-    return [node for node in session.nodes.values() if session.why_never(task, node) is None]
+    return session.admitting(task, session.nodes.values())
 
 
 def commit_if_pipelined(session: Session, statement: Statement, job: Job) -> None:

@@ -1,7 +1,7 @@
 """predicates: node selector, required node affinity, taints, cordons.
 
-Upstream runs Kubernetes' filters here. Left out: ports, volumes, pod affinity and topology spread, of which the common
-cluster says nothing.
+Upstream runs Kubernetes' filters here. Those that look at other pods, affinity and topology spread, are
+``Session.pre_predicate``, which is on with this plugin. Left out: ports and volumes.
 """
 
 from __future__ import annotations

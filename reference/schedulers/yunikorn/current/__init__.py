@@ -1,6 +1,7 @@
 """YuniKorn's core and shim as their code is today (2026): a partition, and the shim that talks to it.
 
 Start reading at ``partition.py`` (events), then ``cycle.py`` (who is next) and ``releases.py`` (what goes).
+``gangs.py`` drives a cluster's gangs through it, for ``batch.py`` and the simulation.
 """
 
 from reference.schedulers.yunikorn.current.application import Application, PlaceholderData, Request

@@ -11,7 +11,7 @@ import bisect
 from dataclasses import dataclass, field
 from typing import Final
 
-from reference.cluster import NOTHING, Constraints, GangStyle, Resources
+from reference.cluster import ALONE, NOTHING, Constraints, GangStyle, Neighbours, Resources
 from reference.schedulers.yunikorn.current.messages import Allocation
 from reference.schedulers.yunikorn.current.queue import QueueState
 from reference.schedulers.yunikorn.current.states import ApplicationEvent, ApplicationState
@@ -41,6 +41,7 @@ class Request:
     required_node: str
     originator: bool
     constraints: Constraints
+    neighbours: Neighbours = ALONE
     node: str = ""
     allocated: bool = False
     released: bool = False
@@ -53,6 +54,12 @@ class Request:
     def id(self) -> tuple[str, str]:
         """Application and key: upstream takes keys to be unique among all applications, here they need not be."""
         return (self.application, self.key)
+
+    @property
+    def kind(self) -> tuple[object, ...]:
+        """Equal for asks of an application that a cycle cannot tell apart."""
+        where = (self.required_node, self.constraints, self.neighbours)
+        return (self.task_group, self.placeholder, self.resources, self.created, where)
 
     def mark_released(self) -> bool:
         """SetReleased: False where it is preempted already."""
@@ -87,6 +94,7 @@ class Request:
             self.required_node,
             self.originator,
             self.constraints,
+            self.neighbours,
         )
 
 

@@ -64,6 +64,7 @@ class Books:
         self.on_node: dict[str, dict[RequestId, Request]] = {}
         """What is on each node: allocations, and real pods parked on another node than their placeholder."""
         self.node_reservations: dict[str, dict[RequestId, Request]] = {}
+        self.reservations_made = 0
         self.users = UserGroupManager()
         self.configure_limits()
         self.applications: dict[str, Application] = {}
@@ -126,7 +127,8 @@ class Books:
         app.state_timer = None
         if old is ApplicationState.RUNNING:
             app.queue.stop_running()
-            self.epoch += 1
+            if any(queue.config.max_applications for queue in app.queue.path()):
+                self.epoch += 1
         app.state = new
         app.log.append(new)
         match new:
@@ -210,6 +212,7 @@ class Books:
         self.node_reservations.setdefault(node, {})[request.id] = request
         app.queue.reserved[app.id] = app.queue.reserved.get(app.id, 0) + 1
         request.reserved_since = self.now
+        self.reservations_made += 1
 
     def unreserve(self, app: Application, key: str) -> None:
         """No node is kept for the ask of that key, if one was."""
@@ -233,12 +236,13 @@ class Books:
         """``request`` is on ``node``, whether it has room or not."""
         request.node = node
         self.on_node[node][request.id] = request
-        self.nodes.take(node, request.resources)
+        if self.nodes.take(node, request.resources, request.neighbours):
+            self.epoch += 1
 
     def take_off(self, request: Request) -> None:
         """``request`` is on its node no more, if it was there; the node may be gone."""
         if self.on_node.get(request.node, {}).pop(request.id, None) is not None:
-            self.nodes.give(request.node, request.resources)
+            self.nodes.give(request.node, request.resources, request.neighbours)
             self.epoch += 1
 
     def add_usage(self, app: Application, resources: Resources) -> None:
@@ -248,7 +252,8 @@ class Books:
     def drop_usage(self, app: Application, resources: Resources, ended: bool) -> None:
         """The user uses so much less; ``ended``: the application is not counted as one that runs."""
         self.users.decrease(self.path_names(app), app.id, app.user, resources, ended)
-        self.epoch += 1
+        if self.users.has_limits:
+            self.epoch += 1
 
     def hold(self, app: Application, request: Request) -> None:
         """``request`` is an allocation of ``app``: in its sums and its user's. Node and queues are the caller's."""
@@ -303,7 +308,7 @@ class Books:
 
     def swap(self, placeholder: Request, real: Request) -> None:
         """``real`` has the place of ``placeholder`` on its node; what is not needed there goes back."""
-        if placeholder.resources == real.resources:
+        if placeholder.resources == real.resources and placeholder.neighbours == real.neighbours:
             here = self.on_node[real.node]
             del here[placeholder.id]
             here[real.id] = real

@@ -95,7 +95,12 @@ def _of_application(books: Books, app: Application, room: Resources | None) -> R
     if app.state is ApplicationState.ACCEPTED and not may_start(books, app):
         return None
     limit = user_room(books, app)
+    tried: object = None
     for request in app.waiting:
+        kind = (request.kind, request.key in app.reservations)
+        if kind == tried and books.predicates is None:  # it would fare as the one before it
+            continue
+        tried = kind
         if app.can_replace(request) or not fits(request, limit, room):
             continue
         if request.required_node:
@@ -150,7 +155,7 @@ def _of_placeholders(books: Books, app: Application) -> Result | None:
                 books.ask_for([placeholder], TerminationType.TIMEOUT, why)
                 continue
             pair = pair or (request, placeholder)
-            if passes(books, request, placeholder.node):
+            if passes(books, request, placeholder.node, replaces=True):
                 park(books, app, request, placeholder, placeholder.node)
                 return Result(ResultType.REPLACED, request, placeholder.node)
     if pair is None:

@@ -9,7 +9,7 @@ from __future__ import annotations
 import enum
 from dataclasses import dataclass
 
-from reference.cluster import ANYWHERE, NOTHING, Constraints, GangStyle, Resources
+from reference.cluster import ALONE, ANYWHERE, NOTHING, Constraints, GangStyle, Neighbours, Resources
 from reference.schedulers.yunikorn.current.states import ApplicationState
 
 
@@ -59,6 +59,7 @@ class Allocation:
     required_node: str = ""
     originator: bool = False
     constraints: Constraints = ANYWHERE
+    neighbours: Neighbours = ALONE
 
 
 @dataclass(frozen=True, slots=True)

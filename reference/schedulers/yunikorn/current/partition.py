@@ -161,6 +161,7 @@ class Partition(Books):
             message.required_node,
             message.originator,
             message.constraints,
+            message.neighbours,
         )
 
     def _ask(self, app: Application, request: Request) -> None:
@@ -220,6 +221,10 @@ class Partition(Books):
         while (due := timers.next_due(self)) is not None and due <= to:
             self.now = max(self.now, due)
             timers.fire_due(self)
+        self.set_clock(to)
+
+    def set_clock(self, to: int) -> None:
+        """The same for a caller who fires the timers itself."""
         if to > self.now:
             self.now = to
             self.epoch += 1  # asks have grown older, and nodes may be kept for them

@@ -8,7 +8,6 @@ placeholders among them: whatever is neither released nor preempted, nor bound t
 
 from __future__ import annotations
 
-from fractions import Fraction
 from typing import Final
 
 from reference.cluster import NOTHING, Resources
@@ -28,25 +27,8 @@ def candidate(books: Books, app: Application, request: Request) -> str | None:
     """The node to keep for an ask that no node can take now, or None."""
     if request.key in app.reservations or books.now - request.created <= RESERVATION_DELAY_MS:
         return None
-    best: tuple[Fraction, str] | None = None
-    for node in books.nodes.in_order():
-        if request.resources.fits_in(books.nodes.capacity(node)) and node not in books.nodes.cordoned:
-            score = (_lacking(books, request, node), node)
-            best = score if best is None or score[0] < best[0] else best
-    if best is None or best[1] in books.node_reservations or not passes(books, request, best[1]):
-        return None
-    return best[1]
-
-
-def _lacking(books: Books, request: Request, node: str) -> Fraction:
-    """FitInScore: for each type the part that the node lacks of what is asked for; upstream adds floats."""
-    free = books.nodes.free(node)
-    parts = [
-        Fraction(1) if free.get(name, 0) <= 0 else Fraction(max(amount - free[name], 0), amount)
-        for name, amount in request.resources.items()
-        if amount > 0
-    ]
-    return sum(parts, Fraction(0))
+    best = books.nodes.least_lacking(request.resources)
+    return None if best is None or best in books.node_reservations or not passes(books, request, best) else best
 
 
 def required_node(books: Books, app: Application, request: Request) -> Result | None:

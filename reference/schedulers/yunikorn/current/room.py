@@ -24,9 +24,11 @@ def may_start(books: Books, app: Application) -> bool:
     return app.queue.can_run(app.id) and books.users.can_run(books.path_names(app), app.id, app.user, app.groups)
 
 
-def passes(books: Books, request: Request, node: str) -> bool:
-    """The predicates, room aside."""
-    allowed = books.nodes.admits(node, request.constraints)
+def passes(books: Books, request: Request, node: str, replaces: bool = False) -> bool:
+    """The predicates, room aside. For a pod that ``replaces`` a placeholder there, rules between pods are not asked
+    again: a cluster says only what its task groups demand, and that was asked for the placeholder."""
+    suits = replaces or books.nodes.suits(node, request.constraints, request.neighbours)
+    allowed = suits and books.nodes.admits(node, request.constraints)
     return allowed and (books.predicates is None or books.predicates(request, node))
 
 
@@ -38,13 +40,11 @@ def is_kept(books: Books, request: Request, node: str) -> bool:
 
 def choices(books: Books, request: Request) -> Iterator[str]:
     """The nodes that can take ``request`` now, in node order."""
-    for node in books.nodes.choices(request.resources, request.constraints):
+    for node in books.nodes.choices(request.resources, request.constraints, request.neighbours):
         if not is_kept(books, request, node) and (books.predicates is None or books.predicates(request, node)):
             yield node
 
 
 def first_node(books: Books, request: Request) -> str | None:
     """The node that ``request`` goes to now, or None."""
-    if books.predicates is None and not books.node_reservations:
-        return books.nodes.first(request.resources, request.constraints)  # remembers for what there was no room
     return next(choices(books, request), None)

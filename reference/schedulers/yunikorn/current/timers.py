@@ -26,6 +26,12 @@ def next_due(books: Books) -> int | None:
     return min((due for due, _, _ in _timers(books)), default=None)
 
 
+def first(books: Books) -> tuple[int, Application] | None:
+    """When the next timer fires and whose it is; of several at one time, that of the application that came first."""
+    found = min(_timers(books), key=lambda timer: timer[:2], default=None)
+    return None if found is None else (found[0], found[2])
+
+
 def _timers(books: Books) -> Iterator[tuple[int, int, Application]]:
     for app in (*books.applications.values(), *books.ended):
         if app.placeholder_timer is not None:
@@ -36,11 +42,8 @@ def _timers(books: Books) -> Iterator[tuple[int, int, Application]]:
 
 def fire_due(books: Books) -> None:
     """Fires whatever is due by now, in the order of time, then of arrival."""
-    while True:
-        due = min((t for t in _timers(books) if t[0] <= books.now), key=lambda t: t[:2], default=None)
-        if due is None:
-            return
-        when, _, app = due
+    while (due := first(books)) is not None and due[0] <= books.now:
+        when, app = due
         if app.placeholder_timer == when:
             placeholder_timeout(books, app)
         else:

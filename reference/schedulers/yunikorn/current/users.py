@@ -61,6 +61,11 @@ class UserGroupManager:
         """Takes these limits, by queue, from now on."""
         self._limits = {queue: given for queue, given in limits.items() if given}
 
+    @property
+    def has_limits(self) -> bool:
+        """Whether any queue limits a user or a group."""
+        return bool(self._limits)
+
     def group_of(self, path: Sequence[str], application: str, groups: Sequence[str]) -> str:
         """The group that ``application`` is held against, settled when it is first asked for; "" for none."""
         if application not in self._group_of:

@@ -1,0 +1,83 @@
+"""A partition with the queues of a cluster, and with what the cluster's running pods hold of queues and nodes."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import replace
+
+from reference.cluster import NOTHING, PODS, Cluster, Node, Queue, Resources, RunningPod, total
+from reference.schedulers.yunikorn.current.books import PartitionOptions
+from reference.schedulers.yunikorn.current.partition import Partition
+from reference.schedulers.yunikorn.current.queue import ROOT, QueueConfig
+from reference.schedulers.yunikorn.current.releases import Removed
+from reference.schedulers.yunikorn.options import NodeOrder
+
+
+class ClusterPartition(Partition):
+    """Begins without nodes. ``queue_names`` are the partition's names of the cluster's queues.
+
+    Running pods never end, so they are amounts here and no allocations. The root's maximum is the size of the nodes,
+    or the cluster's own where that is less.
+    """
+
+    def __init__(self, cluster: Cluster, node_order: NodeOrder) -> None:
+        root = cluster.queues.root
+        named = list(_named(root, ROOT))
+        configs = [_config(queue, name) for queue, name in named]
+        self.queue_names = {queue.name: name for queue, name in named}
+        if root.is_leaf:  # YuniKorn's root runs no applications
+            configs.append(QueueConfig(f"{ROOT}.default", sort_policy=root.sort_policy))
+            self.queue_names[root.name] = configs[-1].name
+        super().__init__(configs, PartitionOptions(node_order))
+        for queue, name in named:
+            state = self.queues[name]
+            state.allocated = cluster.queue_usage(queue.name)
+            state.running = len(cluster.running_applications(queue.name)) + (queue.max_applications == 0)
+        self._own_maximum, self._size = root.maximum, NOTHING
+        self._without_pod_limit = 0
+        self._first = {node.name: node for node in cluster.nodes}
+        self._running: dict[str, list[RunningPod]] = {}
+        for pod in cluster.running:
+            self._running.setdefault(pod.node, []).append(pod)
+        self._away = dict(self._running)
+        self._held_away = total(pod.resources for pod in cluster.running)
+
+    def add_node(self, node: Node) -> bool:
+        """A node that the cluster began with has its running pods on it, also when it comes again."""
+        pods = self._away.pop(node.name, []) if self._first.get(node.name) is node else []
+        held = total(pod.resources for pod in pods)
+        self._held_away -= held
+        added = super().add_node(replace(node, occupied=node.occupied + held))
+        for pod in pods:
+            self.nodes.around.change(node.name, pod.neighbours, 1)
+        return added
+
+    def remove_node(self, name: str) -> Removed:
+        """Its running pods still count in their queues, and take nothing from the nodes that are left."""
+        if name in self._running and name not in self._away:
+            self._away[name] = self._running[name]
+            self._held_away += total(pod.resources for pod in self._away[name])
+        return super().remove_node(name)
+
+    def change_total(self, capacity: Resources, sign: int) -> None:
+        """One node that does not limit pods is enough for the root not to."""
+        self._size += capacity * sign
+        self._without_pod_limit += sign * (PODS not in capacity)
+        size = dict(self._size + self._held_away)
+        if self._without_pod_limit:
+            size.pop(PODS, None)
+        self.set_config(ROOT, maximum=Resources(size).min_limit(self._own_maximum))
+
+
+def _named(queue: Queue, name: str) -> Iterator[tuple[Queue, str]]:
+    """A dot in a queue's own name, which other systems allow, is written as YuniKorn writes one in a user's name."""
+    yield queue, name
+    for child in queue.children:
+        own = child.name.removeprefix(f"{queue.name}.").replace(".", "_dot_")
+        yield from _named(child, f"{name}.{own}")
+
+
+def _config(queue: Queue, name: str) -> QueueConfig:
+    """To YuniKorn maxapplications 0 is no limit: a queue that takes none has one place, which is taken."""
+    most = 0 if queue.max_applications is None else max(queue.max_applications, 1)
+    return QueueConfig(name, queue.maximum or None, queue.guaranteed, queue.sort_policy, max_applications=most)

@@ -1,0 +1,29 @@
+"""Why an application of today's core waits, in one line."""
+
+from __future__ import annotations
+
+from reference.schedulers.yunikorn.current.application import Application
+from reference.schedulers.yunikorn.current.books import Books
+from reference.schedulers.yunikorn.current.states import ApplicationState
+from reference.schedulers.yunikorn.queues import Shortage
+from reference.schedulers.yunikorn.reasons import why_no_node, why_no_quota
+
+
+def why_waiting(books: Books, app: Application) -> str:
+    """What stops its first pending ask: maxapplications, a quota, or the nodes."""
+    if not app.waiting:
+        return "the others were lost with their nodes"
+    ask = app.waiting[0]
+    if app.state is ApplicationState.ACCEPTED:
+        for queue in reversed(app.queue.path()):
+            if not queue.can_run(app.id):
+                return f"cannot start: queue {queue.name} runs as many gangs as maxapplications allows"
+    nodes = books.nodes.why_none(ask.resources, ask.constraints, ask.neighbours)
+    # the root's maximum is the size of the nodes, of which they themselves say more
+    for queue in app.queue.path() if None in nodes else app.queue.path()[:-1]:
+        for name, limit in (queue.config.maximum or {}).items():
+            needed = queue.allocated.amount(name) + ask.resources.amount(name)
+            if ask.resources.amount(name) and needed > limit:
+                return why_no_quota(ask.task_group, Shortage(queue.name, name, needed, limit))
+    kept = "; those that can are reserved for other asks" if None in nodes else ""
+    return why_no_node(ask.task_group, nodes) + kept

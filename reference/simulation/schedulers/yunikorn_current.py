@@ -1,0 +1,92 @@
+"""Today's YuniKorn on the virtual clock: its timers, Soft gangs that resume, and nodes kept for asks that wait."""
+
+from __future__ import annotations
+
+from collections import deque
+from collections.abc import Iterator, Sequence
+
+from reference.cluster import Application, Cluster, Node
+from reference.schedulers.yunikorn import NodeOrder
+from reference.schedulers.yunikorn.current.batch import NAME
+from reference.schedulers.yunikorn.current.gangs import Gangs, Step, StepKind
+from reference.schedulers.yunikorn.current.reservations import RESERVATION_DELAY_MS
+from reference.simulation.scheduler import Bound, Change, Closed, Ending, Released, Said
+
+
+class CurrentYuniKornScheduler:
+    """Queues and node sort policy are those of ``cluster``; a placeholder takes ``release_ms`` to go."""
+
+    name = NAME
+
+    def __init__(self, cluster: Cluster, *, release_ms: int = 0) -> None:
+        self.run = Gangs(cluster, NodeOrder(cluster.node_sort_policy), release_ms)
+        self._changes: list[Change] = []
+        self._looks: deque[int] = deque()
+        """When asks will be old enough to have a node kept for them; upstream's cycle never rests."""
+
+    def add_node(self, node: Node, now: int) -> None:
+        """The node registers."""
+        self._at(now).partition.add_node(node)
+
+    def remove_node(self, node: str, now: int) -> None:
+        """Its pods are lost; a placeholder is not made anew, so its gang waits for the timeout."""
+        self._at(now).partition.remove_node(node)
+        self.run.listen()
+
+    def submit(self, application: Application, now: int) -> None:
+        """The shim submits the application and asks for its placeholders."""
+        self._at(now).submit(application)
+
+    def withdraw(self, application: str, now: int) -> None:
+        """The application is deleted with all of its pods."""
+        self._at(now).withdraw(application)
+        self._collect()
+        self._changes = [c for c in self._changes if isinstance(c, Said) or c.application != application]
+
+    def pod_ended(self, application: str, pod: int, now: int) -> None:
+        """A real pod has succeeded."""
+        self._at(now).pod_ended(application, str(pod))
+
+    def next_timer(self) -> int | None:
+        """The next timeout, confirmation, or look at asks that wait."""
+        times = (self.run.next_timer(), self._looks[0] if self._looks else None)
+        return min((time for time in times if time is not None), default=None)
+
+    def cycle(self, now: int) -> Sequence[Change]:
+        """Cycles until none does anything, then a timer that is due, and so on."""
+        run = self._at(now)
+        run.decide()
+        while run.fire(now):
+            run.decide()
+        while self._looks and self._looks[0] <= now:
+            self._looks.popleft()
+        self._collect()
+        changes, self._changes = self._changes, []
+        return changes
+
+    def _at(self, now: int) -> Gangs:
+        self.run.partition.set_clock(now)
+        return self.run
+
+    def _collect(self) -> None:
+        partition = self.run.partition
+        for step in self.run.steps:
+            self._changes += _changes(step)
+            if step.kind in (StepKind.SUBMIT, StepKind.RESUMED) and not partition.root.pending.is_zero():
+                self._looks.append(partition.now + RESERVATION_DELAY_MS + 1)
+        self.run.steps.clear()
+
+
+def _changes(step: Step) -> Iterator[Change]:
+    name, pod = step.application, step.pod
+    fields = {"application": name, "key": int(pod.key) if pod else 0, "reason": step.reason}
+    yield Said(step.kind.value, {key: value for key, value in fields.items() if value})
+    match step.kind:
+        case StepKind.ALLOCATION if pod:
+            yield Bound(name, pod.task_group, int(pod.key), pod.node, pod.placeholder)
+        case StepKind.RELEASE if pod:
+            yield Released(name, int(pod.key), step.reason)
+        case StepKind.REJECT:
+            yield Closed(name, Ending.REJECTED, step.reason)
+        case StepKind.FAILED | StepKind.COMPLETED:  # of a gang that has run, the simulation does not hear it
+            yield Closed(name, Ending.KILLED, step.reason or "its placeholders were lost with their nodes")

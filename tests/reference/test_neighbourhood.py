@@ -1,0 +1,89 @@
+"""Rules between pods in YuniKorn and Volcano: their shared filter against kube-scheduler's, and what they place."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+import pytest
+from hypothesis import given, settings
+from hypothesis import strategies as st
+from test_neighbours import A_DB, APART, BESIDE_DB, DB, IS_DB, IS_WEB, NODES, ONE, SPREAD, WEB, question
+
+from reference.cluster import ANYWHERE, Cluster, Constraints, GangStyle, Neighbours, PodAffinityTerm, SpreadConstraint
+from reference.schedulers import POLICIES, schedule
+from reference.schedulers.kubernetes.affinity import AffinityFilter
+from reference.schedulers.kubernetes.api import Pod
+from reference.schedulers.kubernetes.nodeinfo import NodeInfo
+from reference.schedulers.kubernetes.plan import pod_spec
+from reference.schedulers.kubernetes.spread import SpreadFilter
+from reference.schedulers.neighbourhood import Neighbourhood
+from reference.validate import validate
+
+BORROWERS = ("yunikorn", "yunikorn-current", "volcano")
+KEYS, SELECTORS = st.sampled_from(("zone", "host")), st.sampled_from((DB, WEB, ()))
+TERMS = st.just(()) | st.lists(st.builds(PodAffinityTerm, KEYS, SELECTORS), max_size=2).map(tuple)
+SPREADS = st.lists(st.builds(SpreadConstraint, KEYS, st.integers(1, 2), SELECTORS, st.integers(1, 3)), max_size=2)
+PODS = st.builds(Neighbours, st.sampled_from((IS_DB, IS_WEB, ())), TERMS, TERMS, st.just(()) | SPREADS.map(tuple))
+PLACED = st.lists(st.tuples(st.sampled_from([node.name for node in NODES]), PODS), max_size=4)
+
+
+def gangs(*groups: tuple[int, Neighbours], running: tuple[tuple[str, Neighbours], ...] = ()) -> Cluster:
+    """Hard gangs g0, g1, ... of so many pods each."""
+    made = question(*(each for _, each in groups), running=running)
+    apps = (
+        replace(app, style=GangStyle.HARD, task_groups=(replace(app.task_groups[0], min_member=size, size=None),))
+        for app, (size, _) in zip(made.applications, groups, strict=True)
+    )
+    return replace(made, applications=tuple(apps))
+
+
+@given(PODS, PLACED, PLACED, st.sampled_from((ANYWHERE, Constraints((("zone", "a"),)))))
+def test_the_filter_says_what_kube_scheduler_says(
+    pod: Neighbours, there: list[tuple[str, Neighbours]], gone: list[tuple[str, Neighbours]], where: Constraints
+) -> None:
+    around, infos = Neighbourhood(), {node.name: NodeInfo(node) for node in NODES}
+    around.nodes = {node.name: node for node in NODES}
+    for pods, count in ((gone, 1), (there, 1), (gone, -1)):
+        for node, other in pods:
+            around.change(node, other, count)
+    for number, (node, other) in enumerate(there):
+        infos[node].add(Pod(str(number), pod_spec(ONE, other, ANYWHERE, 0)))
+    ours, spec, every = around.filter(pod, where), pod_spec(ONE, pod, where, 0), list(infos.values())
+    for info in every:
+        theirs = AffinityFilter(spec, every).why_not(info) or SpreadFilter(spec, every).why_not(info)
+        assert (ours and ours.why_not(info.node)) == theirs
+
+
+@settings(max_examples=settings.default.max_examples // 2)
+@given(st.lists(st.tuples(st.integers(1, 5), PODS), min_size=2, max_size=4), st.sampled_from(GangStyle))
+def test_the_judge_accepts_gangs_that_mind_each_other(groups: list[tuple[int, Neighbours]], style: GangStyle) -> None:
+    made = gangs(*groups)
+    made = replace(made, applications=tuple(replace(app, style=style) for app in made.applications))
+    for policy in POLICIES:
+        assert validate(made, schedule(made, policy).placement) == [], policy
+
+
+@pytest.mark.parametrize("policy", BORROWERS)
+def test_a_gang_is_tried_again_when_its_company_has_come(policy: str) -> None:
+    assert schedule(gangs((2, BESIDE_DB), (1, A_DB)), policy).placement.admitted == ("g0", "g1")
+
+
+@pytest.mark.parametrize("policy", BORROWERS)
+def test_pods_that_run_keep_others_away(policy: str) -> None:
+    placement = schedule(gangs((4, A_DB), running=(("a1", APART),)), policy).placement
+    assert {each.node for each in placement.assignments} == {"b1", "x"}
+
+
+def test_placeholders_that_time_out_are_no_company() -> None:
+    """Two zones cannot hold three pods that are apart; the second gang fits beside the two placeholders."""
+    made = replace(gangs((3, APART), (1, BESIDE_DB)), nodes=NODES[:3])
+    pending = schedule(made, "yunikorn-current").placement.pending
+    assert pending["g0"].startswith("placeholder timeout: 2 of 3 reserved")
+    assert pending["g1"].endswith("3 node does not match the pod affinity")
+
+
+def test_volcanos_error_cache_keeps_a_gang_from_spreading() -> None:
+    """The second pod is refused in zone a, the fourth in zone b, and zone a is not asked again."""
+    made = gangs((4, SPREAD))
+    assert "a2 would take it, but is in the predicate error cache" in schedule(made, "volcano").placement.pending["g0"]
+    assert schedule(made, "volcano", predicate_error_cache=False).placement.admitted == ("g0",)
