@@ -32,6 +32,7 @@ from reference.cluster import (
 )
 from reference.validate_gangs import apart, groups_below, no_pod, shares_fit, whole_gang
 from reference.validate_matching import why_not
+from reference.validate_moves import as_placed
 from reference.validate_neighbours import Pods, neighbours_broken
 
 
@@ -52,6 +53,7 @@ class Rule(enum.Enum):
     QUEUE_RESERVED = "queue reserved"
     MAX_APPLICATIONS = "queue maxapplications"
     PENDING = "pending"
+    MOVE = "move"
 
 
 @dataclass(frozen=True, slots=True)
@@ -73,13 +75,16 @@ def validate(cluster: Cluster, placement: Placement) -> list[Violation]:
     left out of every other sum.
     """
     judge = _Judge(cluster, placement)
+    after, placed, faults = as_placed(cluster, placement) if placement.moves else (cluster, placement, [])
+    moved = _Judge(after, placed) if placement.moves else judge
     return [
         *judge.form(),
         *judge.names(),
         *judge.gangs(),
         *judge.topology(),
-        *judge.nodes(),
-        *judge.neighbours(),
+        *(Violation(Rule.MOVE, *fault) for fault in faults),
+        *moved.nodes(),
+        *moved.neighbours(),
         *judge.queues(),
         *judge.reserved(),
         *judge.pending(),

@@ -7,7 +7,7 @@ against a placement is what no order can bring about.
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
 from reference.cluster import (
@@ -49,96 +49,90 @@ def neighbours_broken(cluster: Cluster, placed: Sequence[Pods]) -> Iterator[Brok
     if all(pods.neighbours == Neighbours() for pods in (*placed, *running)):
         return
     everyone = [*placed, *running]
-    for mine in everyone:
-        yield from _too_near(mine, everyone)
+    yield from _too_near(everyone)
     yield from _too_far(placed, everyone)
     yield from _uneven(cluster, placed, running)
 
 
-def _too_near(mine: Pods, everyone: Sequence[Pods]) -> Iterator[Broken]:
-    for term in mine.neighbours.anti_affinity:
-        domain = mine.node.labels.get(term.topology_key)
-        for other in everyone if domain is not None else ():
-            if other.node.labels.get(term.topology_key) != domain or not other.selected(term.selector):
-                continue
-            if (mine.where or other.where) and (other is not mine or mine.count > 1):
-                place = f"{term.topology_key}={domain}"
-                who = other.where or "a pod that runs"
-                yield False, mine.where or other.where, f"anti-affinity: {who} is in {place}, too"
-                break
+def _too_near(everyone: Sequence[Pods]) -> Iterator[Broken]:
+    keys = {term.topology_key for pods in everyone for term in pods.neighbours.anti_affinity}
+    inside: dict[tuple[str, str], list[Pods]] = {}
+    for pods in everyone:
+        for key in keys & pods.node.labels.keys():
+            inside.setdefault((key, pods.node.labels[key]), []).append(pods)
+    for mine in everyone:
+        for term in mine.neighbours.anti_affinity:
+            domain = mine.node.labels.get(term.topology_key)
+            for other in inside[term.topology_key, domain] if domain is not None else ():
+                counts = (mine.where or other.where) and (other is not mine or mine.count > 1)
+                if counts and other.selected(term.selector):
+                    place = f"{term.topology_key}={domain}"
+                    who = other.where or "a pod that runs"
+                    yield False, mine.where or other.where, f"anti-affinity: {who} is in {place}, too"
+                    break
 
 
 def _too_far(placed: Sequence[Pods], everyone: Sequence[Pods]) -> Iterator[Broken]:
-    """Of those with the same terms one may have been the first; every other one needs a pod that was there."""
-    lonely: dict[tuple[PodAffinityTerm, ...], list[Pods]] = {}
+    """Of those with the same terms, the first in a domain needs a pod that was there: one that runs, or has other
+    terms. Only one of them can have been the first of all that are selected, and have needed nobody."""
+    by_terms: dict[tuple[PodAffinityTerm, ...], list[Pods]] = {}
     for mine in placed:
         terms = mine.neighbours.affinity
         if missing := [term.topology_key for term in terms if term.topology_key not in mine.node.labels]:
             yield False, mine.where, f"affinity: node {mine.node.name} has no label {missing[0]}"
-        elif terms and not all(_has_company(mine, term, everyone) for term in terms):
-            lonely.setdefault(terms, []).append(mine)
-    for terms, pods in lonely.items():
-        itself = [mine for mine in pods if mine.count == 1 and all(mine.selected(term.selector) for term in terms)]
-        there = any(
-            not other.where
-            and all(other.selected(term.selector) for term in terms)
-            and any(term.topology_key in other.node.labels for term in terms)
-            for other in everyone
-        )
-        first = itself[0] if itself and not there else None
+        elif terms:
+            by_terms.setdefault(terms, []).append(mine)
+    for terms, pods in by_terms.items():
+        keys = [term.topology_key for term in terms]
+        selector = [requirement for term in terms for requirement in term.selector]
+        others = [o for o in everyone if (not o.where or o.neighbours.affinity != terms) and o.selected(selector)]
+        company = {domain for other in others for domain in _domains(other, keys)}
+        lonely = {domain for mine in pods for domain in _domains(mine, keys)} - company
+        if not any(not other.where and _domains(other, keys) for other in others):
+            firsts = (_domains(mine, keys) for mine in pods if mine.selected(selector))
+            lonely = min((lonely - first for first in firsts), key=len, default=lonely)
         for mine in pods:
-            if mine is not first:
-                keys = ", ".join(term.topology_key for term in terms)
-                yield False, mine.where, f"affinity: no other pod that is selected is in the same {keys}"
+            if _domains(mine, keys) & lonely:
+                yield False, mine.where, f"affinity: no other pod that is selected is in the same {', '.join(keys)}"
 
 
-def _has_company(mine: Pods, term: PodAffinityTerm, everyone: Sequence[Pods]) -> bool:
-    domain, terms = mine.node.labels[term.topology_key], mine.neighbours.affinity
-    return any(
-        other.node.labels.get(term.topology_key) == domain
-        and all(other.selected(each.selector) for each in terms)
-        and (other is not mine or mine.count > 1)
-        for other in everyone
-    )
+def _domains(pods: Pods, keys: Sequence[str]) -> set[tuple[str, str]]:
+    return {(key, pods.node.labels[key]) for key in keys if key in pods.node.labels}
 
 
 def _uneven(cluster: Cluster, placed: Sequence[Pods], running: Sequence[Pods]) -> Iterator[Broken]:
+    """When the last pod with a constraint came to a domain, the pods that ran were there, and all like it."""
+    known: dict[object, tuple[Counter[str], int]] = {}
     for mine in placed:
-        keys = [constraint.topology_key for constraint in mine.neighbours.spread]
-        if missing := [key for key in keys if key not in mine.node.labels]:
+        spread = mine.neighbours.spread
+        if missing := [each.topology_key for each in spread if each.topology_key not in mine.node.labels]:
             yield True, mine.where, f"node {mine.node.name} has no label {missing[0]}"
             continue
-        eligible = {
-            node.name: node
-            for node in cluster.nodes
-            if all(key in node.labels for key in keys) and off_by_labels(node, mine.constraints) is None
-        }
-        for constraint in mine.neighbours.spread:
-            yield from _skewed(mine, constraint, eligible, placed, running)
+        for constraint in spread:
+            if (like := (constraint, spread, mine.constraints)) not in known:
+                known[like] = _counted(cluster, mine, constraint, (*placed, *running))
+            then, fewest = known[like]
+            domain = mine.node.labels[constraint.topology_key]
+            if then[domain] - fewest > constraint.max_skew:
+                told = f"{then[domain]} pods in {constraint.topology_key}={domain}, {fewest} in another domain"
+                yield True, mine.where, f"{told}: more than {constraint.max_skew} apart"
 
 
-def _skewed(
-    mine: Pods,
-    constraint: SpreadConstraint,
-    eligible: Mapping[str, Node],
-    placed: Sequence[Pods],
-    running: Sequence[Pods],
-) -> Iterator[Broken]:
-    """When the last pod with this constraint came to a domain, the pods that ran were there, and all like it."""
-    key = constraint.topology_key
-    counts = Counter(dict.fromkeys((node.labels[key] for node in eligible.values()), 0))
-    then = 0
-    domain = mine.node.labels[key]
-    for other in (*placed, *running):
-        if other.node.name not in eligible or not other.selected(constraint.selector):
-            continue
-        counts[other.node.labels[key]] += other.count
-        alike = not other.where or (
-            other.neighbours.spread == mine.neighbours.spread and other.constraints == mine.constraints
-        )
-        if alike and other.node.labels[key] == domain:
-            then += other.count
-    fewest = min(counts.values(), default=0) if len(counts) >= constraint.min_domains else 0
-    if then - fewest > constraint.max_skew:
-        told = f"{then} pods in {key}={domain}, {fewest} in another domain: more than {constraint.max_skew} apart"
-        yield True, mine.where, told
+def _counted(
+    cluster: Cluster, mine: Pods, constraint: SpreadConstraint, everyone: Sequence[Pods]
+) -> tuple[Counter[str], int]:
+    """Selected pods that run or are like ``mine``, by domain; and the fewest selected pods in any domain."""
+    keys = [each.topology_key for each in mine.neighbours.spread]
+    eligible = {
+        node.name: node.labels[constraint.topology_key]
+        for node in cluster.nodes
+        if all(key in node.labels for key in keys) and off_by_labels(node, mine.constraints) is None
+    }
+    counts, then = dict.fromkeys(eligible.values(), 0), Counter[str]()
+    for other in everyone:
+        if other.node.name in eligible and other.selected(constraint.selector):
+            counts[eligible[other.node.name]] += other.count
+            alike = other.neighbours.spread == mine.neighbours.spread and other.constraints == mine.constraints
+            if alike or not other.where:
+                then[eligible[other.node.name]] += other.count
+    return then, min(counts.values(), default=0) if len(counts) >= constraint.min_domains else 0

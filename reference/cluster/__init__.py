@@ -14,7 +14,7 @@ from reference.cluster.node import (
     Toleration,
 )
 from reference.cluster.node_type import NodeType
-from reference.cluster.placement import Assignment, Placement
+from reference.cluster.placement import Assignment, Move, Placement
 from reference.cluster.queue import Queue, QueueTree, SortPolicy
 from reference.cluster.resources import MEMORY, NOTHING, PODS, VCORE, Resources, total
 from reference.cluster.topology import Topology, TopologyConstraint
@@ -32,6 +32,7 @@ __all__ = [
     "CompositeGroup",
     "Constraints",
     "GangStyle",
+    "Move",
     "Neighbours",
     "Node",
     "NodeType",

@@ -9,7 +9,7 @@ from typing import Final
 
 from reference.cluster.gang import Application, TaskGroup
 from reference.cluster.neighbours import ALONE, Neighbours
-from reference.cluster.node import DEVICE, Node
+from reference.cluster.node import ANYWHERE, DEVICE, Constraints, Node
 from reference.cluster.node_type import NodeType
 from reference.cluster.queue import QueueTree
 from reference.cluster.resources import Resources, total
@@ -24,7 +24,7 @@ class RunningPod:
     """A pod that is bound already: it holds ``resources`` (``pods`` included) of its node and of its queue's path.
 
     ``application`` and ``task_group`` say whose it is, "" where that is not known; that gang is not among the waiting
-    ones. ``priority`` as in ``Application``.
+    ones. ``priority`` and ``namespace`` as in ``Application``. ``constraints`` say where it may be moved to.
     """
 
     name: str
@@ -35,6 +35,8 @@ class RunningPod:
     task_group: str = ""
     priority: int = 0
     neighbours: Neighbours = ALONE
+    namespace: str = ""
+    constraints: Constraints = ANYWHERE
 
 
 @dataclass(frozen=True, slots=True)
@@ -43,7 +45,7 @@ class Cluster:
 
     ``node_types`` are nodes that may be launched beside ``nodes``; ``topologies`` the levels that nodes are arranged
     in. ``reference.manifests`` builds a cluster from users' files and reports what does not hold; code that builds one
-    by hand can call ``problems`` itself.
+    by hand can call ``problems`` itself. ``namespace_weights`` are sorted pairs; a namespace not listed weighs 1.
     """
 
     nodes: tuple[Node, ...]
@@ -54,6 +56,7 @@ class Cluster:
     topologies: tuple[Topology, ...] = ()
     node_sort_policy: str = "fair"
     """Which nodes YuniKorn tries first: ``fair``, the emptiest, or ``binpacking``, the fullest."""
+    namespace_weights: tuple[tuple[str, int], ...] = ()
 
     def free(self, node: Node) -> Resources:
         """What ``node`` has left beside its running pods; see ``Node.counted`` for nodes that do not list ``pods``."""

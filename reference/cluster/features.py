@@ -71,7 +71,7 @@ def features(cluster: Cluster) -> frozenset[Feature]:
 
 
 def _of_gang(app: Application) -> Iterator[Feature]:
-    for near in _constraints(app):
+    for near in app.all_topology:
         yield Feature.TOPOLOGY if near.required else Feature.PREFERRED_TOPOLOGY
     if any(group.neighbours.affinity or group.neighbours.anti_affinity for group in app.task_groups):
         yield Feature.POD_AFFINITY
@@ -85,14 +85,6 @@ def _of_gang(app: Application) -> Iterator[Feature]:
         yield Feature.COMPOSITE
     if app.priority:
         yield Feature.PRIORITY
-
-
-def _constraints(app: Application) -> Iterator[TopologyConstraint]:
-    yield from app.topology
-    for group in app.task_groups:
-        yield from group.topology
-    for composite in app.composites:
-        yield from composite.topology
 
 
 def refuse(cluster: Cluster, known: frozenset[Feature], who: str) -> None:

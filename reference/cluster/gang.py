@@ -118,6 +118,12 @@ class Application:
         return sum(group.min_member for group in self.task_groups)
 
     @property
+    def all_topology(self) -> tuple[TopologyConstraint, ...]:
+        """The topology constraints of the gang, of its task groups and of its composite groups."""
+        of_groups = (near for group in self.task_groups for near in group.topology)
+        return (*self.topology, *of_groups, *(near for each in self.composites for near in each.topology))
+
+    @property
     def placeholder_ask(self) -> Resources:
         """What the gang reserves in all: the sum of minMember x (minResource and 1 pod)."""
         return total(group.pod_resource * group.min_member for group in self.task_groups)

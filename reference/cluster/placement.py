@@ -19,17 +19,28 @@ class Assignment:
     count: int
 
 
+@dataclass(frozen=True, slots=True, order=True)
+class Move:
+    """The running pod ``pod`` is evicted from node ``source`` and starts again on ``target``."""
+
+    pod: str
+    source: str
+    target: str
+
+
 @dataclass(frozen=True, slots=True)
 class Placement:
     """A complete answer for one cluster.
 
     ``assignments`` are sorted and list each (application, task group, node) once. ``admitted`` are the gangs that are
-    whole, sorted. ``pending`` gives every other gang, by name in sorted order, and the reason in one line.
+    whole, sorted. ``pending`` gives every other gang, by name in sorted order, and the reason in one line. ``moves``
+    make room for them: all those pods are evicted first, then everything is bound.
     """
 
     assignments: tuple[Assignment, ...]
     admitted: tuple[str, ...]
     pending: Mapping[str, str] = field(default_factory=dict)
+    moves: tuple[Move, ...] = ()
 
     def nodes_used(self) -> int:
         """How many different nodes the assignments touch."""

@@ -146,6 +146,8 @@ class _Assembly:
                 application,
                 group,
                 neighbours=neighbours_of(pod, self._notices),
+                namespace=pod.namespace,
+                constraints=read_constraints(pod.source.need("spec", "the pod's spec"), self._notices),
             )
         )
 
@@ -189,6 +191,7 @@ class _Assembly:
             style=style,
             placeholder_timeout_seconds=timeout,
             priority=self._priority(originator),  # placeholders are given its class
+            namespace=pods[0].namespace,
         )
         self._result.waiting.append(Waiting(created, pods[0].number, application))
 
@@ -203,7 +206,12 @@ class _Assembly:
             "pod", 1, request, read_constraints(spec, self._notices), neighbours=neighbours_of(pod, self._notices)
         )
         application = Application(
-            f"{name}/{pod.name}", queue, (group,), weight=weight_of([pod.weight]), priority=self._priority(pod)
+            f"{name}/{pod.name}",
+            queue,
+            (group,),
+            weight=weight_of([pod.weight]),
+            priority=self._priority(pod),
+            namespace=pod.namespace,
         )
         text = "a waiting pod of an application without task groups is taken as an application, a gang of one"
         self._notices.add(pod.source, text, "single")

@@ -20,6 +20,7 @@ from reference.manifests.objects import Object
 from reference.manifests.openb import Table, recognise
 from reference.manifests.pods import TEMPLATES, Pod, read_pod, read_template
 from reference.manifests.queue_source import carried_config
+from reference.manifests.volcano_queues import namespace_weight
 from reference.manifests.yunikorn_dump import Dump, read_dump_node
 
 _ANYTHING: Final = "a Kubernetes object (kind), queues.yaml (partitions) or a gangproof cluster (gangproof)"
@@ -62,6 +63,7 @@ class Collection:
     objects: dict[tuple[str, str], list[Object]] = field(default_factory=dict)
     templates: list[tuple[Object, Pod]] = field(default_factory=list)
     dump: Dump = field(default_factory=Dump)
+    namespace_weights: dict[str, int] = field(default_factory=dict)
     count: int = 0
     native: tuple[Field, Cluster] | None = None
 
@@ -143,6 +145,9 @@ class Collection:
         elif kind in TEMPLATES and (group, kind) != VOLCANO_JOB:
             self.pods.append(read_template(obj, kind, number))
             self.templates.append((Object(obj, kind, group, number), self.pods[-1]))
+        elif kind == "ResourceQuota" and (weight := namespace_weight(obj, self.notices)) is not None:
+            namespace = Object(obj, kind, group, number).namespace
+            self.namespace_weights[namespace] = max(self.namespace_weights.get(namespace, 1), weight)
         elif group in groups or (group, kind) == VOLCANO_JOB or (not group and len(groups) == 1):
             group = group or groups[0]
             self.objects.setdefault((group, kind), []).append(Object(obj, kind, group, number))

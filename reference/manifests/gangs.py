@@ -12,7 +12,7 @@ from dataclasses import dataclass, replace
 from reference.cluster.cluster import RunningPod
 from reference.cluster.gang import Application, CompositeGroup, TaskGroup
 from reference.cluster.neighbours import ALONE, Neighbours
-from reference.cluster.node import ANYWHERE, Constraints
+from reference.cluster.node import ANYWHERE, Constraints, Node
 from reference.cluster.resources import Resources
 from reference.cluster.topology import Topology, TopologyConstraint
 from reference.manifests.applications import Waiting, Workload
@@ -143,7 +143,7 @@ def levels_down_to(label: Field, topology: Topology | None, missing: str, notice
 class Gangs:
     """Puts gangs where they belong: among those that wait, or their pods among those that run."""
 
-    nodes: Mapping[str, object]
+    nodes: Mapping[str, Node]
     notices: Notices
     result: Workload
 
@@ -182,5 +182,12 @@ class Gangs:
             raise pod.node.error("the name of one of the nodes given", f"the unknown node {node!r}")
         name, priority = (gang.name, gang.priority) if gang else ("", 0)
         neighbours = neighbours_of(pod, self.notices)
-        running = RunningPod(pod.full_name, node, queue, pod.request(), name, group, priority, neighbours)
+        own = read_constraints(pod.source.need("spec", "the pod's spec"), self.notices)
+        # if it is moved, it must not leave a domain that its gang requires
+        keys = {key for near in gang.all_topology if near.required for key in near.keys} if gang else set()
+        domain = {pair for pair in self.nodes[node].labels.items() if pair[0] in keys}
+        where = replace(own, node_selector=tuple(sorted({*own.node_selector, *domain})))
+        running = RunningPod(
+            pod.full_name, node, queue, pod.request(), name, group, priority, neighbours, pod.namespace, where
+        )
         self.result.running.append(running)

@@ -111,7 +111,8 @@ def _assembled(
     )
     running = tuple(workload.running)
     cluster = Cluster(tuple(nodes), queues.tree, tuple(applications), running, systems.node_types, systems.topologies)
-    return replace(cluster, node_sort_policy=queues.node_sort_policy)
+    weights = tuple(sorted(collection.namespace_weights.items()))
+    return replace(cluster, node_sort_policy=queues.node_sort_policy, namespace_weights=weights)
 
 
 def _gangs(

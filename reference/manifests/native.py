@@ -25,7 +25,9 @@ reads it back to an equal cluster. ::
                                                         "affinity_terms": [[{"key": "zone", "operator": "In",
                                                                              "values": ["a"]}]]}}]}],
      "running": [{"name": "p", "node": "n1", "queue": "root.batch", "resources": {"vcore": 500, "pods": 1},
-                  "application": "job-0", "task_group": "workers", "priority": 0}]}
+                  "application": "job-0", "task_group": "workers", "priority": 0, "namespace": "ml",
+                  "constraints": {}}],
+     "namespace_weights": {"ml": 2}}
 
 Task groups and running pods may also have ``neighbours`` (``native_neighbours``).
 Members that have a default in the types may be left out; unknown members are errors.
@@ -73,7 +75,18 @@ def read_native(root: Field) -> tuple[Cluster, dict[str, Field]]:
 
     Whether names are unique and references resolve is left to ``Cluster.problems``.
     """
-    only_keys(root, MARK, "nodes", "queues", "applications", "running", "node_types", "topologies", "node_sort_policy")
+    only_keys(
+        root,
+        MARK,
+        "nodes",
+        "queues",
+        "applications",
+        "running",
+        "node_types",
+        "topologies",
+        "node_sort_policy",
+        "namespace_weights",
+    )
     version = root.need(MARK, f"{FORMAT!r}")
     if version.value != FORMAT:
         raise version.error(f"{FORMAT!r}, the only format of this file that there is")
@@ -86,8 +99,14 @@ def read_native(root: Field) -> tuple[Cluster, dict[str, Field]]:
         node_types=tuple(_node_type(kind) for kind in root.list_of("node_types")),
         topologies=tuple(_topology(each) for each in root.list_of("topologies")),
         node_sort_policy=root.optional("node_sort_policy", node_sort_type, "fair"),
+        namespace_weights=root.optional("namespace_weights", _weights, ()),
     )
     return cluster, dict(zip((node.name for node in cluster.nodes), nodes, strict=True))
+
+
+def _weights(field: Field) -> tuple[tuple[str, int], ...]:
+    expected = "a whole number, 1 or more"
+    return tuple(sorted((name, each.integer(1, INT64_MAX, expected)) for name, each in field.members()))
 
 
 def _node(field: Field) -> Node:
@@ -283,7 +302,10 @@ def _toleration(field: Field) -> Toleration:
 
 
 def _running(field: Field) -> RunningPod:
-    only_keys(field, "name", "node", "queue", "resources", "application", "task_group", "priority", "neighbours")
+    only_keys(
+        field, "name", "node", "queue", "resources", "application", "task_group", "priority", "neighbours",
+        "namespace", "constraints",
+    )  # fmt: skip
     return RunningPod(
         name=_name(field),
         node=field.need("node", "the name of a node").name(),
@@ -293,6 +315,8 @@ def _running(field: Field) -> RunningPod:
         task_group=field.optional("task_group", Field.string, ""),
         priority=field.optional("priority", _signed, 0),
         neighbours=field.optional("neighbours", read_native_neighbours, ALONE),
+        namespace=field.optional("namespace", Field.string, ""),
+        constraints=field.optional("constraints", _constraints, Constraints()),
     )
 
 

@@ -36,12 +36,15 @@ def to_native(cluster: Cluster) -> dict[str, Any]:
                 "task_group": pod.task_group,
                 "priority": pod.priority,
                 "neighbours": neighbours_json(pod.neighbours),
+                "namespace": pod.namespace,
+                "constraints": _constraints_json(pod.constraints),
             }
             for pod in cluster.running
         ],
         "node_types": [_node_type_json(kind) for kind in cluster.node_types],
         "topologies": [{"name": each.name, "levels": list(each.levels)} for each in cluster.topologies],
         "node_sort_policy": cluster.node_sort_policy,
+        "namespace_weights": dict(cluster.namespace_weights),
     }
 
 

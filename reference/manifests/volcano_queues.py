@@ -22,6 +22,23 @@ from reference.manifests.queues import ROOT
 GROUP: Final = "scheduling.volcano.sh"
 DEFAULT: Final = "default"
 _LARGEST_WEIGHT: Final = 2**31 - 1
+NAMESPACE_WEIGHT: Final = "volcano.sh/namespace.weight"
+
+
+def namespace_weight(quota: Field, notices: Notices) -> int | None:
+    """The weight that a ResourceQuota gives its namespace, None where it gives none. An invalid one counts as 1."""
+    spec = quota.get("spec")
+    hard = spec.get("hard") if spec else None
+    weight = hard.get(NAMESPACE_WEIGHT) if hard else None
+    if hard is None or weight is None:
+        return None
+    if len(hard.mapping()) > 1:
+        notices.add(hard, f"of a ResourceQuota only {NAMESPACE_WEIGHT} is read", "quota limits")
+    text = str(weight.value)
+    if text.isdecimal() and len(text) <= len(str(_LARGEST_WEIGHT)) and 1 <= int(text) <= _LARGEST_WEIGHT:
+        return int(text)
+    notices.add(weight, f"a namespace weight that is no whole number from 1 to {_LARGEST_WEIGHT} counts as 1")
+    return 1
 
 
 def read_queues(objects: Iterable[Object], named: Mapping[str, Object], notices: Notices, source: Field) -> NamedQueues:

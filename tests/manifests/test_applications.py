@@ -219,8 +219,8 @@ def test_bound_pods_run_or_occupy(load_objects: Load) -> None:
     )
     asks = Resources({"vcore": 1000, "memory": 2**30, "pods": 1})
     assert result.cluster.running == (
-        RunningPod("default/queued", "n1", "root.default", asks),
-        RunningPod("default/mine", "n1", "root.default", asks, "web"),
+        RunningPod("default/queued", "n1", "root.default", asks, namespace="default"),
+        RunningPod("default/mine", "n1", "root.default", asks, "web", namespace="default"),
     )
     assert result.cluster.nodes[0].occupied == Resources({"vcore": 100, "memory": 2**20, "pods": 2})
 

@@ -66,6 +66,7 @@ def test_a_kubectl_dump() -> None:
                     ),
                 ),
             ),
+            namespace="ml",
             submitted=0,
             weight=3,
             style=GangStyle.HARD,

@@ -81,7 +81,7 @@ CASES: dict[str, tuple[tuple[Neighbours, ...], tuple[tuple[str, Neighbours], ...
     "together": ((TOGETHER,), (), placed(g0="a1 a2"), []),
     "the first of its kind": ((TOGETHER,), (), placed(g0="b1"), []),
     "not together": ((TOGETHER,), (), placed(g0="a1 b1"), ["g0/g@b1"]),
-    "two pairs": ((TOGETHER,), (), placed(g0="a1 a2 b1 b1"), []),
+    "two pairs: only one pod was the first": ((TOGETHER,), (), placed(g0="a1 a2 b1 b1"), ["g0/g@b1"]),
     "two gangs, one each": ((TOGETHER, TOGETHER), (), placed(g0="a1", g1="b1"), ["g1/g@b1"]),
     "not the first, for one runs": ((TOGETHER,), (("a1", A_DB),), placed(g0="b1"), ["g0/g@b1"]),
     "the first, for what runs is nowhere": ((TOGETHER,), (("x", A_DB),), placed(g0="b1"), []),

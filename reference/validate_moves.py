@@ -1,0 +1,34 @@
+"""The judge's view of moves: a pod that moves is evicted, and is then placed on its new node like any other pod."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+from reference.cluster import PODS, Application, Assignment, Cluster, Placement, Resources, TaskGroup
+from reference.validate_gangs import Fault
+
+
+def as_placed(cluster: Cluster, placement: Placement) -> tuple[Cluster, Placement, list[Fault]]:
+    """The question and the answer with each moved pod as a gang of one, and the moves that cannot be made at all.
+
+    It is for the rules on nodes and neighbours only: to its queue a pod that moves is the same as before.
+    """
+    staying = {pod.name: pod for pod in cluster.running}
+    nodes = {node.name for node in cluster.nodes}
+    apps, assignments, faults = list(cluster.applications), list(placement.assignments), []
+    for move in placement.moves:
+        pod = staying.get(move.pod)
+        if pod is None:
+            faults.append((move.pod, "no such pod runs, or it is moved twice"))
+        elif pod.node != move.source:
+            faults.append((move.pod, f"is moved from {move.source!r}, but runs on {pod.node!r}"))
+        elif move.target not in nodes or move.target == pod.node:
+            faults.append((move.pod, f"is moved to {move.target!r}, expected another node of the cluster"))
+        else:
+            del staying[move.pod]
+            request = Resources({**pod.resources, PODS: pod.resources.get(PODS, 0) - 1})
+            group = TaskGroup("pod", 1, request, pod.constraints, neighbours=pod.neighbours)
+            apps.append(Application(f"moved {pod.name}", pod.queue, (group,)))
+            assignments.append(Assignment(apps[-1].name, group.name, move.target, 1))
+    after = replace(cluster, applications=tuple(apps), running=tuple(staying.values()))
+    return after, replace(placement, assignments=tuple(assignments), moves=()), faults
