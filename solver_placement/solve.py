@@ -16,6 +16,7 @@ from reference.cluster import Application, Cluster, Placement
 from reference.cluster.features import Feature, refuse
 from reference.errors import InputError
 from solver_placement.answer import Objective, Phase, Solution, Status
+from solver_placement.classes.kinds import PLAIN, Detail
 from solver_placement.classes.launches import offer
 from solver_placement.classes.problem import Packing, Problem, ProblemTooLarge, Unsound, better
 from solver_placement.classes.reduction import reduce_cluster
@@ -141,7 +142,9 @@ def solve(
     began = time.monotonic()
     offered = offer(cluster)
     names = _objectives(objectives, bool(offered.types))
-    problem = reduce_cluster(offered.cluster, offered.prices, _priority if "priority" in names else None)
+    problem = reduce_cluster(
+        offered.cluster, PLAIN if names == DEFAULT else Detail(_priority, node_tags=offered.prices)
+    )
     effort = Effort(began + time_limit, workers, seed, fewest_nodes=fewest_nodes, watch=watch or Watch())
     packing, phases = problem.empty(), tuple(_settled(g) for g in goals_of(names, problem, offered))
     if problem.gangs and problem.nodes:

@@ -18,14 +18,21 @@ UNLIMITED = 2**62
 """Members that a node holds where nothing that they ask for is limited on it."""
 
 
-def find_hopeless(cluster: Cluster, kinds: Sequence[NodeKind]) -> dict[str, str]:
-    """The reason per gang that can never be admitted beside the running pods; ``kinds`` are the cluster's nodes."""
+def find_hopeless(cluster: Cluster, kinds: Sequence[NodeKind], weightless: bool = False) -> dict[str, str]:
+    """The reason per gang that can never be admitted beside the running pods; ``kinds`` are the cluster's nodes.
+
+    With ``weightless``, gangs of no weight may be admitted.
+    """
     verdicts: dict[tuple[Constraints, tuple[tuple[str, int], ...]], tuple[int, str]] = {}
     usage = {q.name: cluster.queue_usage(q.name) for q in cluster.queues if q.maximum}
     begun = {q.name: len(cluster.running_applications(q.name)) for q in cluster.queues}
     found: dict[str, str] = {}
     for app in cluster.applications:
-        reason = None if app.weight > 0 else f"weight {app.weight}: admitting it is worth nothing"
+        reason = (
+            None
+            if app.weight > 0 or (weightless and not app.weight)
+            else f"weight {app.weight}: admitting it is worth nothing"
+        )
         # of a composite group some children are enough: what all of them need says nothing
         needed = () if app.composites else tuple(g for g in app.task_groups if g.min_member)
         if reason is None and not app.composites:

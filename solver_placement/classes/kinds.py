@@ -3,19 +3,39 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Mapping
-from dataclasses import dataclass, replace
-from types import MappingProxyType
+from collections.abc import Callable, Hashable, Mapping, Sequence
+from dataclasses import dataclass, field, replace
 
-from reference.cluster import PODS, Cluster, Node
+from reference.cluster import PODS, Application, Cluster, Node, TaskGroup, Topology
 from reference.cluster.node import DEVICE
-from solver_placement.classes.options import required_keys
+from solver_placement.classes.options import ladder
 
 Free = Mapping[str, int | None]
 """Free amount per type that a node lists, at least 0; ``pods`` is None (any number) where the node does not list it."""
 
 
-NO_PRICES: Mapping[str, int] = MappingProxyType({})
+@dataclass(frozen=True, slots=True)
+class Detail:
+    """What classes have to keep apart, beyond what admission and the number of nodes depend on.
+
+    Gangs, task groups and nodes (by name) are alike only with equal tags. With ``grow``, more than what makes a gang
+    whole may be placed, and gangs of no weight; with ``topologies``, preferred topology is counted over those levels.
+    Running pods that are ``lifted`` hold nothing of their nodes, and still count for their queues.
+    """
+
+    gang_tag: Callable[[Application], Hashable] = lambda app: None
+    pod_tag: Callable[[TaskGroup], Hashable] = lambda group: None
+    node_tags: Mapping[str, Hashable] = field(default_factory=dict)
+    grow: bool = False
+    topologies: Sequence[Topology] | None = None
+    lifted: frozenset[str] = frozenset()
+
+    def levels(self, apps: Sequence[Application]) -> set[tuple[str, ...]]:
+        """The labels of every level on which a domain is chosen for some of ``apps``."""
+        return {keys for app in apps for near in app.all_topology for keys in ladder(near, self.topologies) if keys}
+
+
+PLAIN = Detail()
 
 
 @dataclass(frozen=True, slots=True)
@@ -29,18 +49,20 @@ class NodeKind:
     free: Free
     held: Mapping[str, tuple[int, ...]]
     names: tuple[str, ...]
-    price: int | None = None
+    tag: Hashable = None
 
 
-def node_kinds(cluster: Cluster, prices: Mapping[str, int] = NO_PRICES) -> list[NodeKind]:
-    """The kinds of ``cluster``'s nodes, by first name; names within a kind are sorted. ``prices`` tell nodes apart."""
+def node_kinds(cluster: Cluster, detail: Detail = PLAIN) -> list[NodeKind]:
+    """The kinds of ``cluster``'s nodes, by first name; names within a kind are sorted."""
     constraints = {group.constraints for app in cluster.applications for group in app.task_groups}
     asked = {key for c in constraints for key, _ in c.node_selector}
     asked |= {requirement.key for c in constraints for term in c.affinity_terms for requirement in term}
-    asked |= {key for app in cluster.applications for keys in required_keys(app) for key in keys}
+    asked |= {key for keys in detail.levels(cluster.applications) for key in keys}
     used_on: dict[str, Counter[str]] = {node.name: Counter() for node in cluster.nodes}
     shares: dict[str, dict[str, list[int]]] = {node.name: {name: [] for name in node.devices} for node in cluster.nodes}
     for pod in cluster.running:
+        if pod.name in detail.lifted:
+            continue
         used_on[pod.node].update(pod.resources)
         for name, held in shares[pod.node].items():
             if 0 < (amount := pod.resources.amount(name)) < DEVICE:
@@ -57,9 +79,9 @@ def node_kinds(cluster: Cluster, prices: Mapping[str, int] = NO_PRICES) -> list[
             frozenset(node.taints),
             node.schedulable,
             devices,
-            prices.get(node.name),
+            detail.node_tags.get(node.name),
         )
-        alike.setdefault(key, (NodeKind(node, free, held_here, (), prices.get(node.name)), []))[1].append(node.name)
+        alike.setdefault(key, (NodeKind(node, free, held_here, (), key[-1]), []))[1].append(node.name)
     return [replace(kind, names=tuple(names)) for kind, names in alike.values()]
 
 

@@ -1,8 +1,9 @@
 """The ways in which one gang can be whole: how many pods of which group, and which of them in which domain.
 
 A plain gang has one way. A composite group of which a few children are enough has one for each choice of children, a
-gang with a minimum of its own one for each way to reach it, and a required topology one for each domain. More pods than
-it takes are never chosen: admitting is what counts. Which domains are worth a look the caller says.
+gang with a minimum of its own one for each way to reach it, and a required topology one for each domain. A preferred
+topology adds a way for each domain of each level, and one for anywhere. Pods beyond those that make a gang whole are
+not listed: a way says how many more of each group may join it. Which domains are worth a look the caller says.
 """
 
 from __future__ import annotations
@@ -10,9 +11,12 @@ from __future__ import annotations
 import itertools
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
+from typing import TypeVar
 
-from reference.cluster import Application, TaskGroup, TopologyConstraint
+from reference.cluster import Application, TaskGroup, Topology, TopologyConstraint
 from solver_placement.classes.problem import ProblemTooLarge
+
+T = TypeVar("T")
 
 Domain = tuple[tuple[str, ...], tuple[str, ...]]
 """Node labels, and their values in it."""
@@ -30,43 +34,79 @@ class Part:
     within: frozenset[Domain]
 
 
-Way = tuple[Part, ...]
+@dataclass(frozen=True, slots=True)
+class Way:
+    """``missed`` is by how many levels, in all, its domains are wider than those that the gang prefers."""
+
+    parts: tuple[Part, ...]
+    missed: int
+
+
+Within = dict[str, frozenset[Domain]]
 Domains = Mapping[tuple[str, ...], Sequence[tuple[str, ...]]]
 """The domains that there are, for the labels of each constraint."""
 
 
 def required_keys(app: Application) -> Iterator[tuple[str, ...]]:
     """The labels of every required topology constraint of ``app``."""
-    places = (app.topology, *(g.topology for g in app.task_groups), *(c.topology for c in app.composites))
-    for constraint in itertools.chain(*places):
-        if constraint.required:
-            yield constraint.keys
+    return (constraint.keys for constraint in app.all_topology if constraint.required)
 
 
-def ways(app: Application, domains: Domains, has_room: Callable[[Part], bool]) -> list[Way]:
+def ladder(constraint: TopologyConstraint, topologies: Sequence[Topology] | None) -> list[tuple[str, ...]]:
+    """The levels that will do for a constraint, as labels, the best first; ``()`` is anywhere.
+
+    A wish widens through its own labels, then through the levels above them in the first of ``topologies`` that has
+    them. With ``topologies`` None, wishes are not looked at.
+    """
+    keys = constraint.keys
+    if constraint.required:
+        return [keys]
+    if topologies is None:
+        return [()]
+    above = next((each.down_to(keys[0])[:-1] for each in topologies if keys[0] in each.levels), ())
+    return [*(keys[:n] for n in range(len(keys), 0, -1)), *((level,) for level in reversed(above)), ()]
+
+
+def ways(
+    app: Application,
+    domains: Domains,
+    has_room: Callable[[Part], bool],
+    grow: bool = False,
+    topologies: Sequence[Topology] | None = None,
+) -> list[Way]:
     """Every way in which ``app`` can be whole, without those with a part for which ``has_room`` is False.
 
-    Raises ProblemTooLarge where there are more than ``MOST_WAYS``.
+    With ``grow`` also those with more groups than it takes; ``topologies`` as in ``ladder``. Raises ProblemTooLarge
+    where there are more than ``MOST_WAYS``.
     """
     found: dict[Way, None] = {}
-    for counts in _counts(app):
-        for within in _domains(app, counts, domains, has_room):
-            parts = (Part(g, counts[g.name], within[g.name]) for g in app.task_groups if counts.get(g.name))
-            found[tuple(parts)] = None
-            if len(found) > MOST_WAYS:
-                raise ProblemTooLarge(
-                    f"application {app.name!r} can be whole in more than {MOST_WAYS} ways "
-                    "(choices of children, of extra members and of domains)"
-                )
+    every = (
+        (counts, *chosen)
+        for counts in _few(app, _counts(app, grow))
+        for chosen in _domains(app, counts, domains, has_room, topologies)
+    )
+    for counts, within, missed in _few(app, every):
+        parts = (Part(g, counts[g.name], within[g.name]) for g in app.task_groups if counts.get(g.name))
+        found[Way(tuple(parts), missed)] = None
     return list(found)
 
 
-def _counts(app: Application) -> Iterator[dict[str, int]]:
+def _few(app: Application, choices: Iterator[T]) -> Iterator[T]:
+    for number, choice in enumerate(choices):
+        if number == MOST_WAYS:
+            raise ProblemTooLarge(
+                f"application {app.name!r} can be whole in more than {MOST_WAYS} ways "
+                "(choices of children, of extra members and of domains)"
+            )
+        yield choice
+
+
+def _counts(app: Application, grow: bool) -> Iterator[dict[str, int]]:
     """Pods per group, no more than it takes, of each way to be whole."""
     composites = {each.name: each for each in app.composites}
     groups = {each.name: each for each in app.task_groups}
     inside = {child for each in app.composites for child in each.children}
-    more = app.min_members is not None
+    more = grow or app.min_members is not None
 
     def whole(name: str) -> list[frozenset[str]]:
         """Sets of task groups that make ``name`` whole."""
@@ -75,7 +115,9 @@ def _counts(app: Application) -> Iterator[dict[str, int]]:
         each = composites[name]
         sizes = range(each.min_children, len(each.children) + 1) if more else (each.min_children,)
         chosen = (c for size in sizes for c in itertools.combinations(each.children, size))
-        return [frozenset().union(*sets) for c in chosen for sets in itertools.product(*(whole(child) for child in c))]
+        below = {child: whole(child) for child in each.children}
+        every = (frozenset[str]().union(*sets) for c in chosen for sets in itertools.product(*(below[x] for x in c)))
+        return list(_few(app, every))
 
     tops = [name for name in (*groups, *composites) if name not in inside]
     seen: set[tuple[tuple[str, int], ...]] = set()
@@ -83,11 +125,13 @@ def _counts(app: Application) -> Iterator[dict[str, int]]:
         taken = [groups[name] for name in sorted(frozenset().union(*sets))]
         missing = max((app.min_members or 0) - sum(g.min_member for g in taken), 0)
         for extra in _spread(missing, [g.most - g.min_member for g in taken]):
-            counts = {g.name: g.min_member + n for g, n in zip(taken, extra, strict=True)}
-            key = tuple(sorted((name, n) for name, n in counts.items() if n))
-            if key not in seen:
-                seen.add(key)
-                yield dict(key)
+            least = [g.min_member + n for g, n in zip(taken, extra, strict=True)]
+            # a group that may be empty grows only from a first pod, which settles its domains
+            for counts in itertools.product(*((0, 1) if grow and not n else (n,) for n in least)):
+                key = tuple((g.name, n) for g, n in zip(taken, counts, strict=True) if n)
+                if key not in seen:
+                    seen.add(key)
+                    yield dict(key)
 
 
 def _spread(total: int, most: Sequence[int]) -> Iterator[tuple[int, ...]]:
@@ -103,30 +147,38 @@ def _spread(total: int, most: Sequence[int]) -> Iterator[tuple[int, ...]]:
 
 
 def _domains(
-    app: Application, counts: Mapping[str, int], domains: Domains, has_room: Callable[[Part], bool]
-) -> Iterator[dict[str, frozenset[Domain]]]:
-    """For the groups with pods, the domains that each is in, for every choice of one domain for each constraint."""
+    app: Application,
+    counts: Mapping[str, int],
+    domains: Domains,
+    has_room: Callable[[Part], bool],
+    topologies: Sequence[Topology] | None,
+) -> Iterator[tuple[Within, int]]:
+    """For every choice of one domain for each constraint: those of each group with pods, and the levels missed."""
     below = _below(app)
     groups = {each.name: each for each in app.task_groups if counts.get(each.name)}
     constraints: list[tuple[TopologyConstraint, list[str]]] = [(c, list(groups)) for c in app.topology]
     for each in app.composites:
         constraints += [(c, [name for name in below[each.name] if name in groups]) for c in each.topology]
     constraints += [(c, [name]) for name, group in groups.items() for c in group.topology]
-    asked = [(c.keys, names) for c, names in constraints if c.required and names]
+    asked = [(ladder(c, topologies), names) for c, names in constraints if names]
 
-    def choose(i: int, within: dict[str, frozenset[Domain]]) -> Iterator[dict[str, frozenset[Domain]]]:
+    def choose(i: int, within: Within, missed: int) -> Iterator[tuple[Within, int]]:
         if i == len(asked):
-            yield within
+            yield within, missed
             return
-        keys, names = asked[i]
-        for values in domains[keys]:
-            narrower = within | {name: within[name] | {(keys, values)} for name in names}
-            if all(has_room(Part(groups[name], counts[name], narrower[name])) for name in names):
-                yield from choose(i + 1, narrower)
+        levels, names = asked[i]
+        for wider, keys in enumerate(levels):
+            if not keys:
+                yield from choose(i + 1, within, missed + wider)
+                continue
+            for values in domains[keys]:
+                narrower = within | {name: within[name] | {(keys, values)} for name in names}
+                if all(has_room(Part(groups[name], counts[name], narrower[name])) for name in names):
+                    yield from choose(i + 1, narrower, missed + wider)
 
     start: dict[str, frozenset[Domain]] = {name: frozenset() for name in groups}
     if all(has_room(Part(groups[name], counts[name], within)) for name, within in start.items()):
-        yield from choose(0, start)
+        yield from choose(0, start, 0)
 
 
 def _below(app: Application) -> dict[str, set[str]]:

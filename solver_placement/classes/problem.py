@@ -12,11 +12,14 @@ from collections import Counter
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 
-from reference.cluster import Application, Assignment, Placement
+from reference.cluster import Application, Assignment, Placement, TaskGroup
 from solver_placement.classes.arrange import Devices, arrange
 
 Pattern = tuple[tuple[int, int], ...]
 """What one node holds: (pod class, count), by pod class, counts at least 1. ``()`` is an empty node."""
+
+Form = tuple[int, Pattern, Pattern]
+"""Of a way to be whole: levels of preferred topology missed, its pods, and the pods that may join them."""
 
 LARGEST = 2**53
 """Above this, sums are refused: up to here integers pass through every solver interface unchanged."""
@@ -46,7 +49,8 @@ class GangClass:
     """One way of identical gangs: ``pods`` as (pod class, count); ``members`` in order of submission, then name.
 
     The classes of one ``family`` are ways of the same gangs: each of the members is in one of them at most, which is a
-    row of its own among the problem's limits.
+    row of its own among the problem's limits. ``missed`` counts levels of preferred topology; ``spare`` are the pods
+    that may join one such gang. A class with ``extra`` is no way, but up to so many of those pods, each by itself.
     """
 
     pods: Pattern
@@ -54,20 +58,29 @@ class GangClass:
     queue: str
     members: tuple[str, ...]
     family: int
+    missed: int = 0
+    spare: Pattern = ()
+    extra: int = 0
 
     @property
     def count(self) -> int:
         """How many gangs are in the class."""
-        return len(self.members)
+        return self.extra or len(self.members)
+
+    @property
+    def form(self) -> Form:
+        """What tells it from the other ways of its family."""
+        return self.missed, self.pods, self.spare
 
 
 @dataclass(frozen=True, slots=True)
 class Piece:
-    """``count`` pods of a gang's task group ``group``, which are of class ``pods``."""
+    """``count`` pods of a gang's task group ``group``, which are of class ``pods``; ``spare`` more may join."""
 
     group: str
     pods: int
     count: int
+    spare: int = 0
 
 
 @dataclass(frozen=True, slots=True)
@@ -124,7 +137,7 @@ class Problem:
     limits: tuple[Limit, ...]
     hopeless: Mapping[str, str]
     _applications: Mapping[str, Application] = field(repr=False)
-    _pieces: Mapping[str, Mapping[Pattern, tuple[Piece, ...]]] = field(repr=False)
+    _pieces: Mapping[str, Mapping[Form, Sequence[tuple[Piece, ...]]]] = field(repr=False)
     looser: Problem | None = None
 
     def weight(self, packing: Packing) -> int:
@@ -134,7 +147,28 @@ class Problem:
     @property
     def everything(self) -> int:
         """The weight of all gangs in classes: no packing has more."""
-        return sum({gang.family: gang.weight * gang.count for gang in self.gangs}.values())
+        return self.most([gang.weight for gang in self.gangs])
+
+    def most(self, worth: Sequence[int]) -> int:
+        """The most that a packing can come to where a gang of class g is worth ``worth[g]``, whatever the nodes."""
+        best: Counter[int] = Counter()
+        for g, (gang, each) in enumerate(zip(self.gangs, worth, strict=True)):
+            key = -1 - g if gang.extra else gang.family
+            best[key] = max(best[key], each * gang.count)
+        return best.total()
+
+    def application(self, g: int) -> Application:
+        """One of the gangs of class ``g``."""
+        return self._applications[self.gangs[g].members[0]]
+
+    def task_groups(self) -> list[TaskGroup]:
+        """For each pod class, a task group whose pods are of it."""
+        found: dict[int, TaskGroup] = {}
+        for g, gang in enumerate(self.gangs):
+            if any(t not in found for t, _ in gang.pods):
+                groups = {group.name: group for group in self.application(g).task_groups}
+                found |= {piece.pods: groups[piece.group] for piece in self._pieces[gang.members[0]][gang.form][0]}
+        return [found[t] for t in range(len(self.pods))]
 
     def demand(self, gangs: Sequence[int]) -> list[int]:
         """Pods per pod class of ``gangs[g]`` gangs of each class."""
@@ -203,15 +237,16 @@ class Problem:
                 hold(self.arranged(node, pattern), f"node class {c}: {pattern} cannot be arranged on the devices")
         hold(have == self.demand(packing.gangs), "the pods placed are not the pods of the admitted gangs")
         for row in self.limits:
-            used = sum(row.uses.get(g, 0) * n for g, n in enumerate(packing.gangs))
+            used = sum(n * packing.gangs[g] for g, n in row.uses.items())
             hold(used <= row.limit, f"{row.name}: {used} of {row.limit}")
 
     def pack(self, placement: Placement) -> Packing:
         """The counts of ``placement``, which must be good.
 
-        Gangs that are in no class (worth nothing) are left out, and so are pods beyond those that make a gang whole.
+        Gangs that are in no class (worth nothing) are left out, and so are pods that no way of their gang has.
         """
-        classes = {(g.family, g.pods): i for i, g in enumerate(self.gangs)}
+        classes = {(g.family, g.form): i for i, g in enumerate(self.gangs) if not g.extra}
+        extras = {(g.family, g.pods[0][0]): i for i, g in enumerate(self.gangs) if g.extra}
         family_of = {name: g.family for g in self.gangs for name in g.members}
         node_of = {name: c for c, node in enumerate(self.nodes) for name in node.members}
         placed: dict[str, dict[str, Counter[str]]] = {}
@@ -223,10 +258,14 @@ class Problem:
             if name not in family_of:
                 continue
             there = placed.get(name, {})
-            pattern = next(p for p, parts in self._pieces[name].items() if self._is_way(parts, there, node_of))
-            gangs[classes[family_of[name], pattern]] += 1
-            for piece in self._pieces[name][pattern]:
-                left = piece.count
+            every = ((form, parts) for form, alike in self._pieces[name].items() for parts in alike)
+            fitting = (way for way in every if self._is_way(way[1], there, node_of))
+            form, parts = min(fitting, key=lambda way: (-len(way[1]), way[0]))
+            gangs[classes[family_of[name], form]] += 1
+            for piece in parts:
+                left = min(there[piece.group].total(), piece.count + piece.spare)
+                if left > piece.count:
+                    gangs[extras[family_of[name], piece.pods]] += left - piece.count
                 for node, count in sorted(there[piece.group].items(), key=lambda item: (-item[1], item[0])):
                     taken = min(left, count)
                     left -= taken
@@ -257,16 +296,24 @@ class Problem:
         """
         self.check(packing)
         waiting: list[list[tuple[str, str, int]]] = [[] for _ in self.pods]
-        way_of: dict[str, Pattern] = {}
+        way_of: dict[str, GangClass] = {}
+        extra: Counter[tuple[int, int]] = Counter()
         used: Counter[int] = Counter()
         for gang, n in zip(self.gangs, packing.gangs, strict=True):
+            if gang.extra:
+                extra[gang.family, gang.pods[0][0]] = n
+                continue
             first = used[gang.family]
-            way_of |= dict.fromkeys(gang.members[first : first + n], gang.pods)
+            way_of |= dict.fromkeys(gang.members[first : first + n], gang)
             used[gang.family] += n
         order = sorted(way_of, key=lambda name: (self._applications[name].submitted, name))
-        for name in reversed(order):
-            for piece in sorted(self._pieces[name][way_of[name]], key=lambda p: p.group, reverse=True):
-                waiting[piece.pods].append((name, piece.group, piece.count))
+        for name in order:
+            gang = way_of[name]
+            for piece in sorted(self._pieces[name][gang.form][0], key=lambda p: p.group):
+                more = min(piece.spare, extra[gang.family, piece.pods])
+                extra[gang.family, piece.pods] -= more
+                waiting[piece.pods].append((name, piece.group, piece.count + more))
+        waiting = [each[::-1] for each in waiting]
         counts: Counter[tuple[str, str, str]] = Counter()
         for node_class, patterns in zip(self.nodes, packing.nodes, strict=True):
             fullest = sorted(patterns, key=lambda p: (-sum(k for _, k in p), p))
@@ -284,10 +331,14 @@ class Problem:
         return Placement(assignments, tuple(sorted(way_of)), pending)
 
 
+def pattern_of(counts: Mapping[int, int]) -> Pattern:
+    """Counts per pod class as a pattern."""
+    return tuple(sorted((t, k) for t, k in counts.items() if k))
+
+
 def _patterns(slots: Iterable[Mapping[int, int]]) -> list[Pattern]:
     """Sorted patterns of the slots that hold something."""
-    patterns = (tuple(sorted((t, k) for t, k in slot.items() if k)) for slot in slots)
-    return sorted(p for p in patterns if p)
+    return sorted(p for p in map(pattern_of, slots) if p)
 
 
 def packing_of(gangs: Iterable[int], slots: Iterable[Iterable[Mapping[int, int]]]) -> Packing:

@@ -35,7 +35,7 @@ def queue_rows(cluster: Cluster, gangs: Sequence[GangClass], asks: Sequence[Reso
             for i, (uses, room) in enumerate(_reserved(queue, gangs, asks, usage, r, limit)):
                 wanted[f"{queue.name}: {r} beside what is reserved, {i + 1}"] = (uses, room)
         if queue.max_applications is not None:
-            below = {g: 1 for g, gang in enumerate(gangs) if gang.queue in names}
+            below = {g: 1 for g, gang in enumerate(gangs) if gang.queue in names and not gang.extra}
             left = queue.max_applications - len(cluster.running_applications(queue.name))
             wanted[f"{queue.name}: applications"] = (below, left)
         rows += _binding(gangs, wanted)

@@ -10,7 +10,7 @@ from __future__ import annotations
 
 import math
 from collections import Counter
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Hashable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 
 from reference.cluster import Application, Cluster, Constraints, Resources, total
@@ -19,53 +19,57 @@ from reference.cluster.node import DEVICE
 from solver_placement.classes.arrange import Devices
 from solver_placement.classes.devices import room_alone
 from solver_placement.classes.hopeless import find_hopeless, why_no_way
-from solver_placement.classes.kinds import NO_PRICES, NodeKind, node_kinds
+from solver_placement.classes.kinds import PLAIN, Detail, NodeKind, node_kinds
 from solver_placement.classes.options import Domain, Part, Way, required_keys, ways
 from solver_placement.classes.problem import (
     LARGEST,
     LARGEST_WEIGHT,
+    Form,
     GangClass,
     Limit,
     NodeClass,
-    Pattern,
     Piece,
     PodClass,
     Problem,
     ProblemTooLarge,
+    pattern_of,
 )
 from solver_placement.classes.queue_rows import queue_rows
 
 Amounts = tuple[int, ...]
 
 
-def reduce_cluster(
-    cluster: Cluster, prices: Mapping[str, int] = NO_PRICES, apart: Callable[[Application], object] | None = None
-) -> Problem:
-    """Group ``cluster`` into classes; nodes that differ in ``prices``, or gangs in what ``apart`` says, are not alike.
+def reduce_cluster(cluster: Cluster, detail: Detail = PLAIN) -> Problem:
+    """Group ``cluster`` into classes, which keep apart what ``detail`` says.
 
     A node that does not list ``pods`` takes any number of pods; other types that it does not list are not there. Free
     capacity and queue head room below 0 count as 0. Raises ProblemTooLarge where sums leave the solver's integers, or a
     gang can be whole in too many ways.
     """
-    kinds = node_kinds(cluster, prices)
-    hopeless = find_hopeless(cluster, kinds)
+    kinds = node_kinds(cluster, detail)
+    hopeless = find_hopeless(cluster, kinds, detail.grow)
     apps = sorted((a for a in cluster.applications if a.name not in hopeless), key=lambda a: (a.submitted, a.name))
     space = _Space(kinds, *_units(apps, kinds))
-    families, classes, totals = _families(cluster, apps, space, hopeless, apart or (lambda app: None))
-    pods = tuple(PodClass(request, totals[t]) for (request, _), t in classes.items())
+    families, classes, totals = _families(cluster, apps, space, hopeless, detail)
+    pods = tuple(PodClass(request, totals[t]) for (request, _, _), t in classes.items())
     nodes = _node_classes(space, classes, totals)
     gangs = tuple(
-        GangClass(pattern, family.weight, family.queue, tuple(family.members), f)
+        GangClass(pattern, family.weight, family.queue, tuple(family.members), f, missed, spare)
         for f, family in enumerate(families)
-        for pattern in family.asks
+        for missed, pattern, spare in family.asks
     )
     if sum(f.weight * len(f.members) for f in families) > LARGEST_WEIGHT:
         raise ProblemTooLarge(f"the weights of all gangs sum to more than {LARGEST_WEIGHT}")
     asks = [ask for family in families for ask in family.asks.values()]
-    limits = (*_one_way_each(gangs), *queue_rows(cluster, gangs, asks))
+    extras, joining = _extras(gangs)
+    for extra in extras:
+        amounts = zip(space.resources, space.units, pods[extra.pods[0][0]].request, strict=True)
+        asks.append(Resources({name: unit * n for name, unit, n in amounts}))
+    limits = (*_one_way_each(gangs), *joining, *queue_rows(cluster, gangs + extras, asks))
+    gangs += extras
     pieces = {name: parts for family in families for name, parts in family.pieces.items()}
     by_name = {a.name: a for a in cluster.applications}
-    looser = _looser(cluster, apps, hopeless)
+    looser = _looser(cluster, apps, hopeless) if detail is PLAIN else None
     return Problem(space.resources, space.units, pods, gangs, nodes, limits, hopeless, by_name, pieces, looser)
 
 
@@ -168,19 +172,23 @@ class _Space:
         return sum(room * len(kind.names) for room, kind in zip(rooms, self.kinds, strict=True)) >= part.count
 
 
+Pieces = dict[Form, list[tuple[Piece, ...]]]
+"""The ways of one gang; several have one form where its task groups are alike."""
+
+
 @dataclass
 class _Family:
     """Gangs that are alike; ``asks`` has what each of their ways takes, ``pieces`` each gang's parts of a way."""
 
     weight: int
     queue: str
-    asks: dict[Pattern, Resources]
+    asks: dict[Form, Resources]
     members: list[str] = field(default_factory=list)
-    pieces: dict[str, dict[Pattern, tuple[Piece, ...]]] = field(default_factory=dict)
+    pieces: dict[str, Pieces] = field(default_factory=dict)
 
 
-Classes = dict[tuple[Amounts, Amounts], int]
-"""Pod classes by the request, and by how many of them one node of each kind holds."""
+Classes = dict[tuple[Amounts, Amounts, Hashable], int]
+"""Pod classes by the request, by how many of them one node of each kind holds, and by their tag."""
 
 
 def _families(
@@ -188,56 +196,80 @@ def _families(
     apps: Sequence[Application],
     space: _Space,
     hopeless: dict[str, str],
-    apart: Callable[[Application], object],
+    detail: Detail,
 ) -> tuple[list[_Family], Classes, Counter[int]]:
     """Gangs that are alike, the classes of their pods, and the most pods of each class in all gangs."""
-    domains = _all_domains(cluster, apps)
+    domains = _all_domains(cluster, detail.levels(apps))
     classes: Classes = {}
     totals: Counter[int] = Counter()
     families: dict[object, _Family] = {}
-    known: dict[object, tuple[dict[Pattern, tuple[Piece, ...]], dict[Pattern, Resources]]] = {}
+    known: dict[object, tuple[Pieces, dict[Form, Resources]]] = {}
     for app in apps:
         shape = (app.task_groups, app.topology, app.composites, app.min_members)
         if shape not in known:
-            known[shape] = _patterns(ways(app, domains, space.has_room), space, classes)
+            known[shape] = _patterns(
+                ways(app, domains, space.has_room, detail.grow, detail.topologies), space, classes, detail
+            )
         pieces, asks = known[shape]
         if not asks:
             hopeless[app.name] = why_no_way(app)
             continue
-        key = (tuple(asks), tuple(asks.values()), app.weight, app.queue, apart(app))
+        key = (tuple(asks), tuple(asks.values()), app.weight, app.queue, detail.gang_tag(app))
         family = families.setdefault(key, _Family(app.weight, app.queue, asks))
         family.members.append(app.name)
         family.pieces[app.name] = pieces
+    for family in families.values():
         most: Counter[int] = Counter()
-        for pattern in asks:
-            most |= Counter(dict(pattern))
+        for _, pattern, spare in family.asks:
+            more = dict(spare)
+            for t, k in pattern:
+                most[t] = max(most[t], (k + more.get(t, 0)) * len(family.members))
         totals.update(most)
     return list(families.values()), classes, totals
 
 
 def _patterns(
-    found: Sequence[Way], space: _Space, classes: Classes
-) -> tuple[dict[Pattern, tuple[Piece, ...]], dict[Pattern, Resources]]:
+    found: Sequence[Way], space: _Space, classes: Classes, detail: Detail
+) -> tuple[Pieces, dict[Form, Resources]]:
     """What each way takes: the pods of each class, which group they are of, and the sum of the amounts."""
-    pieces: dict[Pattern, tuple[Piece, ...]] = {}
-    asks: dict[Pattern, Resources] = {}
+    pieces: Pieces = {}
+    asks: dict[Form, Resources] = {}
     for way in found:
-        parts = [Piece(p.group.name, classes.setdefault(space.rooms(p), len(classes)), p.count) for p in way]
-        counts: Counter[int] = Counter()
-        for part in parts:
-            counts[part.pods] += part.count
-        pattern = tuple(sorted(counts.items()))
-        pieces.setdefault(pattern, tuple(parts))
-        asks.setdefault(pattern, total(part.group.pod_resource * part.count for part in way))
+        parts: list[Piece] = []
+        counts, spare = Counter[int](), Counter[int]()
+        for part in way.parts:
+            t = classes.setdefault((*space.rooms(part), detail.pod_tag(part.group)), len(classes))
+            parts.append(Piece(part.group.name, t, part.count, part.group.most - part.count if detail.grow else 0))
+            counts[t] += part.count
+            spare[t] += parts[-1].spare
+        form = (way.missed, pattern_of(counts), pattern_of(spare))
+        pieces.setdefault(form, []).append(tuple(parts))
+        asks.setdefault(form, total(part.group.pod_resource * part.count for part in way.parts))
     return pieces, dict(sorted(asks.items()))
 
 
+def _extras(gangs: Sequence[GangClass]) -> tuple[tuple[GangClass, ...], list[Limit]]:
+    """Classes of members beyond the minimum, numbered after ``gangs``; and rows: only what admitted gangs can take."""
+    spare: dict[tuple[int, int], dict[int, int]] = {}
+    for g, gang in enumerate(gangs):
+        for t, k in gang.spare:
+            spare.setdefault((gang.family, t), {})[g] = k
+    extras: list[GangClass] = []
+    rows: list[Limit] = []
+    for (family, t), room in spare.items():
+        gang = gangs[min(room)]
+        uses = {len(gangs) + len(extras): 1} | {g: -k for g, k in room.items()}
+        rows.append(Limit(f"{gang.members[0]} and those like it: extra members", uses, 0))
+        extras.append(GangClass(((t, 1),), 0, gang.queue, gang.members, family, extra=max(room.values()) * gang.count))
+    return tuple(extras), rows
+
+
 def _node_classes(space: _Space, classes: Classes, totals: Counter[int]) -> tuple[NodeClass, ...]:
-    same: dict[tuple[Amounts, Amounts, tuple[Devices | None, ...], int | None], list[str]] = {}
+    same: dict[tuple[Amounts, Amounts, tuple[Devices | None, ...], Hashable], list[str]] = {}
     for i, kind in enumerate(space.kinds):
-        most_here = tuple(min(rooms[i], totals[t]) for (_, rooms), t in classes.items())
+        most_here = tuple(min(rooms[i], totals[t]) for (_, rooms, _), t in classes.items())
         if any(most_here):
-            same.setdefault((space.capacity[i], most_here, space.devices[i], kind.price), []).extend(kind.names)
+            same.setdefault((space.capacity[i], most_here, space.devices[i], kind.tag), []).extend(kind.names)
     return tuple(NodeClass(c, fits, tuple(sorted(names)), devices) for (c, fits, devices, _), names in same.items())
 
 
@@ -252,11 +284,11 @@ def _one_way_each(gangs: Sequence[GangClass]) -> Iterator[Limit]:
             yield Limit(f"{first.members[0]} and those like it: one way each", dict.fromkeys(several, 1), first.count)
 
 
-def _all_domains(cluster: Cluster, apps: Sequence[Application]) -> dict[tuple[str, ...], list[tuple[str, ...]]]:
-    """The domains that nodes are in, for the labels of every required constraint."""
+def _all_domains(cluster: Cluster, levels: Iterable[tuple[str, ...]]) -> dict[tuple[str, ...], list[tuple[str, ...]]]:
+    """The domains that nodes are in, for the labels of each of ``levels``."""
     return {
         keys: sorted({tuple(n.labels[k] for k in keys) for n in cluster.nodes if all(k in n.labels for k in keys)})
-        for keys in {keys for app in apps for keys in required_keys(app)}
+        for keys in levels
     }
 
 
