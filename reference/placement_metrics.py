@@ -13,7 +13,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from fractions import Fraction
 
 from reference.cluster import PODS, Cluster, Node, Placement, Resources, total
@@ -42,7 +42,9 @@ class PlacementMetrics:
 
 
 def measure(cluster: Cluster, placement: Placement) -> PlacementMetrics:
-    """The metrics of ``placement``, which is good for ``cluster``."""
+    """The metrics of ``placement``, which is good for ``cluster``, after its moves."""
+    if target := {move.pod: move.target for move in placement.moves}:
+        cluster = replace(cluster, running=tuple(replace(p, node=target.get(p.name, p.node)) for p in cluster.running))
     apps = {app.name: app for app in cluster.applications}
     groups = {(app.name, group.name): group for app in cluster.applications for group in app.task_groups}
     held: dict[str, list[Resources]] = {}

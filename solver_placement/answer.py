@@ -82,3 +82,10 @@ class Solution:
 def gap(weight: int, bound: int) -> Fraction:
     """What ``weight`` leaves of ``bound``, as a fraction of the bound."""
     return Fraction(bound - weight, bound) if bound else Fraction(0)
+
+
+def left_out(proven: bool) -> str:
+    """Why a gang that is not hopeless is pending; ``proven``: no placement has more weight."""
+    return (
+        "no placement holds it together with all admitted gangs" if proven else "left out of the best placement found"
+    )

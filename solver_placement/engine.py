@@ -26,6 +26,8 @@ class Watch:
 
     def __init__(self, tell: Callable[[int, int], None] | None = None) -> None:
         self.stopped = False
+        self.phase = "weight"
+        """What the values that are told are of."""
         self._tell = tell
         self._running: cp_model.CpSolver | None = None
 

@@ -2,7 +2,8 @@
 
 Objective: the most weight of admitted gangs, then the fewest nodes, unless others are named. Every rule is exact:
 gangs are all or nothing, nodes hold their pods in every resource and by device, labels, taints, affinity and cordons,
-required topology, queue maxima, reserved amounts and application counts at every level.
+required topology, pods that attract and repel each other, queue maxima, reserved amounts and application counts at
+every level. The plain question goes to one of ``METHODS``, any other to ``phases.lexicographic``.
 """
 
 # float: seconds only
@@ -10,24 +11,29 @@ from __future__ import annotations
 
 import time
 from collections.abc import Callable, Iterable, Mapping, Sequence
+from dataclasses import replace
 from types import MappingProxyType
 
-from reference.cluster import Application, Cluster, Placement
-from reference.cluster.features import Feature, refuse
+from reference.cluster import Cluster, Placement
+from reference.cluster.features import Feature, features, reduce_to, refuse
 from reference.errors import InputError
-from solver_placement.answer import Objective, Phase, Solution, Status
-from solver_placement.classes.kinds import PLAIN, Detail
-from solver_placement.classes.launches import offer
+from solver_placement.answer import Objective, Phase, Solution, Status, left_out
+from solver_placement.classes.contradictions import contradictions
+from solver_placement.classes.launches import Offer, offer
+from solver_placement.classes.one_per_node import as_resources
 from solver_placement.classes.problem import Packing, Problem, ProblemTooLarge, Unsound, better
+from solver_placement.classes.question import Question
 from solver_placement.classes.reduction import reduce_cluster
+from solver_placement.classes.sizes import check_sizes
 from solver_placement.engine import Effort, Watch
-from solver_placement.formulations.model_cpsat import Formulation, NodeModel
+from solver_placement.formulations.model_cpsat import NodeModel
 from solver_placement.formulations.model_patterns import PatternModel, all_patterns
 from solver_placement.methods.bound import nodes_bound, weight_bound
 from solver_placement.methods.exact import Found, two_phases
 from solver_placement.methods.greedy_start import greedy_start
 from solver_placement.methods.search import search
-from solver_placement.objectives.goals import OBJECTIVES, Goal, goals_of, lexicographic
+from solver_placement.objectives.names import OBJECTIVES
+from solver_placement.phases.lexicographic import Lexicographic
 
 Method = Callable[[Problem, Packing, Effort], Found]
 """From a problem and a packing to start from, never to a worse one."""
@@ -44,6 +50,8 @@ KNOWS = frozenset(
         Feature.COMPOSITE,
         Feature.RESERVED,
         Feature.DEVICES,
+        Feature.POD_AFFINITY,
+        Feature.SPREAD,
     }
 )
 """What the models know of a cluster beyond plain gangs."""
@@ -51,13 +59,15 @@ KNOWS = frozenset(
 KNOWS_LAUNCHES = KNOWS | {Feature.NODE_TYPES}
 """The same where nodes may be launched."""
 
-READS: Mapping[str, Feature] = MappingProxyType({"priority": Feature.PRIORITY, "fairness": Feature.SHARES})
+READS: Mapping[str, Feature] = MappingProxyType(
+    {"priority": Feature.PRIORITY, "fairness": Feature.SHARES, "topology": Feature.PREFERRED_TOPOLOGY}
+)
 """What only steers, and the objective that reads it."""
 
 DEFAULT = ("admission", "nodes")
-"""The objectives that every method knows."""
+"""The objectives of the plain question."""
 
-MOST_GOAL_VARIABLES = 400_000
+NEIGHBOURS = frozenset({Feature.POD_AFFINITY, Feature.SPREAD})
 
 TOO_MANY_PATTERNS = "method patterns: the nodes have too many maximal patterns to list; use method nodes or auto"
 
@@ -127,45 +137,37 @@ def solve(
     ``time_limit`` is in seconds and holds for the search; reading the problem and building a model come on top. The
     answer is never worse than any of ``starts``, good placements of the same cluster. Without ``fewest_nodes`` the
     second phase is left out, and the status is OPTIMAL as soon as the weight is proven. ``objectives`` names others
-    (``goals.OBJECTIVES``), the first one first; they are for the exact methods only. With ``launch``, nodes of the
+    (``OBJECTIVES``), the first one first; with ``moves``, running pods may move. With ``launch``, nodes of the
     cluster's node types may be launched, at the least price unless ``objectives`` says otherwise. ``watch`` is told of
     progress, and may ask for an end: the answer is then the best so far.
 
     The same input gives the same objective whenever the status is OPTIMAL, and the same placement when one worker
     proves it, as it does for everyday inputs. Raises ValueError for an unknown method, ProblemTooLarge where a method
-    or an objective cannot be used here, and InputError for an unknown objective, one that the method does not know, or
+    or an objective cannot be used here, and InputError for an unknown objective, or
     a cluster with rules that are not in ``KNOWS``.
     """
     if method not in METHODS:
         raise ValueError(f"unknown method {method!r}; there are {', '.join(sorted(METHODS))}")
     refuse(cluster, KNOWS_LAUNCHES if launch else KNOWS, "the solver")
     began = time.monotonic()
-    offered = offer(cluster)
+    check_sizes(cluster.applications)
+    offered = offer(cluster, "moves" in objectives)
     names = _objectives(objectives, bool(offered.types))
-    problem = reduce_cluster(
-        offered.cluster, PLAIN if names == DEFAULT else Detail(_priority, node_tags=offered.prices)
-    )
     effort = Effort(began + time_limit, workers, seed, fewest_nodes=fewest_nodes, watch=watch or Watch())
-    packing, phases = problem.empty(), tuple(_settled(g) for g in goals_of(names, problem, offered))
-    if problem.gangs and problem.nodes:
-        start = greedy_start(problem)
-        for placement in starts:
-            start = better(problem, problem.pack(placement), start)
-        if names == DEFAULT:
-            packing, phases = _by_default(problem, METHODS[method](problem, start, effort), fewest_nodes)
-        else:
-            goals = goals_of(names, problem, offered)
-            packing, phases = lexicographic(goals, _exact_model(problem, method), start, effort)
-    weight, nodes = problem.weight(packing), packing.nodes_used()
-    bound = next((phase.bound for phase in phases if phase.name == "admission"), problem.everything)
+    lowered = as_resources(offered.cluster)
+    if names == DEFAULT and not features(lowered) & NEIGHBOURS:
+        placement, phases = _plain(lowered, method, starts, effort)
+    else:
+        names = names[:1] if names == DEFAULT and not fewest_nodes else names
+        placement, phases = _in_phases(Question(offered, names), names, method, starts, effort)
+    placement = replace(placement, pending={**placement.pending, **contradictions(offered.cluster)})
+    weights = {app.name: max(app.weight, 0) for app in cluster.applications}
+    weight = sum(weights[name] for name in placement.admitted)
+    # where running pods may move, the phase counts their nodes too
+    nodes = next((phase.value for phase in phases if phase.name == "nodes"), placement.nodes_used())
+    bound = next((phase.bound for phase in phases if phase.name == "admission"), sum(weights.values()))
     if weight > bound:
         raise Unsound(f"a weight of {weight} was placed, yet the bound is {bound}")
-    left_out = (
-        "no placement holds it together with all admitted gangs"
-        if weight == bound
-        else "left out of the best placement found"
-    )
-    placement = problem.invert(packing, left_out)
     answered, launched = offered.launched(placement)
     return Solution(
         placement=placement,
@@ -188,38 +190,37 @@ def _objectives(names: Sequence[str], launching: bool) -> tuple[str, ...]:
     return tuple(names) or (("admission", "cost", "nodes") if launching else DEFAULT)
 
 
-def _priority(app: Application) -> int:
-    return app.priority
+Answer = tuple[Placement, tuple[Phase, ...]]
 
 
-def _by_default(problem: Problem, found: Found, fewest_nodes: bool) -> tuple[Packing, tuple[Phase, ...]]:
-    packing = found.packing
+def _plain(cluster: Cluster, method: str, starts: Iterable[Placement], effort: Effort) -> Answer:
+    """The most weight, then the fewest nodes, where no pod looks at its neighbours."""
+    problem = reduce_cluster(cluster)
+    if not all(gang.pods for gang in problem.gangs):
+        # a composite group can be whole without a pod, which nothing that prices pods expects
+        names = DEFAULT if effort.fewest_nodes else DEFAULT[:1]
+        return Lexicographic(Question(Offer(cluster), names), names, method, starts).solve(effort)
+    found = Found(problem.empty(), 0, 0)
+    if problem.gangs:
+        start = greedy_start(problem)
+        for placement in starts:
+            start = better(problem, problem.pack(placement), start)
+        found = METHODS[method](problem, start, effort)
     phases = (
-        Phase("admission", "maximise", problem.weight(packing), found.bound),
-        Phase("nodes", "minimise", packing.nodes_used(), found.nodes_bound),
+        Phase("admission", "maximise", problem.weight(found.packing), found.bound),
+        Phase("nodes", "minimise", found.packing.nodes_used(), found.nodes_bound),
     )
-    return packing, phases if fewest_nodes else phases[:1]
+    return problem.invert(found.packing, left_out(phases[0].proven)), phases if effort.fewest_nodes else phases[:1]
 
 
-def _settled(goal: Goal) -> Phase:
-    """A phase where there is nothing to place."""
-    value = goal.value_of_nothing
-    return Phase(goal.name, "maximise" if goal.maximise else "minimise", value, value)
-
-
-def _exact_model(problem: Problem, method: str) -> Formulation:
-    """The formulation for any objectives. Raises ValueError where none is exact and small enough."""
-    if method not in ("auto", "patterns", "nodes"):
-        raise InputError(f"method {method} with other objectives than admission, nodes", "auto, patterns or nodes")
-    patterns = None if method == "nodes" else all_patterns(problem)
-    if patterns is not None:
-        return PatternModel(problem, patterns)
-    if method == "patterns":
-        raise ProblemTooLarge(TOO_MANY_PATTERNS)
-    variables = sum(n.count * sum(1 for fit in n.fits if fit) for n in problem.nodes)
-    if variables > MOST_GOAL_VARIABLES:
-        raise ProblemTooLarge(
-            f"too large for objectives other than admission, nodes: {variables} counts of pods on nodes, "
-            f"at most {MOST_GOAL_VARIABLES}"
-        )
-    return NodeModel(problem)
+def _in_phases(
+    question: Question, names: Sequence[str], method: str, starts: Iterable[Placement], effort: Effort
+) -> Answer:
+    """Any objectives and rules. A large question that begins with admission begins with its plain, coarser self."""
+    phases = Lexicographic(question, names, method, starts)
+    if names[0] == "admission" and not phases.exact and not phases.first_is_proven:
+        plain, _ = reduce_to(as_resources(question.cluster), frozenset(Feature) - NEIGHBOURS, "")
+        part = replace(effort.until(0.4 * effort.left()), fewest_nodes=False)
+        placement, (admission,) = _plain(plain, method, (), part)
+        phases.start_from(placement, admission.bound)
+    return phases.solve(effort)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from concurrent.futures import ThreadPoolExecutor
 from concurrent.futures import TimeoutError as StillRunning
+from dataclasses import replace
 from typing import TYPE_CHECKING, Any
 
 import click
@@ -26,7 +27,13 @@ UNPROVED = 3
 @cluster_input
 @click.option("--time-limit", type=Seconds(), default=60.0, show_default=True, help="Seconds.")
 @click.option("--method", default="auto", show_default=True, help="Which formulation.")
-@click.option("--objective", default="", help="Objectives by name, the first one first: admission,cost,nodes,...")
+@click.option(
+    "--objective",
+    default="",
+    help="The first one first, joined by commas: admission, priority, guaranteed, fairness, topology, members, cost, "
+    "moves, fragmentation, nodes.",
+)
+@click.option("--gang", "gangs", multiple=True, help="Place only this gang; repeat for more.")
 @click.option("--seed", type=int, default=0, show_default=True, help="Of the solver.")
 @click.option("--shared-gpus", is_flag=True, help="For openb: pods that share a GPU do, instead of taking a whole one.")
 @click.option("--json", "as_json", is_flag=True, help="Answer in JSON.")
@@ -36,6 +43,7 @@ def command(
     time_limit: float,
     method: str,
     objective: str,
+    gangs: tuple[str, ...],
     seed: int,
     shared_gpus: bool,
     as_json: bool,
@@ -44,6 +52,8 @@ def command(
 
     Nodes of the cluster's node types are launched where that admits more, at the least price. Ctrl-C ends the search;
     the answer is then the best so far, with its bound.
+
+    A defragmentation plan, the fewest running pods to move to let a gang in: --gang NAME --objective admission,moves.
 
     Exit status: 0 proved optimal, 3 answered but not proved within the time limit, 1 the independent judge refuses the
     placement, 2 bad input.
@@ -60,6 +70,10 @@ def command(
             raise click.BadParameter(f"--objective is some of {', '.join(OBJECTIVES)}, found {name!r}")
     engines = solver(launches=True, objectives=objectives)
     cluster, warnings = read_cluster(paths, gang_seed, engines, shared_gpus)
+    if gangs:
+        from solver_placement.explain import waiting_gang
+
+        cluster = replace(cluster, applications=tuple(waiting_gang(cluster, name) for name in dict.fromkeys(gangs)))
     options = {"time_limit": time_limit, "method": method, "seed": seed, "objectives": objectives, "launch": True}
     solution = _solve(cluster, options)
     refusals = validate(solution.cluster, solution.placement)
@@ -78,8 +92,8 @@ def _solve(cluster: Cluster, options: dict[str, Any]) -> Solution:
     from solver_placement import Watch, solve
 
     with Bar() as bar, Interrupts() as interrupts, ThreadPoolExecutor(1) as pool:
-        seen: list[tuple[int, int]] = []
-        watch = Watch(lambda weight, bound: seen.append((weight, bound)))
+        seen: list[tuple[str, int, int]] = []
+        watch: Watch = Watch(lambda value, bound: seen.append((watch.phase, value, bound)))
         running = pool.submit(lambda: solve(cluster, watch=watch, **options))
         while True:
             try:
@@ -88,8 +102,9 @@ def _solve(cluster: Cluster, options: dict[str, Any]) -> Solution:
                 if interrupts.asked:
                     watch.stop()
                 if seen:
-                    weight, bound = seen[-1]
-                    bar.show(f"weight {weight:,} of at most {bound:,}, gap {(bound - weight) * 100 / bound:.3f} %")
+                    phase, value, bound = seen[-1]
+                    side, gap = "most" if value <= bound else "least", abs(bound - value) * 100 / max(bound, value, 1)
+                    bar.show(f"{phase} {value:,} of at {side} {bound:,}, gap {gap:.3f} %")
 
 
 def _json(solution: Solution, refusals: list[Violation], warnings: list[str]) -> dict[str, Any]:
@@ -107,6 +122,7 @@ def _json(solution: Solution, refusals: list[Violation], warnings: list[str]) ->
             for p in solution.phases
         ],
         "launched": dict(solution.launched),
+        "moves": [{"pod": m.pod, "from": m.source, "to": m.target} for m in solution.placement.moves],
         "status": solution.status.value,
         "method": solution.method,
         "seconds": round(solution.seconds, 3),

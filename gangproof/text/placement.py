@@ -19,6 +19,8 @@ def placement_text(cluster: Cluster, placement: Placement) -> str:
         by_node.setdefault(a.node, []).append(f"{a.application}/{a.task_group} x{a.count}")
     rows = [(n.name, ", ".join(by_node[n.name])) for n in cluster.nodes if n.name in by_node]
     parts = [cut(["node", "pods"], rows)] if rows else ["No gang is placed."]
+    if placement.moves:
+        parts = [cut(["first move", "from", "to"], [(m.pod, m.source, m.target) for m in placement.moves]), "", *parts]
     if placement.pending:
         parts += ["", cut(["pending", "because"], list(placement.pending.items()))]
     return "\n".join(parts)

@@ -12,6 +12,7 @@ from collections.abc import Mapping, Sequence
 from reference.cluster import Application, Cluster, Constraints, Queue, TaskGroup
 from reference.errors import one_line
 from solver_placement.classes.kinds import NodeKind
+from solver_placement.classes.movers import NO_QUEUE
 from solver_placement.classes.options import required_keys
 
 UNLIMITED = 2**62
@@ -26,13 +27,13 @@ def find_hopeless(cluster: Cluster, kinds: Sequence[NodeKind], weightless: bool 
     verdicts: dict[tuple[Constraints, tuple[tuple[str, int], ...]], tuple[int, str]] = {}
     usage = {q.name: cluster.queue_usage(q.name) for q in cluster.queues if q.maximum}
     begun = {q.name: len(cluster.running_applications(q.name)) for q in cluster.queues}
+    free: Counter[str] = Counter()
+    for kind in kinds:
+        free.update({r: (UNLIMITED if n is None else n) * len(kind.names) for r, n in kind.free.items()})
     found: dict[str, str] = {}
     for app in cluster.applications:
-        reason = (
-            None
-            if app.weight > 0 or (weightless and not app.weight)
-            else f"weight {app.weight}: admitting it is worth nothing"
-        )
+        wanted = app.weight > 0 or (weightless and not app.weight) or app.queue == NO_QUEUE
+        reason = None if wanted else f"weight {app.weight}: admitting it is worth nothing"
         # of a composite group some children are enough: what all of them need says nothing
         needed = () if app.composites else tuple(g for g in app.task_groups if g.min_member)
         if reason is None and not app.composites:
@@ -48,6 +49,8 @@ def find_hopeless(cluster: Cluster, kinds: Sequence[NodeKind], weightless: bool 
                 reason = f"no node admits task group {group.name}: {why}"
             elif room < group.min_member:
                 reason = f"task group {group.name}: all nodes have room for {room} of {group.min_member} members"
+        if reason is None and len(needed) > 1:
+            reason = _larger_than_cluster(app, free)
         if reason is not None:
             found[app.name] = one_line(reason)
     return found
@@ -59,6 +62,12 @@ def why_no_way(app: Application) -> str:
     if keys:
         return one_line(f"no domain of {' and of '.join(keys)} has room for the pods that have to be in one together")
     return "the nodes have no room for enough of its groups and members"
+
+
+def _larger_than_cluster(app: Application, free: Counter[str]) -> str | None:
+    """The first resource of which its groups together ask more than all nodes have free."""
+    short = (f"{name} {need} > {free[name]} free" for name, need in app.placeholder_ask.items() if need > free[name])
+    return next((f"larger than the cluster: {each}" for each in short), None)
 
 
 def _larger_than_queue(

@@ -7,6 +7,11 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
 
 from reference.cluster import Cluster, Node, Placement
+from solver_placement.classes.problem import ProblemTooLarge
+
+HOSTNAME = "kubernetes.io/hostname"
+MOST_LAUNCHES = 200_000
+"""Nodes of one type that are offered."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -23,17 +28,20 @@ class Offer:
 
     def launched(self, placement: Placement) -> tuple[Cluster, dict[str, int]]:
         """The cluster with the nodes that are launched for ``placement``, and how many of each type those are."""
-        used = {a.node for a in placement.assignments} | self.forced
+        used = {a.node for a in placement.assignments} | {move.target for move in placement.moves} | self.forced
         kept = tuple(node for node in self.cluster.nodes if node.name not in self.types or node.name in used)
         counts = Counter(self.types[node.name] for node in kept if node.name in self.types)
         return replace(self.cluster, nodes=kept), dict(sorted(counts.items()))
 
 
-def offer(cluster: Cluster) -> Offer:
-    """As many new nodes of each type as it may have, and as could hold a pod."""
+def offer(cluster: Cluster, moves: bool = False) -> Offer:
+    """As many new nodes of each type as it may have, and as could hold a pod; with ``moves`` a running one too.
+
+    Each has a host name of its own. Raises ProblemTooLarge.
+    """
     if not cluster.node_types:
         return Offer(cluster)
-    pods = sum(group.most for app in cluster.applications for group in app.task_groups)
+    pods = sum(group.most for app in cluster.applications for group in app.task_groups) + moves * len(cluster.running)
     taken = {node.name for node in cluster.nodes}
     there = Counter(node.node_type for node in cluster.nodes)
     nodes: list[Node] = list(cluster.nodes)
@@ -43,12 +51,17 @@ def offer(cluster: Cluster) -> Offer:
     for kind in cluster.node_types:
         needed = max(kind.minimum - there[kind.name], 0)
         room = pods if kind.maximum is None else min(kind.maximum - there[kind.name], pods)
+        if max(needed, room) > MOST_LAUNCHES:
+            raise ProblemTooLarge(
+                f"node type {kind.name!r}: {'minimum' if needed > room else 'maximum'}: "
+                f"{max(needed, room)} nodes may be launched, expected at most {MOST_LAUNCHES}"
+            )
         for i in range(max(needed, room)):
             name = f"{kind.name}-new-{i + 1:05}"
             while name in taken:
                 name += "'"
             taken.add(name)
-            nodes.append(kind.node(name))
+            nodes.append(replace(kind.node(name), labels={**kind.labels, HOSTNAME: name}))
             types[name] = kind.name
             if i < needed:
                 forced.add(name)

@@ -1,1 +1,1 @@
-"""Objectives by name, solved one after the other."""
+"""What may be optimised: each objective as phases, which a packing has a value of and a model an expression for."""

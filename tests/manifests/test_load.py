@@ -74,7 +74,9 @@ def test_a_kubectl_dump() -> None:
         ),
     )
     notebook = Resources({"vcore": 1000, "memory": 2**30, "nvidia.com/gpu": 1000, "pods": 1})
-    assert cluster.running == (RunningPod("ml/notebook-0", "worker-1", "root.batch.gang", notebook, "notebook"),)
+    assert cluster.running == (
+        RunningPod("ml/notebook-0", "worker-1", "root.batch.gang", notebook, "notebook", namespace="ml"),
+    )
     assert [w.text for w in result.warnings] == [
         "resourceweights are not modelled: vcore and memory weigh the same",
         "an application whose pods have all finished is passed over",

@@ -61,7 +61,8 @@ def values(cluster: Cluster, placement: Placement, names: tuple[str, ...], price
                 found += [sum(a.weight for a in apps if a.priority == level) for level in levels]
             case "fairness":
                 waiting = {a.queue for a in cluster.applications}
-                found.append(min(int(share(q) * 10_000) for q in cluster.queues if q.name in waiting))
+                shares = sorted(int(share(q) * 10_000) for q in cluster.queues if q.name in waiting)
+                found += itertools.accumulate(shares if len(shares) > 1 else ())
             case "cost":
                 found.append(-sum(prices.get(node, 0) for node in nodes))
             case "nodes":
@@ -103,8 +104,7 @@ def test_each_phase_is_the_best_of_all_placements(cluster: Cluster, names: tuple
     best = max(values(cluster, placement, names, {}) for placement in good_placements(cluster))
     assert values(cluster, answer.placement, names, {}) == best
     signed = [p.value if p.sense == "maximise" else -p.value for p in answer.phases]
-    # gangs that can never be admitted are in no phase of their own
-    assert [v for v in signed if v] == [v for v in best if v]
+    assert tuple(signed) == best
     assert all(p.value == p.bound for p in answer.phases)
 
 
@@ -157,10 +157,8 @@ def test_what_an_objective_may_be() -> None:
     cluster = Cluster((Node("n", Resources(vcore=2)),), QUEUES, (gang("a0", 1, 1),))
     with pytest.raises(InputError, match="the objective beauty"):
         solve(cluster, objectives=("beauty",))
-    with pytest.raises(InputError, match="method search with other objectives than admission, nodes"):
-        solve(cluster, objectives=("cost",), method="search")
     assert [p.name for p in solve(cluster, objectives=OBJECTIVES).phases] == [
-        "admission", "priority 0", "fairness", "cost", "nodes",
+        "admission", "priority 0", "guaranteed", "topology", "members", "cost", "moves", "fragmentation", "nodes",
     ]  # fmt: skip
 
 

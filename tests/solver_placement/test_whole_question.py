@@ -28,11 +28,12 @@ from solver_placement import Status, solve
 from solver_placement.classes.arrange import arrange
 from solver_placement.classes.problem import ProblemTooLarge
 from solver_placement.classes.reduction import reduce_cluster
-from solver_placement.solve import KNOWS
+from solver_placement.solve import KNOWS, NEIGHBOURS
 
 pytestmark = pytest.mark.no_cover
 
-RULES = sorted(KNOWS & {f for f in Feature if f is not Feature.NODE_TYPES}, key=lambda f: f.name)
+RULES = sorted(KNOWS - NEIGHBOURS, key=lambda f: f.name)
+"""Those that a part of a good placement keeps too, as ``best_weight`` needs; test_every_objective.py has the others."""
 
 
 def placements(app: Application, nodes: tuple[Node, ...]) -> Iterator[tuple[Assignment, ...]]:
@@ -163,7 +164,7 @@ def test_a_gang_in_one_rack_may_need_a_smaller_rival() -> None:
 
 
 def test_amounts_beyond_the_solver_are_refused_with_the_gang_that_asks_most() -> None:
-    groups = (TaskGroup("g", 10**9, Resources(memory=2**40 + 1)),)
+    groups = (TaskGroup("g", 10**7, Resources(memory=2**40 + 1)),)
     apps = (
         Application("modest", "root", (TaskGroup("g", 1, Resources(memory=7)),)),
         Application("vast", "root", groups),

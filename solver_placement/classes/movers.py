@@ -1,0 +1,85 @@
+"""Running pods that may move, as gangs of one that have to be placed: at home, or at the cost of a move."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Mapping
+from dataclasses import replace
+
+from reference.cluster import PODS, Application, Assignment, Cluster, Move, Placement, Resources, RunningPod, TaskGroup
+from solver_placement.classes.neighbours import company, selects
+
+NO_QUEUE = ""
+"""The queue of such a gang: the pod's own has counted it already."""
+
+GROUP = "a running pod"
+
+
+def movable(cluster: Cluster) -> dict[str, RunningPod]:
+    """The running pods that may move, by the name of their gang of one.
+
+    A pod stays if it could not be put back where it is (a cordon, a taint, an overcommitted node, anti-affinity that is
+    broken already), or if it has, or is selected by, a pod affinity or a topology spread.
+    """
+    nodes, free = {node.name: node for node in cluster.nodes}, cluster.free_by_node()
+    everyone = {g.neighbours for app in cluster.applications for g in app.task_groups}
+    everyone |= {pod.neighbours for pod in cluster.running}
+    selectors = {selector for each in everyone for selector in company(each)}
+    tied = {n for n in everyone if n.affinity or n.spread or any(selects(each, n.labels) for each in selectors)}
+    clashing = _clashing(cluster)
+    return {
+        f"running pod {pod.name}": pod
+        for pod in cluster.running
+        if nodes[pod.node].admits(pod.constraints)
+        and min(free[pod.node].values(), default=0) >= 0
+        and not (pod.neighbours in tied or pod.name in clashing or pod.resources.is_zero())
+    }
+
+
+def _clashing(cluster: Cluster) -> set[str]:
+    """Running pods that share a domain in spite of the anti-affinity of one of them."""
+    labels = {node.name: node.labels for node in cluster.nodes}
+    keys = {term.topology_key for pod in cluster.running for term in pod.neighbours.anti_affinity}
+    inside: dict[tuple[str, str | None], list[RunningPod]] = {}
+    for pod in cluster.running:
+        for key in keys & labels[pod.node].keys():
+            inside.setdefault((key, labels[pod.node][key]), []).append(pod)
+    return {
+        name
+        for pod in cluster.running
+        for term in pod.neighbours.anti_affinity
+        for other in inside.get((term.topology_key, labels[pod.node].get(term.topology_key)), ())
+        if other is not pod and selects(term.selector, other.neighbours.labels)
+        for name in (pod.name, other.name)
+    }
+
+
+def as_gang(name: str, pod: RunningPod) -> Application:
+    """The gang of one that stands for ``pod``."""
+    group = TaskGroup(GROUP, 1, pod.resources - Resources({PODS: 1}), pod.constraints, neighbours=pod.neighbours)
+    return Application(name, NO_QUEUE, (group,), weight=0)
+
+
+def with_gangs(placement: Placement, movers: Mapping[str, RunningPod]) -> Placement:
+    """``placement`` with the gangs of ``movers`` where its moves leave them."""
+    target = {move.pod: move.target for move in placement.moves}
+    cells = (Assignment(name, GROUP, target.get(pod.name, pod.node), 1) for name, pod in movers.items())
+    return Placement((*placement.assignments, *cells), (*placement.admitted, *movers))
+
+
+def with_moves(placement: Placement, movers: Mapping[str, RunningPod], class_of: Mapping[str, int]) -> Placement:
+    """The way back. Pods of one class stand in for each other: as many stay as can, those of high priority first."""
+    room = Counter((class_of[a.application], a.node) for a in placement.assignments if a.application in movers)
+    leaving: dict[int, list[RunningPod]] = {}
+    for name, pod in sorted(movers.items(), key=lambda item: (-item[1].priority, item[0])):
+        if room[class_of[name], pod.node]:
+            room[class_of[name], pod.node] -= 1
+        else:
+            leaving.setdefault(class_of[name], []).append(pod)
+    arrivals = [(leaving[t].pop(), node) for t, node in sorted(room.elements())]
+    return replace(
+        placement,
+        assignments=tuple(a for a in placement.assignments if a.application not in movers),
+        admitted=tuple(name for name in placement.admitted if name not in movers),
+        moves=tuple(sorted(Move(pod.name, pod.node, node) for pod, node in arrivals)),
+    )

@@ -1,0 +1,209 @@
+"""What pods demand of other pods, as rules on counts: so many pods of these classes in that domain.
+
+Rules speak of pod classes and of places by number. A place is a node, or a class of nodes that are in the same domains.
+They mean what ``reference.validate_neighbours`` holds against a placement. ``allows`` is what Kubernetes asks of one
+more pod, which is never more lenient.
+"""
+
+from __future__ import annotations
+
+import functools
+from collections import Counter
+from collections.abc import Collection, Hashable, Iterator, Sequence
+from dataclasses import dataclass, replace
+
+import numpy as np
+import numpy.typing as npt
+
+from reference.cluster import Cluster, Neighbours, Node, TaskGroup
+from reference.cluster.neighbours import Selector
+
+Numbers = npt.NDArray[np.int64]
+Mask = npt.NDArray[np.bool_]
+
+
+@functools.lru_cache(maxsize=1 << 16)
+def selects(selector: Selector, labels: tuple[tuple[str, str], ...]) -> bool:
+    """Whether ``selector`` selects a pod with ``labels``."""
+    table = dict(labels)
+    return all(requirement.matches(table) for requirement in selector)
+
+
+def company(neighbours: Neighbours) -> Iterator[Selector]:
+    """Selects the pods without which one with ``neighbours`` may have no place: those of its affinity and spread."""
+    if neighbours.affinity:
+        yield tuple(requirement for term in neighbours.affinity for requirement in term.selector)
+    yield from (each.selector for each in neighbours.spread)
+
+
+@dataclass(frozen=True, slots=True)
+class Level:
+    """``domain[p]`` of each place, -1 for none; ``running[d]``: selected pods that run in domain d.
+
+    Arrays by domain have one entry more, so that -1 is an index too.
+    """
+
+    domain: Numbers
+    running: Numbers
+
+    def tally(self, by_place: Numbers) -> Numbers:
+        """Counts by place, summed by domain."""
+        found = np.zeros_like(self.running)
+        np.add.at(found, self.domain, by_place)
+        return found
+
+
+@dataclass(frozen=True, slots=True)
+class Apart:
+    """Anti-affinity: no ``selected`` pod shares a domain with one of ``carriers``, of which ``guards[d]`` run in d."""
+
+    carriers: frozenset[int]
+    selected: frozenset[int]
+    level: Level
+    guards: Numbers
+
+    def allows(self, t: int, carriers: Numbers, selected: Numbers) -> Mask:
+        """The places for one more pod of class ``t``, beside so many carriers and selected pods on each."""
+        foes = (t in self.carriers) * (self.level.tally(selected) + self.level.running)
+        foes += (t in self.selected) * (self.level.tally(carriers) + self.guards)
+        allowed: Mask = (self.level.domain < 0) | (foes[self.level.domain] == 0)
+        return allowed
+
+
+@dataclass(frozen=True, slots=True)
+class Together:
+    """Affinity: ``carriers`` need a ``selected`` pod in their domain on every level, but for the first of all."""
+
+    carriers: frozenset[int]
+    selected: frozenset[int]
+    levels: tuple[Level, ...]
+
+    def allows(self, t: int, carriers: Numbers, selected: Numbers) -> Mask:
+        """As ``Apart.allows``."""
+        allowed = np.ones(len(carriers), np.bool_)
+        there = [level.tally(selected) + level.running for level in self.levels]
+        first = t in self.selected and not any(each[:-1].any() for each in there)
+        for level, each in zip(self.levels, there, strict=True) if t in self.carriers else ():
+            allowed &= (level.domain >= 0) & (first | (each[level.domain] > 0))
+        return allowed
+
+
+@dataclass(frozen=True, slots=True)
+class Even:
+    """Topology spread. A domain that is not ``certain`` has only nodes to launch, and counts once one holds a pod."""
+
+    carriers: frozenset[int]
+    selected: frozenset[int]
+    level: Level
+    certain: frozenset[int]
+    max_skew: int
+    min_domains: int
+
+    def allows(self, t: int, carriers: Numbers, selected: Numbers) -> Mask:
+        """As ``Apart.allows``, whichever nodes are launched."""
+        if t not in self.carriers:
+            return np.ones(len(carriers), np.bool_)
+        there = self.level.tally(selected) + self.level.running
+        fewest = int(there[:-1].min()) if len(self.certain) >= self.min_domains else 0
+        skew = there[self.level.domain] + (t in self.selected) - fewest
+        return np.logical_and(self.level.domain >= 0, skew <= self.max_skew)
+
+
+Rule = Apart | Together | Even
+
+
+def rules_of(
+    cluster: Cluster, groups: Sequence[TaskGroup], places: Sequence[Node], optional: Collection[str] = ()
+) -> list[Rule]:
+    """The rules on pods of ``groups`` at ``places``; ``optional`` names the nodes that are there only if launched."""
+    tables = _Tables(cluster, groups, places)
+    rules: list[Rule] = []
+    everyone = dict.fromkeys((*tables.classes, *tables.running))
+    for term in dict.fromkeys(term for each in everyone for term in each.anti_affinity):
+        carriers = frozenset(t for each, ts in tables.classes.items() if term in each.anti_affinity for t in ts)
+        domains = tables.domains(term.topology_key)
+        guards = tables.count(domains, [each for each in tables.running if term in each.anti_affinity])
+        rules.append(Apart(carriers, tables.selected(term.selector), tables.level(domains, term.selector), guards))
+    for terms, each in {each.affinity: each for each in tables.classes if each.affinity}.items():
+        carriers = frozenset(t for t, group in enumerate(groups) if group.neighbours.affinity == terms)
+        selector = next(company(each))
+        levels = tuple(tables.level(tables.domains(term.topology_key), selector) for term in terms)
+        rules.append(Together(carriers, tables.selected(selector), levels))
+    spreading = [(group.neighbours.spread, group.constraints) for group in groups]
+    for spread, constraints in dict.fromkeys(pair for pair in spreading if pair[0]):
+        carriers = frozenset(t for t, pair in enumerate(spreading) if pair == (spread, constraints))
+        labelled = (node for node in tables.bare if all(one.topology_key in node.labels for one in spread))
+        eligible = [node for node in labelled if node.admits(constraints)]
+        for one in spread:
+            domains = _numbered(eligible, one.topology_key)
+            certain = frozenset(d for name, d in domains.items() if name not in optional)
+            level = tables.level(domains, one.selector)
+            rules.append(Even(carriers, tables.selected(one.selector), level, certain, one.max_skew, one.min_domains))
+    return [rule for rule in rules if rule.carriers or rule.selected]
+
+
+def _numbered(nodes: Sequence[Node], key: str) -> dict[str, int]:
+    """The domain of each node that has the label ``key``."""
+    numbers: dict[str, int] = {}
+    return {node.name: numbers.setdefault(node.labels[key], len(numbers)) for node in nodes if key in node.labels}
+
+
+class _Tables:
+    """Pod classes, and running pods on their nodes, by what they are to other pods."""
+
+    def __init__(self, cluster: Cluster, groups: Sequence[TaskGroup], places: Sequence[Node]) -> None:
+        self.nodes, self.places = cluster.nodes, places
+        self.domains = functools.cache(functools.partial(_numbered, cluster.nodes))
+        self.classes: dict[Neighbours, list[int]] = {}
+        for t, group in enumerate(groups):
+            self.classes.setdefault(group.neighbours, []).append(t)
+        self.running: dict[Neighbours, list[str]] = {}
+        for pod in cluster.running:
+            self.running.setdefault(pod.neighbours, []).append(pod.node)
+
+    @functools.cached_property
+    def bare(self) -> list[Node]:
+        """Spread counts the domains of tainted and cordoned nodes too."""
+        return [replace(node, taints=(), schedulable=True) for node in self.nodes]
+
+    def selected(self, selector: Selector) -> frozenset[int]:
+        return frozenset(t for each, ts in self.classes.items() if selects(selector, each.labels) for t in ts)
+
+    def count(self, domains: dict[str, int], pods: Sequence[Neighbours]) -> Numbers:
+        found = np.zeros(max(domains.values(), default=-1) + 2, np.int64)
+        for d, n in Counter(domains[node] for each in pods for node in self.running[each] if node in domains).items():
+            found[d] = n
+        return found
+
+    def level(self, domains: dict[str, int], selector: Selector) -> Level:
+        running = self.count(domains, [each for each in self.running if selects(selector, each.labels)])
+        return Level(np.array([domains.get(node.name, -1) for node in self.places], np.int64), running)
+
+
+class Tags:
+    """What the rules of ``cluster`` can tell apart: pods, or nodes, with equal tags are the same to all of them."""
+
+    def __init__(self, cluster: Cluster) -> None:
+        groups = [group for app in cluster.applications for group in app.task_groups]
+        waiting = {group.neighbours for group in groups}
+        repelling = {term for each in waiting | {p.neighbours for p in cluster.running} for term in each.anti_affinity}
+        self.company = {selector for each in waiting for selector in company(each)}
+        self._selectors = self.company | {term.selector for term in repelling}
+        self._selecting: dict[Neighbours, frozenset[Selector]] = {}
+        self._keys = {term.topology_key for term in repelling.union(*(each.affinity for each in waiting))}
+        for group in groups:
+            if group.neighbours.spread:
+                self._keys |= {each.topology_key for each in group.neighbours.spread}
+                self._keys |= {key for key, _ in group.constraints.node_selector}
+                self._keys |= {each.key for term in group.constraints.affinity_terms for each in term}
+
+    def pod(self, group: TaskGroup) -> Hashable:
+        """Its own demands, and who selects it."""
+        own = group.neighbours
+        if own not in self._selecting:
+            self._selecting[own] = frozenset(each for each in self._selectors if selects(each, own.labels))
+        return own.affinity, own.anti_affinity, own.spread and (own.spread, group.constraints), self._selecting[own]
+
+    def node(self, node: Node) -> Hashable:
+        """The labels that rules look at."""
+        return frozenset(pair for pair in node.labels.items() if pair[0] in self._keys)

@@ -1,0 +1,61 @@
+"""The usual anti-affinity, "at most one of us on a node", is a resource of which each node has one.
+
+As a resource it is known to every method and every bound, and nodes stay in their classes though each has a host name
+of its own. Other demands on neighbours cannot be said so.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Mapping
+from dataclasses import replace
+
+from reference.cluster import Cluster, PodAffinityTerm, Resources, TaskGroup
+from solver_placement.classes.neighbours import selects
+
+MOST_RESOURCES = 16
+"""Terms that become resources, those of most pods first: each is a dimension of every knapsack."""
+
+
+def as_resources(cluster: Cluster) -> Cluster:
+    """``cluster`` with the same good placements, and without the anti-affinity terms that it can do without.
+
+    Those are terms that can be a resource, and terms of running pods that select no waiting pod.
+    """
+    groups = [group for app in cluster.applications for group in app.task_groups]
+    pods: Counter[PodAffinityTerm] = Counter()
+    for group in groups:
+        pods.update(dict.fromkeys(group.neighbours.anti_affinity, group.most))
+    of_running = {term for pod in cluster.running for term in pod.neighbours.anti_affinity}
+    if not pods and not of_running:
+        return cluster
+    waiting = {group.neighbours for group in groups}
+    names: dict[PodAffinityTerm, str] = {}
+    for term, _ in pods.most_common():
+        mutual = ((term in each.anti_affinity) == selects(term.selector, each.labels) for each in waiting)
+        if len(names) < MOST_RESOURCES and all(mutual) and _names_nodes(cluster, term.topology_key):
+            names[term] = f"pod anti-affinity {len(names) + 1} ({term.topology_key})"
+    idle = {term for term in of_running if not any(selects(term.selector, each.labels) for each in waiting)}
+    taken, running = set(), []
+    for pod in cluster.running:
+        own = pod.neighbours
+        taken |= {(pod.node, t) for t in names if t in own.anti_affinity or selects(t.selector, own.labels)}
+        kept = tuple(term for term in own.anti_affinity if term not in names and term not in idle)
+        running.append(replace(pod, neighbours=replace(own, anti_affinity=kept)))
+    nodes = (
+        replace(n, capacity=n.capacity + Resources({name: int((n.name, t) not in taken) for t, name in names.items()}))
+        for n in cluster.nodes
+    )
+    apps = (replace(a, task_groups=tuple(_asking(g, names) for g in a.task_groups)) for a in cluster.applications)
+    return replace(cluster, nodes=tuple(nodes), applications=tuple(apps), running=tuple(running))
+
+
+def _names_nodes(cluster: Cluster, key: str) -> bool:
+    return len({node.labels[key] for node in cluster.nodes if key in node.labels}) == len(cluster.nodes)
+
+
+def _asking(group: TaskGroup, names: Mapping[PodAffinityTerm, str]) -> TaskGroup:
+    terms = group.neighbours.anti_affinity
+    request = group.min_resource + Resources({names[term]: 1 for term in terms if term in names})
+    left = replace(group.neighbours, anti_affinity=tuple(term for term in terms if term not in names))
+    return replace(group, min_resource=request, neighbours=left)

@@ -1,0 +1,111 @@
+"""A counted problem with all that objectives and rules on neighbours look at, and no more detail than they need."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Hashable, Sequence
+from dataclasses import replace
+
+import numpy as np
+
+from reference.cluster import Application, Cluster, Placement, TaskGroup
+from reference.simulation.fragmentation import gpu_resource
+from solver_placement.classes import movers
+from solver_placement.classes.kinds import Detail
+from solver_placement.classes.launches import Offer
+from solver_placement.classes.neighbours import Apart, Even, Tags, rules_of
+from solver_placement.classes.one_per_node import as_resources
+from solver_placement.classes.problem import Packing
+from solver_placement.classes.reduction import reduce_cluster
+
+GROWING = frozenset({"guaranteed", "fairness", "members", "fragmentation"})
+"""Objectives that a pod can improve without making a gang whole."""
+
+
+class Question:
+    """``problem`` for the objectives ``names``. Raises ProblemTooLarge.
+
+    ``groups[t]`` and ``places[c]`` stand for a pod class and a node class; ``fits`` is node classes x pod classes.
+    ``base`` is the packing that changes nothing, and ``home[c]`` the pods that may move on one node of class c in it.
+    ``staying`` is the cluster without those. Of pod classes in ``counted`` a surplus cannot just be trimmed away.
+    """
+
+    def __init__(self, offered: Offer, names: Sequence[str]) -> None:
+        self.offered, self.cluster = offered, offered.cluster
+        self.movers = movers.movable(self.cluster) if "moves" in names else {}
+        lifted = frozenset(pod.name for pod in self.movers.values())
+        self.staying = replace(self.cluster, running=tuple(p for p in self.cluster.running if p.name not in lifted))
+        gangs = (*self.cluster.applications, *(movers.as_gang(*each) for each in self.movers.items()))
+        lowered = as_resources(replace(self.staying, applications=gangs))
+        detail = replace(self._detail(lowered, names), lifted=lifted)
+        self.problem = problem = reduce_cluster(replace(lowered, running=self.cluster.running), detail)
+        nodes = {node.name: node for node in self.cluster.nodes}
+        self.groups, self.places = problem.task_groups(), [nodes[node.members[0]] for node in problem.nodes]
+        self.prices = [offered.prices.get(node.name, 0) for node in self.places]
+        self.rules = rules_of(lowered, self.groups, self.places, offered.prices)
+        self.base = self.pack(Placement((), ()))
+        self.home = [dict(patterns[0]) if patterns else {} for patterns in self.base.nodes]
+        self.moving = frozenset(t for home in self.home for t in home)
+        self.counted = self.moving.union(*(r.carriers | r.selected for r in self.rules if not isinstance(r, Apart)))
+        if "fragmentation" in names or (offered.prices and any(isinstance(rule, Even) for rule in self.rules)):
+            self.counted = frozenset(range(len(problem.pods)))
+        kinds, width = len(problem.pods), len(problem.resources)
+        self.fits = np.array([node.fits for node in problem.nodes], np.int64).reshape(len(problem.nodes), kinds)
+        self.requests = np.array([pod.request for pod in problem.pods], np.int64).reshape(kinds, width)
+        self.free = np.array([node.free for node in problem.nodes], np.int64).reshape(len(problem.nodes), width)
+        self.rows: list[list[tuple[int, int]]] = [[] for _ in problem.gangs]
+        """For each gang class: the limits that it is in, by number, and what it uses of each."""
+        for i, row in enumerate(problem.limits):
+            for g, n in row.uses.items():
+                self.rows[g].append((i, n))
+
+    def _detail(self, lowered: Cluster, names: Sequence[str]) -> Detail:
+        tags = Tags(lowered)
+
+        def gang_tag(app: Application) -> Hashable:
+            return "priority" in names and app.priority, "fairness" in names and app.namespace
+
+        def pod_tag(group: TaskGroup) -> Hashable:
+            return tags.pod(group), group.name == movers.GROUP
+
+        home: dict[str, Counter[Hashable]] = {node.name: Counter() for node in lowered.nodes}
+        for app in lowered.applications[len(self.cluster.applications) :]:
+            (group,) = app.task_groups
+            home[self.movers[app.name].node][group.min_resource, group.constraints, tags.pod(group)] += 1
+        idle = _idle(self.staying) if "fragmentation" in names else {}
+        node_tags = {
+            n.name: (self.offered.prices.get(n.name), tags.node(n), frozenset(home[n.name].items()), idle.get(n.name))
+            for n in lowered.nodes
+        }
+        grow = bool(GROWING.intersection(names) or tags.company)
+        return Detail(gang_tag, pod_tag, node_tags, grow, lowered.topologies if "topology" in names else None)
+
+    def pack(self, placement: Placement) -> Packing:
+        """The counts of a good placement."""
+        return self.problem.pack(movers.with_gangs(placement, self.movers))
+
+    def invert(self, packing: Packing, left_out: str) -> Placement:
+        """Names for ``packing``, and its moves; see ``Problem.invert``."""
+        gangs = (gang for gang in self.problem.gangs if gang.queue == movers.NO_QUEUE)
+        class_of = {name: gang.pods[0][0] for gang in gangs for name in gang.members}
+        return movers.with_moves(self.problem.invert(packing, left_out), self.movers, class_of)
+
+
+def running_gpus(cluster: Cluster) -> dict[str, list[int]]:
+    """By node, the thousandths of a GPU that each running pod with any holds."""
+    gpu = gpu_resource(cluster.nodes) or ""
+    held: dict[str, list[int]] = {node.name: [] for node in cluster.nodes}
+    for pod in cluster.running:
+        if amount := pod.resources.amount(gpu):
+            held[pod.node].append(amount)
+    return held
+
+
+def _idle(cluster: Cluster) -> dict[str, Hashable]:
+    """All that the fragmentation of a node depends on."""
+    free, held = cluster.free_by_node(), running_gpus(cluster)
+    constraints = {group.constraints for app in cluster.applications for group in app.task_groups}
+    return {
+        node.name: (free[node.name], tuple(sorted(held[node.name])), frozenset(filter(node.admits, constraints)))
+        for node in cluster.nodes
+    }

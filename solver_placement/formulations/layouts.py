@@ -1,0 +1,246 @@
+"""Models on which any objective can be stated: by node, by pattern, or by pools of nodes, which is a relaxation.
+
+Each is a model of a *window*: the nodes, gang classes and pod classes that may change in a packing. The whole question
+is the window that has everything, so the exact model and a step of the neighbourhood search are the same code.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Hashable, Mapping, Sequence
+from dataclasses import dataclass, replace
+
+import numpy as np
+from ortools.sat.python import cp_model
+
+from solver_placement.classes.movers import NO_QUEUE
+from solver_placement.classes.problem import Packing, Pattern, packing_of
+from solver_placement.classes.question import Question
+from solver_placement.formulations.model_cpsat import NodeModel
+from solver_placement.formulations.neighbour_rows import Expr, add_rules, total
+
+MOST_POOL_CELLS = 12_000
+"""Counts of pod classes on node classes in the relaxation; beyond it, node classes are pooled."""
+
+
+@dataclass(frozen=True, slots=True)
+class Window:
+    """Of ``packing``, may change: ``nodes[c]`` (by position; past its patterns are empty ones), ``gangs``, ``pods``.
+
+    ``pods`` has every class that is on those nodes.
+    """
+
+    packing: Packing
+    nodes: Mapping[int, Sequence[int]]
+    gangs: Sequence[int]
+    pods: Sequence[int]
+
+    @staticmethod
+    def whole(question: Question, packing: Packing) -> Window:
+        """Everything may change."""
+        problem = question.problem
+        nodes = {c: range(node.count) for c, node in enumerate(problem.nodes)}
+        return Window(packing, nodes, range(len(problem.gangs)), range(len(problem.pods)))
+
+    def held(self, c: int) -> list[Pattern]:
+        """What each of its nodes of class ``c`` holds now."""
+        patterns = self.packing.nodes[c]
+        return [patterns[i] if i < len(patterns) else () for i in self.nodes[c]]
+
+
+@dataclass(frozen=True, slots=True)
+class Bin:
+    """``nodes[c]`` nodes of each class, and the pods of each class on all of them together."""
+
+    nodes: Mapping[int, int]
+    pods: Mapping[int, cp_model.IntVar]
+
+
+class Layout:
+    """``gangs[g]`` is a variable inside the window and a number outside. ``shared`` is for objectives' own variables.
+
+    Nodes of the window are in ``bins`` or in ``choices`` (node class, pattern, how many nodes hold it); ``kept`` counts
+    the others by class and pattern, empty ones too.
+    """
+
+    def __init__(self, question: Question, window: Window, model: cp_model.CpModel) -> None:
+        self.question, self.window, self.model = question, window, model
+        problem, packing = question.problem, window.packing
+        self.shared: dict[Hashable, Expr] = {}
+        self.bins: list[Bin] = []
+        self.choices: list[tuple[int, Pattern, cp_model.IntVar]] = []
+        self.kept = census(question, packing)
+        self.kept -= Counter((c, pattern) for c in window.nodes for pattern in window.held(c))
+        free = (g for g in window.gangs if problem.gangs[g].queue != NO_QUEUE)
+        self._free = {g: self.variable(problem.gangs[g].count, packing.gangs[g]) for g in free}
+        self.gangs: list[Expr] = [self._free.get(g, n) for g, n in enumerate(packing.gangs)]
+        for i in sorted({i for g in self._free for i, _ in question.rows[g]}):
+            model.add(self.over_gangs(problem.limits[i].uses) <= problem.limits[i].limit)
+
+    def variable(self, most: int, hint: int) -> cp_model.IntVar:
+        """A count from 0 to ``most``, which is ``hint`` in the window's packing."""
+        made = self.model.new_int_var(0, most, "")
+        self.model.add_hint(made, hint)
+        return made
+
+    def over_gangs(self, worth: Mapping[int, int]) -> Expr:
+        """The sum of ``worth[g]`` for each admitted gang of class g."""
+        now, free = self.window.packing.gangs, self._free
+        fixed = sum(n * now[g] for g, n in worth.items() if g not in free)
+        return total(count * worth[g] for g in worth if (count := free.get(g)) is not None) + fixed
+
+    def used(self, c: int) -> Expr:
+        """At least the nodes of class ``c`` in bins that hold a pod."""
+        return 0
+
+    def read_gangs(self, values: Sequence[int]) -> list[int]:
+        """Gangs per class in a solution."""
+        return [values[self._free[g].index] if g in self._free else n for g, n in enumerate(self.window.packing.gangs)]
+
+    def _demand(self) -> dict[int, Expr]:
+        terms: dict[int, list[Expr]] = {}
+        for g, gang in enumerate(self.question.problem.gangs):
+            for t, k in gang.pods if g in self._free or self.window.packing.gangs[g] else ():
+                terms.setdefault(t, []).append(self.gangs[g] * k)
+        return {t: total(each) for t, each in terms.items()}
+
+
+class Exact(Layout):
+    """A layout whose solutions are packings."""
+
+    def _close(self) -> None:
+        """The nodes hold the pods of the admitted gangs, and the pods keep the rules on neighbours."""
+        cells: dict[int, list[tuple[int, Expr]]] = {}
+        for each in self.bins:
+            for t, count in each.pods.items():
+                cells.setdefault(t, []).append((min(each.nodes), count))
+        held: list[tuple[int, Pattern, Expr]] = [*self.choices, *((*key, n) for key, n in self.kept.items())]
+        for c, pattern, nodes in held:
+            for t, k in pattern:
+                cells.setdefault(t, []).append((c, nodes * k))
+        need = self._demand()
+        for t in sorted({*need, *cells}):
+            surplus = total(count for _, count in cells.get(t, ())) - need.get(t, 0)
+            if not isinstance(surplus, int):
+                self.model.add(surplus == 0 if t in self.question.counted else surplus >= 0)
+        add_rules(self.model, self.question.rules, cells)
+
+    def read(self, values: Sequence[int]) -> Packing:
+        """The packing that a solution stands for."""
+        slots: list[list[dict[int, int]]] = [[] for _ in self.question.places]
+        for (c, pattern), n in self.kept.items():
+            slots[c] += [dict(pattern)] * n
+        for c, pattern, count in self.choices:
+            slots[c] += [dict(pattern)] * values[count.index]
+        for each in self.bins:
+            slots[min(each.nodes)].append({t: values[count.index] for t, count in each.pods.items()})
+        return self.question.problem.trim(packing_of(self.read_gangs(values), slots))
+
+
+class ByNode(Exact):
+    """A count of each pod class on each node: ``NodeModel`` on the part of the problem that the window has."""
+
+    def __init__(self, question: Question, window: Window) -> None:
+        problem, pods = question.problem, list(window.pods)
+        classes = [c for c in window.nodes if question.fits[c, pods].any()]
+        window = replace(window, nodes={c: window.nodes[c] for c in classes})
+        nodes = tuple(replace(problem.nodes[c], fits=tuple(question.fits[c, pods].tolist())) for c in classes)
+        part = replace(problem, pods=tuple(problem.pods[t] for t in pods), gangs=(), nodes=nodes, limits=())
+        self._number = {c: i for i, c in enumerate(classes)}
+        self._inner = NodeModel(part, [self._number[c] for c in classes for _ in window.nodes[c]])
+        number = {t: i for i, t in enumerate(pods)}
+        self._inner.hint(packing_of((), ([{number[t]: k for t, k in p} for p in window.held(c)] for c in classes)))
+        super().__init__(question, window, self._inner.model)
+        for i, here in zip(self._inner.slots, self._inner.pods, strict=True):
+            self.bins.append(Bin({classes[i]: 1}, {pods[t]: count for t, count in here.items()}))
+        self._close()
+
+    def used(self, c: int) -> Expr:
+        return cp_model.LinearExpr.sum([self._inner.nodes_of(self._number[c])])
+
+
+class ByPattern(Exact):
+    """How many nodes of class c hold each of ``patterns[c]``, what one of them holds now, or nothing."""
+
+    def __init__(self, question: Question, window: Window, patterns: Mapping[int, Sequence[Pattern]]) -> None:
+        super().__init__(question, window, cp_model.CpModel())
+        for c, nodes in window.nodes.items():
+            now = Counter(window.held(c))
+            counts = {p: self.variable(len(nodes), now[p]) for p in dict.fromkeys(((), *now, *patterns[c]))}
+            self.model.add(total(counts.values()) == len(nodes))
+            self.choices += [(c, pattern, count) for pattern, count in counts.items()]
+        self._close()
+
+
+class ByPool(Layout):
+    """The relaxation: no walls between the nodes of a pool, and a pod that moves needs only room in the sum of all."""
+
+    def __init__(self, question: Question, packing: Packing) -> None:
+        super().__init__(question, Window.whole(question, packing), cp_model.CpModel())
+        problem = question.problem
+        self.nodes = [self.variable(n.count, len(p)) for n, p in zip(problem.nodes, packing.nodes, strict=True)]
+        self._fits = question.fits.copy()
+        self._fits[:, sorted(question.moving)] = 0
+        for c, home in enumerate(question.home):
+            self._fits[c, list(home)] = list(home.values())
+        cells: dict[int, list[tuple[int, Expr]]] = {}
+        for pool in self._pools():
+            self.bins.append(self._bin(pool))
+            for t, count in self.bins[-1].pods.items():
+                cells.setdefault(t, []).append((pool[0], count))
+        need = self._demand()
+        for t in sorted(need.keys() - question.moving):
+            self.model.add(total(count for _, count in cells.get(t, ())) == need[t])
+        for r in range(len(problem.resources)):
+            room = total(used * node.free[r] for used, node in zip(self.nodes, problem.nodes, strict=True))
+            self.model.add(total(count * problem.pods[t].request[r] for t, count in need.items()) <= room)
+        # a pod that moves may launch a node, and so make a domain, which is not seen here
+        if len(self.bins) == len(problem.nodes) and not (question.moving and question.offered.prices):
+            add_rules(self.model, question.rules, cells)
+
+    def _pools(self) -> list[list[int]]:
+        """Each node class by itself; if that is too much, by free amounts, by capacity, or all in one."""
+        question = self.question
+        keys: list[Sequence[Hashable]] = [
+            range(len(question.places)),
+            [node.free for node in question.problem.nodes],
+            [node.capacity for node in question.places],
+        ]
+        for key in keys:
+            pools: dict[Hashable, list[int]] = {}
+            for c, each in enumerate(key):
+                pools.setdefault(each, []).append(c)
+            if sum(int(self._fits[pool].any(axis=0).sum()) for pool in pools.values()) <= MOST_POOL_CELLS:
+                return list(pools.values())
+        return [list(range(len(question.places)))]
+
+    def _bin(self, pool: list[int]) -> Bin:
+        problem = self.question.problem
+        nodes = {c: problem.nodes[c].count for c in pool}
+        most = np.array(list(nodes.values()), np.int64) @ self._fits[pool]
+        now: Counter[int] = Counter()
+        for c in pool:
+            for pattern in self.window.packing.nodes[c]:
+                now.update({t: min(k, int(self._fits[c, t])) for t, k in pattern})
+        pods = {t: self.variable(min(int(most[t]), problem.pods[t].total), now[t]) for t in most.nonzero()[0].tolist()}
+        used = self.variable(sum(nodes.values()), sum(len(self.window.packing.nodes[c]) for c in pool))
+        self.model.add(used == total(self.nodes[c] for c in pool))
+        on_one = self._fits[pool].max(axis=0).tolist()
+        for t, count in pods.items():
+            self.model.add(count <= on_one[t] * used)
+        for r in range(len(problem.resources)):
+            asked = total(count * problem.pods[t].request[r] for t, count in pods.items())
+            self.model.add(asked <= total(self.nodes[c] * problem.nodes[c].free[r] for c in pool))
+        return Bin(nodes, pods)
+
+    def used(self, c: int) -> Expr:
+        return self.nodes[c]
+
+
+def census(question: Question, packing: Packing) -> Counter[tuple[int, Pattern]]:
+    """How many nodes of each class hold each pattern, the empty one too."""
+    found = Counter((c, pattern) for c, patterns in enumerate(packing.nodes) for pattern in patterns)
+    for c, (node, patterns) in enumerate(zip(question.problem.nodes, packing.nodes, strict=True)):
+        if node.count > len(patterns):
+            found[c, ()] = node.count - len(patterns)
+    return found

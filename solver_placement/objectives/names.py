@@ -1,0 +1,50 @@
+"""The objectives by name, each as its phases. docs/placement.md defines them."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Iterator, Mapping
+from types import MappingProxyType
+
+from solver_placement.classes.movers import NO_QUEUE
+from solver_placement.classes.problem import LARGEST, ProblemTooLarge
+from solver_placement.classes.question import Question
+from solver_placement.objectives.fragmentation import Fragmentation
+from solver_placement.objectives.goals import Goal, Moves, OverGangs, Price
+from solver_placement.objectives.shares import fairness, guaranteed
+
+
+def _priority(question: Question) -> Iterator[Goal]:
+    problem = question.problem
+    for level in sorted({app.priority for app in question.cluster.applications}, reverse=True):
+        worth = [gang.weight * (problem.application(g).priority == level) for g, gang in enumerate(problem.gangs)]
+        yield OverGangs(f"priority {level}", 1, question, worth)
+
+
+def _members(question: Question) -> Iterator[Goal]:
+    worth = [sum(k for _, k in gang.pods) * (gang.queue != NO_QUEUE) for gang in question.problem.gangs]
+    yield OverGangs("members", 1, question, worth)
+
+
+def _cost(question: Question) -> Iterator[Goal]:
+    if sum(question.offered.prices.values()) > LARGEST:
+        dearest = max(question.cluster.node_types, key=lambda kind: kind.price)
+        raise ProblemTooLarge(f"node type {dearest.name!r}: price {dearest.price}; all prices may sum to {LARGEST}")
+    yield Price("cost", question, question.prices)
+
+
+PHASES: Mapping[str, Callable[[Question], Iterable[Goal]]] = MappingProxyType(
+    {
+        "admission": lambda q: [OverGangs("admission", 1, q, [gang.weight for gang in q.problem.gangs])],
+        "priority": _priority,
+        "guaranteed": guaranteed,
+        "fairness": fairness,
+        "topology": lambda q: [OverGangs("topology", -1, q, [gang.missed for gang in q.problem.gangs])],
+        "members": _members,
+        "cost": _cost,
+        "moves": lambda q: [Moves("moves", q)],
+        "fragmentation": lambda q: [Fragmentation(q)],
+        "nodes": lambda q: [Price("nodes", q, [1] * len(q.places))],
+    }
+)
+
+OBJECTIVES = tuple(PHASES)

@@ -1,0 +1,179 @@
+"""Objectives on what queues and namespaces hold, running pods included: guaranteed amounts, and max-min fairness.
+
+Max-min: the least share is the most that it can be, then the second least, and so on. Phase k takes the *sum* of the k
+least shares, which orders packings in the same way and needs no choice of who is k-th: that sum is the greatest value
+of k x level - (what shares lack of the level).
+"""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Iterator, Mapping, Sequence
+
+import numpy as np
+
+from reference.cluster import PODS, Queue, Resources
+from reference.cluster import total as sum_of
+from solver_placement.classes.movers import NO_QUEUE
+from solver_placement.classes.neighbours import Numbers
+from solver_placement.classes.problem import Packing, ProblemTooLarge
+from solver_placement.classes.question import Question
+from solver_placement.formulations.layouts import Layout
+from solver_placement.formulations.neighbour_rows import Expr, total
+from solver_placement.objectives.goals import Goal
+
+SHARES = 10_000
+"""All of something, as shares count."""
+
+MOST = 2**61
+"""Of amounts times ``SHARES``: CP-SAT adds them up in 64 bits."""
+
+FINE = 1024
+"""Parts of a ten-thousandth to which the share of one gang is rounded up in a cut."""
+
+
+class _Part:
+    """Of one resource: ``uses[g]`` for each gang of class g and ``held`` by running pods, of ``whole``."""
+
+    def __init__(self, question: Question, classes: Sequence[int], name: str, held: int, whole: int) -> None:
+        problem, uses, room = question.problem, {}, 0
+        if name in problem.resources:
+            r = problem.resources.index(name)
+            asks = ((g, sum(problem.pods[t].request[r] * k for t, k in problem.gangs[g].pods)) for g in classes)
+            uses = {g: n * problem.units[r] for g, n in asks if n}
+            room = sum(node.free[r] * node.count for node in problem.nodes) * problem.units[r]
+        unit = math.gcd(whole, held, *uses.values())
+        self.uses, self.held, self.whole = {g: n // unit for g, n in uses.items()}, held // unit, whole // unit
+        self.most = self.held + min(
+            room // unit, problem.most([self.uses.get(g, 0) for g in range(len(problem.gangs))])
+        )
+        if max(self.whole, self.most, *self.uses.values()) * SHARES > MOST:
+            raise ProblemTooLarge(f"amounts of {name} have too many digits to compare shares of {whole}")
+        self._table = np.array([list(self.uses), list(self.uses.values())], np.int64)
+
+    def amount(self, gangs: Numbers) -> int:
+        return self.held + int(gangs[self._table[0]] @ self._table[1])
+
+    def share(self, amount: int) -> int:
+        return min(SHARES * amount // self.whole, SHARES)
+
+
+class Share:
+    """The largest part of ``whole``, over its resources, that gang ``classes`` hold together with ``held``."""
+
+    def __init__(self, question: Question, classes: Sequence[int], held: Resources, whole: Mapping[str, int]) -> None:
+        self.classes = classes
+        self._parts = [_Part(question, classes, name, held.amount(name), n) for name, n in whole.items() if n > 0]
+        self.limit = max((part.share(part.most) for part in self._parts), default=0)
+
+    def value(self, gangs: Numbers) -> int:
+        """In ten-thousandths, rounded down, with so many gangs of each class."""
+        return max((part.share(part.amount(gangs)) for part in self._parts), default=0)
+
+    def express(self, layout: Layout) -> Expr:
+        """A variable that is at most the share."""
+        if self not in layout.shared:
+            layout.shared[self] = self._variable(layout) if self._parts else 0
+        return layout.shared[self]
+
+    def _variable(self, layout: Layout) -> Expr:
+        now = np.array(layout.window.packing.gangs, np.int64)
+        model, share = layout.model, layout.variable(self.limit, self.value(now))
+        largest = max(self._parts, key=lambda part: part.share(part.amount(now)))
+        dominant = [layout.variable(1, int(part is largest)) for part in self._parts]
+        model.add_exactly_one(dominant)
+        alone: dict[int, int] = {}
+        for part, chosen in zip(self._parts, dominant, strict=True):
+            amount = layout.variable(part.most, part.amount(now))
+            model.add(amount == layout.over_gangs(part.uses) + part.held)
+            model.add(amount * SHARES >= share * part.whole).only_enforce_if(chosen)
+            for g, n in part.uses.items():
+                alone[g] = max(alone.get(g, 0), min(FINE * SHARES * n // part.whole + 1, FINE * SHARES))
+        # a cut that needs no choice of resource: the share of a sum is at most the sum of the shares
+        running = max(part.share(part.held) + bool(part.held) for part in self._parts)
+        model.add(share * FINE <= layout.over_gangs(alone) + running * FINE)
+        return share
+
+
+class LeastShares(Goal):
+    """The sum of the ``k`` least of ``shares``. One that ``leads`` has the greedy serve the least share first."""
+
+    def __init__(self, name: str, shares: Sequence[Share], k: int, leads: bool) -> None:
+        super().__init__(name, 1, sum(sorted(share.limit for share in shares)[:k]))
+        self.shares, self.k = shares, k
+        self._of_class: dict[int, list[Share]] = {}
+        for share in shares if leads else ():
+            for g in share.classes:
+                self._of_class.setdefault(g, []).append(share)
+
+    def _values(self, packing: Packing) -> list[int]:
+        gangs = np.array(packing.gangs, np.int64)
+        return [share.value(gangs) for share in self.shares]
+
+    def value(self, packing: Packing) -> int:
+        return sum(sorted(self._values(packing))[: self.k])
+
+    def express(self, layout: Layout) -> Expr:
+        shares = [share.express(layout) for share in self.shares]
+        if self.k == len(shares):
+            return total(shares)
+        now = self._values(layout.window.packing)
+        kth = sorted(now)[self.k - 1]
+        level = layout.variable(SHARES, kth)
+        lacking = [layout.variable(SHARES, max(kth - value, 0)) for value in now]
+        for share, lack in zip(shares, lacking, strict=True):
+            layout.model.add(share + lack >= level)
+        return self.k * level - total(lacking)
+
+    def urgency(self, g: int, size: float, gangs: Numbers) -> float:
+        return min((share.value(gangs) for share in self._of_class.get(g, ())), default=SHARES)
+
+
+def guaranteed(question: Question) -> Iterator[Goal]:
+    """The parts of their guaranteed amounts that queues with waiting gangs hold, summed over queues and resources."""
+    shares = [
+        _of_queue(question, queue, {name: amount})
+        for queue in question.cluster.queues
+        for name, amount in queue.guaranteed.items()
+        if amount > 0 and _waits(question, queue)
+    ]
+    yield LeastShares("guaranteed", shares, len(shares), leads=True)
+
+
+def fairness(question: Question) -> Iterator[Goal]:
+    """Max-min dominant shares over weights: among sibling queues, level by level from the root, then among namespaces.
+
+    Only those with a waiting gang take part, and only if they have a rival.
+    """
+    cluster = question.cluster
+    everything = Resources({r: n for r, n in sum_of(node.available for node in cluster.nodes).items() if r != PODS})
+    contests: dict[str, list[Share]] = {}
+    parents, depth = [cluster.queues.root], 1
+    while parents:
+        siblings = [[child for child in parent.children if _waits(question, child)] for parent in parents]
+        rivals = (queue for each in siblings if len(each) > 1 for queue in each)
+        contests[f"queues at level {depth}"] = [_of_queue(question, q, everything * max(q.weight, 1)) for q in rivals]
+        parents, depth = [queue for each in siblings for queue in each], depth + 1
+    classes: dict[str, list[int]] = {app.namespace: [] for app in cluster.applications}
+    for g, gang in enumerate(question.problem.gangs):
+        if gang.queue != NO_QUEUE:
+            classes[question.problem.application(g).namespace].append(g)
+    weights = dict(cluster.namespace_weights)
+    for name in sorted(classes) if len(classes) > 1 else ():
+        held = sum_of(pod.resources for pod in cluster.running if pod.namespace == name)
+        share = Share(question, classes[name], held, everything * weights.get(name, 1))
+        contests.setdefault("namespaces", []).append(share)
+    for who, shares in contests.items():
+        for k in range(1, len(shares) + 1):
+            yield LeastShares(f"fairness of {who}, least {k}", shares, k, leads=k == 1)
+
+
+def _waits(question: Question, queue: Queue) -> bool:
+    names = {each.name for each in queue.walk()}
+    return any(app.queue in names for app in question.cluster.applications)
+
+
+def _of_queue(question: Question, queue: Queue, whole: Mapping[str, int]) -> Share:
+    names = {each.name for each in queue.walk()}
+    classes = [g for g, gang in enumerate(question.problem.gangs) if gang.queue in names]
+    return Share(question, classes, question.cluster.queue_usage(queue.name), whole)

@@ -1,0 +1,207 @@
+"""Phases one after the other, each with the values of those before it kept, and each with a bound of its own.
+
+A small question is one exact model for each phase. A large one gets its bound from the relaxation or from column
+generation, packings from these and the greedy, and then better ones by solving one window after another.
+"""
+
+# float: shares of the time only
+from __future__ import annotations
+
+import random
+from collections.abc import Iterable, Sequence
+from dataclasses import replace
+
+import numpy as np
+
+from reference.cluster import Placement
+from solver_placement.answer import Phase, left_out
+from solver_placement.classes.problem import Packing, ProblemTooLarge, Unsound
+from solver_placement.classes.question import Question
+from solver_placement.engine import Effort, Outcome, Run, run
+from solver_placement.formulations.layouts import ByNode, ByPattern, ByPool, Exact, Layout, Window
+from solver_placement.objectives.names import PHASES
+from solver_placement.phases import windows
+from solver_placement.phases.filling import Filler
+from solver_placement.phases.reweighted import reweighted
+
+FEW_CELLS, MOST_CELLS = 600, 20_000
+"""Counts of pod classes on nodes up to which ``auto`` takes the exact model at once, and after the search."""
+
+FEW_PATTERNS, MOST_PATTERNS = 2_000, 20_000
+"""Patterns that are listed where the model by node would do, and where it would not."""
+
+WINDOW = 16
+"""Nodes in a window, at first."""
+
+MOST_IN_VAIN = 150
+"""Windows in a row without gain after which a phase leaves its time to the next."""
+
+TOO_MANY_PATTERNS = "method patterns: the nodes have too many patterns to list; use method nodes or auto"
+
+
+class Lexicographic:
+    """The search for the best packing of ``question`` by the objectives ``names``. Raises ProblemTooLarge."""
+
+    def __init__(self, question: Question, names: Sequence[str], method: str, starts: Iterable[Placement]) -> None:
+        self.question, self.method = question, method
+        phases = [list(PHASES[name](question)) for name in names]
+        self.goals = [goal for each in phases for goal in each]
+        # an objective has twice the time of the next, and its phases share it
+        self._time = [0.5**i / len(each) for i, each in enumerate(phases) for _ in each]
+        self._bounds = [goal.sign * goal.limit for goal in self.goals]
+        self._phase = 0
+        self.best, self._scores = question.base, self._score(question.base)
+        kinds = np.count_nonzero(question.fits, axis=1).tolist()
+        self._cells = sum(node.count * k for node, k in zip(question.problem.nodes, kinds, strict=True))
+        needed = method == "patterns" or any(goal.needs_patterns for goal in self.goals)
+        self._patterns = None
+        if method in ("auto", "patterns"):
+            self._patterns = windows.listed_patterns(question, MOST_PATTERNS if needed else FEW_PATTERNS)
+        if method == "patterns" and self._patterns is None:
+            raise ProblemTooLarge(TOO_MANY_PATTERNS)
+        self.exact = self._patterns is not None or method == "nodes" or (method == "auto" and self._cells <= FEW_CELLS)
+        """Whether the whole question goes to CP-SAT at once."""
+        self._first_solved = False
+        self.offer(Filler(question, question.base).fill(self.goals).packing())
+        for placement in starts:
+            self.offer(question.pack(placement))
+
+    @property
+    def first_is_proven(self) -> bool:
+        """Whether the first phase has reached its bound."""
+        return self._scores[:1] == self._bounds[:1]
+
+    def _score(self, packing: Packing) -> list[int]:
+        """The value of each phase, signed so that more is better, as bounds are here."""
+        return [goal.sign * goal.value(packing) for goal in self.goals]
+
+    def offer(self, packing: Packing) -> None:
+        """Take ``packing`` unless it is worse. No phase that is over may lose: later bounds rest on its value."""
+        scores = self._score(packing)
+        if scores >= self._scores and all(scores[i] >= self._scores[i] for i in range(self._phase)):
+            self.best, self._scores = packing, scores
+
+    def start_from(self, placement: Placement, bound: int) -> None:
+        """The first phase is admission, and this is its answer where no pod moves or looks at its neighbours."""
+        question = self.question
+        if not question.moving:
+            self._bounds[0] = min(self._bounds[0], bound)
+        if not question.rules:
+            self.offer(question.pack(placement))
+        if question.rules or any(gang.missed for gang in question.problem.gangs):
+            self.offer(Filler(question, question.base).follow(placement).packing())
+        self._first_solved = not question.rules and not question.moving and len(self.goals) > 1
+
+    def solve(self, effort: Effort) -> tuple[Placement, tuple[Phase, ...]]:
+        """The best placement found; a bound is one on packings that are as good as it in the phases before."""
+        for phase in range(int(self._first_solved), len(self.goals)):
+            self._phase = phase
+            self._improve(effort.until(effort.left() * self._time[self._phase] / sum(self._time[self._phase :])))
+        first = self.first_is_proven and any(goal.name == "admission" for goal in self.goals[:1])
+        weighty = all(app.weight for app in self.question.cluster.applications)
+        placement = self.question.invert(self.best, left_out(first and weighty))
+        # a gang that was allowed anywhere may have come to lie in one domain
+        self._scores = self._score(self.question.pack(placement))
+        for goal, score, bound in zip(self.goals, self._scores, self._bounds, strict=True):
+            if score > bound:
+                raise Unsound(f"phase {goal.name}: {abs(score)} was reached, yet the bound is {abs(bound)}")
+        return placement, tuple(
+            Phase(goal.name, "maximise" if goal.sign > 0 else "minimise", goal.sign * score, goal.sign * bound)
+            for goal, score, bound in zip(self.goals, self._scores, self._bounds, strict=True)
+        )
+
+    def _open(self, effort: Effort) -> bool:
+        """Whether the phase goes on; who watches is told where it stands."""
+        goal, score, bound = self.goals[self._phase], self._scores[self._phase], self._bounds[self._phase]
+        effort.watch.phase = goal.name
+        effort.watch.tell(goal.sign * score, goal.sign * bound)
+        return score < bound and effort.left() > 0
+
+    def _improve(self, effort: Effort) -> None:
+        # by node, a phase that needs patterns is only bounded
+        inexact = self._patterns is None and self._needs_patterns()
+        if self._open(effort) and self.goals[self._phase].sign > 0:
+            self.offer(self._filler(self.best, effort).fill(self.goals[self._phase :]).packing())
+        if self.exact and not inexact:
+            self._whole(effort.until(0.8 * effort.left()))
+        if self._open(effort):
+            self._relax(effort)
+        if self.method == "greedy":
+            return
+        if self._open(effort) and not self.exact:
+            effort.watch.phase = f"weighted sum up to {self.goals[self._phase].name}"
+            found = reweighted(
+                self.question, self.goals[: self._phase + 1], self.best, effort.until(0.7 * effort.left())
+            )
+            if found is not None:
+                self._bound(self.goals[self._phase].sign * found[1])
+                self.offer(found[0])
+        whole = self.method == "auto" and not self.exact and not inexact and self._cells <= MOST_CELLS
+        self._search(effort.until(0.5 * effort.left()) if whole else effort)
+        if whole:
+            self._whole(effort)
+
+    def _needs_patterns(self) -> bool:
+        return any(goal.needs_patterns for goal in self.goals[: self._phase + 1])
+
+    def _filler(self, packing: Packing, effort: Effort) -> Filler:
+        return Filler(self.question, packing, lambda: effort.left() > 0)
+
+    def _bound(self, bound: int | None) -> None:
+        if bound is not None:
+            self._bounds[self._phase] = min(self._bounds[self._phase], bound)
+
+    def _run(self, layout: Layout, effort: Effort) -> Run:
+        """The best score of this phase in ``layout``, of which ``best`` is a solution."""
+        model, goal, score = layout.model, self.goals[self._phase], self._scores[self._phase]
+        for earlier, kept in zip(self.goals[: self._phase], self._scores, strict=False):
+            model.add(earlier.sign * earlier.express(layout) >= kept)
+        objective = model.new_int_var(score, self._bounds[self._phase], goal.name)
+        model.add(objective <= goal.sign * goal.express(layout))
+        model.add_hint(objective, score)
+        model.maximize(objective)
+        found = run(model, effort, maximise=True)
+        if found.outcome is Outcome.IMPOSSIBLE:
+            raise Unsound(f"phase {goal.name}: a packing was found, yet {type(layout).__name__} has none")
+        if found.values and isinstance(layout, Exact):
+            self.offer(layout.read(found.values))
+        return found
+
+    def _whole(self, effort: Effort) -> None:
+        if self._open(effort):
+            question, window = self.question, Window.whole(self.question, self.best)
+            layout = ByNode(question, window) if self._patterns is None else ByPattern(question, window, self._patterns)
+            self._bound(self._run(layout, effort).bound)
+
+    def _relax(self, effort: Effort) -> None:
+        layout = ByPool(self.question, self.best)
+        found = self._run(layout, effort.until(0.3 * effort.left()))
+        self._bound(found.bound)
+        if (values := found.values) and self._open(effort):
+            pods = {
+                (t, c): values[count.index]
+                for each in layout.bins
+                for t, count in each.pods.items()
+                if values[count.index] and t not in self.question.moving
+                for c in each.nodes
+            }
+            filler = self._filler(self.question.base, effort)
+            filler.aim(layout.read_gangs(values), [values[count.index] for count in layout.nodes], pods)
+            self.offer(filler.packing())
+            self.offer(filler.fill(self.goals).packing())
+
+    def _search(self, effort: Effort) -> None:
+        """Windows grow while they are solved in vain, and shrink where they cannot be solved."""
+        question, chance = self.question, random.Random(effort.seed + self._phase)
+        nodes = sum(node.count for node in question.problem.nodes)
+        size, in_vain = WINDOW, 0
+        while in_vain < min(MOST_IN_VAIN, 2 * nodes) and self._open(effort):
+            window = windows.choose(question, self.best, self.goals[self._phase], size, chance)
+            if self._needs_patterns():
+                layout: Exact = ByPattern(question, window, windows.near_patterns(question, window, chance))
+            else:
+                layout = ByNode(question, window)
+            before = self._scores[self._phase]
+            solved = self._run(layout, replace(effort, workers=1, patience=0.1)).outcome is Outcome.OPTIMAL
+            in_vain = in_vain + 1 if self._scores[self._phase] == before else 0
+            size = min(size + 1, 200) if solved else max(size - 2, 4)

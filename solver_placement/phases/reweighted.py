@@ -1,0 +1,43 @@
+"""Column generation for a phase that, like all before it, is a sum over gangs: as the most weight, with other weights.
+
+The earlier phases count ``DEARER`` times as much as the next. Whatever the factors, a bound on the weighted sum less
+what the earlier phases are known to have is a bound on this one (Lagrangian relaxation of "keep their values").
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import replace
+
+from solver_placement.classes.problem import LARGEST_WEIGHT, Limit, Packing, better
+from solver_placement.classes.question import Question
+from solver_placement.engine import Effort
+from solver_placement.methods.greedy_start import greedy_start
+from solver_placement.methods.search import search
+from solver_placement.objectives.goals import Goal, OverGangs
+
+DEARER = 64
+
+
+def reweighted(question: Question, goals: Sequence[Goal], best: Packing, effort: Effort) -> tuple[Packing, int] | None:
+    """A packing, and a bound on the last of ``goals`` where the others are as good as in ``best``.
+
+    None where it cannot be put so: other objectives, rules on neighbours, moves, extra members that count.
+    """
+    problem, sums = question.problem, [goal for goal in goals if isinstance(goal, OverGangs)]
+    if len(sums) < len(goals) or question.rules or question.moving:
+        return None
+    weights, earlier = [0] * len(problem.gangs), 0
+    for goal in sums:
+        weights = [DEARER * w + goal.sign * goal.worth.get(g, 0) for g, w in enumerate(weights)]
+        earlier = DEARER * earlier + (0 if goal is sums[-1] else goal.sign * goal.value(best))
+    number = {g: i for i, g in enumerate(g for g, weight in enumerate(weights) if weight > 0)}
+    gangs = tuple(replace(problem.gangs[g], weight=weights[g]) for g in number)
+    if not gangs or any(gang.extra or not gang.pods for gang in gangs) or problem.most(weights) > LARGEST_WEIGHT:
+        return None
+    rows = ((row, {number[g]: n for g, n in row.uses.items() if g in number and n > 0}) for row in problem.limits)
+    part = replace(problem, gangs=gangs, limits=tuple(Limit(row.name, uses, row.limit) for row, uses in rows if uses))
+    start = better(part, part.trim(Packing(tuple(best.gangs[g] for g in number), best.nodes)), greedy_start(part))
+    found = search(part, start, replace(effort, fewest_nodes=False))
+    counts = tuple(found.packing.gangs[number[g]] if g in number else 0 for g in range(len(weights)))
+    return Packing(counts, found.packing.nodes), sums[-1].sign * (found.bound - earlier)

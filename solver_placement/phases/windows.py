@@ -1,0 +1,135 @@
+"""Which part of a packing the search opens next, and which patterns its nodes may choose from."""
+
+# float: fullness only orders nodes
+from __future__ import annotations
+
+import random
+from collections import Counter
+from collections.abc import Iterator, Sequence
+
+import numpy as np
+
+from solver_placement.classes.arrange import GaveUp
+from solver_placement.classes.devices import surely_arranged
+from solver_placement.classes.movers import NO_QUEUE
+from solver_placement.classes.problem import Packing, Pattern, pattern_of
+from solver_placement.classes.question import Question
+from solver_placement.formulations.layouts import Window
+from solver_placement.formulations.model_patterns import all_patterns
+from solver_placement.objectives.goals import Goal, Moves, OverNodes
+
+NEWCOMERS = 12
+"""Gang classes with gangs to gain that a window takes in, though none of their pods is on its nodes."""
+
+MOST_GANGS = 300
+MOST_NEAR = 120
+"""Patterns near its own that one node may choose from."""
+
+MOST_KINDS = 200
+"""Pod classes of a node class whose patterns are listed."""
+
+
+def choose(question: Question, packing: Packing, goal: Goal, size: int, chance: random.Random) -> Window:
+    """About ``size`` nodes: those where ``goal`` has something to gain, some with much room, and some at random."""
+    problem = question.problem
+    held = {(c, i): pattern for c, patterns in enumerate(packing.nodes) for i, pattern in enumerate(patterns)}
+    empty = [(c, i) for c, n in enumerate(problem.nodes) for i in range(len(packing.nodes[c]), n.count)[:size]]
+    slots = [*held, *empty]
+
+    def some(items: Sequence[tuple[int, int]], count: int) -> list[tuple[int, int]]:
+        return chance.sample(items, max(min(count, len(items)), 0))
+
+    def fullness(slot: tuple[int, int]) -> float:
+        used = sum(question.requests[t] * k for t, k in held.get(slot, ()))
+        return float((used / np.maximum(question.free[slot[0]], 1)).max())
+
+    newcomers = _to_gain(question, packing)
+    chance.shuffle(newcomers)
+    if isinstance(goal, Moves):
+        promising = [slot for slot in slots if dict(held.get(slot, ())) != question.home[slot[0]]]
+    elif isinstance(goal, OverNodes):
+        costly = [slot for slot in slots if goal.of_node(slot[0], held.get(slot, ()))]
+        promising = costly if goal.needs_patterns else sorted(some(costly, 6 * size), key=fullness)[:size]
+    else:
+        fitting = question.fits[:, [t for g in newcomers[:1] for t, _ in problem.gangs[g].pods]].sum(axis=1)
+        promising = [slot for slot in slots if fitting[slot[0]]]
+    chosen = {*some(promising, size // 2), *sorted(some(slots, 6 * size), key=fullness)[: size // 4]}
+    chosen |= {*some([slot for slot in slots if slot not in chosen], size - len(chosen))}
+    nodes: dict[int, list[int]] = {}
+    for c, i in sorted(chosen):
+        nodes.setdefault(c, []).append(i)
+    fits = question.fits[list(nodes)].sum(axis=0).tolist()
+    newcomers = [g for g in newcomers if all(fits[t] for t, _ in problem.gangs[g].pods)][:NEWCOMERS]
+    pods = {t for slot in chosen for t, _ in held.get(slot, ())}
+    pods |= {t for g in newcomers for t, _ in problem.gangs[g].pods}
+    near = [g for g, gang in enumerate(problem.gangs) if any(t in pods for t, _ in gang.pods)]
+    gangs = {*newcomers, *chance.sample(near, min(len(near), MOST_GANGS))}
+    # a gang can take another way only if it can leave the one that it has
+    families = {problem.gangs[g].family for g in gangs}
+    gangs |= {g for g, gang in enumerate(problem.gangs) if packing.gangs[g] and gang.family in families}
+    return Window(packing, nodes, sorted(gangs), sorted(pods))
+
+
+def _to_gain(question: Question, packing: Packing) -> list[int]:
+    """Classes of which a gang waits, or is admitted in a way that misses more of its preferred topology."""
+    admitted, worst = Counter[int](), Counter[int]()
+    for gang, n in zip(question.problem.gangs, packing.gangs, strict=True):
+        if n and not gang.extra:
+            admitted[gang.family] += n
+            worst[gang.family] = max(worst[gang.family], gang.missed)
+    return [
+        g
+        for g, gang in enumerate(question.problem.gangs)
+        if gang.queue != NO_QUEUE and packing.gangs[g] < gang.count
+        if gang.extra or admitted[gang.family] < gang.count or gang.missed < worst[gang.family]
+    ]
+
+
+def near_patterns(question: Question, window: Window, chance: random.Random) -> dict[int, list[Pattern]]:
+    """What the window's nodes hold, with one pod less, one more, or both."""
+    found: dict[int, list[Pattern]] = {}
+    for c in window.nodes:
+        node = question.problem.nodes[c]
+        for pattern in dict.fromkeys(window.held(c)):
+            less = [Counter(dict(pattern)) - Counter([t]) for t, _ in pattern]
+            more = [(each, t) for each in (Counter(dict(pattern)), *less) for t in _addable(question, c, each, window)]
+            grown = (each + Counter([t]) for each, t in chance.sample(more, min(len(more), MOST_NEAR)))
+            near = map(pattern_of, (*less, *grown))
+            found.setdefault(c, []).extend(p for p in near if surely_arranged(question.problem, node, p))
+    return found
+
+
+def _addable(question: Question, c: int, held: Counter[int], window: Window) -> Iterator[int]:
+    left = question.free[c] - sum(question.requests[t] * k for t, k in held.items())
+    room = (question.requests[list(window.pods)] <= left).all(axis=1).tolist()
+    return (t for t, fits in zip(window.pods, room, strict=True) if fits and held[t] < question.fits[c, t])
+
+
+def listed_patterns(question: Question, most: int) -> dict[int, list[Pattern]] | None:
+    """Patterns that make ``ByPattern`` exact, None where they are more than ``most``.
+
+    The maximal ones where a surplus of pods does no harm, else all.
+    """
+    problem = question.problem
+    if (np.count_nonzero(question.fits, axis=1) > MOST_KINDS).any():
+        return None
+    if not question.rules and not question.counted:
+        maximal = all_patterns(problem)
+        return None if maximal is None else dict(enumerate(maximal))
+    found: dict[int, list[Pattern]] = {}
+    for c, node in enumerate(problem.nodes):
+        grown: list[tuple[Pattern, tuple[int, ...]]] = [((), node.free)]
+        for t in np.flatnonzero(question.fits[c]).tolist():
+            for pattern, free in list(grown):
+                for k in range(1, node.fits[t] + 1):
+                    left = tuple(have - k * want for have, want in zip(free, problem.pods[t].request, strict=True))
+                    try:
+                        if min(left) < 0 or not problem.arranged(node, (*pattern, (t, k))):
+                            break
+                    except GaveUp:
+                        return None
+                    grown.append(((*pattern, (t, k)), left))
+                    if (most := most - 1) < 0:
+                        return None
+        found[c] = [pattern for pattern, _ in grown]
+    return found

@@ -1,0 +1,91 @@
+"""Every objective, with every rule and in every method, against every placement that the judge accepts."""
+
+from __future__ import annotations
+
+import random
+from collections.abc import Sequence
+
+import pytest
+from every_placement import good_placements, scores, tiny
+from hypothesis import given, settings
+from hypothesis import strategies as st
+
+from reference.validate import validate
+from solver_placement import METHODS, OBJECTIVES, Status, solve
+from solver_placement.formulations import layouts
+
+pytestmark = pytest.mark.no_cover
+
+DEMANDS = ("one per node", "anti", "affinity", "spread")
+
+
+def hold(chance: random.Random, names: Sequence[str], demands: Sequence[str], methods: Sequence[str]) -> None:
+    """Values are what the placement comes to, no placement is beyond a bound, and exact methods reach the best."""
+    cluster = tiny(chance, names, demands)
+    assert cluster.problems() == []
+    good = list(good_placements(cluster, names))
+    every = [scores(cluster, *each, names) for each in good]
+    starts = [chance.choice(good)[1]] if not cluster.node_types and chance.randrange(4) == 3 else []
+    for method in methods:
+        answer = solve(cluster, objectives=names, method=method, launch=True, starts=starts, workers=1)
+        assert validate(answer.cluster, answer.placement) == []
+        reached = scores(cluster, answer.cluster, answer.placement, names)
+        assert [phase.value for phase in answer.phases] == [abs(score) for score in reached]
+        for i, phase in enumerate(answer.phases):
+            rivals = (other[i] for other in every if all(other[j] >= reached[j] for j in range(i)))
+            assert max(rivals) <= (phase.bound if phase.sense == "maximise" else -phase.bound), (method, phase)
+        if method in ("auto", "patterns") or (method == "nodes" and "fragmentation" not in names):
+            assert (answer.status, reached) == (Status.OPTIMAL, max(every)), method
+
+
+def hold_any(chance: random.Random, methods: Sequence[str]) -> None:
+    names = chance.sample(OBJECTIVES, chance.randint(1, 3))
+    if "admission" not in names and chance.randrange(3):
+        names.insert(0, "admission")
+    hold(chance, names, chance.sample(DEMANDS, chance.choice((0, 0, 1, 2))), methods)
+
+
+@pytest.mark.parametrize("name", OBJECTIVES[1:])
+@settings(max_examples=10)
+@given(chance=st.randoms(use_true_random=True))
+def test_each_objective(name: str, chance: random.Random) -> None:
+    first = name in ("priority", "guaranteed", "fairness")
+    hold(chance, (name, "admission") if first else ("admission", name), (), list(METHODS))
+
+
+@pytest.mark.parametrize("demand", DEMANDS)
+@settings(max_examples=20)
+@given(chance=st.randoms(use_true_random=True))
+def test_each_demand_on_neighbours(demand: str, chance: random.Random) -> None:
+    hold(chance, ("admission", "nodes"), (demand,), list(METHODS))
+
+
+@settings(max_examples=40)
+@given(chance=st.randoms(use_true_random=False))
+def test_any_objectives_with_any_demands(chance: random.Random) -> None:
+    hold_any(chance, list(METHODS))
+
+
+@pytest.fixture
+def as_if_large(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Nodes are pooled, and windows leave nodes and gangs out, as they do on a large cluster."""
+    monkeypatch.setattr(layouts, "MOST_POOL_CELLS", 2)
+    monkeypatch.setattr("solver_placement.phases.lexicographic.WINDOW", 1)
+    monkeypatch.setattr("solver_placement.phases.windows.MOST_GANGS", 1)
+
+
+@pytest.mark.usefixtures("as_if_large")
+@pytest.mark.parametrize("seeds", [range(40), pytest.param(range(40, 600), marks=pytest.mark.slow)], ids=str)
+def test_pools_and_windows(seeds: range) -> None:
+    for seed in seeds:
+        print("seed", seed)
+        hold_any(random.Random(-seed - 10_000), ["search"])
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("first", range(0, 3000, 100))
+def test_thousands_of_tiny_inputs(first: int) -> None:
+    others = [method for method in METHODS if method != "auto"]
+    for seed in range(first, first + 100):
+        print("seed", seed)
+        hold_any(random.Random(seed), ["auto", others[seed % len(others)]])
