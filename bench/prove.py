@@ -9,6 +9,7 @@ most atoms that a claim needs. The explorer finds the same traces in the same ru
 from __future__ import annotations
 
 import argparse
+import math
 import sys
 import time
 from pathlib import Path
@@ -24,29 +25,14 @@ from model.prove.encoding import Encoding
 from model.prove.solving import Deadline
 from model.verdict import Outcome
 from specs.loading import load_spec
-from specs.registry import mutants
+from specs.mutant import Mutant
+from specs.registry import SHIPPED, mutants
 
 PROOFS = {"gang": 60, "yunikorn": 60, "predicate_cache": None, "composite": None, "yunikorn edition=current": None}
 """Specs, and the seconds in which all that one claims of states and steps is to be proved; None where none are said."""
 TRACE_SECONDS = 30
 """A trace of up to 12 steps is to be found in less."""
-DEEP = (
-    "gang-no_quota",
-    "yunikorn-no_quota",
-    "yunikorn-head_room_used_twice",
-    "yunikorn-runs_over_the_limit",
-    "yunikorn-reserves_when_time_is_up",
-    "kubernetes-scheduled_pods_are_not_counted",
-    "gang-runs_one_early",
-    "autoscaled_gang-starts_without_gang",
-    "composite-no_quorum",
-    "coscheduling-min_member_is_stale",
-    "kueue-targets_are_not_given_back",
-    "predicate_cache-cache_outlives_session",
-    "volcano-commits_early",
-    "volcano_reclaim-binds_before_termination",
-)
-"""Mutants whose traces of up to 12 steps take the bounded search longest, and one of each of some other specs."""
+DEPTH = 12
 
 
 def proof(call: str, bound: int | None, limit: float) -> str:
@@ -75,10 +61,9 @@ def _bounded(seconds: float, bound: int | None) -> str:
     return f"{seconds:8.1f} of {bound}{'' if seconds < bound else ', TOO LONG'}"
 
 
-def trace(name: str, limit: float) -> str:
-    """One line about the shortest trace of a mutant."""
-    spec, _, of = name.partition("-")
-    mutant = next(m for m in mutants(spec) if m.name == of)
+def trace(mutant: Mutant, limit: float) -> tuple[float, str] | None:
+    """The seconds that bounded search takes for the shortest trace of a mutant, infinite if it finds none, and a line
+    about it; None where the explorer has no trace of at most `DEPTH` steps into a bad state or step."""
     machine = mutant.make()
     before = time.process_time()
     known = explore(machine, threads=1)[mutant.violated].trace
@@ -86,12 +71,14 @@ def trace(name: str, limit: float) -> str:
     before = time.process_time()
     program = lower(machine)
     asked = [c for c in claims(program) if c.name == mutant.violated]
-    found = bounded(Encoding(program), asked, len(known or ()), Deadline(limit))
+    if not asked or known is None or len(known) > DEPTH:
+        return None
+    found = bounded(Encoding(program), asked, DEPTH, Deadline(limit))
     seconds = time.process_time() - before
     result = found.traces.get(mutant.violated)
     told = f"{len(result)} steps" if result is not None else f"not found: {found.length} steps looked at"
     of_explorer = f"{seconds / explorer:.1f} times the explorer's {explorer:.2f}"
-    return f"  {name:<42}{_bounded(seconds, TRACE_SECONDS)}   {told}; {of_explorer}"
+    return math.inf if result is None else seconds, f"{_bounded(seconds, TRACE_SECONDS)}   {told}; {of_explorer}"
 
 
 def main() -> None:
@@ -105,8 +92,12 @@ def main() -> None:
         for call, bound in PROOFS.items():
             print(proof(call, bound, options.time_limit), flush=True)
     print(f"traces of mutants by bounded search, CPU seconds, of at most {TRACE_SECONDS}")
-    for name in options.mutant or DEEP:
-        print(trace(name, options.time_limit), flush=True)
+    every = {f"{spec}-{mutant.name}": mutant for spec in SHIPPED for mutant in mutants(spec)}
+    rows = {name: row for name in options.mutant or every if (row := trace(every[name], options.time_limit))}
+    in_time = sum(seconds < TRACE_SECONDS for seconds, _ in rows.values())
+    print(f"  {in_time} of the {len(rows)} traces of up to {DEPTH} steps are found in time; the slowest:")
+    for name in sorted(rows, key=rows.__getitem__, reverse=True)[: len(rows) - in_time + 5]:
+        print(f"  {name:<42}{rows[name][1]}")
 
 
 if __name__ == "__main__":

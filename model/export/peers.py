@@ -85,15 +85,16 @@ def run_tlc(module: Module, folder: Path, timeout: int = 300) -> Found:
     return Found(int(states[-1]) if states else 0, name, max(0, len(re.findall(r"^State \d+:", said, re.M)) - 1), said)
 
 
-def run_spin(model: Model, folder: Path, timeout: int = 300) -> Found:
-    """Spin's exact search, breadth first, so that traces are shortest, on files that it writes to ``folder``."""
+def run_spin(model: Model, folder: Path, timeout: int = 300, *, deadlocks: bool = True) -> Found:
+    """Spin's exact search, breadth first, so that traces are shortest, on files that it writes to ``folder``.
+    ``deadlocks``: whether a state without a step is an error."""
     (folder / "model.pml").write_text(model.text, encoding="utf-8")
     said = _run(["spin", "-o2", "-a", "model.pml"], folder, timeout)
     options = ["-O0", "-w", "-DSAFETY", "-DNOFAIR", "-DNOREDUCE", "-DBFS", "-DVECTORSZ=8192"]
     said += _run(["gcc", *options, "-o", "pan", "pan.c"], folder, timeout)
     if not (folder / "pan").exists():
         raise RuntimeError(f"Spin or gcc said:\n{said}")
-    said = _run(["./pan", "-m1000000", "-w22"], folder, timeout)
+    said = _run(["./pan", "-m1000000", "-w22", *([] if deadlocks else ["-E"])], folder, timeout)
     states = re.search(r"(\d+) states, stored", said)
     if states is None or "errors:" not in said:
         raise RuntimeError(f"the verifier said:\n{said}")

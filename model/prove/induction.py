@@ -88,10 +88,11 @@ class Induction:
         """Which of ``claims`` are inductive together, and what blocks each of the others."""
         left = list(claims)
         blocked: dict[str, Blocked] = {}
+        found: dict[str, Inductive] = {}
         while True:
-            found: dict[str, Inductive] = {}
+            found = {name: how for name, how in found.items() if blocked.keys().isdisjoint(how.helped_by)}
             failing = []
-            for claim in left:
+            for claim in [c for c in left if c.name not in found]:
                 by = self._fails(claim, left)
                 if isinstance(by, Blocked):
                     failing.append(claim)

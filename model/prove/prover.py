@@ -37,7 +37,8 @@ from model.semantics import Semantics
 from model.trace import Trace, in_steps, named_state
 from model.verdict import Outcome, PropertyVerdict
 
-_PREMISE_SECONDS = 10
+_PREMISE_LEMMAS = 48
+"""Lemmas tried to show that premises are never true: a count, so that the verdict is the same on a busy machine."""
 _FIRST_K = 2
 _FIRST_LENGTH = 2
 """Runs that are looked at before lemmas are learned; exploring looks at longer ones, and faster."""
@@ -238,20 +239,19 @@ class _Prover:
         self._deadline.check()
         if not len(explored.states):
             return
+        self._drop_initial_premises()
         if self._premises:
             # That a premise never comes true is a claim like any other.
-            within = self._deadline.within(_PREMISE_SECONDS)
-            if self._looked_at_start(within):
-                never = self._learner(list(self._premises.values()), explored, within).learn()
-                self._never_true = {e for e, c in self._premises.items() if c.name in never.needs}
+            never = self._learner(list(self._premises.values()), explored).learn(most_lemmas=_PREMISE_LEMMAS)
+            self._never_true = {e for e, c in self._premises.items() if c.name in never.needs}
         if not self._provable():
             return
-        learner = self._learner(self._holding(), explored, self._deadline)
+        learner = self._learner(self._holding(), explored)
         learned = learner.learn(
             lambda lemmas, left: self._tell(f"{lemmas} lemmas  {left} claims and lemmas not inductive yet")
         )
         self._tell(f"{len(learned.lemmas)} lemmas  looking for those that are needed")
-        learned = learner.shrink(learned, lambda name: claim_atoms(self._machine, name), self._deadline)
+        learned = learner.shrink(learned, self._limits.atoms, self._deadline)
         for name in [n for n in self._open if n in learned.needs]:
             self._answer(self._with_lemmas(self._open[name], learned))
         for name, raw in learned.blocked.items():
@@ -260,14 +260,15 @@ class _Prover:
         if learned.why is not None:
             raise OutOfTime(learned.why)
 
-    def _looked_at_start(self, deadline: Deadline) -> bool:
+    def _drop_initial_premises(self) -> None:
         """Drop premises that are true in an initial state, of which samples have some only: the base of the induction
-        by which they are never true. False if time ran out."""
-        search = Search(self._encoding, list(self._premises.values()), deadline)
+        by which they are never true."""
+        search = Search(self._encoding, list(self._premises.values()), self._deadline)
         search.run(0)
         for event in [e for e, c in self._premises.items() if c.name in search.found.traces]:
             self._premises.pop(event)
-        return search.found.why is None
+        if search.found.why is not None:
+            raise OutOfTime(search.found.why)
 
     def _look_for_premises(self) -> None:
         """In short runs, where no states were explored."""
@@ -283,16 +284,16 @@ class _Prover:
         for event in [e for e in self._premises if seen(e)]:
             self._premises.pop(event)
 
-    def _learner(self, claims: list[Claim], explored: Exploration, deadline: Deadline) -> Learner:
+    def _learner(self, claims: list[Claim], explored: Exploration) -> Learner:
         cells = [self._machine.values(c.variable.domain) for c in self._machine.cells()]
         sizes = np.array([[each.start, each.stop - each.start] for each in cells], np.int64).reshape(-1, 2)
         states = explored.states
-        tick = deadline.check
+        tick = self._deadline.check
         sums = equalities(self._program, states, tick)
         known = Samples(vocabulary(self._program, claims, sums), states, sizes, tick)
         schemas = Schemas(self._program, states)
         # Words that are wide enough for what the lemmas add up.
-        return Learner(Encoding(self._program), claims, known, schemas, deadline)
+        return Learner(Encoding(self._program), claims, known, schemas, self._deadline)
 
     def _with_lemmas(self, claim: Claim, learned: Learned) -> Claimed:
         rests = learned.rests_on(claim.name)

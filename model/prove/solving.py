@@ -43,10 +43,6 @@ class Deadline:
         if self.left == 0:
             raise OutOfTime(f"time limit of {self.seconds:g} s ran out")
 
-    def within(self, seconds: float) -> Deadline:
-        """One that ends after ``seconds``, or with this one."""
-        return Deadline(seconds if self.left is None else min(seconds, self.left), self.stop)
-
 
 def ask(solver: z3.Solver, deadline: Deadline, assumptions: Sequence[Formula] = ()) -> z3.ModelRef | None:
     """A model of what ``solver`` has, where ``assumptions`` hold; None if none. OutOfTime if z3 cannot tell."""
@@ -92,4 +88,11 @@ def is_refuted(solver: z3.Solver, deadline: Deadline) -> bool:
         return False
 
 
-__all__ = ["INTERRUPTED", "Deadline", "OutOfTime", "ask", "ask_also", "is_refuted"]
+def work_done(solver: z3.Solver) -> int:
+    """What all solvers of this one's context have done, in z3's resource units, which do not depend on the clock."""
+    statistics = solver.statistics()
+    counted = statistics.keys()
+    return int(statistics.get_key_value("rlimit count")) if "rlimit count" in counted else 0
+
+
+__all__ = ["INTERRUPTED", "Deadline", "OutOfTime", "ask", "ask_also", "is_refuted", "work_done"]

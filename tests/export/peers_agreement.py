@@ -36,7 +36,7 @@ SIZES = (
 MUTANTS = {f"{spec}-{m.name}": m for spec in SHIPPED for m in mutants(spec)}
 
 
-BOUNDED_SECONDS = 240
+BOUNDED_SECONDS = 900
 
 
 @dataclass
@@ -105,6 +105,11 @@ def expected_of(verdict: Verdict) -> Expected:
     }
     kinds = {p.name: PropertyKind(p.kind) for p in verdict.properties if p.kind in ("always", "step")}
     return Expected(verdict.coverage.distinct_states, violated, kinds)
+
+
+def goals_of(machine: Machine) -> set[str]:
+    """The names of its `sometimes` properties."""
+    return {p.name for p in machine.properties if p.kind is PropertyKind.SOMETIMES}
 
 
 def disagreement_of_bounded(machine: Machine, names: Collection[str], wanted: Expected, most: int) -> str | None:

@@ -15,7 +15,16 @@ from typing import Any
 import pytest
 from hypothesis import HealthCheck, Phase, given, settings
 from hypothesis.strategies import SearchStrategy
-from peers_agreement import MUTANTS, SIZES, Expected, disagreement_of_spin, disagreement_of_tlc, expected, expected_of
+from peers_agreement import (
+    MUTANTS,
+    SIZES,
+    Expected,
+    disagreement_of_spin,
+    disagreement_of_tlc,
+    expected,
+    expected_of,
+    goals_of,
+)
 from test_tla import machine_of_all
 
 from model import semantics
@@ -27,7 +36,6 @@ from model.language import Expr, Machine, PropertyKind, require
 from model.strategies import live_machines, machines
 from specs.gang import gang
 from specs.loading import load_spec
-from specs.mutant import Mutant
 from specs.registry import SHIPPED, mutants
 
 pytestmark = [pytest.mark.peers, pytest.mark.no_cover]
@@ -48,9 +56,9 @@ def needs(missing: str | None) -> None:
         pytest.skip(missing)
 
 
-def by_spin(machine: Machine, wanted: Expected, folder: Path, claims: tuple[str, ...] | None = None) -> str | None:
+def by_spin(machine: Machine, wanted: Expected, folder: Path) -> str | None:
     needs(missing_for_spin())
-    return disagreement_of_spin(run_spin(promela(machine, claims), folder), wanted)
+    return disagreement_of_spin(run_spin(promela(machine), folder), wanted)
 
 
 def by_tlc(machine: Machine, wanted: Expected, folder: Path) -> str | None:
@@ -110,23 +118,24 @@ def test_names_that_mean_something_to_the_verifier(tmp_path: Path) -> None:
 # ---- faults
 
 
-def told(mutant: Mutant) -> tuple[Machine, Expected]:
-    machine = mutant.make()
-    verdict = explore(machine, max_states=MOST_STATES)
-    if not verdict.coverage.complete:
-        pytest.skip(f"has more than {MOST_STATES:,} states")
-    return machine, expected_of(verdict)
-
-
 @pytest.mark.parametrize("name", some(MUTANTS))
 def test_spin_finds_a_mutant(name: str, tmp_path: Path) -> None:
     """Of all that it breaks only what it is meant to, and what every machine claims, is looked at. Where Spin cannot
-    say what it breaks, it finds all states."""
-    machine, wanted = told(MUTANTS[name])
-    claim = MUTANTS[name].violated
+    say what it breaks, it finds all states; where a goal is cut off, all states and not the goal."""
+    needs(missing_for_spin())
+    machine, claim = MUTANTS[name].make(), MUTANTS[name].violated
+    wanted = expected_of(explore(machine))
     wanted.violated = {n: steps for n, steps in wanted.violated.items() if n == claim or n not in wanted.kinds}
     assert claim in wanted.violated or claim not in wanted.kinds
-    assert by_spin(machine, wanted, tmp_path, (claim,) if claim in wanted.kinds else ()) is None
+    model = promela(machine, (claim,) if claim in wanted.kinds or claim in goals_of(machine) else ())
+    found = run_spin(model, tmp_path)
+    assert disagreement_of_spin(found, wanted) is None
+    if found.violated == "deadlock_free":
+        # Spin stops at its first error, which hides the one that is meant.
+        del wanted.violated["deadlock_free"]
+        found = run_spin(model, tmp_path, deadlocks=False)
+        assert disagreement_of_spin(found, wanted) is None
+    assert found.violated == (claim if claim in wanted.kinds else None)
 
 
 @pytest.mark.slow

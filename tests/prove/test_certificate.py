@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import itertools
 import re
-from collections.abc import Callable, Sequence
 from pathlib import Path
 
 import pytest
@@ -17,13 +16,12 @@ from model.errors import FileError
 from model.language import Expr, Machine, require
 from model.lowering.lower import lower
 from model.prove import prove
-from model.prove.arithmetic import Formula
 from model.prove.certificate.check import Answer
 from model.prove.certificate.making import certificate_of, may_be_written, write_certificate
 from model.prove.certificate.read import read_certificate
 from model.prove.certificate.syntax import symbol
 from model.prove.claims import claims
-from model.prove.solving import Deadline, OutOfTime, ask, ask_also
+from model.prove.solving import Deadline, OutOfTime, ask_also
 from model.prove.strengthen.learn import Learned, Learner
 from model.semantics import Fault, Semantics, explore
 from model.strategies import machines
@@ -194,14 +192,8 @@ def test_what_ran_out_of_time_leaves_nothing_behind(
     same."""
     asked = itertools.count()
 
-    def sometimes(solver: z3.Solver, deadline: Deadline, assumptions: Sequence[Formula] = ()) -> z3.ModelRef | None:
-        if next(asked) >= answered:
-            raise OutOfTime("of time")
-        return ask(solver, deadline, assumptions)
-
-    def shrink(learner: Learner, learned: Learned, weigh: Callable[[str], int], deadline: Deadline) -> Learned:
-        monkeypatch.setattr("model.prove.solving.ask", sometimes)
-        return whole(learner, learned, weigh, deadline)
+    def shrink(learner: Learner, learned: Learned, most_atoms: int, _: Deadline) -> Learned:
+        return whole(learner, learned, most_atoms, Deadline(None, lambda: next(asked) >= answered))
 
     whole = Learner.shrink
     monkeypatch.setattr(Learner, "shrink", shrink)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Set
+from itertools import combinations
 
 from few_examples import a_few
 from hypothesis import given
@@ -30,7 +31,7 @@ def test_what_is_left_is_closed(can: dict[Name, list[frozenset[Name]]], goal: in
         return next((on for on in can[name] if on <= among | {name}), None)
 
     needs = {name: ways[0] for name, ways in can.items()}
-    left = Shrinker(ask, lambda _: 1, lambda: len(asked) < work).shrunk([goal], needs)
+    left = Shrinker(ask, lambda _: 1, lambda _: len(asked) < work).shrunk([goal], needs)
     assert goal in left
     for name, on in left.items():
         assert on in can[name]
@@ -51,5 +52,20 @@ def test_the_longer_of_two_proofs_goes() -> None:
         return next((on for on in can[name] if on <= among), None)
 
     needs = {0: frozenset({1, 4}), **{name: can[name][0] for name in (1, 2, 3, 4)}}
-    assert Shrinker(ask, lambda _: 1, lambda: True).shrunk([0], needs).keys() == {0, 4}
-    assert Shrinker(ask, lambda _: 1, lambda: False).shrunk([0], needs).keys() == {0, 1, 2, 3, 4}
+    assert Shrinker(ask, lambda _: 1, lambda _: True).shrunk([0], needs).keys() == {0, 4}
+    assert Shrinker(ask, lambda _: 1, lambda _: False).shrunk([0], needs).keys() == {0, 1, 2, 3, 4}
+
+
+@a_few(60)
+@given(proofs(), st.sampled_from(NAMES), st.booleans())
+def test_with_work_enough_no_smaller_part_is_an_invariant(
+    can: dict[Name, list[frozenset[Name]]], goal: int, refutations_known: bool
+) -> None:
+    def ask(name: Name, among: Set[Name]) -> frozenset[Name] | None:
+        return next((on for on in can[name] if on <= among), None)
+
+    shrinker = Shrinker(ask, lambda _: 1, lambda _: True, lambda *asked: refutations_known and ask(*asked) is None)
+    others = shrinker.shrunk([goal], {name: ways[0] for name, ways in can.items()}).keys() - {goal}
+    for size in range(len(others)):
+        for part in combinations(others, size):
+            assert any(ask(name, {goal, *part}) is None for name in (goal, *part))

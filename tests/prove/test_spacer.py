@@ -6,6 +6,7 @@ from collections.abc import Sequence
 from pathlib import Path
 
 import pytest
+import z3
 from certificates import checked, lights
 from few_examples import a_few
 from hypothesis import given
@@ -160,3 +161,19 @@ def test_a_shipped_spec_is_never_answered_wrongly(spec: str) -> None:
     proof = prove(machine, method=Method.SPACER, time_limit=300)
     assert proof.outcome in (Outcome.HOLDS, Outcome.UNKNOWN)
     assert proof.claimed[0].verdict.outcome is Outcome.HOLDS
+
+
+def test_ctrl_c_that_spacer_takes_ends_the_proof(monkeypatch: pytest.MonkeyPatch) -> None:
+    def canceled(*_: object) -> None:
+        raise z3.Z3Exception(b"canceled")
+
+    monkeypatch.setattr(z3.Fixedpoint, "query", canceled)
+    proof = prove(load_spec("gang", []), method=Method.SPACER)
+    assert {c.verdict.how for c in proof.claimed} == {"no runs were looked at; interrupted"}
+
+
+def test_work_that_runs_out_is_unknown_and_no_interrupt(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("model.prove.horn.clauses._FIRST_WORK", 100)
+    proof = prove(load_spec("gang", []), properties=["no_partial_gang_runs"], method=Method.SPACER, length=1)
+    assert proof.outcome is Outcome.UNKNOWN
+    assert proof.claimed[0].verdict.how.startswith("no violation in runs of up to 1 steps; Spacer: gave up after")

@@ -14,8 +14,10 @@ from model.prove.arithmetic import Formula, Integers
 from model.prove.claims import Claim, violated_in
 from model.prove.encoding import Encoding, View
 from model.prove.horn.answers import nodes_of
-from model.prove.solving import Deadline, OutOfTime
+from model.prove.solving import INTERRUPTED, Deadline, OutOfTime, work_done
 
+_FIRST_WORK = 10_000_000
+"""By z3's own count, some 3 seconds: a busy machine gets the same proof."""
 _PLAIN = ("xform.slice", "xform.inline_linear", "xform.inline_eager")
 """Transformations after which the answer would be about other relations."""
 
@@ -31,24 +33,31 @@ class Horn:
         sorts = [unknown.sort() for unknown in self._state]
         self._reached: Final = z3.Function("reached", *sorts, z3.BoolSort(self._encoding.words.context))
 
-    def invariant(self, claim: Claim, known: Sequence[Node], seed: int, deadline: Deadline) -> list[Node] | None:
+    def invariant(self, claim: Claim, known: Sequence[Node], turn: int, deadline: Deadline) -> list[Node] | None:
         """Conditions that hold together in every state that can be reached, and exclude a violation of ``claim``; None
-        if Spacer says that one can be reached. ``known``: what holds in every such state. ``seed`` of its random
-        choices. OutOfTime if it cannot tell."""
+        if Spacer says that one can be reached. ``known``: what holds in every such state. Each ``turn`` has other
+        random choices, and twice the work of the one before. OutOfTime if it cannot tell."""
         deadline.check()
         engine = self._engine(known)
-        engine.set("spacer.random_seed", seed)
+        engine.set("spacer.random_seed", turn)
+        words, work = self._encoding.words, _FIRST_WORK << turn
+        z3.Z3_update_param_value(words.context.ref(), "rlimit", str(work))
+        before = work_done(words.solver())
         if deadline.left is not None:
-            engine.set("timeout", max(1, int(deadline.left * 1000)))
+            engine.set("timeout", int(deadline.left * 1000) + 1)
         try:
-            answer = engine.query(self._encoding.words.every([*self._somewhere(known), self._violated(claim)]))
-        except z3.Z3Exception:
+            answer = engine.query(words.every([*self._somewhere(known), self._violated(claim)]))
+        except z3.Z3Exception as error:
+            deadline.check()
+            # z3 takes Ctrl-C for itself, and may use the same word for it as for the end of its work.
+            if "canceled" in str(error) and work_done(words.solver()) - before < work:
+                raise OutOfTime(INTERRUPTED) from None
             answer = z3.unknown
         if answer == z3.sat:
             return None
         if answer == z3.unknown:
             deadline.check()
-            raise OutOfTime(f"Spacer gave up after {deadline.spent:.1f} s")
+            raise OutOfTime(f"gave up after {deadline.spent:.1f} s")
         return nodes_of(self.program, engine.get_cover_delta(-1, self._reached))
 
     def _engine(self, known: Sequence[Node]) -> z3.Fixedpoint:

@@ -16,14 +16,13 @@ from model.prove.horn.answers import clause_of
 from model.prove.horn.checked import Invariants
 from model.prove.horn.clauses import Horn
 from model.prove.needs import claim_atoms
-from model.prove.solving import Deadline, OutOfTime
+from model.prove.solving import INTERRUPTED, Deadline, OutOfTime
 from model.prove.words import Words, atoms_of
 from model.verdict import Outcome, PropertyVerdict
 
 LONGEST = 1000
 """Steps of a run that is searched for where Spacer says that there is one."""
 TURNS = 8
-_FIRST_SECONDS = 3
 _MORE_BITS = 8
 
 
@@ -50,11 +49,10 @@ class BySpacer:
         self._deadline: Final = deadline
 
     def ask(self, claim: Claim, turn: int) -> Claimed | Unproved:
-        """The proof of ``claim``; the later the turn, the more time it may take, with other random choices."""
+        """The proof of ``claim``; the later the turn, the more work it may take, with other random choices."""
         self._deadline.check()
-        share = self._deadline.within(_FIRST_SECONDS * 2**turn)
         try:
-            found = self._horn.invariant(claim, self._known(turn), turn, share)
+            found = self._horn.invariant(claim, self._known(turn), turn, self._deadline)
             if found is None:
                 return Unproved(True, "Spacer says that a run violates it")
             if words_for(parts(found)).width > self._words.width:
@@ -63,6 +61,8 @@ class BySpacer:
             if not self._invariants.prove(claim, clauses, self._deadline):
                 return Unproved(False, "what Spacer answers is no invariant")
         except OutOfTime as out:
+            if str(out) == INTERRUPTED:
+                raise
             return Unproved(False, f"Spacer: {out}")
         self._proved.append(claim)
         return self._claimed(claim)

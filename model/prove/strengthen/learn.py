@@ -10,28 +10,28 @@ each is shown, like a claim, to hold at the start and after every step.
 from __future__ import annotations
 
 import contextlib
-from collections.abc import Callable, Iterable, Mapping, Sequence, Set
-from dataclasses import dataclass, field
+from collections.abc import Callable, Mapping, Sequence, Set
+from dataclasses import dataclass, field, replace
 from typing import Final
 
-import z3
-
-from model.lowering.ground import Node
-from model.prove.arithmetic import LOGIC, Formula
-from model.prove.claims import Claim, violated_in
+from model.prove.arithmetic import LOGIC
+from model.prove.claims import Claim
 from model.prove.encoding import Encoding, View
-from model.prove.needs import all_below
-from model.prove.solving import Deadline, OutOfTime, ask_also
+from model.prove.needs import all_below, claim_atoms
+from model.prove.solving import Deadline, OutOfTime, ask_also, work_done
+from model.prove.strengthen.consecution import Consecution, State
 from model.prove.strengthen.cover import Samples
 from model.prove.strengthen.schema import Clause, Schema, Schemas
-from model.prove.strengthen.shrink import Name, Shrinker
+from model.prove.strengthen.shrink import Core, Name, Shrinker
 from model.prove.strengthen.steps import Steps
 from model.prove.words import atoms_of
 
 _FIRST_SHARE: Final = 24
 """New lemmas."""
-_MOST_WORK: Final = 200_000_000
-"""Of z3, in making proofs smaller, by its own count: some 30 seconds."""
+_WORK: Final = 40_000_000
+"""Of z3, in making proofs smaller, by its own count: some 10 seconds."""
+_MOST_WORK: Final = 400_000_000
+"""The same for an invariant that is still too long to count as a proof."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -55,8 +55,8 @@ class Learned:
     ``why``: what ended it early. ``own``: for a claim a smaller part that is inductive with it."""
 
     lemmas: Mapping[int, Lemma]
-    needs: Mapping[Name, tuple[Name, ...]]
-    blocked: Mapping[str, tuple[int, ...]]
+    needs: Mapping[Name, Core]
+    blocked: Mapping[str, State]
     why: str | None = None
     own: Mapping[str, frozenset[Name]] = field(default_factory=dict)
 
@@ -84,34 +84,30 @@ class Learner:
         self._graph: Final = encoding.program.graph
         self._samples: Final = samples
         self._schemas: Final = schemas
-        self._deadline = deadline
+        self._deadline: Final = deadline
         self._claims: Final = {c.name: c for c in claims}
         self._lemmas: Final[dict[int, Lemma]] = {}
         self._steps: Final = Steps(encoding.program)
         self._view: Final = View(encoding.state("0"))
-        self._step: Final = self._solver()
-        self._begin: Final = self._solver()
-        self._begin.add(encoding.initial(self._view.before))
-        self._literals: Final[dict[Name, Formula]] = {}
-        self._asked: Final[dict[Name, Formula]] = {}
-        self._needs: Final[dict[Name, tuple[Name, ...]]] = {}
-        self._blocked: Final[dict[str, tuple[int, ...]]] = {}
+        self._consecution: Final = Consecution(encoding, self._view)
+        self._begin: Final = encoding.words.solver(LOGIC)
+        self._begin.add(encoding.in_domains(self._view.before), encoding.initial(self._view.before))
+        self._assumed: Final[set[Name]] = set(self._claims)
+        self._needs: Final[dict[Name, Core]] = {}
+        self._blocked: Final[dict[str, State]] = {}
         self._known: Final[set[tuple[Clause, ...]]] = set()
+        graph = self._graph
         for claim in claims:
-            if not claim.of_steps:
-                self._assume(claim.name, z3.Not(violated_in(encoding, claim, self._view)))
+            deadline.check()
+            if claim.state is None:
+                holds, violations = graph.true, self._steps.violating(claim)
+            else:
+                holds, violations = graph.no(claim.state), self._steps.into(claim.state)
+            weight = claim_atoms(encoding.machine, claim.name)
+            self._consecution.add(claim.name, holds, graph.either(violations), weight)
 
-    def _solver(self) -> z3.Solver:
-        solver = self._encoding.words.solver(LOGIC)
-        solver.add(self._encoding.in_domains(self._view.before))
-        return solver
-
-    def _assume(self, name: Name, holds: Formula) -> None:
-        literal = self._literals[name] = self._encoding.words.condition(f"{name} is assumed")
-        self._step.add(z3.Implies(literal, holds))
-
-    def learn(self, progress: Callable[[int, int], None] | None = None) -> Learned:
-        """``progress``: lemmas, and claims and lemmas not inductive yet.
+    def learn(self, progress: Callable[[int, int], None] | None = None, most_lemmas: int | None = None) -> Learned:
+        """``progress``: lemmas, and claims and lemmas not inductive yet. ``most_lemmas``: how many may be tried.
 
         Claims take turns, so that one that needs much does not eat the time of the others: who has had its share of new
         lemmas waits for the next round, which gives twice as many. When the budget runs out, what is proved by then and
@@ -124,6 +120,8 @@ class Learner:
                 for stack in waiting:
                     most = len(self._known) + share
                     while stack and len(self._known) < most:
+                        if most_lemmas is not None and len(self._known) > most_lemmas:
+                            raise OutOfTime(f"{most_lemmas} lemmas were not enough")
                         if progress is not None:
                             progress(len(self._lemmas), sum(map(len, waiting)))
                         self._advance(stack)
@@ -136,69 +134,68 @@ class Learner:
     def _advance(self, stack: list[Name]) -> None:
         """Prove what is last in ``stack``, or add the lemma that it needs, or give it up."""
         name = stack[-1]
-        state, core = self._blocking(name)
-        if state is None:
-            self._needs[name] = core
+        answer = self._consecution.check(name, self._assumed, self._deadline)
+        if isinstance(answer, frozenset):
+            self._needs[name] = answer
             stack.pop()
             return
-        lemma = self._lemma(state)
+        lemma = self._lemma(answer)
         if lemma is not None:
             stack.append(lemma)
             return
         # Nothing that is true in all samples excludes the state: what it blocks cannot be used either.
         if isinstance(name, str):
-            self._blocked[name] = state
+            self._blocked[name] = answer
         else:
             self._lemmas.pop(name)
-        self._literals.pop(name, None)
+        self._assumed.discard(name)
         stack.pop()
         again = [n for n, on in self._needs.items() if name in on]
         stack += again
         for each in again:
             self._needs.pop(each)
 
-    def _closed(self) -> dict[Name, tuple[Name, ...]]:
+    def _closed(self) -> dict[Name, Core]:
         """What is proved and rests on nothing that is not."""
         left = dict(self._needs)
-        while open_ := [name for name, on in left.items() if not left.keys() >= set(on)]:
+        while open_ := [name for name, on in left.items() if not left.keys() >= on]:
             for name in open_:
                 left.pop(name)
         return left
 
-    def shrink(self, learned: Learned, weigh: Callable[[str], int], deadline: Deadline) -> Learned:
-        """The same with an invariant of its own for each claim, of fewer comparisons. ``weigh``: those of a claim that
-        helps. When the solver has worked enough, or ``deadline`` is over, the rest stays as it is."""
-        self._deadline = deadline
+    def shrink(self, learned: Learned, most_atoms: int, deadline: Deadline) -> Learned:
+        """The same with an invariant of its own for each claim, of fewer atoms. When the solver has worked enough, or
+        ``deadline`` is over, the rest stays as it is; an invariant of more than ``most_atoms`` gets more work."""
+        consecution = self._consecution
+        before = work_done(self._begin)
 
-        def weight(names: Iterable[Name]) -> int:
-            return sum(weigh(n) if isinstance(n, str) else self._lemmas[n].atoms for n in names)
+        def rests(name: Name, among: Set[Name]) -> Core | None:
+            answer = consecution.check(name, among, deadline)
+            return answer if isinstance(answer, frozenset) else None
 
-        left = _MOST_WORK
-        needs: dict[Name, frozenset[Name]] = {name: frozenset(on) for name, on in learned.needs.items()}
-        goals = sorted((n for n in needs if isinstance(n, str)), key=lambda n: (weight(learned.rests_on(n)), n))
-        found: list[dict[Name, frozenset[Name]]] = []
-        own: dict[str, frozenset[Name]] = {}
+        def refuted(name: Name, among: Set[Name]) -> bool:
+            deadline.check()
+            return consecution.known_counterexample(name, among) is not None
+
+        def may_go_on(atoms: int) -> bool:
+            return work_done(self._begin) - before < (_MOST_WORK if atoms > most_atoms else _WORK)
+
+        def weight(goal: Name, needs: Mapping[Name, Core]) -> int:
+            return sum(map(consecution.weight, all_below([goal], needs.__getitem__)))
+
+        shrinker = Shrinker(rests, consecution.weight, may_go_on, refuted)
+        goals = sorted((n for n in learned.needs if isinstance(n, str)), key=lambda n: (weight(n, learned.needs), n))
+        needs = dict(learned.needs)
+        own: dict[str, Core] = {}
         with contextlib.suppress(OutOfTime):
-            # What nothing needs goes once, for all, before each claim is looked at.
-            work = _Work(self._step, left // 2)
-            needs = Shrinker(self._rests, lambda n: weight([n]), work.is_left).shrunk(goals, needs)
-            left -= work.done
-            for number, goal in enumerate(goals):
-                work = _Work(self._step, left // (len(goals) - number))
-                shrinker = Shrinker(self._rests, lambda n: weight([n]), work.is_left)
-                # What another claim rests on may be enough for this one.
-                known = [needs, *(each for each in found if goal in each)]
-                start = min(known, key=lambda each: weight(all_below([goal], each.__getitem__)))
-                found.append(shrinker.shrunk([goal], start))
-                own[goal] = frozenset(found[-1])
-                left -= work.done
-        return Learned(self._lemmas, learned.needs, learned.blocked, learned.why, own)
+            for goal in goals:
+                found = shrinker.shrunk([goal], needs)
+                own[goal] = frozenset(found)
+                # Claims mostly share their lemmas: the next starts from what these were found to need.
+                needs |= found
+        return replace(learned, own=own)
 
-    def _rests(self, name: Name, among: Set[Name]) -> tuple[Name, ...] | None:
-        state, core = self._blocking(name, among | {name})
-        return core if state is None else None
-
-    def _lemma(self, state: tuple[int, ...]) -> int | None:
+    def _lemma(self, state: State) -> int | None:
         """The number of a new lemma that excludes ``state``, None if there is none that was not refuted before."""
         found = self._samples.clause(state)
         if found is None:
@@ -211,61 +208,22 @@ class Learner:
         for lemma in lemmas:
             if lemma.clauses not in self._known:
                 self._known.add(lemma.clauses)
-                if self._holds_at_start(lemma):
-                    number = len(self._known)
-                    self._lemmas[number] = lemma
-                    self._assume(number, self._holds(lemma, self._view))
-                    return number
+                if self._is_assumed(len(self._known), lemma):
+                    return len(self._known)
         return None
 
-    def _holds(self, lemma: Lemma, view: View) -> Formula:
-        words = self._encoding.words
-        return words.every([words.some([self._encoding.holds(n, view) for n in clause]) for clause in lemma.clauses])
-
-    def _holds_at_start(self, lemma: Lemma) -> bool:
-        return ask_also(self._begin, z3.Not(self._holds(lemma, self._view)), self._deadline)[0] is None
-
-    def _blocking(self, name: Name, among: Set[Name] | None = None) -> tuple[tuple[int, ...] | None, tuple[Name, ...]]:
-        """A state whose step leads to a violation of ``name``, or what it needs where there is none: ``among`` these,
-        or all."""
-        names = {literal: each for each, literal in self._literals.items() if among is None or each in among}
-        if name not in self._asked:
-            self._asked[name] = self._violated(name)
-        model, core = ask_also(self._step, self._asked[name], self._deadline, tuple(names))
-        state = None if model is None else self._encoding.value(model, self._view.before)
-        return state, tuple(names[each] for each in core)
-
-    def _violated(self, name: Name) -> Formula:
-        """There is a step that violates ``name``, or that leads into a state that does."""
-        return self._encoding.holds(self._graph.either(self._violations(name)), self._view)
-
-    def _violations(self, name: Name) -> list[Node]:
-        if isinstance(name, int):
-            bad = [self._graph.no(self._graph.either(clause)) for clause in self._lemmas[name].clauses]
-            return [into for each in bad for into in self._steps.into(each)]
-        claim = self._claims[name]
-        return self._steps.violating(claim) if claim.state is None else self._steps.into(claim.state)
-
-
-class _Work:
-    """What a solver may do, as it counts itself: at ``most`` so much."""
-
-    def __init__(self, solver: z3.Solver, most: int) -> None:
-        self._solver: Final = solver
-        self._most: Final = most
-        self._before: Final = self._count()
-
-    def _count(self) -> int:
-        return int(dict(list(self._solver.statistics())).get("rlimit count", 0))
-
-    @property
-    def done(self) -> int:
-        """How much it did."""
-        return self._count() - self._before
-
-    def is_left(self) -> bool:
-        """Whether it may do more."""
-        return self.done < self._most
+    def _is_assumed(self, number: int, lemma: Lemma) -> bool:
+        """Assume ``lemma`` from now on, if it holds in every initial state."""
+        graph = self._graph
+        clauses = [graph.either(clause) for clause in lemma.clauses]
+        holds = graph.both(clauses)
+        if ask_also(self._begin, self._encoding.holds(graph.no(holds), self._view), self._deadline)[0] is not None:
+            return False
+        violated = graph.either(step for clause in clauses for step in self._steps.into(graph.no(clause)))
+        self._consecution.add(number, holds, violated, lemma.atoms)
+        self._lemmas[number] = lemma
+        self._assumed.add(number)
+        return True
 
 
 __all__ = ["Learned", "Learner", "Lemma", "Name"]

@@ -16,62 +16,63 @@ from model.prove.needs import all_below
 Name: TypeAlias = str | int
 """Of a claim, or the number of a lemma."""
 Core: TypeAlias = frozenset[Name]
-_MOST_FALLING: Final = 3
-"""What takes more with it mostly takes a goal with it in the end."""
 
 
 class Shrinker:
     """``ask``: what the step of a name rests on among others, None if that is not enough. ``weigh``: what one costs.
-    ``may_go_on``: whether there is work left."""
+    ``may_go_on``: whether there is work left, given the weight of all but the goals. ``refuted``: whether
+    ``ask`` is known to answer None; it costs nothing."""
 
     def __init__(
         self,
         ask: Callable[[Name, Set[Name]], Collection[Name] | None],
         weigh: Callable[[Name], int],
-        may_go_on: Callable[[], bool],
+        may_go_on: Callable[[int], bool],
+        refuted: Callable[[Name, Set[Name]], bool] = lambda _name, _among: False,
     ) -> None:
         self._ask: Final = ask
         self._weigh: Final = weigh
         self._may_go_on: Final = may_go_on
+        self._refuted: Final = refuted
 
     def shrunk(self, goals: Collection[Name], needs: Mapping[Name, Core]) -> dict[Name, Core]:
         """Of ``needs``, in which everything that something rests on is too, a part that has ``goals`` and is as closed,
         with what each rests on there."""
         left = _closed(goals, needs)
-        tried: set[Name] = set(goals)
-        while True:
-            open_ = [name for name in left if name not in tried]
-            if not open_ or not self._may_go_on():
-                return left
-            name = max(open_, key=lambda n: (self._falls_with(n, goals, left), str(n)))
-            tried.add(name)
-            without = self._without(name, goals, left)
-            if without is not None:
-                left = without
+        needed = set(goals)
+        for name in sorted(left, key=lambda n: (self._falls_with(n, goals, left), str(n)), reverse=True):
+            if name in needed or name not in left:
+                continue
+            if not self._may_go_on(sum(self._weigh(n) for n in left if n not in goals)):
+                break
+            without = self._without(name, needed, left)
+            if without is None:
+                needed.add(name)
+            else:
+                left = _closed(goals, without)
+        return left
 
     def _falls_with(self, name: Name, goals: Collection[Name], needs: Mapping[Name, Core]) -> int:
         """What is not needed any more if ``name`` is not."""
         rest = all_below(goals, lambda n: needs[n] - {name})
         return sum(self._weigh(n) for n in needs if n not in rest or n == name)
 
-    def _without(self, name: Name, goals: Collection[Name], needs: Mapping[Name, Core]) -> dict[Name, Core] | None:
-        """The same without ``name``, and what cannot do without it; None if a goal is among that, or much else."""
-        left = dict(needs)
-        gone = {name}
-        del left[name]
-        while open_ := [n for n, on in left.items() if on & gone]:
-            # Goals first: where they fail nothing else need be asked.
-            open_.sort(key=lambda n: n not in goals)
-            for each in open_:
-                core = self._ask(each, left.keys())
-                if core is not None:
-                    left[each] = frozenset(core)
-                    continue
-                if each in goals or len(gone) > _MOST_FALLING:
-                    return None
-                gone.add(each)
-                del left[each]
-        return _closed(goals, left)
+    def _without(self, name: Name, needed: Set[Name], needs: Mapping[Name, Core]) -> dict[Name, Core] | None:
+        """The same without ``name``, and what cannot do without it; None if one of ``needed`` is among that."""
+        left = {each: on for each, on in needs.items() if each != name}
+        while open_ := [each for each, on in left.items() if not on <= left.keys()]:
+            # Where one that is needed fails, nothing else has to be asked.
+            open_.sort(key=lambda each: each not in needed)
+            among = frozenset(left)
+            first = next((each for each in open_ if self._refuted(each, among)), open_[0])
+            core = self._ask(first, among)
+            if core is not None:
+                left[first] = frozenset(core)
+            elif first in needed:
+                return None
+            else:
+                del left[first]
+        return left
 
 
 def _closed(goals: Collection[Name], needs: Mapping[Name, Core]) -> dict[Name, Core]:
@@ -80,4 +81,4 @@ def _closed(goals: Collection[Name], needs: Mapping[Name, Core]) -> dict[Name, C
     return {name: on for name, on in needs.items() if name in below}
 
 
-__all__ = ["Shrinker"]
+__all__ = ["Core", "Name", "Shrinker"]

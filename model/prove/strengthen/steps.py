@@ -7,6 +7,7 @@ instance matters to a lemma only if it writes what the lemma reads.
 
 from __future__ import annotations
 
+from collections import Counter
 from typing import Final
 
 from model.lowering.ground import Node
@@ -34,10 +35,11 @@ class Steps:
 
     def into(self, bad: Node) -> list[Node]:
         """When there is a step into a state in which ``bad`` holds from one in which it does not, an instance each:
-        those that write nothing that ``bad`` reads are left out."""
+        those that cannot change ``bad`` are left out."""
         reads = self._cells_of(bad)
         places = [place for place, writes in enumerate(self._writes) if writes & reads]
-        return [self._graph.both([self._sound[place], self._put(place, bad)]) for place in places]
+        changed = [(place, after) for place in places if (after := self._put(place, bad)) is not bad]
+        return [self._graph.both([self._sound[place], after]) for place, after in changed]
 
     def violating(self, claim: Claim) -> list[Node]:
         """When there is a step that violates ``claim``, which is about steps, an instance each."""
@@ -74,10 +76,33 @@ class Steps:
             elif missing := [a for a in top.args if a.number not in known]:
                 stack += missing
             else:
-                known[top.number] = self._graph.rebuild(top, [known[a.number] for a in top.args])
+                after = self._graph.rebuild(top, [known[a.number] for a in top.args])
+                known[top.number] = self._as_change(top, after) if top.op in ("+", "-") else after
             if not missing:
                 stack.pop()
         return known[node.number]
+
+    def _as_change(self, before: Node, after: Node) -> Node:
+        """``after`` as ``before`` plus a constant, where it is that.
+
+        A step that moves one pod leaves a total as it was. Added up anew, the solver has to find that out by comparing
+        two adders bit by bit, which takes most of a proof's time.
+        """
+        factors = Counter({after.number: 1})
+        factors[before.number] -= 1
+        change = 0
+        while factors:
+            # Operands have lower numbers, so a node's factor is final here, and what both sums share is never opened.
+            node = self._graph.nodes[max(factors)]
+            factor = factors.pop(node.number)
+            if not factor or node.op == "const":
+                change += factor * node.value
+            elif node.op in ("+", "-"):
+                factors[node.args[0].number] += factor
+                factors[node.args[1].number] += factor if node.op == "+" else -factor
+            else:
+                return after
+        return self._graph.add(before, self._graph.const(change))
 
 
 __all__ = ["Steps"]
