@@ -271,13 +271,11 @@ def test_a_mutant_that_survives_and_one_that_is_undecided(
     capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     from model.language.mutation import disabled
-    from specs import registry
     from specs.gang import gang
     from specs.mutant import Mutant
 
     tame = Mutant("tame", "this breaks nothing of that name", "node_capacity", gang, (disabled("replace"),))
-    monkeypatch.setattr(registry, "mutants", lambda _: [tame])
-    monkeypatch.setattr("specs.trials.mutants", lambda _: [tame])
+    monkeypatch.setattr("specs.own_mutants.mutants", lambda _: [tame])
     assert run(["mutants", "gang"]) == 1
     out = " ".join(capsys.readouterr().out.split())
     assert "SURVIVES: node_capacity holds with the fault" in out
@@ -288,7 +286,7 @@ def test_a_mutant_that_survives_and_one_that_is_undecided(
 @pytest.mark.parametrize(
     ("arguments", "told"),
     [
-        (["gnag"], "no spec 'gnag' is shipped; there are gang, yunikorn"),
+        (["gnag"], "no spec is named 'gnag': expected one of gang, yunikorn"),
         (
             ["gang", "--mutant", "no_qouta"],
             "no mutant 'no_qouta' of gang; it has no_quota, no_node_capacity, runs_one_early",
