@@ -1,0 +1,26 @@
+"""The two commands of examples/gang-conservation."""
+
+from __future__ import annotations
+
+import json
+
+import pytest
+from console_blocks import ROOT
+
+from gangproof.cli import run
+
+SPEC = f"{ROOT}/examples/gang-conservation/conservation.py:conserved"
+LAWS = ("members_are_conserved", "nothing_leaks")
+
+
+@pytest.mark.no_cover
+def test_conservation_holds_for_any_size(capsys: pytest.CaptureFixture[str]) -> None:
+    assert run(["prove", SPEC, "--any-size", "--json", *(f"--property={law}" for law in LAWS)]) == 0
+    answer = json.loads(capsys.readouterr().out)
+    assert {p["name"]: p["verdict"] for p in answer["properties"]} == dict.fromkeys(LAWS, "holds")
+
+
+def test_each_law_can_be_broken(capsys: pytest.CaptureFixture[str]) -> None:
+    assert run(["mutants", SPEC, "--json", "--workers", "1"]) == 0
+    answer = json.loads(capsys.readouterr().out)
+    assert {m["property"]: m["verdict"] for m in answer["mutants"]} == dict.fromkeys(LAWS, "violated")
