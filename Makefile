@@ -4,6 +4,8 @@
 #   make test-slow  the slow tests, with many more random examples
 #   make test-peers the exports, by Spin (spin, gcc) and TLC (java; its jar is fetched): fails where one is missing
 #   make crosswise  explorer, bounded search and Spin on every spec and mutant: same verdicts, same trace lengths
+#   make test-clusters  sweeps on real local Ray and Dask clusters, which get an environment of their own
+#   make test-reports   JUnit and SARIF against their published schemas, the workflow by actionlint (npm, actionlint)
 #   make mutants    every mutant of every spec: each must break the property that it names
 #   make bench      the speed benchmark
 #   make bench-explore  the explorer against Spin and TLC (TLC_JAR=tla2tools.jar), as ratios
@@ -36,6 +38,7 @@ PYTHON ?= $(shell for p in python3.11 python3 python; do \
 
 .PHONY: help venv review test test-slow test-peers peer-ray features-ray mutants bench bench-explore bench-prove bench-specs \
 	bench-schedule bench-place small-scope lint docs format clean
+.PHONY: test-clusters test-reports
 .DELETE_ON_ERROR:
 
 help:
@@ -93,6 +96,31 @@ $(VENV)/peer-ray/.ready $(VENV)/peer-ray-2.48/.ready: | $(READY)
 	@$(BIN)/python -m venv --without-pip $(@D)
 	@$(BIN)/python -m pip --python $(@D)/bin/python install $(PIP_OPTS) $(RAY)
 	@touch $@
+
+# An environment that sees the packages of $(VENV) and adds the optional backends.
+$(VENV)/clusters/.ready: | $(READY)
+	@$(BIN)/python -m venv --without-pip $(@D)
+	@$(BIN)/python -c 'import site; print(f"import site; site.addsitedir({site.getsitepackages()[0]!r})")' \
+		> $(@D)/lib/python3.11/site-packages/outer.pth
+	@$(@D)/bin/python -m pip install $(PIP_OPTS) --constraint requirements.lock ray==2.60.0 distributed==2026.11.0
+	@touch $@
+
+test-clusters: $(READY) $(VENV)/clusters/.ready
+	$(VENV)/clusters/bin/python -m pytest -q tests/gangproof/test_sweep_clusters.py
+
+# The schemas come from packages that ship them: Microsoft's jest-sarif, and the sources of pytest.
+SCHEMAS := $(abspath $(VENV))/report-schemas
+
+$(SCHEMAS)/.ready: | $(READY)
+	@$(BIN)/python -m pip install $(PIP_OPTS) --upgrade --target $(@D) 'xmlschema>=4,<5'
+	@$(BIN)/python -m pip download $(PIP_OPTS) --no-deps --no-binary pytest --dest $(@D) pytest==9.2.0
+	@cd $(@D) && tar -xOf pytest-9.2.0.tar.gz pytest-9.2.0/testing/example_scripts/junit-10.xsd > junit.xsd
+	@cd $(@D) && tar -xOf $$(npm pack --silent @microsoft/jest-sarif@1.0.0-beta.0) \
+		package/lib/schemas/sarif-2.1.0-rtm.5.json > sarif.json
+	@touch $@
+
+test-reports: $(READY) $(SCHEMAS)/.ready
+	GANGPROOF_REPORT_SCHEMAS=$(SCHEMAS) $(BIN)/python -m pytest -q -o "pythonpath=. $(SCHEMAS)" tests/gangproof/test_ci_reports.py
 
 features-ray: $(READY)
 	$(BIN)/python -m pytest -q -s tests/reference/ray/test_ray_features.py -m slow

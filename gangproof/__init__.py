@@ -17,6 +17,7 @@ from typing import TYPE_CHECKING, Any, TypeAlias
 if TYPE_CHECKING:
     from collections.abc import Callable
 
+    from gangproof.sweeps.run import Sweep
     from model.language import Machine
     from model.proof import Proof
     from model.simulation import Simulation
@@ -71,6 +72,15 @@ def prove(spec: Spec | Machine, /, **keywords: Any) -> Proof:
     return _prove(machine(spec, **keywords))
 
 
+def sweep(spec: str, grid: dict[str, Any], /, **options: Any) -> Sweep:
+    """Check ``spec``, a shipped name or ``file.py:function``, at every point of ``grid``, in which a list or a range is
+    many values: ``sweep("gang", {"apps": range(1, 4), "quota": [2, 4]})``. Options: `gangproof.sweeps.run.sweep`."""
+    from gangproof.sweeps.grid import assignments_of
+    from gangproof.sweeps.run import sweep as _sweep
+
+    return _sweep(spec, assignments_of(grid), **options)
+
+
 def load(*paths: str) -> LoadResult:
     """Read manifests: see `reference.manifests.load`."""
     from reference.manifests import load as _load
@@ -92,4 +102,4 @@ def place(cluster: Cluster, time_limit: float = 60.0) -> Solution:
     return solve(cluster, time_limit=time_limit)
 
 
-__all__ = ["check", "load", "machine", "place", "prove", "schedule", "simulate"]
+__all__ = ["check", "load", "machine", "place", "prove", "schedule", "simulate", "sweep"]

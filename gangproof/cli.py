@@ -25,6 +25,7 @@ INTERRUPTED = 130
 _COMMANDS = {
     "list": "what is shipped: specs, their parameters, actions, properties",
     "check": "explore every state of a spec",
+    "sweep": "check a spec over a grid of parameters, on local cores, Ray or Dask",
     "simulate": "random walks over a spec that is too big to explore; with --policy, jobs on a cluster over time",
     "prove": "what holds in runs of any length, by induction",
     "slice": "whether the small machine that proofs about any size speak of is one of a spec",

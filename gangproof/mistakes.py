@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from gangproof.sweeps import SweepError
 from model.errors import FileError, GraphTooLarge, QueryError
 from model.language import SpecError
 from reference.errors import InputError
@@ -18,4 +19,5 @@ USER_MISTAKES: tuple[type[Exception], ...] = (
     SliceError,
     SpecError,
     SpecLoadError,
+    SweepError,
 )

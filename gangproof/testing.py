@@ -12,6 +12,7 @@
     TestMyScheduler = state_machine(load_spec("specs/mine.py:mine"), MyScheduler).TestCase
 
 A spec is a shipped name, a path ``FILE.py:FUNCTION``, a function that returns a machine, or a machine.
+`gangproof.pytest_plugin` has markers that parametrise a test by sizes or by mutants.
 """
 
 from __future__ import annotations
@@ -23,6 +24,8 @@ from typing import Any, Protocol, TypeAlias
 from hypothesis import strategies as st
 from hypothesis.stateful import RuleBasedStateMachine, precondition, rule
 
+from gangproof.sweeps.grid import value_text
+from gangproof.text.verdict import headline
 from model.explore import explore
 from model.language import Machine
 from model.trace import Value
@@ -55,16 +58,8 @@ def machine_of(spec: Spec, **parameters: Any) -> Machine:
             raise TypeError(f"{spec.name} is a machine already, and takes no parameters: {', '.join(parameters)}")
         return spec
     if isinstance(spec, str):
-        return load_spec(spec, [f"{name}={_text(value)}" for name, value in parameters.items()])
+        return load_spec(spec, [f"{name}={value_text(value)}" for name, value in parameters.items()])
     return spec(**parameters)
-
-
-def _text(value: Any) -> str:
-    if isinstance(value, bool):
-        return str(value).lower()
-    if isinstance(value, tuple | list):
-        return ",".join(map(str, value))
-    return str(getattr(value, "value", value))
 
 
 def assert_holds(
@@ -73,8 +68,9 @@ def assert_holds(
     """Every property of ``spec`` (or ``only`` these) holds in all reachable states, and none is vacuous; the verdict.
 
     AssertionError with what is violated and its shortest trace, or with what is not decided: a budget that ran out
-    (``time_limit``, in seconds) is no pass.
+    (``time_limit``, in seconds) is no pass. Without ``only``, neither is an action that never fires.
     """
+    __tracebackhide__ = True
     verdict = explore(machine_of(spec, **parameters), symmetry=symmetry, time_limit=time_limit)
     known = [p.name for p in verdict.properties]
     for name in only:
@@ -87,6 +83,8 @@ def assert_holds(
         raise AssertionError(
             f"{verdict.spec} does not hold\n" + "\n".join(told) + ("" if shown is None else f"\n\n{shown.table()}")
         )
+    if not only and verdict.outcome is not Outcome.HOLDS:
+        raise AssertionError(f"{verdict.spec} does not hold\n{headline(verdict)}")
     return verdict
 
 
@@ -112,6 +110,7 @@ def assert_caught(case: CaughtBy, *, time_limit: float | None = None) -> None:
 
     AssertionError where it survives, or where ``time_limit`` (seconds, for each of both) left it undecided.
     """
+    __tracebackhide__ = True
     base = explore(case.mutant.base(), time_limit=time_limit)
     trial = tried(case.spec, case.mutant, base, time_limit)
     if trial.fate is not Fate.CAUGHT:

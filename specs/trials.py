@@ -191,7 +191,7 @@ def run_trials(
     # Mutants hold functions, which do not travel: a process is told their names.
     context = multiprocessing.get_context("spawn")
     some = min(workers, len(work))
-    with ProcessPoolExecutor(some, context, initializer=_end_with, initargs=(os.getpid(),)) as pool:
+    with ProcessPoolExecutor(some, context, initializer=end_with, initargs=(os.getpid(),)) as pool:
         pending = [pool.submit(trials_of, scope, time_limit) for scope in work]
         try:
             for done in as_completed(pending):
@@ -201,7 +201,7 @@ def run_trials(
                 each.cancel()
 
 
-def _end_with(parent: int) -> None:
+def end_with(parent: int) -> None:
     """End this process when process ``parent`` is gone, however it ended: nobody waits for what is worked out here."""
 
     def watch() -> None:
@@ -212,4 +212,4 @@ def _end_with(parent: int) -> None:
     threading.Thread(target=watch, daemon=True).start()
 
 
-__all__ = ["Fate", "Trial", "run_trials", "scopes", "tried", "trials_of"]
+__all__ = ["Fate", "Trial", "end_with", "run_trials", "scopes", "tried", "trials_of"]

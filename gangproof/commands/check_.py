@@ -8,6 +8,8 @@ from pathlib import Path
 
 import click
 
+from gangproof.ci.options import Reports, with_reports
+from gangproof.ci.suites import of_check
 from gangproof.interrupts import Interrupts
 from gangproof.output import paragraph, print_json
 from gangproof.sizes import Seconds
@@ -48,6 +50,7 @@ _OF_ONE_RUN = ("resume", "checkpoint", "max_states", "max_memory", "time_limit")
     help="Move old states to unnamed files in DIR where memory runs out.",
 )
 @click.option("--json", "as_json", is_flag=True, help="Answer in JSON.")
+@with_reports
 def command(
     spec: str,
     parameters: tuple[str, ...],
@@ -66,6 +69,7 @@ def command(
     resume: Path | None,
     spill: Path | None,
     as_json: bool,
+    reports: Reports,
 ) -> int:
     """Explore every state of SPEC: a shipped name (see `gangproof list`) or FILE.py:FUNCTION.
 
@@ -81,10 +85,11 @@ def command(
     in the working directory one named after SPEC, its parameters and the options. With --checkpoint it is also written
     when a budget runs out. A second Ctrl-C ends it at once.
     """
+    from gangproof.files import check_file
     from gangproof.names import known_property
     from gangproof.sizes import bytes_of
     from gangproof.text.verdict import headline, verdict_text
-    from gangproof.trace_output import check_file, write_trace
+    from gangproof.trace_output import write_trace
     from model.explore import INTERRUPTED, Saving, explore
     from model.explore.search.checkpoint import check_target
     from model.verdict import Outcome
@@ -151,6 +156,7 @@ def command(
         click.echo(verdict_text(machine, verdict, shown))
     if trace_file is not None:
         write_trace(machine, verdict, shown, form or "table", trace_file)
+    reports.write(lambda: of_check([spec, *parameters], machine, verdict))
     unfinished = not verdict.coverage.complete or any(p.outcome is Outcome.UNKNOWN for p in verdict.properties)
     if saving.written is not None and unfinished:
         click.echo(

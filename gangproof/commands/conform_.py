@@ -7,6 +7,8 @@ from typing import TYPE_CHECKING
 
 import click
 
+from gangproof.ci.options import Reports, with_reports
+from gangproof.ci.suites import of_conformance
 from gangproof.output import print_json
 from gangproof.sizes import Seconds
 from gangproof.text.progress import Bar
@@ -38,6 +40,7 @@ _STATUS = {"conforms": 0, "diverges": 1, "unknown": 3, "vacuous": 4}
 @click.option("--time-limit", type=Seconds(), help="Give up after so many seconds.")
 @click.option("--run", "show_run", is_flag=True, help="Show a run that explains the log.")
 @click.option("--json", "as_json", is_flag=True, help="Answer in JSON.")
+@with_reports
 def command(
     spec: str,
     more: tuple[str, ...],
@@ -46,6 +49,7 @@ def command(
     time_limit: float | None,
     show_run: bool,
     as_json: bool,
+    reports: Reports,
 ) -> int:
     """Whether the recorded run in LOG is one of SPEC: a shipped name or FILE.py:FUNCTION.
 
@@ -83,6 +87,7 @@ def command(
         print_json(_json(machine.name, dict(machine.parameters), found))
     else:
         click.echo(conformance_text(machine, found, show_run=show_run))
+    reports.write(lambda: of_conformance(" ".join([spec, *parameters]), file, machine, found))
     if found.ending is Ending.CONFORMS and found.broken:
         return 1
     return _STATUS[found.ending.value]

@@ -73,7 +73,7 @@ def command(
 def _picture(
     machine: Machine, call: str, spec: str, form: str, projections: tuple[str, ...], loops: bool, output: Path | None
 ) -> None:
-    from gangproof.trace_output import write_text
+    from gangproof.files import write_text
     from model.export.document import document
     from model.export.graph import life_cycles, merged_graphs, without_repeats
     from model.export.pictures import dot, mermaid
@@ -100,7 +100,7 @@ def _picture(
 
 def _tla(machine: Machine, output: Path | None) -> None:
     """The module and its configuration: on stdout one after the other, else side by side."""
-    from gangproof.trace_output import write_text
+    from gangproof.files import write_text
     from model.export.tla import is_module_name, tla
 
     is_file = output is not None and output.suffix == ".tla"
@@ -125,7 +125,7 @@ def _tla(machine: Machine, output: Path | None) -> None:
 
 def _promela(machine: Machine, output: Path | None) -> None:
     """The model."""
-    from gangproof.trace_output import write_text
+    from gangproof.files import write_text
     from model.export.promela import promela
 
     model = promela(machine)

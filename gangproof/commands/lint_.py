@@ -6,13 +6,16 @@ import textwrap
 
 import click
 
+from gangproof.ci.options import Reports, with_reports
+from gangproof.ci.suites import of_lint
 from gangproof.output import WIDTH, print_json, warn
 
 
 @click.command("lint")
 @click.argument("paths", nargs=-1, required=True, metavar="INPUT...")
 @click.option("--json", "as_json", is_flag=True, help="Answer in JSON.")
-def command(paths: tuple[str, ...], as_json: bool) -> int:
+@with_reports
+def command(paths: tuple[str, ...], as_json: bool, reports: Reports) -> int:
     """Gangs in INPUT that their queues will reject, or that can starve each other: manifests, queues, native JSON, or
     the cluster YAML of Ray's launcher. docs/lint.md lists the rules.
 
@@ -36,6 +39,7 @@ def command(paths: tuple[str, ...], as_json: bool) -> int:
             click.echo(textwrap.fill(f.why, WIDTH, initial_indent="  ", subsequent_indent="  ", break_on_hyphens=False))
             for other in dict.fromkeys(f.where[1:]):
                 click.echo(f"  see {other}")
+    reports.write(lambda: of_lint(paths, result))
     return 1 if result.findings else 0
 
 

@@ -6,6 +6,8 @@ import os
 
 import click
 
+from gangproof.ci.options import Reports, with_reports
+from gangproof.ci.suites import of_mutants
 from gangproof.output import print_json
 from gangproof.sizes import Seconds
 from gangproof.text.progress import Bar
@@ -16,19 +18,21 @@ from gangproof.text.progress import Bar
 @click.option(
     "--mutant", "only", metavar="NAME", help="Only mutants of this name, each with the trace that it leads to."
 )
-@click.option("--reports", is_flag=True, help="Only faults that people really met.")
+@click.option("--reports", "reported", is_flag=True, help="Only faults that people really met.")
 @click.option("--list", "only_list", is_flag=True, help="Say what there is, and run nothing.")
 @click.option("--workers", type=click.IntRange(1, 256), help="Processes; by default one for each core.")
 @click.option("--time-limit", type=Seconds(), help="Seconds for each exploration; past them a mutant is UNKNOWN.")
 @click.option("--json", "as_json", is_flag=True, help="Answer in JSON.")
+@with_reports
 def command(
     spec: str | None,
     only: str | None,
-    reports: bool,
+    reported: bool,
     only_list: bool,
     workers: int | None,
     time_limit: float | None,
     as_json: bool,
+    reports: Reports,
 ) -> int:
     """Run the mutants of SPEC, or of every shipped spec: small faults, each of which must break the property it names.
 
@@ -45,15 +49,17 @@ def command(
     from specs.trials import Fate, run_trials
 
     names = [spec] if spec is not None else list(SHIPPED)
-    pairs = [(s, m) for s in names for m in load_mutants(s) if (not reports or m.report) and only in (None, m.name)]
+    pairs = [(s, m) for s in names for m in load_mutants(s) if (not reported or m.report) and only in (None, m.name)]
     if not pairs:
         where = spec or "any shipped spec"
-        there = [m.name for s in names for m in load_mutants(s) if m.report or not reports]
+        there = [m.name for s in names for m in load_mutants(s) if m.report or not reported]
         known = f"; it has {', '.join(there)}" if spec else ""
         raise click.BadParameter(
             f"no mutant {only!r} of {where}{known}" if only else f"{where} has no mutant of a report"
         )
     if only_list:
+        if reports:
+            raise click.UsageError("--list runs nothing, so there is nothing for --junit or --sarif")
         if as_json:
             raise click.UsageError("--list is text; what there is as JSON is the answer without it, or gangproof list")
         click.echo(listed_text(pairs))
@@ -65,12 +71,13 @@ def command(
         for trial in run_trials(chosen, workers=workers or os.cpu_count() or 1, time_limit=time_limit):
             trials.append(trial)
             bar.show(f"{len(trials):,} of {len(pairs):,} mutants")
+    told = {(s, m.name): m for s, m in pairs}
     trials.sort(key=lambda t: order[t.spec, t.name])
     if as_json:
         print_json({"mutants": [t.to_json(trace=only is not None) for t in trials]})
     else:
-        told = {(s, m.name): m for s, m in pairs}
         texts = [trial_text(told[t.spec, t.name], t) for t in trials] if only else [trials_text(trials)]
         click.echo("\n\n".join(texts))
+    reports.write(lambda: of_mutants(spec or "", told, trials))
     fates = {t.fate for t in trials}
     return 1 if Fate.SURVIVES in fates else 3 if Fate.UNKNOWN in fates else 0

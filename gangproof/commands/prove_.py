@@ -8,6 +8,8 @@ from pathlib import Path
 import click
 from click.core import ParameterSource
 
+from gangproof.ci.options import Reports, with_reports
+from gangproof.ci.suites import of_proof
 from gangproof.interrupts import Interrupts
 from gangproof.output import print_json, warn
 from gangproof.sizes import Seconds
@@ -78,6 +80,7 @@ from model.proof_limits import LENGTH, LONGEST_K, MOST_ATOMS, MOST_K, SAMPLES
     help="Write what makes the proof one into FILE, for any solver; see `gangproof verify-certificate`.",
 )
 @click.option("--json", "as_json", is_flag=True, help="Answer in JSON.")
+@with_reports
 def command(
     spec: str,
     parameters: tuple[str, ...],
@@ -93,6 +96,7 @@ def command(
     time_limit: float | None,
     certificate: Path | None,
     as_json: bool,
+    reports: Reports,
 ) -> int:
     """Prove the claims of SPEC for runs of any length: a shipped name (see `gangproof list`) or FILE.py:FUNCTION.
 
@@ -124,7 +128,7 @@ def command(
     from specs.loading import load_spec
 
     if any_size:
-        return _any_size(spec, parameters, only, samples, time_limit, as_json)
+        return _any_size(spec, parameters, only, samples, time_limit, as_json, reports)
     if ParameterSource.COMMANDLINE is click.get_current_context().get_parameter_source("max_k"):
         most_k = max(most_k, max_k)
     machine = load_spec(spec, parameters)
@@ -153,6 +157,7 @@ def command(
         print_json({**proof.to_json(), "slice": None})
     else:
         click.echo(proof_text(machine, proof))
+    reports.write(lambda: of_proof([spec, *parameters], machine, proof))
     if certificate is not None:
         written = write_certificate(machine, proof, certificate)
         if written is None:
@@ -165,7 +170,13 @@ def command(
 
 
 def _any_size(
-    spec: str, parameters: tuple[str, ...], only: tuple[str, ...], samples: int, time_limit: float | None, as_json: bool
+    spec: str,
+    parameters: tuple[str, ...],
+    only: tuple[str, ...],
+    samples: int,
+    time_limit: float | None,
+    as_json: bool,
+    reports: Reports,
 ) -> int:
     from gangproof.names import known_property
     from gangproof.text.any_size import any_size_text, slice_json, without_slice
@@ -212,4 +223,5 @@ def _any_size(
         print_json({**proof.to_json(), "slice": slice_json(family, report)})
     else:
         click.echo(any_size_text(family, report, proof))
+    reports.write(lambda: of_proof([spec, *parameters, "--any-size"], family.machine, proof))
     return proof.outcome.exit_status

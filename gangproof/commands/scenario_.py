@@ -7,6 +7,8 @@ from typing import TYPE_CHECKING
 
 import click
 
+from gangproof.ci.options import Reports, with_reports
+from gangproof.ci.suites import of_scenarios
 from gangproof.output import WIDTH, paragraph, print_json
 
 if TYPE_CHECKING:
@@ -16,7 +18,8 @@ if TYPE_CHECKING:
 @click.command("scenario")
 @click.argument("files", nargs=-1, required=True, metavar="FILE...")
 @click.option("--json", "as_json", is_flag=True, help="Answer in JSON.")
-def command(files: tuple[str, ...], as_json: bool) -> int:
+@with_reports
+def command(files: tuple[str, ...], as_json: bool, reports: Reports) -> int:
     """Run the scenarios in each FILE (JSON, or a directory of such files) on the reference scheduler of their system.
 
     A scenario is a list of steps: what happens, and what is expected then. Each is told in a line: passed, or failed
@@ -34,6 +37,7 @@ def command(files: tuple[str, ...], as_json: bool) -> int:
         print_json({"scenarios": [_json(file, outcome) for file, outcome in outcomes]})
     else:
         click.echo(_text([outcome for _, outcome in outcomes]))
+    reports.write(lambda: of_scenarios(files, [outcome for _, outcome in outcomes]))
     return 0 if all(outcome.passed for _, outcome in outcomes) else 1
 
 

@@ -6,6 +6,8 @@ from pathlib import Path
 
 import click
 
+from gangproof.ci.options import Reports, with_reports
+from gangproof.ci.suites import of_certificate
 from gangproof.output import paragraph, print_json
 from gangproof.sizes import Seconds
 
@@ -16,7 +18,10 @@ from gangproof.sizes import Seconds
 @click.argument("parameters", nargs=-1, metavar="[NAME=VALUE]...")
 @click.option("--time-limit", type=Seconds(), help="Stop, with UNKNOWN, after so many seconds.")
 @click.option("--json", "as_json", is_flag=True, help="Answer in JSON.")
-def command(file: Path, spec: str | None, parameters: tuple[str, ...], time_limit: float | None, as_json: bool) -> int:
+@with_reports
+def command(
+    file: Path, spec: str | None, parameters: tuple[str, ...], time_limit: float | None, as_json: bool, reports: Reports
+) -> int:
     """Check FILE, which `gangproof prove --certificate FILE` wrote: that it is of SPEC, and that it is a proof.
 
     SPEC is a shipped name or FILE.py:FUNCTION, with its parameters; without it, the shipped spec that the certificate
@@ -37,6 +42,7 @@ def command(file: Path, spec: str | None, parameters: tuple[str, ...], time_limi
             raise click.UsageError(f"{file} is of {certified.spec}, which is not shipped: say where it is, as SPEC")
         spec, parameters = certified.spec, certified.parameters
     checked = check_certificate(certified, load_spec(spec, parameters), time_limit)
+    reports.write(lambda: of_certificate(str(file), checked.answer.value, checked.problem))
     if as_json:
         print_json(checked.to_json())
         return checked.answer.exit_status

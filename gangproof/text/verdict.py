@@ -53,6 +53,11 @@ def headline(verdict: Verdict) -> str:
     cost = f"{c.seconds:.2f} s, compiled in {c.compile_seconds:.2f} s"
     if c.distinct_states >= WORTH_BYTES:
         cost += f", {c.bytes_per_state:.0f} bytes a state"
+    return f"{verdict.outcome.value.upper()}: {reason_of(verdict) or 'every property'}. {covered} ({cost})."
+
+
+def reason_of(verdict: Verdict) -> str:
+    """Why the outcome is not HOLDS, in few words; empty if it is."""
     outcome = verdict.outcome
     reason = ""
     if (
@@ -60,10 +65,10 @@ def headline(verdict: Verdict) -> str:
         and verdict.first_violation is not None
         and verdict.first_violation.trace is not None
     ):
-        reason = f" {verdict.first_violation.name}, {_length(verdict.first_violation.trace)}"
+        reason = f"{verdict.first_violation.name}, {_length(verdict.first_violation.trace)}"
     elif outcome is Outcome.UNKNOWN:
         undecided = verdict.vacuity.budget if verdict.vacuity is not None else None
-        reason = f" {c.budget or undecided or 'see below'}"
+        reason = verdict.coverage.budget or undecided or "see below"
     elif outcome is Outcome.VACUOUS:
         vacuous = [p for p in verdict.properties if p.outcome is Outcome.VACUOUS]
         unreached = [p.name for p in vacuous if p.kind == "sometimes"]
@@ -72,8 +77,8 @@ def headline(verdict: Verdict) -> str:
         words += [f"never reached: {', '.join(unreached)}"] if unreached else []
         words += verdict.loose_ends
         words += [f"says nothing: {', '.join(silent)}"] if silent else []
-        reason = " " + "; ".join(words)
-    return f"{outcome.value.upper()}:{reason or ' every property'}. {covered} ({cost})."
+        reason = "; ".join(words)
+    return reason
 
 
 def _length(trace: Trace) -> str:

@@ -7,7 +7,16 @@ from console_blocks import ROOT, Command, blocks, run, steady
 
 
 @pytest.mark.parametrize(
-    ("page", "count"), [("certificates.md", 7), ("conformance.md", 2), ("exports.md", 4), ("lint.md", 1)]
+    ("page", "count"),
+    [
+        ("certificates.md", 7),
+        ("conformance.md", 2),
+        ("exports.md", 4),
+        ("lint.md", 1),
+        ("ci.md", 3),
+        ("sweep.md", 3),
+        ("testing.md", 1),
+    ],
 )
 def test_every_command_prints_what_the_page_shows(page: str, count: int) -> None:
     steps = blocks((ROOT / "docs" / page).read_text(encoding="utf-8"))

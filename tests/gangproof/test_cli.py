@@ -179,6 +179,7 @@ def test_every_schema_is_a_schema() -> None:
         "schedule",
         "place",
         "scenario",
+        "sweep",
         "compare",
         "review",
     }

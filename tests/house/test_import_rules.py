@@ -208,6 +208,7 @@ def test_packages_import_only_declared_dependencies() -> None:
         for line, name in imported(path, text)
         if (top := name.split(".")[0]) not in sys.stdlib_module_names
         and top not in PACKAGES
+        and (path.name, top) != ("pytest_plugin.py", "pytest")  # only pytest itself loads it
         and not declared & {canonicalize_name(owner) for owner in owners.get(top, [])}
     ]
     assert undeclared == []

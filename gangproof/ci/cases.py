@@ -1,0 +1,66 @@
+"""What both report formats are made from."""
+
+from __future__ import annotations
+
+import enum
+import re
+from dataclasses import dataclass
+from pathlib import Path
+
+
+class Status(enum.Enum):
+    """How a case ended. Only PASSED passes."""
+
+    PASSED = "passed"
+    FAILED = "failed"
+    VACUOUS = "vacuous"
+    UNKNOWN = "unknown"
+
+
+@dataclass(frozen=True, slots=True)
+class Place:
+    """A file, a line from 1 where it is known, and what happens there."""
+
+    file: str
+    line: int | None = None
+    note: str = ""
+
+    @staticmethod
+    def parse(text: str) -> Place:
+        """The place of ``file:line`` or ``file``."""
+        found = re.fullmatch(r"(.*):([1-9]\d*)", text, re.DOTALL)
+        return Place(text) if found is None else Place(found[1], int(found[2]))
+
+    @property
+    def path(self) -> Path:
+        """Relative to the working directory where it is below it: CI systems match that with the repository."""
+        path = Path(self.file).absolute()
+        path = path.resolve() if ".." in path.parts else path
+        return path.relative_to(Path.cwd()) if path.is_relative_to(Path.cwd()) else path
+
+
+@dataclass(frozen=True, slots=True)
+class Case:
+    """One thing that was judged by a ``rule``, which ``about`` describes.
+
+    ``message`` is one line, ``details`` preformatted text. ``places``: where it is, then related ones. ``steps``: the
+    counterexample, each step at its action.
+    """
+
+    name: str
+    rule: str
+    about: str
+    status: Status
+    message: str
+    places: tuple[Place, ...]
+    details: str = ""
+    steps: tuple[Place, ...] = ()
+    seconds: float = 0.0
+
+
+@dataclass(frozen=True, slots=True)
+class Suite:
+    """The cases of one run of a command. ``subject``: what it was run on."""
+
+    subject: str
+    cases: tuple[Case, ...]

@@ -1,0 +1,67 @@
+"""The options ``--junit FILE`` and ``--sarif FILE``."""
+
+from __future__ import annotations
+
+import functools
+from collections.abc import Callable
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Any
+
+import click
+
+from gangproof.ci.cases import Suite
+from gangproof.files import check_file, write_text
+
+_FILE = click.Path(dir_okay=False, path_type=Path)
+
+
+@dataclass(frozen=True, slots=True)
+class Reports:
+    """The reports that ``command`` was asked for."""
+
+    command: str
+    junit: Path | None
+    sarif: Path | None
+
+    def __bool__(self) -> bool:
+        return self.junit is not None or self.sarif is not None
+
+    def write(self, make: Callable[[], Suite]) -> None:
+        """Write each of them; ``make`` is not called if there is none. FileError where one cannot be written."""
+        if not self:
+            return
+        from gangproof.ci.junit import junit_text
+        from gangproof.ci.sarif import sarif_text
+
+        suite = make()
+        for file, text in ((self.junit, junit_text), (self.sarif, sarif_text)):
+            if file is not None:
+                write_text(file, text(self.command, suite))
+
+
+def with_reports(command: Callable[..., int]) -> Callable[..., int]:
+    """Gives the function of a command both options, as its argument ``reports``."""
+
+    @click.option("--junit", type=_FILE, help="Also write the answer to FILE as JUnit XML.")
+    @click.option("--sarif", type=_FILE, help="Also write what does not pass to FILE as SARIF 2.1.0.")
+    @functools.wraps(command)
+    def reporting(junit: Path | None, sarif: Path | None, **others: Any) -> int:
+        taken = [each for each in others.values() if isinstance(each, Path)]
+        for file, mark in ((junit, b"<testsuite"), (sarif, b"sarif-2.1.0")):
+            if file is not None:
+                check_file(file, taken)
+                _check_replaced(file, mark)
+                taken.append(file)
+        return command(reports=Reports(str(click.get_current_context().info_name), junit, sarif), **others)
+
+    return reporting
+
+
+def _check_replaced(file: Path, mark: bytes) -> None:
+    """In ``lint --sarif *.yaml`` the name of the report is missing, and the first manifest must survive that."""
+    if file.is_file():
+        with file.open("rb") as stream:
+            beginning = stream.read(256)
+        if beginning and mark not in beginning:
+            raise click.BadParameter(f"{file} exists and is no such report; it is not overwritten, name another file")

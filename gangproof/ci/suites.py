@@ -1,0 +1,172 @@
+"""The answer of each command as cases. An engine is imported only by the function that needs it."""
+
+from __future__ import annotations
+
+import inspect
+import re
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from dataclasses import replace
+from typing import TYPE_CHECKING, Final
+
+from gangproof.ci.cases import Case, Place, Status, Suite
+
+if TYPE_CHECKING:
+    from gangproof.linting import Linted
+    from gangproof.sweeps.run import Sweep
+    from model.conform import Conformance
+    from model.language import Machine
+    from model.proof import Proof
+    from model.trace import Trace
+    from model.verdict import PropertyVerdict, Verdict
+    from reference.scenarios import Outcome
+    from specs.mutant import Mutant
+    from specs.trials import Trial
+
+_STATUS: Final = {
+    **dict.fromkeys(("holds", "caught", "conforms", "verified"), Status.PASSED),
+    **dict.fromkeys(("violated", "survives", "diverges", "refused", "invalid"), Status.FAILED),
+    "unknown": Status.UNKNOWN,
+    "vacuous": Status.VACUOUS,
+}
+
+
+def of_check(words: Sequence[str], machine: Machine, verdict: Verdict) -> Suite:
+    """A case for each property, and one for the exploration. ``words``: SPEC and its parameters, as they were given."""
+    from gangproof.text.verdict import headline
+
+    rest = replace(verdict, properties=())
+    idle = [Place(a.at.file, a.at.line) for a in machine.actions if a.name in verdict.never_fired]
+    whole = Case(
+        "state-space",
+        "state-space",
+        "Every reachable state is explored, and every action fires.",
+        _STATUS[rest.outcome.value],
+        headline(rest),
+        tuple(idle) if idle and verdict.coverage.complete else (_declared(machine, "")[0],),
+        seconds=verdict.coverage.seconds + verdict.coverage.compile_seconds,
+    )
+    return Suite(" ".join(words), (*(_property(machine, p) for p in verdict.properties), whole))
+
+
+def of_proof(words: Sequence[str], machine: Machine, proof: Proof) -> Suite:
+    """A case for each property that was claimed."""
+    return Suite(" ".join(words), tuple(_property(machine, p) for p in proof.properties))
+
+
+def _property(machine: Machine, p: PropertyVerdict) -> Case:
+    place, about = _declared(machine, p.name)
+    case = Case(p.name, p.name, about, _STATUS[p.outcome.value], f"{p.name} is {p.outcome.value}: {p.how}", (place,))
+    if p.trace is None or case.status is Status.PASSED:
+        return case
+    return replace(case, details=p.trace.table(), steps=tuple(_steps(machine, p.trace)))
+
+
+def _declared(machine: Machine, name: str) -> tuple[Place, str]:
+    """Where a property is and what it says. A built-in one has no line: the spec's first variable stands for it."""
+    for p in machine.properties:
+        if p.name == name:
+            return Place(p.at.file, p.at.line), " ".join(p.doc.split()) or name
+    at = machine.variables[0].at
+    return Place(at.file, at.line), f"{name} is claimed of every spec."
+
+
+def _steps(machine: Machine, trace: Trace) -> Iterator[Place]:
+    from model.verdict import typed
+
+    lines = {action.name: action.at for action in machine.actions}
+    for number, (step, changes) in enumerate(zip(trace.steps, trace.changes(), strict=True)):
+        # A proof for any size may find a trace at a size where the spec has more actions.
+        at = lines.get(step.action, machine.variables[0].at)
+        changed = step.fault or "; ".join(f"{cell} = {typed(new)}" for cell, (_, new) in changes.items()) or "no change"
+        loop = "the loop begins: " if number == trace.loop_start else ""
+        yield Place(at.file, at.line, f"{loop}{step.call}: {changed}")
+
+
+def _defined(function: Callable[..., Machine]) -> Place:
+    code = inspect.unwrap(function).__code__
+    return Place(code.co_filename, code.co_firstlineno)
+
+
+def of_mutants(spec: str, mutants: Mapping[tuple[str, str], Mutant], trials: Sequence[Trial]) -> Suite:
+    """A case for each mutant; one that is not caught is placed at the property that should have caught it."""
+    cases = []
+    for t in trials:
+        status = _STATUS[t.fate.value]
+        places = () if status is Status.PASSED else (_declared(mutants[t.spec, t.name].base(), t.told.name)[0],)
+        about, message = (
+            "Each mutant breaks the property that it names.",
+            f"mutant {t.name}: {t.fate.value}: {t.because}",
+        )
+        cases.append(Case(f"{t.spec} {t.name}", "mutant", about, status, message, places, t.what, seconds=t.seconds))
+    return Suite(spec, tuple(cases))
+
+
+def of_sweep(found: Sweep, symmetry: bool) -> Suite:
+    """A case for each point."""
+    from gangproof.sweeps.grid import assignments_of
+    from gangproof.text.sweep import check_command
+    from specs.loading import find_function
+
+    places, about = (_defined(find_function(found.spec)),), "The spec holds at every point of the grid."
+    cases = []
+    for p in found.points:
+        name, details = " ".join(assignments_of(p.parameters)), check_command(found.spec, p, symmetry)
+        message = f"{name}: {p.verdict}: {p.reason}"
+        cases.append(Case(name, "sweep-point", about, _STATUS[p.verdict], message, places, details, seconds=p.seconds))
+    return Suite(" ".join([found.spec, *found.grid.axes]), tuple(cases))
+
+
+def of_conformance(spec: str, file: str, machine: Machine, found: Conformance) -> Suite:
+    """A case for the log, and one for each property that it breaks."""
+    from gangproof.text.conformance import conformance_text
+
+    def place(where: str) -> Place:
+        line = re.match(r"line (\d+)", where)
+        return Place(file, int(line[1]) if line else None)
+
+    message, _, details = conformance_text(machine, found, show_run=False).partition("\n\n")
+    at = place(found.divergence.where if found.divergence else "")
+    about = "The log is a run of the spec."
+    cases = [Case("conformance", "conformance", about, _STATUS[found.ending.value], message, (at,), details)]
+    for b in found.broken:
+        declared, about = _declared(machine, b.property)
+        message = f"the log breaks {b.property} by {b.where}: {b.record}"
+        cases.append(Case(b.property, b.property, about, Status.FAILED, message, (place(b.where), declared)))
+    return Suite(f"{spec} {file}", tuple(cases))
+
+
+def of_lint(paths: Sequence[str], linted: Linted) -> Suite:
+    """A case for each finding, and one that passes for each rule without any."""
+    from gangproof.linting import SOURCES
+
+    cases = []
+    for rule, source in SOURCES.items():
+        passed = Case(rule.value, rule.value, source, Status.PASSED, "", ())
+        cases += [
+            replace(passed, status=Status.FAILED, message=f.why, places=tuple(map(Place.parse, f.where)))
+            for f in linted.findings
+            if f.rule is rule
+        ] or [passed]
+    return Suite(" ".join(paths), tuple(cases))
+
+
+def of_scenarios(paths: Sequence[str], outcomes: Sequence[Outcome]) -> Suite:
+    """A case for each scenario."""
+    cases = (
+        Case(
+            each.scenario.id,
+            "scenario",
+            "The reference scheduler does what the scenario expects.",
+            Status.PASSED if each.passed else Status.FAILED,
+            f"{each.scenario.id}: {'; '.join(each.differences)}",
+            (Place.parse(each.scenario.field.location),),
+        )
+        for each in outcomes
+    )
+    return Suite(" ".join(paths), tuple(cases))
+
+
+def of_certificate(file: str, answer: str, problem: str | None) -> Suite:
+    """One case."""
+    about, message = "The certificate proves its claims of the spec.", f"{answer}: {problem}"
+    return Suite(file, (Case("certificate", "certificate", about, _STATUS[answer], message, (Place(file),)),))

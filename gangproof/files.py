@@ -1,0 +1,51 @@
+"""Files that commands write: refused before the work where that can be known, and written whole or not at all."""
+
+from __future__ import annotations
+
+import os
+import secrets
+import shutil
+from collections.abc import Iterable, Sequence
+from pathlib import Path
+
+import click
+
+from model.errors import FileError
+
+
+def check_file(file: Path, taken: Sequence[Path]) -> None:
+    """A click error where ``file`` cannot be written, as far as can be told before, or is one of ``taken``."""
+    try:
+        if file.is_dir() or not file.parent.is_dir():
+            raise click.FileError(str(file), "is a directory" if file.is_dir() else "its directory does not exist")
+        if any(other.exists() and file.exists() and file.samefile(other) for other in taken):
+            raise click.BadParameter(f"{file} would be overwritten: it is another file of this command")
+    except OSError as error:
+        raise click.FileError(str(file), error.strerror) from None
+    if file.absolute() in [other.absolute() for other in taken]:
+        raise click.BadParameter(f"{file} is to be written twice")
+
+
+def write_text(file: Path, text: str | Iterable[str]) -> None:
+    """Write all of ``text``, or of its pieces, in UTF-8; or leave the old file as it is and raise FileError.
+
+    A link is followed. A pipe or a device is written to directly.
+    """
+    pieces = [text] if isinstance(text, str) else text
+    try:
+        if file.exists() and not file.is_file():
+            with file.open("w", encoding="utf-8") as stream:
+                stream.writelines(pieces)
+            return
+        target = Path(os.path.realpath(file))
+        part = target.with_name(f".gangproof-{secrets.token_hex(6)}")
+        try:
+            with part.open("x", encoding="utf-8") as stream:
+                stream.writelines(pieces)
+            if target.exists():
+                shutil.copymode(target, part)
+            part.replace(target)
+        finally:
+            part.unlink(missing_ok=True)
+    except OSError as error:
+        raise FileError(f"{file}: cannot be written: {error.strerror}") from None

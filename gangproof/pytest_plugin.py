@@ -1,0 +1,71 @@
+"""The markers of `gangproof.testing`. pytest loads this module in every run, so it imports engines only for a marker.
+
+@pytest.mark.gangproof_spec("mine.py:mine", jobs=[2, 3])
+def test_holds(machine):
+    assert_holds(machine)
+
+@pytest.mark.gangproof_mutants("mine.py:mine")
+def test_is_caught(mutant):
+    assert_caught(mutant)
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import Any
+
+import pytest
+
+
+def pytest_configure(config: pytest.Config) -> None:
+    """Declare the markers."""
+    for line in (
+        "gangproof_spec(spec, **parameters): a test for each `machine` of the spec; a list or a range is many values",
+        "gangproof_mutants(spec): a test for each `mutant` of the spec",
+    ):
+        config.addinivalue_line("markers", line)
+
+
+def pytest_generate_tests(metafunc: pytest.Metafunc) -> None:
+    """Parametrise a marked test. A mistake in the spec is an error of collection, with its file and line."""
+    for marker, argument, cases in (
+        ("gangproof_spec", "machine", _machines),
+        ("gangproof_mutants", "mutant", _mutants),
+    ):
+        if marks := list(metafunc.definition.iter_markers(marker)):
+            from model.language import SpecError
+            from specs.loading import SpecLoadError
+            from specs.parameters import ParameterError
+
+            try:
+                found = [case for mark in marks for case in cases(_spec(mark, metafunc.config), mark.kwargs)]
+            except (ParameterError, SpecError, SpecLoadError) as error:
+                raise pytest.Collector.CollectError(f"{metafunc.definition.name}: {marker}: {error}") from None
+            metafunc.parametrize(argument, [value for _, value in found], ids=[name for name, _ in found])
+
+
+def _spec(mark: pytest.Mark, config: pytest.Config) -> str:
+    """A file is named from pytest's root directory, wherever pytest is started."""
+    match mark.args:
+        case (str(spec),):
+            return str(config.rootpath / spec) if ".py" in spec else spec
+    raise pytest.Collector.CollectError(f"{mark.name}: found {mark.args}, expected a shipped name or FILE.py:FUNCTION")
+
+
+def _machines(spec: str, parameters: Any) -> Iterator[tuple[str, object]]:
+    from gangproof.sweeps.grid import assignments_of, read_grid
+    from specs.loading import find_function, load_spec
+    from specs.parameters import parameters_of
+
+    for point in read_grid(parameters_of(find_function(spec)), assignments_of(parameters)).points():
+        machine = load_spec(spec, assignments_of(point))
+        yield "-".join([machine.name, *assignments_of(point)]), machine
+
+
+def _mutants(spec: str, parameters: Any) -> Iterator[tuple[str, object]]:
+    from gangproof.testing import mutants_of
+    from specs.parameters import ParameterError
+
+    if parameters:
+        raise ParameterError(f"found {', '.join(parameters)}, expected no parameters: each mutant has its own")
+    return ((case.mutant.name, case) for case in mutants_of(spec))

@@ -1,0 +1,138 @@
+"""Where points run: joblib's local processes (loky), or a Ray or Dask cluster.
+
+A cluster that is started here listens on the loopback interface, has no dashboard, and ends with the sweep.
+"""
+
+from __future__ import annotations
+
+import importlib
+import logging
+import os
+from collections.abc import Callable, Iterator
+from concurrent.futures import BrokenExecutor, Future
+from contextlib import AbstractContextManager, ExitStack, contextmanager
+from types import ModuleType
+from typing import Any, Final
+from unittest.mock import patch
+
+from joblib import ParallelBackendBase, parallel_config
+
+from gangproof.sweeps import SweepError
+from specs.trials import end_with
+
+_LOOPBACK: Final = "127.0.0.1"
+_DIED: Final = "a worker died, perhaps for lack of memory; try --max-memory or fewer --workers"
+
+PRIVATE_RAY: Final = {
+    "RAY_USAGE_STATS_ENABLED": "0",
+    # Keeps a node on loopback, on Linux too; read when Ray is imported.
+    "RAY_ENABLE_WINDOWS_OR_OSX_CLUSTER": "0",
+    # Even without usage statistics Ray asks the metadata services of three clouds where it runs. That ends here.
+    "http_proxy": f"http://{_LOOPBACK}:9",
+    "no_proxy": f"{_LOOPBACK},localhost",
+}
+"""The environment of a Ray cluster that talks to nothing outside this machine."""
+
+
+def workers_of(backend: str, workers: int, address: str | None) -> AbstractContextManager[None]:
+    """Within it, `joblib.Parallel` runs on ``workers`` local processes, or on the cluster at ``address``.
+
+    SweepError if the backend is not installed, the cluster does not answer, or a worker dies.
+    """
+    backends = {"loky": _loky, "ray": _ray, "dask": _dask}
+    if backend not in backends:
+        raise SweepError(f"found the backend {backend!r}, expected one of {', '.join(backends)}")
+    return backends[backend](workers, address)
+
+
+def _optional(module: str, extra: str) -> ModuleType:
+    try:
+        return importlib.import_module(module)
+    except ImportError as error:
+        raise SweepError(
+            f"the backend {extra} is not installed ({error}); in a clone of gangproof, run: pip install '.[{extra}]'"
+        ) from None
+
+
+@contextmanager
+def _loky(workers: int, address: str | None) -> Iterator[None]:
+    if address is not None:
+        raise SweepError("--address names a cluster: it needs --backend ray or --backend dask")
+    try:
+        with parallel_config("loky", n_jobs=workers, initializer=end_with, initargs=(os.getpid(),)):
+            yield
+    except BrokenExecutor:
+        raise SweepError(_DIED) from None
+
+
+@contextmanager
+def _dask(workers: int, address: str | None) -> Iterator[None]:
+    distributed = _optional("distributed", "dask")
+    with ExitStack() as stack:
+        try:
+            cluster = address or stack.enter_context(
+                distributed.LocalCluster(
+                    n_workers=workers,
+                    threads_per_worker=1,
+                    host=_LOOPBACK,
+                    # Dask serves HTTP even without a dashboard, on every interface unless it is given one.
+                    dashboard_address=None,
+                    scheduler_kwargs={"dashboard": False, "dashboard_address": f"{_LOOPBACK}:0"},
+                    memory_limit=0,  # the explorer keeps to a budget, and answers UNKNOWN
+                    silence_logs=logging.CRITICAL,
+                )
+            )
+            client = stack.enter_context(distributed.Client(cluster))
+        except (OSError, ValueError) as error:
+            raise SweepError(f"no Dask cluster at {address or _LOOPBACK}: {error}") from None
+        try:
+            with parallel_config("dask", client=client, n_jobs=-1):
+                yield
+        except distributed.KilledWorker:
+            raise SweepError(_DIED) from None
+
+
+@contextmanager
+def _ray(workers: int, address: str | None) -> Iterator[None]:
+    with ExitStack() as stack:
+        if address is None:
+            stack.enter_context(patch.dict(os.environ, PRIVATE_RAY))
+        ray = _optional("ray", "ray")
+        if not ray.is_initialized():
+            own = {"num_cpus": workers, "num_gpus": 0, "include_dashboard": False, "object_store_memory": 100 << 20}
+            stack.callback(ray.shutdown)
+            try:
+                ray.init(
+                    address or "local", logging_level=logging.ERROR, log_to_driver=False, **({} if address else own)
+                )
+            except (OSError, ValueError) as error:
+                raise SweepError(f"no Ray cluster at {address or _LOOPBACK}: {error}") from None
+        try:
+            with parallel_config(_RayTasks(ray), n_jobs=-1):
+                yield
+        except (ray.exceptions.WorkerCrashedError, ray.exceptions.OutOfMemoryError):
+            raise SweepError(_DIED) from None
+
+
+class _RayTasks(ParallelBackendBase):  # type: ignore[misc]
+    """A Ray task for each point. Ray's own joblib backend returns results only when all are there, so nothing could
+    be kept for a resumed sweep."""
+
+    supports_retrieve_callback = True
+
+    def __init__(self, ray: ModuleType) -> None:
+        super().__init__()
+        self._ray = ray
+        self._task = ray.remote(num_cpus=1)(lambda batch: batch())
+
+    def effective_n_jobs(self, n_jobs: int) -> int:
+        # With 1, joblib would run the points in this process.
+        return max(2, int(self._ray.cluster_resources().get("CPU", 0)))
+
+    def submit(self, func: Callable[[], Any], callback: Callable[[Future[Any]], None]) -> Future[Any]:
+        future: Future[Any] = self._task.remote(func).future()
+        future.add_done_callback(callback)
+        return future
+
+    def retrieve_result_callback(self, out: Future[Any]) -> Any:
+        return out.result()

@@ -1,0 +1,82 @@
+"""Grids of parameters. Values stay texts, as ``gangproof check`` takes them, so they can be sent and stored."""
+
+from __future__ import annotations
+
+import enum
+import itertools
+import math
+import re
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass
+from typing import Final
+
+from specs.parameters import Parameter, ParameterError, check_known
+
+MOST_POINTS: Final = 100_000
+_RANGE: Final = re.compile(r"(-?\d{1,18})\.\.(-?\d{1,18})(?:\.\.(\d{1,18}))?", re.ASCII)
+
+
+@dataclass(frozen=True, slots=True)
+class Grid:
+    """The values of each parameter, in the order in which they were given."""
+
+    values: Mapping[str, tuple[str, ...]]
+
+    @property
+    def axes(self) -> list[str]:
+        """The parameters that have several values."""
+        return [name for name, values in self.values.items() if len(values) > 1]
+
+    def points(self) -> list[dict[str, str]]:
+        """Every combination; the last parameter changes fastest."""
+        return [dict(zip(self.values, each, strict=True)) for each in itertools.product(*self.values.values())]
+
+
+def read_grid(known: Sequence[Parameter], assignments: Sequence[str]) -> Grid:
+    """The grid of ``apps=1..4``, ``quota=2..8..2``, ``policy=fifo,fair``. A name that is repeated gets more values.
+
+    For a parameter that takes a tuple, ``3,2`` is one value. ParameterError for an unknown name, a value of the wrong
+    type, an empty range, or more than MOST_POINTS points.
+    """
+    by_name = {p.name: p for p in known}
+    values: dict[str, tuple[str, ...]] = {}
+    for assignment in assignments:
+        name, equals, text = assignment.partition("=")
+        if not equals:
+            raise ParameterError(f"expected NAME=VALUES, as in apps=1..4, found {assignment!r}")
+        check_known(by_name, name)
+        parameter = by_name[name]
+        parts = [text] if tuple in parameter.kinds else text.split(",")
+        more = [value_text(parameter.parse(each)) for part in parts for each in _expanded(name, part)]
+        values[name] = tuple(dict.fromkeys([*values.get(name, ()), *more]))
+    if (count := math.prod(map(len, values.values()))) > MOST_POINTS:
+        raise ParameterError(f"found a grid of {count:,} points, expected at most {MOST_POINTS:,}")
+    return Grid(values)
+
+
+def _expanded(name: str, text: str) -> Iterator[str]:
+    found = _RANGE.fullmatch(text)
+    if found is None:
+        return iter([text])
+    first, last, step = map(int, found.groups("1"))
+    if step == 0 or not 0 < len(range(first, last + 1, step)) <= MOST_POINTS:
+        raise ParameterError(f"{name}: found {text!r}, expected FIRST..LAST[..STEP] with 1 to {MOST_POINTS:,} values")
+    return map(str, range(first, last + 1, step))
+
+
+def value_text(value: object) -> str:
+    """A parameter's value as it is typed on the command line."""
+    if isinstance(value, enum.Enum):
+        return value.value if isinstance(value.value, str) else value.name.lower()
+    if isinstance(value, tuple | list):
+        return ",".join(map(str, value))
+    return str(value).lower() if isinstance(value, bool) else str(value)
+
+
+def assignments_of(parameters: Mapping[str, object]) -> list[str]:
+    """``name=value`` texts; a list or a range gives one for each of its values."""
+    return [
+        f"{name}={value_text(value)}"
+        for name, values in parameters.items()
+        for value in (values if isinstance(values, list | range) and len(values) else [values])
+    ]

@@ -1,0 +1,78 @@
+"""The finished points of sweeps, as JSON lines. Each is appended and flushed when it arrives, so a killed sweep loses
+only the points that were running, and at most leaves half a line at the end."""
+
+from __future__ import annotations
+
+import fcntl
+import json
+import os
+from collections.abc import Iterator
+from contextlib import ExitStack, contextmanager
+from dataclasses import asdict
+from io import FileIO
+from pathlib import Path
+from typing import Final
+
+from gangproof.sweeps.points import EXIT_STATUS, Point
+from model.errors import FileError
+
+_HEADER: Final = b'{"gangproof": "sweep/v1"}\n'
+_TYPES: Final = {name: type(value) for name, value in asdict(Point({}, "", "")).items()}
+
+
+class Journal:
+    """An open file of results. ``points``: those that it had when it was opened."""
+
+    def __init__(self, path: Path, file: FileIO) -> None:
+        self._path, self._file = path, file
+        file.seek(0)
+        header = file.read(len(_HEADER))
+        if not _HEADER.startswith(header):
+            raise FileError(f"{path} exists and is not the results of a sweep; name another file")
+        *lines, torn = file.read().split(b"\n")
+        self.points: Final = [self._point(line, number) for number, line in enumerate(lines, 2)]
+        file.truncate(file.tell() - len(torn))
+        self._append(_HEADER[len(header) :])
+
+    def add(self, point: Point) -> None:
+        """Keep ``point``. FileError if the disk does not take it."""
+        self._append(json.dumps(asdict(point)).encode() + b"\n")
+
+    def _append(self, data: bytes) -> None:
+        try:
+            while data:
+                data = data[self._file.write(data) :]
+            os.fsync(self._file.fileno())
+        except OSError as error:
+            raise FileError(f"{self._path}: cannot be written: {error.strerror}") from None
+
+    def _point(self, line: bytes, number: int) -> Point:
+        try:
+            found = json.loads(line)
+            json.dumps(found, ensure_ascii=False, allow_nan=False).encode()
+        except (ValueError, RecursionError):
+            found = None
+        if not (
+            isinstance(found, dict)
+            and {name: type(value) for name, value in found.items()} == _TYPES
+            and found["verdict"] in EXIT_STATUS
+            and all(isinstance(v, str) for key in ("parameters", "properties") for v in found[key].values())
+        ):
+            shown = line[:40].decode(errors="replace")
+            raise FileError(f"{self._path}: line {number}: found {shown!r}, expected a point; delete the line")
+        return Point(**found)
+
+
+@contextmanager
+def open_journal(path: Path) -> Iterator[Journal]:
+    """The journal at ``path``, new if there is none. FileError if it is something else, or in use by another sweep."""
+    with ExitStack() as stack:
+        try:
+            file = stack.enter_context(FileIO(path, "a+"))
+            fcntl.flock(file, fcntl.LOCK_EX | fcntl.LOCK_NB)
+            journal = Journal(path, file)
+        except BlockingIOError:
+            raise FileError(f"{path} is in use by another sweep") from None
+        except OSError as error:
+            raise FileError(f"{path}: cannot be written: {error.strerror}") from None
+        yield journal

@@ -1,0 +1,87 @@
+"""One point of a grid: what a worker does, and what it sends back."""
+
+from __future__ import annotations
+
+import hashlib
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+from importlib.metadata import version
+from typing import Final
+
+from gangproof.sweeps.grid import assignments_of
+from gangproof.sweeps.source import Source
+from gangproof.text.verdict import reason_of
+from model.explore import explore
+from model.language import Machine, SpecError
+from model.language.describe import describe
+from model.verdict import Outcome
+from specs.loading import SpecLoadError
+
+EXIT_STATUS: Final = {"violated": 1, "invalid": 2, "unknown": 3, "vacuous": 4, "holds": 0}
+"""The verdicts of points, the worst first. Invalid: the spec cannot be built with these parameters."""
+
+
+@dataclass(frozen=True, slots=True)
+class Options:
+    """How each point is explored: see `model.explore.explore`. Memory in bytes, time in seconds."""
+
+    symmetry: bool = False
+    max_states: int | None = None
+    max_memory: int | None = None
+    time_limit: float | None = None
+
+
+@dataclass(frozen=True, slots=True)
+class Point:
+    """The answer at one point. ``properties``: the verdict of each. ``digest``: of the machine that was checked."""
+
+    parameters: Mapping[str, str]
+    verdict: str
+    reason: str
+    properties: Mapping[str, str] = field(default_factory=dict)
+    distinct_states: int = 0
+    transitions: int = 0
+    depth: int = 0
+    seconds: float = 0.0
+    complete: bool = False
+    digest: str = ""
+
+    @property
+    def states_text(self) -> str:
+        """The number of states; with a plus where a budget ran out, and empty where nothing was explored."""
+        return "" if self.verdict == "invalid" else f"{self.distinct_states:,}{'' if self.complete else '+'}"
+
+
+def digest_of(machine: Machine, options: Options) -> str:
+    """A digest of all that a complete answer depends on. Budgets are not part of it."""
+    return hashlib.sha256(f"{version('gangproof')} {options.symmetry} {describe(machine)}".encode()).hexdigest()
+
+
+def check_point(source: Source, parameters: Mapping[str, str], options: Options) -> Point:
+    """Explore one point on one core."""
+    try:
+        machine = source.machine(assignments_of(parameters))
+        verdict = explore(
+            machine,
+            symmetry=options.symmetry,
+            max_states=options.max_states,
+            max_memory=options.max_memory,
+            time_limit=options.time_limit,
+            threads=1,
+        )
+    except (SpecError, SpecLoadError) as error:
+        return Point(parameters, "invalid", str(error))
+    covered, properties = verdict.coverage, {p.name: p.outcome.value for p in verdict.properties}
+    undecided = covered.budget or next((p.how for p in verdict.properties if p.outcome is Outcome.UNKNOWN), "")
+    return Point(
+        parameters,
+        verdict.outcome.value,
+        undecided if verdict.outcome is Outcome.UNKNOWN else reason_of(verdict),
+        properties,
+        covered.distinct_states,
+        covered.transitions,
+        covered.depth,
+        round(covered.seconds + covered.compile_seconds, 3),
+        covered.complete and "unknown" not in properties.values(),
+        digest_of(machine, options),
+    )

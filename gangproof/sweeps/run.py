@@ -1,0 +1,112 @@
+"""A sweep: the points that are known already, the others as workers finish them, and the answer."""
+
+from __future__ import annotations
+
+import warnings
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from contextlib import ExitStack, closing
+from dataclasses import asdict, dataclass, replace
+from pathlib import Path
+from typing import Any
+
+from joblib import Parallel, cpu_count, delayed
+
+from gangproof.sweeps.backends import workers_of
+from gangproof.sweeps.grid import Grid, assignments_of, read_grid
+from gangproof.sweeps.journal import open_journal
+from gangproof.sweeps.plot import plot
+from gangproof.sweeps.points import EXIT_STATUS, Options, Point, check_point, digest_of
+from gangproof.sweeps.source import Source, source_of
+from model.explore.search.memory import default_budget
+from specs.loading import SpecLoadError, find_function
+from specs.parameters import ParameterError, parameters_of
+
+
+@dataclass(frozen=True, slots=True)
+class Sweep:
+    """``points`` in the order of the grid; ``reused`` of them were read from the file of results."""
+
+    spec: str
+    grid: Grid
+    points: tuple[Point, ...]
+    reused: int
+
+    @property
+    def worst(self) -> Point:
+        """The first of the points with the worst verdict."""
+        return min(self.points, key=lambda point: list(EXIT_STATUS).index(point.verdict))
+
+    def to_json(self) -> dict[str, Any]:
+        """What ``gangproof sweep --json`` answers."""
+        points = [asdict(point) for point in self.points]
+        return {"spec": self.spec, "verdict": self.worst.verdict, "reused": self.reused, "points": points}
+
+    def _repr_svg_(self) -> str:
+        return plot(self.spec, self.grid, self.points)
+
+
+def sweep(
+    spec: str,
+    assignments: Sequence[str],
+    *,
+    backend: str = "loky",
+    workers: int | None = None,
+    address: str | None = None,
+    results: Path | str | None = None,
+    progress: Callable[[int, int], None] = lambda done, points: None,
+    **exploration: Any,
+) -> Sweep:
+    """Check ``spec`` at every point of the grid that `read_grid` makes of ``assignments``.
+
+    ``exploration`` are the fields of `Options`. ``workers``: local processes, by default one for each core; with
+    ``address`` the cluster there has its own. ``results``: a file that keeps each point; a complete one is not checked
+    again while its machine is the same. Raises SpecLoadError, FileError or SweepError.
+    """
+    options = Options(**exploration)
+    try:
+        grid = read_grid(parameters_of(find_function(spec)), assignments)
+    except ParameterError as error:
+        raise SpecLoadError(f"{spec}: {error}") from None
+    source, wanted = source_of(spec), grid.points()
+    with ExitStack() as stack:
+        journal = None if results is None else stack.enter_context(open_journal(Path(results)))
+        done = {_key(p.parameters): p for p in _still_true(journal.points if journal else [], source, wanted, options)}
+        reused = len(done)
+        progress(reused, len(wanted))
+        if left := [each for each in wanted if _key(each) not in done]:
+            workers = min(workers or cpu_count(), len(left))
+            if options.max_memory is None and address is None:
+                options = replace(options, max_memory=default_budget() // workers)
+            stack.enter_context(workers_of(backend, workers, address))
+            # joblib warns of the cancelled points where an error ends the loop below.
+            stack.enter_context(warnings.catch_warnings())
+            warnings.filterwarnings("ignore", r"\d+ tasks ", UserWarning)
+            parallel = Parallel(return_as="generator_unordered", batch_size=1)
+            arriving = parallel(delayed(check_point)(source, each, options) for each in left)
+            for point in stack.enter_context(closing(arriving)):
+                if journal is not None:
+                    journal.add(point)
+                done[_key(point.parameters)] = point
+                progress(len(done), len(wanted))
+    return Sweep(spec, grid, tuple(done[_key(each)] for each in wanted), reused)
+
+
+def _key(parameters: Mapping[str, str]) -> frozenset[tuple[str, str]]:
+    return frozenset(parameters.items())
+
+
+def _still_true(
+    kept: Sequence[Point], source: Source, wanted: Sequence[Mapping[str, str]], options: Options
+) -> Iterator[Point]:
+    known: dict[frozenset[tuple[str, str]], dict[str, Point]] = {}
+    for point in kept:
+        if point.complete:
+            known.setdefault(_key(point.parameters), {})[point.digest] = point
+    for parameters in wanted:
+        if by_digest := known.get(_key(parameters)):
+            try:
+                digest = digest_of(source.machine(assignments_of(parameters)), options)
+            except SpecLoadError:
+                continue  # a worker will report it as invalid
+            if digest in by_digest:
+                yield replace(by_digest[digest], parameters=parameters)

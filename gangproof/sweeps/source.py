@@ -1,0 +1,90 @@
+"""A spec in a form that can be sent to a worker which does not see the user's files."""
+
+from __future__ import annotations
+
+import ast
+import sys
+import tempfile
+import threading
+from collections.abc import Iterator, Mapping, Sequence
+from contextlib import ExitStack
+from dataclasses import dataclass, field
+from pathlib import Path
+
+from model.language import Machine, SpecError
+from specs.loading import SpecLoadError, load_spec
+
+_INSTALLED = ["gangproof", "model", "reference", "solver_placement", "specs"]
+# Loading a spec changes sys.path and sys.modules, which the threads of a Dask worker share.
+_IMPORTING = threading.Lock()
+
+
+@dataclass(frozen=True, slots=True)
+class Source:
+    """A shipped name; or ``FILE.py:FUNCTION`` within ``folder``: that file first, then the neighbours it imports."""
+
+    spec: str
+    folder: Path | None = None
+    files: Mapping[str, bytes] = field(default_factory=dict)
+
+    def machine(self, assignments: Sequence[str]) -> Machine:
+        """The machine, from a copy of the files where they are absent or were edited since. Raises SpecLoadError."""
+        with _IMPORTING, ExitStack() as stack:
+            folder = self.folder
+            if folder is not None and not self._is_in(folder):
+                folder = Path(stack.enter_context(tempfile.TemporaryDirectory()))
+                for name, content in self.files.items():
+                    (folder / name).parent.mkdir(parents=True, exist_ok=True)
+                    (folder / name).write_bytes(content)
+            self._forget_neighbours()
+            try:
+                return load_spec(self.spec if folder is None else str(folder / self.spec), assignments)
+            except (SpecError, SpecLoadError) as error:
+                raise SpecLoadError(str(error).replace(f"{folder}/", "")) from None
+
+    def _is_in(self, folder: Path) -> bool:
+        try:
+            return all((folder / name).read_bytes() == content for name, content in self.files.items())
+        except OSError:
+            return False
+
+    def _forget_neighbours(self) -> None:
+        """Workers outlive a sweep, and must not check the next one with the modules of the last."""
+        neighbours = {Path(name).parts[0].removesuffix(".py") for name in list(self.files)[1:]}
+        for module in [name for name in list(sys.modules) if name.partition(".")[0] in neighbours]:
+            del sys.modules[module]
+
+
+def source_of(spec: str) -> Source:
+    """The source of a ``spec`` that `specs.loading.find_function` has found."""
+    file, _, function = (spec, "", "") if spec.endswith(".py") else spec.rpartition(":")
+    if not file.endswith(".py"):
+        return Source(spec)
+    path = Path(file).resolve()
+    files: dict[str, bytes] = {}
+    todo = [Path(path.name)]
+    while todo:
+        each = todo.pop()
+        if each.as_posix() not in files and (path.parent / each).is_file():
+            files[each.as_posix()] = content = (path.parent / each).read_bytes()
+            todo += _imported(each, content)
+    return Source(f"{path.name}:{function}", path.parent, files)
+
+
+def _imported(file: Path, content: bytes) -> Iterator[Path]:
+    """The files that the imports of ``file`` may mean. The standard modulefinder fails on namespace packages."""
+    try:
+        tree = ast.parse(content)
+    except (SyntaxError, ValueError):
+        return  # importing it will say what is wrong
+    for node in ast.walk(tree):
+        if not isinstance(node, ast.Import | ast.ImportFrom):
+            continue
+        package = Path()
+        if isinstance(node, ast.ImportFrom):
+            package = Path(*file.parts[: -node.level], *(node.module or "").split("."))
+        for alias in node.names:
+            module = package.joinpath(*alias.name.split("."))
+            if module.parts[0] not in _INSTALLED:
+                for each in (module, *module.parents[:-1]):
+                    yield from (each.with_suffix(".py"), each / "__init__.py")

@@ -1,0 +1,43 @@
+"""A sweep as a table for a terminal of 80 columns, and as CSV."""
+
+from __future__ import annotations
+
+import csv
+import io
+import shlex
+from collections import Counter
+
+from gangproof.output import paragraph, table
+from gangproof.sweeps.grid import assignments_of
+from gangproof.sweeps.points import Point
+from gangproof.sweeps.run import Sweep
+
+
+def sweep_text(found: Sweep, symmetry: bool) -> str:
+    """A row for each point, how many have each verdict, and the command that shows the worst."""
+    axes = found.grid.axes
+    rows = [[*(p.parameters[name] for name in axes), p.verdict.upper(), p.states_text, p.reason] for p in found.points]
+    counts = ", ".join(f"{verdict} at {n:,}" for verdict, n in Counter(p.verdict for p in found.points).items())
+    reused = f" {found.reused:,} reused from earlier results." if found.reused else ""
+    points = f"{len(rows):,} point{'s' * (len(rows) != 1)}"
+    lines = [table([*axes, "verdict", "states", "reason"], rows), "", paragraph(f"{points}: {counts}.{reused}")]
+    if found.worst.verdict != "holds":
+        lines.append(f"Details: {check_command(found.spec, found.worst, symmetry)}")
+    return "\n".join(lines)
+
+
+def check_command(spec: str, point: Point, symmetry: bool) -> str:
+    """The command that checks ``point`` alone."""
+    return shlex.join(["gangproof", "check", spec, *assignments_of(point.parameters), *["--symmetry"] * symmetry])
+
+
+def sweep_csv(found: Sweep) -> str:
+    """A row for each point: parameters, figures, and the verdict of each property that the spec has there."""
+    figures = ("verdict", "reason", "distinct_states", "transitions", "depth", "seconds", "complete")
+    properties = list(dict.fromkeys(name for point in found.points for name in point.properties))
+    text = io.StringIO()
+    writer = csv.writer(text, lineterminator="\n")
+    writer.writerow([*found.grid.values, *figures, *properties])
+    for p in found.points:
+        writer.writerow([*p.parameters.values(), *(getattr(p, f) for f in figures), *map(p.properties.get, properties)])
+    return text.getvalue()
