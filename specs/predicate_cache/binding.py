@@ -42,7 +42,8 @@ from specs.predicate_cache import state as spec
 from specs.predicate_cache.parameters import Annotation, Constraint, First, Scope, Workload, scope
 from specs.predicate_cache.parameters import Edition as SpecEdition
 from specs.predicate_cache.selectors import Selection
-from specs.walking import Call, Divergence, SpecWalk
+from specs.sessions import SessionFollower, SessionPoint, lead
+from specs.walking import Call, Divergence
 
 UNIT: Final = 1000
 """Milli-cores of a pod, and thousandths of a GPU: a node has room for ``room`` pods, whatever they are."""
@@ -115,17 +116,8 @@ def _constraints(selection: Selection) -> Constraints:
     return Constraints(selection.selector, affinity_terms=terms)
 
 
-class Follower(SpecWalk):
+class Follower(SessionFollower[Subject, Scheduler]):
     """The spec, walking along with a scheduler, whose observer it becomes."""
-
-    code = "reference"
-
-    def __init__(self, machine: Machine, subject: Subject, scheduler: Scheduler) -> None:
-        super().__init__(machine)
-        self.subject, self.scheduler = subject, scheduler
-        self.taken: list[Call] = []
-        self._is_idle = False
-        scheduler.observer = self.step
 
     def follow(self, record: Record) -> None:
         """Take the action that an event outside a session is: a job ends."""
@@ -159,11 +151,6 @@ class Follower(SpecWalk):
         self._take("pop_task", job, _template(task))
         for node in self.subject.nodes:
             self._take("check_node", job, _template(task), node.name)
-
-    def _take(self, action: str, *arguments: str) -> None:
-        call = (action, arguments)
-        self.fire(call)
-        self.taken.append(call)
 
 
 def observed(subject: Subject, scheduler: Scheduler, is_idle: bool = False) -> dict[str, Value]:
@@ -217,18 +204,7 @@ def _rank(names: Sequence[str], name: str) -> int:
     return names.index(name) if name in names else len(names)
 
 
-@dataclass(frozen=True, slots=True)
-class Point:
-    """The scheduler at one point of a run. ``base``: as it was before the session that is open, or as it is;
-    ``session``: the calls since that one was opened, but for those of nodes that were checked."""
-
-    base: Scheduler
-    session: tuple[Call, ...]
-    shows: Mapping[str, Value]
-
-
-class _Reached(Exception):
-    """The session is where it was to be led; what it did is thrown away, and led there again for the next step."""
+Point = SessionPoint[Scheduler]
 
 
 class SpecReplayer:
@@ -276,28 +252,14 @@ class SpecReplayer:
         scheduler = copy.deepcopy(base)
         scheduler.ties = ties = Chosen(session)
         seen = [call for call in session if call[0] != "pop_task"]
-        done = 0
-        shows: dict[str, Value] = {}
 
-        def watch(step: Step) -> None:
-            nonlocal done, shows
-            call = _call(step)
-            if call != seen[done]:
-                raise Divergence(f"the reference goes on with {call[0]}({', '.join(call[1])})")
-            done += 1
-            ties.allocated += call[0] == "allocate"
-            if done == len(seen):
-                shows = observed(self.subject, scheduler)
-                if call[0] != "close_session":
-                    raise _Reached
+        def made(step: Step, done: int) -> int:
+            ties.allocated += step.kind is StepKind.ALLOCATE
+            return done
 
-        scheduler.observer = watch
-        try:
-            scheduler.run_session()
-        except _Reached:
-            return Point(base, session, shows)
-        scheduler.observer, scheduler.ties = None, Ties()
-        return Point(scheduler, (), shows)
+        lead(scheduler, seen, _call, made)
+        shows = observed(self.subject, scheduler)
+        return Point(base, session, shows) if scheduler.session else Point(scheduler, (), shows)
 
 
 def _call(step: Step) -> Call:

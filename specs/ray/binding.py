@@ -22,7 +22,7 @@ from model.trace import Value
 from reference.schedulers.ray import Autoscaler, AutoscalingConfig, NodeTypeConfig, ReconcileConfig, ResourceRequest
 from reference.schedulers.ray import Edition as Release
 from reference.schedulers.ray.fake import FakeCloud, FakeGcs, FakeInstaller
-from reference.schedulers.ray.instance_manager.instance import InstanceUpdateEvent, ManagedInstance
+from reference.schedulers.ray.instance_manager.instance import InstanceUpdateEvent, ManagedInstance, ReconcileError
 from reference.schedulers.ray.instance_manager.life_cycle import OVER
 from reference.schedulers.ray.instance_manager.observed import HEAD_RESOURCE, ClusterState, RayNode, RayNodeStatus
 from reference.schedulers.ray.instance_manager.provider import CloudInstance, LaunchNodeError, TerminateNodeError
@@ -35,6 +35,7 @@ from specs.ray.state import Instance, Node, Order, State
 from specs.walking import Call, Divergence
 
 WORKER: Final = "worker"
+SECOND: Final = "second"
 IDLE_S: Final = 60.0
 TIME_OUT_S: Final = 10.0
 """Of each state of `subject_for` that has one."""
@@ -48,8 +49,8 @@ _OWNED: Final = frozenset(status.name for status in HAS_CLOUD_INSTANCE)
 def scope_of(machine: Machine) -> Scope:
     """What a machine was built with. ValueError for what has no world here."""
     scope = machine.attached(State).scope
-    if scope.types > 1 or scope.split or scope.late_launches:
-        raise ValueError("the reference's world is one of types=1, split=false and late_launches=0")
+    if scope.split or scope.late_launches:
+        raise ValueError("the reference's world is one of split=false and late_launches=0")
     return scope
 
 
@@ -59,10 +60,13 @@ def release_of(scope: Scope) -> Release:
 
 
 def subject_for(scope: Scope) -> AutoscalingConfig:
-    """The configuration that a machine's parameters describe: one worker group, whose nodes have one CPU."""
+    """The configuration that a machine's parameters describe: worker groups whose nodes have one CPU."""
     out = TIME_OUT_S if scope.timeouts else NEVER_S
+    sizes = scope.max_workers, scope.min_workers
+    groups = {name: NodeTypeConfig(name, {"CPU": 1.0}, *sizes) for name in (WORKER, SECOND)[: scope.types]}
     return AutoscalingConfig(
-        node_types={"head": NodeTypeConfig("head", {}, 1), WORKER: _workers(scope.max_workers, scope.min_workers)},
+        node_types={"head": NodeTypeConfig("head", {}, 1), **groups},
+        max_num_nodes=scope.max_nodes + 1 if scope.max_nodes else None,
         upscaling_speed=scope.upscaling_speed,
         max_concurrent_launches=scope.max_concurrent_launches,
         idle_timeout_s=IDLE_S,
@@ -76,10 +80,6 @@ def subject_for(scope: Scope) -> AutoscalingConfig:
             max_num_retry_request_to_allocate=scope.retries,
         ),
     )
-
-
-def _workers(most: int, least: int) -> NodeTypeConfig:
-    return NodeTypeConfig(WORKER, {"CPU": 1.0}, most, least)
 
 
 Rows = Mapping[str, ManagedInstance]
@@ -102,6 +102,19 @@ class Ran:
     error: str
 
 
+@dataclass(slots=True)
+class _Fault:
+    """The last subscriber, which raises when it is told for the ``left``-th time."""
+
+    left: int | None = None
+
+    def notify(self, events: Iterable[InstanceUpdateEvent], now_ms: int) -> None:
+        if self.left:
+            self.left -= 1
+            if not self.left:
+                raise ReconcileError("a subscriber has failed")
+
+
 class World:
     """An autoscaler and what is around it; ``row`` is which row of the spec an instance is; ``orders`` what is
     to come for an instance, with the launch request that it is of; ``unheard`` those of whose launch the last loop was
@@ -111,10 +124,13 @@ class World:
         scope = scope_of(machine)
         self.config = subject_for(scope)
         self.names = machine.sorts[Instance].names
+        self._second = self.names[len(self.names) - len(self.names) // 2 :] if scope.types > 1 else ()
         self.phases = machine.attached(Phases).order
         self.cloud, self.gcs = FakeCloud(), FakeGcs()
         self.installs = FakeInstaller()
         self.autoscaler = Autoscaler(self.cloud, self.gcs, self.installs, release_of(scope))
+        self._fault = _Fault()
+        self.autoscaler.manager.subscribe(self._fault)
         self.row: dict[str, str] = {}
         self.orders: dict[str, tuple[Order, str]] = {}
         self.unheard: set[str] = set()
@@ -150,6 +166,11 @@ class World:
         self._note_orders(before)
         return Ran(tuple(self._changes(done.events, before)), done.error)
 
+    def cut_short(self, updates: int | None) -> None:
+        """From now on an error ends the loop after so many updates of the instance manager; None for no error."""
+        self._fault.left = updates
+        self.cloud.is_down = updates == 0
+
     def _changes(self, events: Iterable[InstanceUpdateEvent], before: Rows) -> Iterator[Change]:
         was = {name: Status[each.status.value] for name, each in before.items()}
         for event in events:
@@ -163,14 +184,19 @@ class World:
         where one row got the instance that came for another, that one waits for what is still to come."""
         moved = [e for e in self.autoscaler.instances if e.id not in before or e.history != before[e.id].history]
         failed = {i: request for i, (order, request) in self.orders.items() if order is Order.FAILED}
-        to_come = [self.orders[e.id] for e in moved if e.id in self.orders and _was_allocated(e, before[e.id])]
+        to_come = [
+            (e.type, self.orders[e.id]) for e in moved if e.id in self.orders and _was_allocated(e, before[e.id])
+        ]
         self.orders = {i: order for i, order in self.orders.items() if i not in {e.id for e in moved} | failed.keys()}
         waits = [e for e in self.instances.values() if e.status is Ray.REQUESTED and e.id not in self.orders]
-        self.orders |= {e.id: order for e, order in zip(waits, to_come, strict=False)}
-        inherited = {e.id for e, (order, _) in zip(waits, to_come, strict=False) if order is Order.FAILED}
+        heirs: dict[str, tuple[Order, str]] = {}
+        for kind in self.config.node_types:
+            heirs |= zip((e.id for e in waits if e.type == kind), (o for of, o in to_come if of == kind), strict=False)
+        self.orders |= heirs
+        inherited = {instance for instance, (order, _) in heirs.items() if order is Order.FAILED}
         self.unheard = inherited | {i for i, r in failed.items() if r and r != self.managed(i).launch_request}
-        for request, _, count in self.cloud.launches:
-            asked = [e for e in moved if e.status is Ray.REQUESTED and e.launch_request == request]
+        for request, kind, count in self.cloud.launches:
+            asked = [e for e in moved if e.status is Ray.REQUESTED and (e.launch_request, e.type) == (request, kind)]
             self.orders |= {e.id: (Order.ASKED, request) for e in asked[:count]}
         drained = dict(self.gcs.drained)
         for each in moved:
@@ -232,6 +258,15 @@ class World:
         """The rows of two instances change their parts."""
         self.row[instance], self.row[other] = self.row[other], self.row[instance]
 
+    def may_be(self, instance: str, row: str) -> bool:
+        """Whether the row is one of the instance's worker group."""
+        return (row in self._second) == (self.managed(instance).type == SECOND)
+
+    def prefer(self, group: str) -> None:
+        """The user lists one worker group first, which decides between groups that are alike."""
+        types = {group: self.config.node_types[group], **self.config.node_types}
+        self.config = replace(self.config, node_types=types)
+
     def waits_for_another(self, row: str) -> bool:
         """Whether the launch that is still to come for a row is of another request than the row's own."""
         instance = self.instance_of(row)
@@ -279,17 +314,17 @@ class World:
         return request
 
     def _change_max_workers(self, to: str) -> None:
-        types = {**self.config.node_types, WORKER: _workers(int(to), self.config.node_types[WORKER].min_workers)}
+        types = {**self.config.node_types, WORKER: replace(self.config.node_types[WORKER], max_workers=int(to))}
         self.config = replace(self.config, node_types=types)
 
     def _launch_instance(self, instance: str) -> None:
         self._take(instance, "a launch")
-        self.cloud.start(WORKER)
+        self.cloud.start(self.managed(instance).type)
 
     def _fail_launch(self, instance: str) -> None:
         request = self._take(instance, "a launch")
         self.orders[instance] = Order.FAILED, request
-        self.cloud.errors.append(LaunchNodeError(request, WORKER, 1))
+        self.cloud.errors.append(LaunchNodeError(request, self.managed(instance).type, 1))
 
     def _lose_order(self, instance: str) -> None:
         """Nothing comes, and nothing is said."""
@@ -302,9 +337,9 @@ class World:
 
     def _start_ray_late(self, instance: str) -> None:
         self._nodes += 1
-        cloud = self.managed(instance).cloud_instance
+        cloud, kind = self.managed(instance).cloud_instance, self.managed(instance).type
         one = {"CPU": 1.0}
-        self.gcs.nodes[f"n{self._nodes}"] = RayNode(f"n{self._nodes}", cloud, WORKER, total=one, available=one)
+        self.gcs.nodes[f"n{self._nodes}"] = RayNode(f"n{self._nodes}", cloud, kind, total=one, available=one)
 
     def _fail_install(self, instance: str) -> None:
         self._take(instance, "an installation")

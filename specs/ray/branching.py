@@ -8,7 +8,7 @@ from collections.abc import Hashable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import Final
 
-from specs.ray.binding import NEVER_S, PAUSE_MS, Ran, World, tries
+from specs.ray.binding import NEVER_S, PAUSE_MS, SECOND, Ran, World, tries
 from specs.ray.life_cycle import Status
 from specs.ray.state import Node, Order
 
@@ -34,16 +34,29 @@ class BranchingWorld(World):
         same.row = {**self.row, **row}
         return same
 
-    def loops(self) -> Iterator[tuple[BranchingWorld, Ran]]:
+    def loops(self, errors: bool) -> Iterator[tuple[BranchingWorld, Ran, bool]]:
         """Every loop that may come now, on a copy each: which idle nodes were idle for long, which instances have
-        booted where that matters, and, for each state, since when a row has to be in it to be stuck, as if the time out
-        had been set so."""
+        booted where that matters, which worker group is listed first, and, for each state, since when a row has
+        to be in it to be stuck, as if the time out had been set so. With ``errors`` each of them is also cut short
+        after every number of updates; the flag says which are."""
         idle = [row for instance, row in self.row.items() if self.shown_node(self.managed(instance)) is Node.IDLE]
-        for long, booted, stuck in itertools.product(subsets(idle), subsets(self._booting()), self._time_outs()):
-            world = self.copy()
-            for name in self._booting():
-                world.cloud.instances[name] = replace(world.cloud.instances[name], is_running=name in booted)
-            yield world, world.loop(stuck=stuck, idle=long)
+        groups = [name for name in self.config.node_types if name != "head"]
+        for choice in itertools.product(subsets(idle), subsets(self._booting()), self._time_outs(), groups):
+            world, ran = self._loop(*choice, None)
+            yield world, ran, False
+            made = world.autoscaler.manager.version - self.autoscaler.manager.version
+            for updates in range(made + 1) if errors else ():
+                yield *self._loop(*choice, updates), True
+
+    def _loop(
+        self, long: Sequence[str], booted: Sequence[str], stuck: Mapping[str, float], group: str, updates: int | None
+    ) -> tuple[BranchingWorld, Ran]:
+        world = self.copy()
+        for name in self._booting():
+            world.cloud.instances[name] = replace(world.cloud.instances[name], is_running=name in booted)
+        world.prefer(group)
+        world.cut_short(updates)
+        return world, world.loop(stuck=stuck, idle=long)
 
     def _booting(self) -> list[str]:
         """Instances of the cloud on which Ray is still to be installed."""
@@ -96,7 +109,13 @@ class BranchingWorld(World):
             asked, request = self.orders.get(each.id, (Order.NONE, ""))
             named = requests.index(each.launch_request) if waits else 0, requests.index(request) if request else 0
             rows.append((self.row[each.id], each.status, tries(each), since, asked, named, self.shown_node(each)))
-        return tuple(rows), self.pending, self.constraint, len(self.cloud.instances)
+        kinds = tuple(
+            each.type
+            for each in self.autoscaler.instances
+            if each.id not in self.row and each.history[0][1] == self.now_ms
+        )
+        errors = tuple(getattr(each, "type", "") for each in self.cloud.errors if SECOND in self.config.node_types)
+        return tuple(rows), kinds, errors, self.pending, self.constraint, len(self.cloud.instances)
 
 
 def subsets(things: Sequence[str]) -> list[tuple[str, ...]]:

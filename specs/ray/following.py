@@ -92,6 +92,7 @@ class Follower(SpecWalk):
         """The steps that a change of an instance is: the phases up to it, and it."""
         if change.source is None:
             free = [n for n in self.names if self.shown()[f"status[{n}]"] == Status.ABSENT.name]
+            free = [row for row in free if self.world.may_be(change.instance, row)]
             if not free:
                 raise NoRowLeft(f"{len(self.names)} rows are not enough")
             self.world.row[change.instance] = free[0]
@@ -117,7 +118,7 @@ class Follower(SpecWalk):
         if action == "allocated":  # another row's, in the spec: they change parts
             for other, row in rows.items():
                 alike = self.shown()[f"tries[{row}]"] == self.shown()[f"tries[{rows[instance]}]"]
-                if alike and self.is_enabled((action, (row,))):
+                if alike and self.world.may_be(instance, row) and self.is_enabled((action, (row,))):
                     self.world.exchange(other, instance)
                     return action, (row,)
         return None

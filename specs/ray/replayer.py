@@ -19,6 +19,7 @@ from typing import ClassVar, Final
 
 from model.language import Machine
 from model.trace import NamedState, Value
+from specs.ray.binding import scope_of
 from specs.ray.branching import BranchingWorld
 from specs.ray.life_cycle import COUNTED, Status
 from specs.ray.state import Loop, Node
@@ -39,11 +40,13 @@ _CHOSEN: Final[Mapping[str, Sequence[str]]] = {
 @dataclass(frozen=True)
 class Way:
     """A world after the loop that the spec is in. ``left``: what each instance still goes through in the loop, by the
-    spec's steps that are to come; ``error``: why the loop ends early then."""
+    spec's steps that are to come; ``error``: why the loop ends early then; ``is_cut``: by an error that was put in,
+    so the way serves for ``abort_loop`` and vouches for no other step."""
 
     world: BranchingWorld
     left: Mapping[str, tuple[Status, ...]] = field(default_factory=dict)
     error: str = ""
+    is_cut: bool = False
 
     def key(self) -> Hashable:
         """Equal for ways that nothing tells apart."""
@@ -51,6 +54,7 @@ class Way:
             self.world.key(),
             tuple(sorted((i, tuple(s.name for s in left)) for i, left in self.left.items())),
             self.error,
+            self.is_cut,
         )
 
     def shown(self, loop: Value) -> Mapping[str, Value]:
@@ -58,25 +62,27 @@ class Way:
         seen = self.world.observed({instance: len(left) for instance, left in self.left.items()})
         return seen | self.world.shown_orders() if loop == _REST else seen
 
-    def begun(self) -> Iterator[Way]:
+    def begun(self, errors: bool) -> Iterator[Way]:
         """Every loop that may come now."""
-        for world, ran in self.world.loops():
+        for world, ran, is_cut in self.world.loops(errors):
             left: dict[str, tuple[Status, ...]] = {}
             for change in ran.changes:
                 left[change.instance] = (*left.get(change.instance, ()), change.target)
-            yield Way(world, left, ran.error)
+            yield Way(world, left, ran.error, is_cut)
 
     def stepped(self, action: str, row: str) -> Iterator[Way]:
         """The ways in which the row's next change is ``action``."""
         for instance, left in self.left.items():
             mine = self.world.row.get(instance)
-            if action not in actions_for(self._status(instance), left[0]):
+            if action not in actions_for(self._status(instance), left[0]) or not self.world.may_be(instance, row):
                 continue
             if mine == row or mine is None:
-                yield Way(self.world.with_rows({instance: row}), self._without(instance), self.error)
+                yield Way(self.world.with_rows({instance: row}), self._without(instance), self.error, self.is_cut)
             elif action == "allocated":
                 other = self.world.instance_of(row)
-                yield Way(self.world.with_rows({instance: row, other: mine}), self._without(instance), self.error)
+                yield Way(
+                    self.world.with_rows({instance: row, other: mine}), self._without(instance), self.error, self.is_cut
+                )
 
     def has_other(self, actions: Sequence[str], row: str) -> bool:
         """Whether another row's next change may be one of ``actions``."""
@@ -87,6 +93,12 @@ class Way:
         """Whether the error of the row's launch was told of another's, and the row waits."""
         instance = self.world.instance_of(row)
         return instance in self.world.unheard and instance not in self.left
+
+    def fails_in_another_group(self, row: str) -> bool:
+        """Whether the loop has heard that the row's request has failed for another worker group."""
+        mine = self.world.managed(self.world.instance_of(row))
+        same = (e for e in self.world.instances.values() if e.launch_request == mine.launch_request)
+        return any(e.type != mine.type and self.world.status(e.id) is Status.ALLOCATION_FAILED for e in same)
 
     def has_ended(self, row: str = "") -> bool:
         """Whether an error ends the loop before it does anything more, or anything more with the row."""
@@ -120,9 +132,14 @@ class Way:
         phases = {phase_of(action) for action in actions_for(self._status(instance), self.left[instance][0])}
         return any(self._order(phase) > self._order(loop) for phase in phases)
 
-    def has_new(self) -> bool:
-        """Whether the loop still makes an instance."""
-        return any(self._status(instance) is None for instance in self.left)
+    def lacks_a_row(self, absent: Sequence[str]) -> bool:
+        """Whether the loop still makes an instance that none of the ``absent`` rows may be."""
+        new = (instance for instance in self.left if self._status(instance) is None)
+        return any(not any(self.world.may_be(instance, row) for row in absent) for instance in new)
+
+    def goes_on_in_another_group(self, row: str) -> bool:
+        """Whether the loop has made an instance, and still makes one of another worker group than the row's."""
+        return self.lacks_a_row([row]) and any(self.is_new(each) for each in self.world.row.values())
 
     def _status(self, instance: str) -> Status | None:
         return self.world.status(instance, len(self.left.get(instance, ())))
@@ -142,11 +159,17 @@ def _may_pack(shown: NamedState, row: str) -> bool:
     return bool(free) and bool(shown["pending"] or shown["constraint"])
 
 
+def _excuse_of_abort(made: Sequence[Way], differing: Sequence[str]) -> str:
+    if not made:
+        return "whole_updates"
+    return "errors_lost" if all(each.endswith("spec FAILED, Ray NONE") for each in differing) else ""
+
+
 Ways = tuple[Way, ...]
 
 
 class RayReplayer:
-    """Ray's autoscaler, making the runs of a machine with one worker group, whose loops are atomic."""
+    """Ray's autoscaler, making the runs of a machine whose loops are atomic."""
 
     code = "Ray"
     excuses: ClassVar[Mapping[str, str]] = {
@@ -160,6 +183,10 @@ class RayReplayer:
         "over_maximum": "of rows over the maximum those go first that Ray's order of termination names",
         "at_once": "with timers=free a row may be stuck in the very loop in which it has come to its state",
         "ends_early": "the program ends this loop by an error",
+        "one_group_first": "of worker groups that are alike, one decision fills one before it begins the other",
+        "last_error_only": "of the errors of one request about two worker groups 2.48 hears the last",
+        "whole_updates": "Ray changes rows in updates, in one order and each whole: no error ends a loop within one",
+        "errors_lost": "what was reported to a loop that ends early is lost with it, which is a finding",
     }
 
     def __init__(self, machine: Machine) -> None:
@@ -183,15 +210,19 @@ class RayReplayer:
                 why.extend(differing)
             else:
                 shown.append(way)
-        if not shown:
-            if reason := self._excuse(subject, call, before):
+        if all(way.is_cut for way in shown):
+            if call[0] == "abort_loop":
+                reason = _excuse_of_abort(made, why)
+            else:
+                reason = self._excuse(tuple(way for way in subject if not way.is_cut), call, before)
+            if reason:
                 return Excused(reason)
             raise Divergence("; ".join(dict.fromkeys(why)) or "no loop of Ray goes on like this")
         return tuple({way.key(): way for way in shown}.values())
 
     def _excuse(self, ways: Ways, call: Call, before: NamedState) -> str:
         """For which reason no way goes on with this step; empty if for none."""
-        absent = Status.ABSENT.name in before.values()
+        absent = [cell[7:-1] for cell, value in before.items() if value == Status.ABSENT.name]
         action = call[0]
         for reason, alike in _CHOSEN.items():
             if action in alike and any(way.has_other(alike, call[1][0]) for way in ways):
@@ -200,11 +231,16 @@ class RayReplayer:
             return "at_once"
         if action == "launch_failed" and any(way.is_unheard(call[1][0]) for way in ways):
             return "unheard_error"
+        if action == "queue_instance" and all(way.goes_on_in_another_group(call[1][0]) for way in ways):
+            return "one_group_first"
+        if action == "launch_failed" and not scope_of(self._machine).current:
+            if any(way.fails_in_another_group(call[1][0]) for way in ways):
+                return "last_error_only"
         if action == "terminate_idle" and _may_pack(before, call[1][0]):
             return "packing"
         if action == "next_phase" and before["loop"] == Loop.STUCK.name and any(way.is_late() for way in ways):
             return "older_first"
-        if action == "next_phase" and not absent and any(way.has_new() for way in ways):
+        if action == "next_phase" and any(way.lacks_a_row(absent) for way in ways):
             return "no_row"
         if before["loop"] != _REST and any(way.has_ended(*call[1]) for way in ways):
             return "ends_early"
@@ -214,9 +250,9 @@ class RayReplayer:
         action, arguments = call
         loop = Loop[str(before["loop"])]
         if action == "begin_loop":
-            return [each for way in ways for each in way.begun()], []
+            return [each for way in ways for each in way.begun(scope_of(self._machine).errors)], []
         if action == "abort_loop":
-            return [way for way in ways if way.error and not way.left], []
+            return [Way(way.world) for way in ways if way.error and not way.left], []
         if action == "next_phase":
             over = after["loop"] == _REST
             return [way for way in ways if way.leaves(loop) and not (over and (way.left or way.error))], []

@@ -43,10 +43,11 @@ from reference.schedulers.volcano import (
 from reference.schedulers.volcano.plugins.drf import Drf
 from reference.schedulers.volcano.plugins.plugin import Key
 from reference.schedulers.volcano.plugins.proportion import Proportion
+from specs.sessions import SessionFollower, SessionPoint, lead
 from specs.volcano import state as spec
 from specs.volcano.parameters import Edition as SpecEdition
 from specs.volcano.parameters import Layout, Scope, Sizes, scope
-from specs.walking import Call, Divergence, SpecWalk
+from specs.walking import Call, Divergence
 
 UNIT = 1000
 """Milli-cores in a unit of the spec."""
@@ -164,19 +165,13 @@ class SessionReader:
         return None
 
 
-class Follower(SpecWalk):
+class Follower(SessionFollower[Subject, Scheduler]):
     """The spec, walking along with a scheduler, whose observer it becomes."""
 
-    code = "reference"
-
     def __init__(self, machine: Machine, subject: Subject, scheduler: Scheduler) -> None:
-        super().__init__(machine)
-        self.subject, self.scheduler = subject, scheduler
-        self.taken: list[Call] = []
+        super().__init__(machine, subject, scheduler)
         self._places = {job_name(place): place for place in subject.jobs}
         self._reader = SessionReader(subject)
-        self._is_idle = False
-        scheduler.observer = self.step
 
     def follow(self, record: Record) -> None:
         """Take the action that an event outside a session is. Divergence if it is not enabled, or the states differ."""
@@ -211,11 +206,6 @@ class Follower(SpecWalk):
             self._take(call[0], *call[1])
         if step.kind is not StepKind.BIND_FAILED:  # its commit is under way
             self._compare(step)
-
-    def _take(self, action: str, *arguments: str) -> None:
-        call = (action, arguments)
-        self.fire(call)
-        self.taken.append(call)
 
     def _compare(self, what: Record | Step) -> None:
         """Of the cells that this scope of the spec has."""
@@ -282,18 +272,7 @@ class Chosen(Ties):
         return self.taken < len(self._turns) and self._turns[self.taken][part] == name
 
 
-@dataclass(frozen=True, slots=True)
-class Point:
-    """The scheduler at one point of a run. ``base``: as it was before the session that is open, or as it is;
-    ``session``: the calls since that one was opened; ``shows``: by the spec's cells."""
-
-    base: Scheduler
-    session: tuple[Call, ...]
-    shows: Mapping[str, Value]
-
-
-class _Reached(Exception):
-    """The session is where it was to be led; what it did is thrown away, and led there again for the next step."""
+Point = SessionPoint[Scheduler]
 
 
 class SpecReplayer:
@@ -365,32 +344,16 @@ class SpecReplayer:
         ties = Chosen([(q, n, j) for _, (q, n, j) in (call for call in session if call[0] == "pop_job")])
         scheduler.ties = ties
         reader = SessionReader(self.subject)
-        done = 0
-        shows: dict[str, Value] = {}
 
-        def watch(step: Step) -> None:
-            nonlocal done, shows
-            call = reader.read(step)
-            if call is None:
-                return
-            if call != session[done]:
-                raise Divergence(f"the reference goes on with {call[0]}({', '.join(call[1])})")
-            done += 1
-            ties.taken += call[0] == "pop_job"
+        def made(step: Step, done: int) -> int:
+            ties.taken += step.kind is StepKind.POP
             while done < len(session) and session[done][0] == "change_quota":
                 self._happen(scheduler, *session[done])
                 done += 1
-            if done == len(session):
-                shows = observed(self.subject, scheduler, reader.turn, is_over=True)
-                if call[0] != "close_session":
-                    raise _Reached
-            elif session[done][0] == "commit_fails":
+            if done < len(session) and session[done][0] == "commit_fails":
                 scheduler.failing_binds.add(step.task)
+            return done
 
-        scheduler.observer = watch
-        try:
-            scheduler.run_session()
-        except _Reached:
-            return Point(base, session, shows)
-        scheduler.observer, scheduler.ties = None, Ties()
-        return Point(scheduler, (), shows)
+        lead(scheduler, session, reader.read, made)
+        shows = observed(self.subject, scheduler, reader.turn, is_over=True)
+        return Point(base, session, shows) if scheduler.session else Point(scheduler, (), shows)

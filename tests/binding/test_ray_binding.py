@@ -27,6 +27,7 @@ SCOPES: dict[str, dict[str, Any]] = {
     "fast": {"upscaling_speed": 2, "instances": 6, "max_workers": 3, "jobs": 4},
     "any timers": {"timers": Timers.FREE, "vanish": False, "crash": False, "instances": 5},
     "request_resources": {"request_resources": 2, "instances": 5},
+    "two groups": {"types": 2, "instances": 6, "max_workers": 1},
     "seed, calm": SEED | {"vanish": False, "instances": 5, "min_workers": 1},
 }
 

@@ -38,6 +38,16 @@ def test_all_runs_through_two_loops_are_made(edition: Edition) -> None:
     assert done.pairs > 200
 
 
+TWO = {"types": 2, "max_workers": 1}
+
+
+@pytest.mark.parametrize("edition", BOTH)
+def test_loops_of_two_worker_groups_that_an_error_ends_are_made(edition: Edition) -> None:
+    done = replayed(build_spec("ray", {"edition": edition, "errors": True, **TWO}), 10)
+    assert set(done.excused) == {"whole_updates"}
+    assert done.made["abort_loop"] > 5 * done.excused["whole_updates"]
+
+
 FREE = {"timers": Timers.FREE, "kuberay": True, "late_start": True}
 ORDER = {"oldest_launch", "older_first"}
 SCOPES: dict[str, tuple[dict[str, Any], int, set[str]]] = {
@@ -46,8 +56,16 @@ SCOPES: dict[str, tuple[dict[str, Any], int, set[str]]] = {
     "needs": ({"request_resources": 1, "min_workers": 1}, 26, ORDER | {"no_row", "unheard_error"}),
     "drains": ({"drains": True, "vanish": False}, 28, ORDER | {"no_row", "unheard_error", "ends_early"}),
     "reconfigure": ({"reconfigure": True}, 24, {"no_row", "oldest_launch", "over_maximum", "ends_early"}),
+    "errors": ({"errors": True}, 23, ORDER | {"unheard_error", "no_row", "whole_updates", "errors_lost"}),
+    "two groups": (TWO, 28, {"no_row", "older_first"}),
+    "two of each": (TWO | {"instances": 4, "max_workers": 2}, 21, ORDER | {"one_group_first"}),
 }
 """Machine, depth, and what has to be excused there."""
+SEED_ONLY = {
+    "two groups": {"last_error_only"},
+    "two of each": {"last_error_only"},
+}
+"""What 2.48 needs beside that."""
 NEVER = {
     ("free", Edition.SEED): {"termination_timed_out"},
     ("drains", Edition.CURRENT): {"ray_stopping"},
@@ -60,7 +78,7 @@ loop where they would come; findings/ has those of today."""
 
 
 def test_each_excuse_is_needed_somewhere() -> None:
-    assert set().union(*(excused for _, _, excused in SCOPES.values())) == set(RayReplayer.excuses)
+    assert set().union(*(excused for _, _, excused in SCOPES.values()), *SEED_ONLY.values()) == set(RayReplayer.excuses)
 
 
 @pytest.mark.slow
@@ -69,7 +87,7 @@ def test_each_excuse_is_needed_somewhere() -> None:
 def test_all_runs_through_several_loops_are_made(name: str, edition: Edition) -> None:
     scope, depth, excused = SCOPES[name]
     done = replayed(build_spec("ray", {"edition": edition, **scope}), depth)
-    assert set(done.excused) == excused
+    assert set(done.excused) == excused | (SEED_ONLY.get(name, set()) if edition is Edition.SEED else set())
     assert done.never_made == NEVER.get((name, edition), set())
     assert done.pairs > 1_000
 
@@ -117,6 +135,12 @@ def test_a_mutant_of_the_spec_is_caught(name: str, told: str) -> None:
         replayed(mutant.make(), 20)
 
 
+def test_a_loop_that_is_cut_short_hides_no_mutant(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(step, "launch_limit", lambda *_: 2)
+    with pytest.raises(Divergence, match="no loop"):
+        replayed(build_spec("ray", {"kuberay": True, "errors": True}), 11)
+
+
 def test_a_world_that_the_reference_has_not_is_refused() -> None:
-    with pytest.raises(ValueError, match="types=1, split=false and late_launches=0"):
+    with pytest.raises(ValueError, match="split=false and late_launches=0"):
         replayed(build_spec("ray", {"split": True}), 1)

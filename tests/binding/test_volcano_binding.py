@@ -6,12 +6,10 @@ from __future__ import annotations
 import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
+from volcano_faults import FAULTS
 from volcano_walk import Parameters, Walk
 
-from reference.schedulers.volcano import Session, TaskStatus
-from reference.schedulers.volcano.plugins.drf import Drf
-from reference.schedulers.volcano.plugins.gang import Gang
-from reference.schedulers.volcano.plugins.proportion import Proportion
+from reference.schedulers.volcano import TaskStatus
 from specs.walking import Divergence
 
 EDITIONS = ("seed", "shipped", "current")
@@ -126,16 +124,7 @@ def test_a_fault_of_the_reference_diverges(
     fault: str, given_scope: Parameters, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """Each of these breaks one rule of the reference; the spec does not go along."""
-    if fault == "overused":
-        monkeypatch.setattr(Proportion, "overused", lambda self, queue: False)
-    elif fault == "namespaces":
-        monkeypatch.setattr(Session, "namespace_weight", lambda self, namespace: 1)
-    elif fault == "ready":
-        monkeypatch.setattr(Gang, "job_ready", lambda self, job: job.ready_task_num > 0)
-    elif fault == "shares":
-        monkeypatch.setattr(Drf, "_change", lambda self, task, sign: None)
-    else:
-        monkeypatch.setattr(Proportion, "_has_room", lambda self, queue, task: True)
+    monkeypatch.setattr(*FAULTS[fault])
     walk = Walk(given_scope)
     for move in walk.moves():
         walk.take(move)

@@ -6,12 +6,10 @@ from collections import Counter
 from dataclasses import replace
 
 import pytest
+from volcano_faults import FAULTS
 from volcano_walk import Parameters, machine_for
 
 from reference.schedulers.volcano import Session
-from reference.schedulers.volcano.plugins.drf import Drf
-from reference.schedulers.volcano.plugins.gang import Gang
-from reference.schedulers.volcano.plugins.proportion import Proportion
 from specs.replaying import Replayed, replay
 from specs.volcano.binding import SpecReplayer, subject_for
 from specs.volcano.mutants import MUTANTS
@@ -125,18 +123,7 @@ def test_a_step_that_the_reference_does_not_make_is_named_with_the_run_into_it()
 def test_a_fault_of_the_reference_is_found_by_runs_of_the_spec(
     fault: str, given: Parameters, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    if fault == "overused":
-        monkeypatch.setattr(Proportion, "overused", lambda self, queue: False)
-    elif fault == "namespaces":
-        monkeypatch.setattr(Session, "namespace_weight", lambda self, namespace: 1)
-    elif fault == "ready":
-        monkeypatch.setattr(Gang, "job_ready", lambda self, job: job.ready_task_num > 0)
-    elif fault == "shares":
-        monkeypatch.setattr(Drf, "_change", lambda self, task, sign: None)
-    elif fault == "allocatable":
-        monkeypatch.setattr(Proportion, "_has_room", lambda self, queue, task: True)
-    else:
-        monkeypatch.setattr(Session, "bind_fails", lambda self, operation: False)
+    monkeypatch.setattr(*FAULTS[fault])
     with pytest.raises(Divergence):
         replayed(given, 60)
 

@@ -37,6 +37,7 @@ SCOPES: list[dict[str, Any]] = [
     {"apps": 2, "max_apps": 1, "reals": 2},
     {"apps": 2, "user_limit": 3, "quota": 4, "size": 3, "nodes": 3, "capacity": 1, "app_removals": 1},
     {"apps": 3, "size": 2, "nodes": 2, "capacity": 3, "quota": 5, "reals": 3, "timers": Timers.FREE, "deletions": 1},
+    {"groups": 2, "size": 3, "reals": 2, "restarts": 1},
 ]
 
 

@@ -22,7 +22,7 @@ from specs.registry import mutants
 from specs.replaying import Replayed, replay
 from specs.walking import Divergence
 from specs.yunikorn import Edition
-from specs.yunikorn.current.replayer import FINDING, GIVEN_UP, ONE_EVENT, Replayer
+from specs.yunikorn.current.replayer import FINDING, FIRST_ASK, GIVEN_UP, ONE_EVENT, Replayer
 
 # A tracer would take more time here than the tests do; what they run is run by others too.
 pytestmark = pytest.mark.no_cover
@@ -57,6 +57,7 @@ def test_every_run_of_a_gang_of_one_is_made() -> None:
         "size=1 node_removals=1 app_removals=1 repaired=true",
         "real=2 capacity=4 async_asks=true",
         "size=5",
+        "groups=2 restarts=1",
     ],
 )
 def test_every_run_of_eight_steps_is_made(scope: str) -> None:
@@ -89,6 +90,8 @@ WHOLE = (
     "apps=2 size=1 queues=two_leaves quota=3 leaf_quota=2 max_apps=1",
     "split_timeout=true size=1",
     "restarts=1",
+    "restarts=1 repaired=true style=hard",
+    "groups=2",
     "apps=2 size=1 timers=off autoscaler=true",
 )
 
@@ -105,7 +108,7 @@ def test_every_run_to_its_end_is_made(scope: str) -> None:
     done = whole(scope)
     assert done.never_made <= set(Replayer.left_out)
     assert done.excused[ONE_EVENT] < 0.3 * done.made.total()
-    assert done.excused[FINDING] + done.excused[GIVEN_UP] < 0.05 * done.made.total()
+    assert done.excused[FINDING] + done.excused[GIVEN_UP] + done.excused[FIRST_ASK] < 0.05 * done.made.total()
 
 
 @pytest.mark.slow
@@ -146,6 +149,8 @@ FOUND = {
     "queue_keeps_placeholders": 7,
     "replacement_forgotten": 17,
     "parked_pod_forgotten": 16,
+    "no_counters_after_restart": 8,
+    "no_timer_after_restart": 8,
 }
 """Faults of what the core does, by the depth that is enough to find them."""
 AT_ONCE = [name for name, depth in FOUND.items() if depth < 9]

@@ -7,8 +7,8 @@ placeholders and where they are, marks and links, counters, timers, and what nod
 
 The core handles a removal in one event, the spec in up to four steps; the follower takes them together. Which of the
 placeholders that are alike the partition takes is its own business: they are told apart by name, as the spec's members
-are. Where the books of the code itself go wrong the reference does not follow (``is_followed``). Left out: restarts,
-several task groups, a second resource, and the autoscaler; and what only ``replayer.py`` has, where the spec goes
+are. Where the books of the code itself go wrong the reference does not follow (``is_followed``). Left out: a second
+resource and the autoscaler; and what only ``replayer.py`` has, where the spec goes
 first: removals of nodes, which the spec takes apart, and messages of single asks.
 """
 
@@ -37,12 +37,15 @@ from reference.schedulers.yunikorn.current import (
     ResultType,
     TerminationType,
 )
+from reference.schedulers.yunikorn.current.shim.restart import anew
 from specs.walking import Call, Divergence, SpecWalk
 from specs.yunikorn.current import state as spec
+from specs.yunikorn.current.groups import Group
 from specs.yunikorn.current.parameters import Style
 from specs.yunikorn.parameters import Queues
 
 GROUP = "members"
+"""The task group where there is only one: the spec has no name for it."""
 UNIT = "vcore"
 """What a unit of the spec is of, for the reference."""
 
@@ -72,6 +75,7 @@ class Sizes:
     """What the parameters of a machine say of applications and pods, with the machine's own names."""
 
     members: tuple[str, ...]
+    groups: tuple[str, ...]
     queues: tuple[str, ...]
     leaf: Mapping[str, str]
     placeholder: int
@@ -88,6 +92,7 @@ class Sizes:
         turns = len(queues) if Queues(p["queues"]) is Queues.TWO_LEAVES else 1
         return cls(
             machine.sorts[spec.Member].names,
+            machine.sorts[Group].names if p["groups"] > 1 else (GROUP,),
             queues,
             {a: queues[i % turns] for i, a in enumerate(machine.sorts[spec.App].names)},
             p["placeholder"],
@@ -96,6 +101,10 @@ class Sizes:
             p["async_asks"],
             p["repaired"],
         )
+
+    def group_of(self, member: str) -> str:
+        """Placeholders take turns."""
+        return self.groups[self.members.index(member) % len(self.groups)]
 
 
 def partition_for(machine: Machine) -> Partition:
@@ -165,7 +174,7 @@ class Subject:
             case "ask_for_real_pod":
                 self.reals += 1
                 size = Resources({UNIT: self.scope.real})
-                core.update_allocation(Allocation(f"{a}/real{self.reals}", a, size, "", GROUP))
+                core.update_allocation(Allocation(f"{a}/real{self.reals}", a, size, "", rest[0] if rest else GROUP))
             case "finish_pod":
                 reals = (r for r in self.applications[a].allocations.values() if not r.placeholder)
                 pod = next((r for r in reals if r.node == rest[0]), None)
@@ -180,6 +189,8 @@ class Subject:
                 _must(core.preempt(a, f"{a}/{rest[0]}"), f"{rest[0]} of {a} is no victim")
             case "remove_application":
                 core.remove_application(a)
+            case "restart":
+                self._restart(before)
             case "update_configuration":
                 self._raise_limits()
             case _ if (name.startswith("confirm_") and name != "confirm_again") or name == "ignore_confirmation":
@@ -191,7 +202,21 @@ class Subject:
 
     def _ask_for_placeholder(self, a: str, member: str) -> None:
         size = Resources({UNIT: self.scope.placeholder})
-        self.partition.update_allocation(Allocation(f"{a}/{member}", a, size, "", GROUP, True))
+        self.partition.update_allocation(Allocation(f"{a}/{member}", a, size, "", self.scope.group_of(member), True))
+
+    def _restart(self, before: NamedState) -> None:
+        """A new partition, which is told of the applications that live and of their pods that are bound, the oldest
+        first."""
+        old, self.partition = self.partition, anew(self.partition)
+        self.marks.clear()
+        for a, app in old.applications.items():
+            self.partition.add_application(self._application(a))
+            self.applications[a] = self.partition.applications[a]
+            for pod in sorted(app.allocations.values(), key=lambda pod: not pod.placeholder):
+                if not pod.placeholder or before[f"task[{pod.key.replace('/', ', ')}]"] == spec.Task.BOUND.name:
+                    self.partition.update_allocation(pod.message())
+        for node in old.nodes.index:
+            self.partition.drain_node(node, schedulable=True)
 
     def _raise_limits(self) -> None:
         """Every limit is one unit more."""
@@ -230,9 +255,10 @@ class Subject:
                     app.state is ApplicationState.COMPLETING and app.state_timer is not None
                 )
             seen[f"placeholder_timer[{a}]"] = (spec.Timer.OFF if app.placeholder_timer is None else spec.Timer.ON).name
-            seen[f"real_asks[{a}]"] = sum(not r.placeholder for r in app.waiting)
-            data = app.data_of(GROUP)
-            seen |= {f"count[{a}]": data.count, f"replaced[{a}]": data.replaced, f"timed_out[{a}]": data.timed_out}
+            for group in self.scope.groups:
+                of, data = f"[{a}]" if group == GROUP else f"[{a}, {group}]", app.data_of(group)
+                seen[f"real_asks{of}"] = sum(not r.placeholder and r.task_group == group for r in app.waiting)
+                seen |= {f"count{of}": data.count, f"replaced{of}": data.replaced, f"timed_out{of}": data.timed_out}
             for node in core.nodes.index:
                 reals = [r for r in app.allocations.values() if not r.placeholder]
                 seen[f"reals[{a}, {node}]"] = sum(r.node == node for r in reals)
@@ -327,7 +353,7 @@ def call_of(result: Result) -> Call:
         return ("replace_on_other_node", (a, member, request.link.node, result.node))
     if request.placeholder:
         return ("allocate_placeholder", (a, member, result.node))
-    return ("allocate_real", (a, result.node))
+    return ("allocate_real", (a, result.node, *({request.task_group} - {GROUP})))
 
 
 def _text(call: Call) -> str:

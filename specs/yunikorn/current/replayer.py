@@ -29,7 +29,7 @@ from reference.schedulers.yunikorn.current import (
 from specs.replaying import Excused
 from specs.walking import Call, Divergence
 from specs.yunikorn.current import state as spec
-from specs.yunikorn.current.binding import CYCLE, REMOVAL, UNIT, Subject, call_of
+from specs.yunikorn.current.binding import CYCLE, REMOVAL, UNIT, Sizes, Subject, call_of
 from specs.yunikorn.snapshot import Snapshot
 
 NODE: Final = ("remove_placeholder_of_node", "remove_real_pod_of_node", "unpark_real_pod_of_node", "node_removed")
@@ -42,6 +42,7 @@ FIXED: Final = frozenset(
 ONE_EVENT: Final = "removal in one event"
 GIVEN_UP: Final = "given up together"
 FINDING: Final = "wrong books"
+FIRST_ASK: Final = "oldest ask only"
 LEFT_OUT: Final = "left out"
 
 
@@ -74,9 +75,10 @@ class Replayer:
         ONE_EVENT: "the core handles the removal of a pod, or of a node, in one event, and nothing else meanwhile",
         GIVEN_UP: "one cycle gives up all placeholders that are too small, before it does anything else",
         FINDING: "the books of the code go wrong here, which is a finding; those of the reference do not",
-        LEFT_OUT: "the reference has no restart, no autoscaler, and no time between a timer and its handler",
+        FIRST_ASK: "the core tries another node only for the oldest real ask that has a placeholder",
+        LEFT_OUT: "the reference has no autoscaler, and no time between a timer and its handler",
     }
-    left_out: ClassVar[tuple[str, ...]] = ("restart", "tell_autoscaler", "placeholder_timer_expires")
+    left_out: ClassVar[tuple[str, ...]] = ("tell_autoscaler", "placeholder_timer_expires")
 
     def __init__(self, machine: Machine) -> None:
         self.machine = machine
@@ -167,7 +169,7 @@ def _taken(on_it: list[Request], step: Call, earlier: tuple[Call, ...]) -> Reque
 def _cycle(made: Subject, call: Call) -> Made | Excused:
     """One cycle, in which predicates let through what ``call`` chooses."""
     partition = made.partition
-    _lets_through(partition, call)
+    _lets_through(partition, made.scope, call)
     result = partition.schedule()
     partition.predicates = None
     cancelled = frozenset(made.listen())
@@ -177,6 +179,8 @@ def _cycle(made: Subject, call: Call) -> Made | Excused:
         return Made(made, given_up=cancelled - {(call[1][0], call[1][1])})
     if cancelled:
         return Excused(GIVEN_UP)
+    if result is None and call[0] == "replace_on_other_node" and _other_group_is_first(made, *call[1][:2]):
+        return Excused(FIRST_ASK)
     if result is None:
         raise Divergence("the core finds nothing to do")
     found = call_of(result)
@@ -185,12 +189,23 @@ def _cycle(made: Subject, call: Call) -> Made | Excused:
     return Made(made)
 
 
-def _lets_through(partition: Partition, call: Call) -> None:
+def _other_group_is_first(made: Subject, a: str, member: str) -> bool:
+    app = made.applications[a]
+    free = {each.task_group for each in app.placeholders() if not (each.released or each.preempted)}
+    asking = [each.task_group for each in app.waiting if not each.placeholder and each.task_group in free]
+    group = made.scope.group_of(member)
+    return group in asking and asking[0] != group
+
+
+def _lets_through(partition: Partition, scope: Sizes, call: Call) -> None:
     name, (a, *rest) = call
-    node = rest[-1]
+    node = rest[0] if name == "allocate_real" else rest[-1]
+    groups = [scope.group_of(rest[0])] if name != "allocate_real" else rest[1:] or scope.groups
 
     def chosen(request: Request, where: str) -> bool:
         if name == "cancel_smaller_placeholder" or request.application != a or where != node:
+            return False
+        if request.task_group not in groups:
             return False
         return request.key == f"{a}/{rest[0]}" if name == "allocate_placeholder" else not request.placeholder
 
@@ -216,6 +231,7 @@ def fingerprint(subject: Subject) -> Hashable:
             app.state_timer is None,
             app.placeholder_timer is None,
             app.given_up,
+            tuple(each.task_group for each in app.waiting if not each.placeholder),
             tuple(sorted((group, d.count, d.timed_out, d.replaced) for group, d in app.placeholder_data.items())),
             tuple(sorted(map(_request, app.requests.values()))),
             tuple(sorted(map(_request, app.allocations.values()))),
@@ -231,7 +247,7 @@ def _request(request: Request) -> tuple[object, ...]:
     """A request; a real pod has no name."""
     link = request.link
     return (
-        request.key if request.placeholder else "",
+        request.key if request.placeholder else request.task_group,
         request.node,
         request.allocated,
         request.released,

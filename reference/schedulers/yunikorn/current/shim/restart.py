@@ -21,20 +21,12 @@ def restart(old: Shim) -> Shim:
     The time that placeholders had is not given again: it counts from the first pod of the application.
     """
     pods = sorted(old.pods.there.values(), key=lambda task: task.created)
-    before = old.partition
-    from_nodes = before.options.root_maximum_from_nodes
-    configs = [replace(q.config, maximum=None) if from_nodes and q.name == ROOT else q.config
-               for q in before.queues.values()]  # fmt: skip
-    partition = Partition(configs, before.options)
-    partition.now, partition.predicates = before.now, before.predicates
-    cordoned = set(before.nodes.cordoned)
-    for i in before.nodes.index.values():
-        partition.add_node(replace(before.nodes.nodes[i], schedulable=False))
+    partition, cordoned = anew(old.partition), old.partition.nodes.cordoned
     shim = Shim(partition, old.pods)
     for task in pods:
         app = old.applications[task.application]
         if app.id not in shim.applications:
-            shim.add_application(_anew(app, task.created))
+            shim.add_application(_application(app, task.created))
     shim.schedule()
     shim.hear()
     shim.settle()
@@ -50,5 +42,17 @@ def restart(old: Shim) -> Shim:
     return shim
 
 
-def _anew(app: ShimApplication, created: int) -> ShimApplication:
+def anew(before: Partition) -> Partition:
+    """A partition with the same configuration and nodes, which are drained, and no application."""
+    from_nodes = before.options.root_maximum_from_nodes
+    configs = [replace(q.config, maximum=None) if from_nodes and q.name == ROOT else q.config
+               for q in before.queues.values()]  # fmt: skip
+    partition = Partition(configs, before.options)
+    partition.now, partition.predicates = before.now, before.predicates
+    for i in before.nodes.index.values():
+        partition.add_node(replace(before.nodes.nodes[i], schedulable=False))
+    return partition
+
+
+def _application(app: ShimApplication, created: int) -> ShimApplication:
     return ShimApplication(app.id, app.queue, app.task_groups, app.style, app.timeout_ms, app.user, app.groups, created)
