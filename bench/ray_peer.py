@@ -1,6 +1,6 @@
 """The scheduler of an installed Ray, one problem a line: reads the JSON that ``gangproof schedule --policy ray``
 reads from standard input, and prints its answer with ``ray_version`` and ``seconds``, or ``error`` where it ends in
-an exception.
+an exception. For a problem with ``snapshot`` it prints what the GCS would report of it, in protobuf's JSON.
 
 It runs in an environment of its own, which ``make peer-ray`` makes; nothing of the project is imported.
 """
@@ -14,6 +14,7 @@ import time
 from typing import Any
 
 import ray
+from google.protobuf.json_format import MessageToDict
 from ray.autoscaler.v2 import scheduler
 from ray.autoscaler.v2.instance_manager.config import NodeTypeConfig
 from ray.autoscaler.v2.schema import AutoscalerInstance
@@ -137,9 +138,25 @@ class Watched(scheduler.ResourceDemandScheduler.ScheduleContext):
         Watched.last = self
 
 
+def snapshot(request: scheduler.SchedulingRequest, camel: bool) -> Json:
+    """The nodes and the demand of a question as a ClusterResourceState."""
+    state = pb.ClusterResourceState(
+        pending_resource_requests=request.resource_requests,
+        pending_gang_resource_requests=request.gang_resource_requests,
+        cluster_resource_constraints=request.cluster_resource_constraints,
+    )
+    for each in request.current_instances:
+        if each.ray_node is not None:
+            each.ray_node.instance_id = each.cloud_instance_id
+            state.node_states.append(each.ray_node)
+    return MessageToDict(state, preserving_proto_field_name=not camel)
+
+
 def answer(given: Json) -> Json:
     """Ray's answer to one problem."""
     request = scheduling_request(given)
+    if "snapshot" in given:
+        return {"ray_version": ray.__version__, "snapshot": snapshot(request, given["snapshot"] == "camel")}
     scheduler.AUTOSCALER_CONSERVE_GPU_NODES = int(given.get("conserve_gpu_nodes", True))
     started = time.perf_counter()
     reply = scheduler.ResourceDemandScheduler().schedule(request)

@@ -17,7 +17,7 @@ from reference.manifests.neighbours import selected_keys
 from reference.manifests.nodes import read_node
 from reference.manifests.notices import Notices
 from reference.manifests.objects import Object
-from reference.manifests.openb import Table, recognise
+from reference.manifests.openb import NODE_COLUMNS, POD_COLUMNS, Table, recognise
 from reference.manifests.pods import TEMPLATES, Pod, read_pod, read_template
 from reference.manifests.queue_source import carried_config
 from reference.manifests.volcano_queues import namespace_weight
@@ -43,6 +43,7 @@ KINDS: Final[dict[str, tuple[str, ...]]] = {
 }
 """Kinds that systems with gangs have, and the API groups in which they are read."""
 VOLCANO_JOB: Final = ("batch.volcano.sh", "Job")
+_SPELLINGS: Final = {kind.lower(): kind for kind in (*KINDS, *TEMPLATES, "Node", "Pod", "ConfigMap", "List")}
 
 
 @dataclass(slots=True)
@@ -76,7 +77,9 @@ class Collection:
                 if table is not None:
                     self.tables.append(table)
                 elif is_named:
-                    raise ManifestError("other columns", "the columns of openb's node list or pod list", file, 1)
+                    columns = f"{', '.join(NODE_COLUMNS)}; or {', '.join(POD_COLUMNS)}"
+                    expected = f"the columns of openb's node list or pod list in the first line: {columns}"
+                    raise ManifestError("other columns", expected, file, 1)
                 else:
                     self.notices.add_general("not an openb node list or pod list: passed over", file)
             case "json":
@@ -165,6 +168,9 @@ class Collection:
 
 def _objects(root: Field, kind: str, version: str, depth: int = 0) -> Iterator[tuple[Field, str, str]]:
     """The objects in a list (``List``, ``PodList``), or the one object, with kind and API version."""
+    meant = _SPELLINGS.get(kind.strip(" .").lower(), kind)
+    if meant != kind:  # the API server refuses it; passed over, it would leave the answer a node or a pod short
+        raise (root.get("kind") or root).error(repr(meant))
     if not kind.endswith("List") or "items" not in root.mapping() or depth > _NESTED_LISTS:
         yield root, kind, version
         return

@@ -13,7 +13,6 @@ gangs by a seeded draw, in order of creation; their sizes are drawn as those of 
 
 from __future__ import annotations
 
-import csv
 import random
 from collections.abc import Iterator
 from dataclasses import dataclass
@@ -22,8 +21,9 @@ from typing import Final
 from reference.cluster.gang import Application, TaskGroup
 from reference.cluster.node import Constraints, Node, Operator, Requirement
 from reference.cluster.resources import MEMORY, VCORE, Resources
-from reference.manifests.document import Field, ManifestError, row_field
+from reference.manifests.document import Field, ManifestError
 from reference.manifests.notices import Notices
+from reference.manifests.tables import header, rows, whole_number
 
 NODE_COLUMNS: Final = ("sn", "cpu_milli", "memory_mib", "gpu", "model")
 POD_COLUMNS: Final = ("name", "cpu_milli", "memory_mib", "num_gpu", "gpu_milli", "gpu_spec", "creation_time")
@@ -36,6 +36,7 @@ stanford-futuredata/gavel, traces philly_vc_0e4a51 and philly_vc_ee9e8c). Gang s
 LEAST_WORTH: Final = 3
 """A gang is worth 3 to 5 for each member and GPU: near enough to each other that a full cluster leaves weight out."""
 
+_KNOWN: Final = (*NODE_COLUMNS, *POD_COLUMNS, "deletion_time", "scheduled_time")
 _MIB: Final = 2**20
 _MOST: Final = 10**12
 
@@ -60,9 +61,9 @@ class PodClass:
 
 def recognise(file: str, text: str, is_named: bool) -> Table | None:
     """The table in ``text``, or None where its header is not one of openb's."""
-    header = next(_records(file, text.partition("\n")[0]), (0, []))[1]
+    names = header(file, text, _KNOWN)
     for columns in (NODE_COLUMNS, POD_COLUMNS):
-        if set(columns) <= set(header):
+        if set(columns) <= set(names):
             return Table(file, text, columns is NODE_COLUMNS, is_named)
     return None
 
@@ -200,41 +201,17 @@ def _constraints(pods: PodClass) -> Constraints:
     return Constraints(affinity_terms=((Requirement(MODEL_LABEL, Operator.IN, pods.models),),))
 
 
-def records(file: str, text: str) -> Iterator[tuple[int, list[str]]]:
-    """The lines of a CSV text, with their numbers. Raises ManifestError."""
-    return _records(file, text)
-
-
 def _number(row: Field, column: str) -> int:
     cell = row.need(column, "a number")
-    text = cell.string()
-    if not (text.isascii() and text.isdigit() and len(text) < 15 and int(text) <= _MOST):
+    number = whole_number(cell.string())
+    if number is None or number > _MOST:
         raise cell.error("a whole number, 0 or more")
-    return int(text)
+    return number
 
 
 def _rows(table: Table, columns: tuple[str, ...]) -> Iterator[Field]:
-    records = _records(table.file, table.text)
-    header = next(records)[1]
+    names = header(table.file, table.text, _KNOWN)
     for column in columns:
-        if header.count(column) > 1:
+        if names.count(column) > 1:
             raise ManifestError(f"the column {column!r} twice", "each column once", table.file, 1)
-    for line, cells in records:
-        if not cells:
-            continue
-        if len(cells) != len(header):
-            expected = f"{len(header)} values, one for each column"
-            raise ManifestError(f"{len(cells)} values", expected, table.file, line)
-        yield row_field(table.file, line, dict(zip(header, cells, strict=True)))
-
-
-def _records(file: str, text: str) -> Iterator[tuple[int, list[str]]]:
-    reader = csv.reader(text.removesuffix("\n").split("\n"), strict=True)
-    while True:
-        try:
-            cells = next(reader)
-        except StopIteration:
-            return
-        except csv.Error as error:
-            raise ManifestError(f"bad CSV ({error})", "well-formed CSV", file, reader.line_num) from None
-        yield reader.line_num, [cell.strip() for cell in cells]
+    return rows(table.file, table.text, names)

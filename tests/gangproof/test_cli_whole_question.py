@@ -30,3 +30,30 @@ def test_an_example_of_its_system_is_answered_whole(
 def test_yunikorn_says_what_it_does_not_know(capsys: pytest.CaptureFixture[str]) -> None:
     run(["schedule", str(EXAMPLES / "podgroup-topology"), "--policy", "yunikorn", "--json"])
     assert "yunikorn does not know required topology" in capsys.readouterr().err
+
+
+@pytest.mark.parametrize(
+    ("policy", "option"),
+    [("yunikorn-current", "node_order=binpacking"), ("kubernetes", "scoring_strategy=MostAllocated")],
+)
+def test_an_option_reaches_the_policy(policy: str, option: str, capsys: pytest.CaptureFixture[str]) -> None:
+    used = []
+    for more in ([], ["--option", option]):
+        assert run(["schedule", str(EXAMPLES / "spark-gangs"), "--policy", policy, "--json", *more]) == 0
+        used.append(len({each["node"] for each in json.loads(capsys.readouterr().out)["placements"]}))
+    assert used[1] < used[0]
+
+
+@pytest.mark.parametrize(
+    ("policy", "option", "told"),
+    [
+        ("volcano", "index", "NAME=VALUE"),
+        ("volcano", "cluster=1", "NAME=VALUE"),
+        ("volcano", "index=1", "true or false"),
+        ("volcano", "cache=false", "predicate_error_cache"),
+        ("ray", "index=true", "no options"),
+    ],
+)
+def test_a_bad_option_is_refused(policy: str, option: str, told: str, capsys: pytest.CaptureFixture[str]) -> None:
+    assert run(["schedule", str(EXAMPLES / "spark-gangs"), "--policy", policy, "--option", option]) == 2
+    assert told in capsys.readouterr().err

@@ -330,3 +330,15 @@ def test_a_bad_pod_is_refused(change: dict[str, Any], where: str, refuse: Refuse
 def test_no_application(refuse: Refuse, load_objects: Load) -> None:
     assert "found no waiting application" in str(refuse(node()))
     assert load_objects(node(), require_applications=False).cluster.applications == ()
+
+
+def test_a_gang_has_the_priority_of_its_first_pod(load_objects: Load) -> None:
+    high = {"apiVersion": "scheduling.k8s.io/v1", "kind": "PriorityClass", "metadata": {"name": "high"}, "value": 9}
+    pods = (gang("a"), gang("b", priorityClassName="high"), pod("p", "c", priority=3))
+    assert [app.priority for app in load_objects(node(), high, *pods).cluster.applications] == [0, 9, 3]
+
+
+@pytest.mark.parametrize("kind", ["pod", "POD", " Pod "])
+def test_a_kind_that_is_misspelt_is_not_passed_over(load_objects: Load, kind: str) -> None:
+    with pytest.raises(ManifestError, match="expected 'Pod'"):
+        load_objects(node(), gang("a"), gang("b") | {"kind": kind})

@@ -180,3 +180,26 @@ def test_the_real_trace(large_data: Path) -> None:
     terms = {t for a in spec.applications for g in a.task_groups for t in g.constraints.affinity_terms}
     assert {value for [requirement] in terms for value in requirement.values} <= models
     assert sum(a.members for a in spec.applications if a.task_groups[0].constraints.affinity_terms) == 8152 - 5764
+
+
+SAVED: dict[str, Callable[[str], str]] = {
+    "semicolons": lambda text: text.replace(",", ";"),
+    "tabs": lambda text: text.replace(",", "\t"),
+    "a line that names the delimiter": lambda text: "sep=;\n" + text.replace(",", ";"),
+    "carriage returns": lambda text: text.replace("\n", "\r"),
+    "empty rows": lambda text: f"\n{text},,,,\n  \n",
+    "capitals": lambda text: text.replace("cpu_milli", "CPU_Milli"),
+    "by pandas": lambda text: text.replace("000,1", "000.0,1"),
+}
+
+
+@pytest.mark.parametrize("how", SAVED)
+def test_a_table_is_the_same_however_it_was_saved(write: Write, how: str) -> None:
+    plain = load([write("nodes.csv", NODES), write("pods.csv", PODS)]).cluster
+    assert load([write("n.csv", SAVED[how](NODES)), write("p.csv", SAVED[how](PODS))]).cluster == plain
+
+
+@pytest.mark.parametrize(("row", "told"), [("Total,192000,656384,10,", "totals"), ("n,64.000,1,0,", "whole number")])
+def test_a_row_that_may_mean_something_else_is_refused(write: Write, row: str, told: str) -> None:
+    with pytest.raises(ManifestError, match=f"nodes.csv:5.*{told}"):
+        load([write("nodes.csv", NODES + row), write("pods.csv", PODS)])

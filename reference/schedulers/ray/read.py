@@ -35,6 +35,7 @@ from reference.manifests.quantity import INT64_MAX
 from reference.manifests.queue_parts import only_keys
 from reference.schedulers.ray.arithmetic import DOUBLES, Amount, Arithmetic
 from reference.schedulers.ray.cluster_files import RayNodes, read_files
+from reference.schedulers.ray.gcs_snapshot import is_snapshot, read_snapshot
 from reference.schedulers.ray.request import (
     Counted,
     GangResourceRequest,
@@ -68,17 +69,20 @@ def load_files(
     paths: Sequence[Path | str], arithmetic: Arithmetic = DOUBLES
 ) -> tuple[SchedulingRequest, tuple[InputWarning, ...]]:
     """The request in some files, and what was not looked at in them: the JSON as above or, in its place or beside it, a
-    RayCluster or cluster YAML with the node types (``cluster_files``). Raises ManifestError."""
+    RayCluster or cluster YAML with the node types (``cluster_files``). Beside one of these, a snapshot of the GCS may
+    stand for the JSON (``gcs_snapshot``). Raises ManifestError."""
     files = read_files(paths, arithmetic)
     if files.cluster is None and files.request is None:
         raise ManifestError(
             "neither a cluster nor a request", "a RayCluster, a cluster YAML or a request", str(paths[0])
         )
-    root = files.request
-    if root is None:
-        assert files.cluster is not None
-        root = Field(files.cluster.source.document, (), {})
-    return Reader(arithmetic, files.cluster).problem(root), files.warnings
+    root, reader = files.request, Reader(arithmetic, files.cluster)
+    if root is not None and not is_snapshot(root):
+        return reader.problem(root), files.warnings
+    if files.cluster is None:
+        raise ManifestError("a snapshot of the GCS alone", "a RayCluster or cluster YAML beside it", str(paths[0]))
+    configured = reader.problem(Field(files.cluster.source.document, (), {}))
+    return configured if root is None else read_snapshot(root, configured, reader.bundle), files.warnings
 
 
 def read_problem(root: Field, arithmetic: Arithmetic = DOUBLES) -> SchedulingRequest:

@@ -63,7 +63,7 @@ def _read(file: str, text: str, cluster: Cluster, steps_per_second: int) -> Trac
     table = recognise(file, text, True)
     if table is not None and not table.is_nodes:
         return Trace(*read_openb(table, cluster))
-    if is_table(text):
+    if is_table(file, text):
         workload, rows = read_table(file, text, cluster)
         return Trace(workload, rows=rows)
     expected = "a trace: Gavel's four columns, openb's pod list, or CSV or JSON as docs/simulation.md has it"

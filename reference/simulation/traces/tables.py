@@ -9,13 +9,13 @@ Our own: a line for each job, with the columns ``name, arrival_ms, duration_ms``
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterator
 
-from reference.cluster import Application, Cluster, Resources, TaskGroup
+from reference.cluster import MEMORY, VCORE, Application, Cluster, Resources, TaskGroup
 from reference.errors import InputWarning
-from reference.manifests.document import Field, ManifestError, row_field
-from reference.manifests.openb import Table, read_timed_pods, records
+from reference.manifests import tables
+from reference.manifests.document import Field, ManifestError
+from reference.manifests.openb import Table, read_timed_pods
 from reference.manifests.quantity import INT64_MAX
 from reference.simulation.clock import MS_PER_SECOND
 from reference.simulation.traces.queues import dealt
@@ -42,10 +42,9 @@ def read_openb(table: Table, cluster: Cluster) -> tuple[Workload, tuple[InputWar
     return Workload(jobs), (InputWarning(text, table.file),) if never else ()
 
 
-def is_table(text: str) -> bool:
+def is_table(file: str, text: str) -> bool:
     """Whether the first line is the head of a CSV of our own."""
-    head = text.partition("\n")[0]
-    return set(NEEDED) <= {cell.strip() for cell in head.split(",")}
+    return set(NEEDED) <= set(tables.header(file, text, NEEDED))
 
 
 def read_table(file: str, text: str, cluster: Cluster) -> tuple[Workload, tuple[Field, ...]]:
@@ -68,20 +67,15 @@ def _whole(row: Field, column: str, least: int, default: int | None = None) -> i
     text = row.string_map().get(column, "")
     if not text and default is not None:
         return default
-    if not re.fullmatch(r"[0-9]{1,19}", text) or not least <= int(text) <= INT64_MAX:
+    number = tables.whole_number(text)
+    if number is None or not least <= number <= INT64_MAX:
         raise row.child(column, text).error(f"a whole number, {least} or more")
-    return int(text)
+    return number
 
 
 def _rows(file: str, text: str) -> Iterator[Field]:
-    lines = records(file, text)
-    header = next(lines)[1]
+    header = tables.header(file, text, (*NEEDED, *OPTIONAL, VCORE, MEMORY))
     for column in header:
         if not column or header.count(column) > 1:
             raise ManifestError(f"the column {column!r}", "columns with a name each, each once", file, 1)
-    for line, cells in lines:
-        if not cells:
-            continue
-        if len(cells) != len(header):
-            raise ManifestError(f"{len(cells)} values", f"{len(header)} values, one for each column", file, line)
-        yield row_field(file, line, dict(zip(header, cells, strict=True)))
+    return tables.rows(file, text, header)

@@ -20,7 +20,7 @@ from hypothesis import strategies as st
 from gangproof.cli import run
 from reference.errors import InputError
 from reference.manifests import ManifestError
-from reference.schedulers.ray import NodeKind, SchedulingRequest, load_files, schedule
+from reference.schedulers.ray import NodeKind, SchedulingRequest, load_files, reply_json, schedule
 from reference.schedulers.ray.cluster_files import HEAD, read_files
 
 EXAMPLE = Path(__file__).parents[3] / "examples" / "raycluster"
@@ -227,3 +227,30 @@ def test_of_several_kinds_of_gpu_the_first_counts(tmp_path: Path, resources: str
     assert found.cluster.node_types[HEAD].resources == {"GPU": gpus}
     told = [f"{passed_over} is passed over" in str(each) for each in found.warnings if "kind of GPU" in str(each)]
     assert told == [True] * bool(passed_over)
+
+
+GCS_HEAD = {"status": "RUNNING", "rayNodeTypeName": "head", "totalResources": {"CPU": 4, "node:__internal_head__": 1}}
+
+
+def test_a_snapshot_of_the_gcs_gives_nodes_and_demand(tmp_path: Path) -> None:
+    bundles = [{"resourcesBundle": {"CPU": 3}, "placementConstraints": [{"antiAffinity": {"labelName": "_PG_4f"}}]}] * 2
+    group = {"details": "4f:STRICT_SPREAD|PENDING", "bundleSelectors": [{"resourceRequests": bundles}]}
+    request = read(
+        tmp_path, LAUNCHER, {"nodeStates": [GCS_HEAD, {"status": "DEAD"}], "pendingGangResourceRequests": [group]}
+    )
+    assert [each.kind for each in request.instances] == [NodeKind.HEAD]
+    assert reply_json(schedule(request))["to_launch"] == {"small": 1, "big": 2}
+
+
+@pytest.mark.parametrize(
+    ("snapshot", "told"),
+    [
+        ({"nodeStates": [GCS_HEAD, GCS_HEAD]}, "one head"),
+        ({"nodeStates": [GCS_HEAD | {"rayNodeTypeName": "gone"}]}, "a node type of the cluster"),
+        ({"nodeStates": [GCS_HEAD | {"idleDurationMs": "long"}]}, "idleDurationMs"),
+        ({"pendingGangResourceRequests": [{"details": "4f"}]}, "id and strategy"),
+    ],
+)
+def test_a_bad_snapshot_is_refused(tmp_path: Path, snapshot: dict[str, Any], told: str) -> None:
+    with pytest.raises(ManifestError, match=told):
+        read(tmp_path, LAUNCHER, snapshot)

@@ -10,15 +10,18 @@ from __future__ import annotations
 import json
 from collections import Counter
 from collections.abc import Callable
+from dataclasses import replace
 from typing import Any
 
 import pytest
 from hypothesis import HealthCheck, Phase, given, settings
-from ray_answers import FILES, answer, comparable, scenarios
+from ray_answers import FILES, answer, comparable, read, scenarios
 
 from reference.manifests.document import json_field
-from reference.schedulers.ray import Edition
+from reference.schedulers.ray import DOUBLES, Edition, NodeKind
 from reference.schedulers.ray.features import FEATURES, deciding
+from reference.schedulers.ray.gcs_snapshot import read_snapshot
+from reference.schedulers.ray.read import Reader
 from reference.schedulers.ray.script import play
 from reference.schedulers.ray.script_strategies import scripts
 from reference.schedulers.ray.strategies import problems
@@ -40,7 +43,8 @@ def drawn(count: int, edition: Edition, decimals: bool) -> list[Json]:
     if edition is Edition.SEED:
         for problem in made:
             for each in problem["instances"]:
-                each["status"] = each["status"].replace("ALLOCATION_TIMEOUT", "TERMINATED")
+                if each.get("status") == "ALLOCATION_TIMEOUT":
+                    each["status"] = "TERMINATED"
     return made
 
 
@@ -125,3 +129,19 @@ def test_ten_thousand_problems_of_which_each_feature_decides_500(ask_ray: Ask) -
 @pytest.mark.parametrize("decimals", [False, True])
 def test_many_random_problems_of_the_older_release(ask_ray: Ask, decimals: bool) -> None:
     compare(ask_ray, Edition.SEED, drawn(2500, Edition.SEED, decimals))
+
+
+def test_a_snapshot_that_ray_has_written_is_read_as_the_problem(ask_ray: Ask) -> None:
+    questions = drawn(40, Edition.CURRENT, decimals=True)
+    for each in questions:
+        each["instances"] = [
+            i
+            for i in each["instances"]
+            if i.get("status", "RAY_RUNNING") == "RAY_RUNNING" and i["type"] in each["node_types"]
+        ]
+    asked = [each | {"snapshot": ("camel", "snake")[number % 2]} for number, each in enumerate(questions)]
+    for problem, theirs in zip(map(read, questions), ask_ray("2.60", "ray_peer.py", asked), strict=True):
+        empty = replace(problem, instances=(), requests=(), gangs=(), constraints=())
+        found = read_snapshot(json_field(json.dumps(theirs["snapshot"]), "gcs.json"), empty, Reader(DOUBLES).bundle)
+        nodes = tuple(replace(each, kind=NodeKind.WORKER, launch_config_hash="") for each in problem.instances)
+        assert found == replace(problem, instances=nodes)

@@ -1,0 +1,141 @@
+"""Nodes and demand of a running Ray: the GCS's ClusterResourceState (autoscaler.proto) in protobuf's JSON.
+
+Fields may have their own names or protobuf's camel case. What is at its default is absent, and numbers of 64 bits are
+text. The GCS does not know instances on which Ray has not started, so launches that are under way are not in it.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable, Iterator
+from dataclasses import replace
+from typing import Final
+
+from reference.manifests.document import Field
+from reference.manifests.quantity import INT64_MAX
+from reference.schedulers.ray.arithmetic import Amount
+from reference.schedulers.ray.instance_manager.observed import HEAD_RESOURCE, RayNodeStatus
+from reference.schedulers.ray.request import (
+    Counted,
+    GangResourceRequest,
+    Instance,
+    LabelConstraint,
+    NodeKind,
+    Operator,
+    ResourceRequest,
+    SchedulingRequest,
+    Strategy,
+)
+
+Bundle = tuple[tuple[str, Amount], ...]
+ReadBundle = Callable[[Field], Bundle]
+_EMPTY: Final[Bundle] = ()
+_PARTS: Final = (
+    "node_states",
+    "pending_resource_requests",
+    "pending_gang_resource_requests",
+    "cluster_resource_constraints",
+)
+_OPERATORS: Final = {"LABEL_OPERATOR_IN": Operator.IN, "LABEL_OPERATOR_NOT_IN": Operator.NOT_IN}
+_MOST: Final = 1_000_000
+
+
+def is_snapshot(root: Field) -> bool:
+    """Whether the document is one."""
+    return any(_get(root, part) is not None for part in _PARTS)
+
+
+def read_snapshot(root: Field, configured: SchedulingRequest, bundle: ReadBundle) -> SchedulingRequest:
+    """``configured`` with the nodes that are up and the demand of the snapshot. Raises ManifestError."""
+    nodes, requests, gangs, constraints = (_list(root, part) for part in _PARTS)
+    return replace(
+        configured,
+        instances=tuple(_instances(nodes, configured, bundle)),
+        requests=tuple(_counted(each, bundle) for each in requests),
+        gangs=tuple(_gang(each, bundle) for each in gangs),
+        constraints=tuple(_counted(each, bundle) for one in constraints for each in _list(one, "resource_requests")),
+    )
+
+
+def _instances(nodes: list[Field], configured: SchedulingRequest, bundle: ReadBundle) -> Iterator[Instance]:
+    names: set[str] = set()
+    has_head = False
+    for place, node in enumerate(nodes):
+        if not node.need("status", "the node's status").choice(RayNodeStatus).is_up:
+            continue
+        kind = node.need(_key(node, "ray_node_type_name"), "the name of a node type")
+        if kind.name() not in configured.node_types:
+            raise kind.error(f"a node type of the cluster ({', '.join(configured.node_types)})")
+        name = node.optional(_key(node, "instance_id"), Field.string, "") or f"node-{place}"
+        total = dict(node.optional(_key(node, "total_resources"), bundle, _EMPTY))
+        is_head = HEAD_RESOURCE in total
+        if name in names or (is_head and has_head):
+            raise node.error("each instance once, and one head", f"{name!r} as a second one")
+        names.add(name)
+        has_head |= is_head
+        yield Instance(
+            name,
+            kind.name(),
+            total=total,
+            available=dict(node.optional(_key(node, "available_resources"), bundle, _EMPTY)),
+            labels=node.optional("labels", Field.string_map, {}),
+            dynamic_labels=node.optional(_key(node, "dynamic_labels"), Field.string_map, {}),
+            idle_ms=_int64(_get(node, "idle_duration_ms"), INT64_MAX),
+            kind=NodeKind.HEAD if is_head else NodeKind.WORKER,
+        )
+
+
+def _counted(field: Field, bundle: ReadBundle) -> Counted:
+    return _request(field.need("request", "a request"), bundle), _int64(field.get("count"), _MOST)
+
+
+def _gang(field: Field, bundle: ReadBundle) -> GangResourceRequest:
+    """Of several bundle selectors Ray's scheduler looks at the first."""
+    details = field.need("details", "the group's id and strategy")
+    name, _, strategy = details.string().partition("|")[0].rpartition(":")
+    if strategy not in {each.value for each in Strategy}:
+        raise details.error("the group's id and strategy, such as 4f2a:STRICT_SPREAD|PENDING")
+    selectors = _list(field, "bundle_selectors")
+    requests = _list(selectors[0], "resource_requests") if selectors else _list(field, "requests")
+    return GangResourceRequest(name, Strategy(strategy), tuple(_request(each, bundle) for each in requests))
+
+
+def _request(field: Field, bundle: ReadBundle) -> ResourceRequest:
+    def label(kind: str) -> str:
+        stated = (_get(each, kind) for each in _list(field, "placement_constraints"))
+        return next((each.need(_key(each, "label_name"), "a label").name() for each in stated if each is not None), "")
+
+    selectors = (tuple(map(_constraint, _list(each, "label_constraints"))) for each in _list(field, "label_selectors"))
+    amounts = field.optional(_key(field, "resources_bundle"), bundle, _EMPTY)
+    return ResourceRequest(amounts, tuple(selectors), label("affinity"), label("anti_affinity"))
+
+
+def _constraint(field: Field) -> LabelConstraint:
+    operator = field.need("operator", " or ".join(_OPERATORS))
+    if operator.string() not in _OPERATORS:
+        raise operator.error(" or ".join(_OPERATORS))
+    values = tuple(sorted(each.string() for each in _list(field, "label_values")))
+    return LabelConstraint(
+        field.need(_key(field, "label_key"), "a label").name(), _OPERATORS[operator.string()], values
+    )
+
+
+def _key(field: Field, name: str) -> str:
+    camel = re.sub("_(.)", lambda found: found[1].upper(), name)
+    return camel if camel in field.mapping() else name
+
+
+def _get(field: Field, name: str) -> Field | None:
+    return field.get(_key(field, name))
+
+
+def _list(field: Field, name: str) -> list[Field]:
+    return field.list_of(_key(field, name))
+
+
+def _int64(field: Field | None, most: int) -> int:
+    if field is None:
+        return 0
+    if isinstance(field.value, str) and re.fullmatch("[0-9]{1,19}", field.value) and int(field.value) <= most:
+        return int(field.value)
+    return field.integer(0, most)
