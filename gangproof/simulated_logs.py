@@ -40,6 +40,8 @@ def _records(machine: Machine, lines: Iterable[str], name: str) -> Iterator[Reco
             no_half_characters(text)
             if not isinstance(line, dict) or (number == 1 and line.get("gangproof") != FORMAT):
                 raise ValueError(f"expected an object, the first with gangproof: {FORMAT}")
+            if number == 1 and line.get("policy", "yunikorn") != "yunikorn":  # no line of it would be looked at
+                raise ValueError(f"a run of the policy {line['policy']!r}, expected yunikorn")
             told = calls(record_of(line)) if line.get("by") == "yunikorn" else []
             _check_names(told)
         except (KeyError, RecursionError, TypeError, ValueError) as error:

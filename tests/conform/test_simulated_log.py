@@ -77,3 +77,9 @@ def test_mistakes() -> None:
             simulated_logs.read(machine(), text.splitlines(), "log")
     with pytest.raises(FileError, match="edition=seed"):
         simulated_logs.read(build_spec("yunikorn", {"edition": Edition.CURRENT}), [head], "log")
+
+
+def test_the_log_of_another_policy_is_refused() -> None:
+    head = '{"gangproof": "log/v1", "policy": "yunikorn-current"}'
+    with pytest.raises(FileError, match="'yunikorn-current', expected yunikorn"):
+        simulated_logs.read(machine(), [head], "run.jsonl")

@@ -91,8 +91,11 @@ def test_cycles_that_skip_nothing_do_the_same(question: Cluster, case: Case) -> 
 
 @FEW
 @given(crowded().map(at_once))
-def test_the_order_of_nodes_and_gangs_in_the_input_decides_nothing(question: Cluster) -> None:
+def test_the_order_of_the_input_decides_nothing(question: Cluster) -> None:
     backwards = replace(question, nodes=question.nodes[::-1], applications=question.applications[::-1])
+    assert schedule(backwards, "yunikorn") == schedule(question, "yunikorn")
+    root = question.queues.root
+    backwards = replace(backwards, queues=QueueTree(replace(root, children=root.children[::-1])))
     assert schedule(backwards, TODAY) == schedule(question, TODAY)
 
 

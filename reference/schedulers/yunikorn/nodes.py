@@ -1,7 +1,7 @@
 """Room on the nodes, and the order in which nodes are tried.
 
 Order: YuniKorn scores a node by the mean of its used shares of vcore and memory; ``fair`` tries the lowest score first,
-``binpacking`` the highest. Ties go by the order of the nodes in the cluster, or by name, as the program has it.
+``binpacking`` the highest. Ties go by name, as the program has it.
 YuniKorn computes the score in floats; here it is an exact fraction.
 """
 
@@ -34,15 +34,12 @@ Want = list[tuple[str, int]]
 class Nodes:
     """Free room per node, kept up to date, with the nodes sorted by score."""
 
-    def __init__(
-        self, nodes: Iterable[Node], order: NodeOrder, running: Iterable[RunningPod] = (), ties_by_name: bool = False
-    ) -> None:
+    def __init__(self, nodes: Iterable[Node], order: NodeOrder, running: Iterable[RunningPod] = ()) -> None:
         # labels and taints of each node; whether it is cordoned changes, and is kept beside them
         self.nodes: list[Node] = []
         self.index: dict[str, int] = {}
         self.cordoned: set[str] = set()
         self._sign = 1 if order is NodeOrder.FAIR else -1
-        self._ties_by_name = ties_by_name
         self._free: list[dict[str, int]] = []
         self._lists_pods: list[bool] = []
         self._wants: dict[Resources, tuple[Want, Want]] = {}
@@ -288,7 +285,7 @@ class Nodes:
         exact = self._exact.get(parts)
         if exact is None:
             exact = self._exact[parts] = Fraction(*parts)
-        return (parts[0] / parts[1], exact, node.name if self._ties_by_name else "", i)
+        return (parts[0] / parts[1], exact, node.name, i)
 
     def _sort_again(self, i: int) -> None:
         self._least_lacking.clear()

@@ -60,7 +60,7 @@ class Books:
         self.options = options or PartitionOptions()
         self.now = 0
         self.queues = build(queues)
-        self.nodes = Nodes((), self.options.node_order, ties_by_name=True)
+        self.nodes = Nodes((), self.options.node_order)
         self.on_node: dict[str, dict[RequestId, Request]] = {}
         """What is on each node: allocations, and real pods parked on another node than their placeholder."""
         self.node_reservations: dict[str, dict[RequestId, Request]] = {}
