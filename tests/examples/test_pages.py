@@ -14,6 +14,7 @@ from console_blocks import ROOT, Command, blocks, run, steady
         ("exports.md", 4),
         ("lint.md", 1),
         ("ci.md", 3),
+        ("schedulers.md", 2),
         ("sweep.md", 3),
         ("testing.md", 1),
     ],

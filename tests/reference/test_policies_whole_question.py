@@ -5,6 +5,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from dataclasses import replace
+from pathlib import Path
 
 import pytest
 from hypothesis import given, settings
@@ -254,3 +255,10 @@ def test_a_group_that_may_be_empty_starts_after_the_gang_in_kubernetes() -> None
     app = replace(app, task_groups=(replace(first, min_member=0, size=2), second))
     counts = {a.task_group: a.count for a in asked("kubernetes", cluster([2], QUEUE, app)).assignments}
     assert counts == {"g0": 1, "g1": 1}
+
+
+def test_the_page_says_what_each_policy_knows() -> None:
+    page = (Path(__file__).parents[2] / "docs" / "schedulers.md").read_text(encoding="utf-8")
+    assert " | ".join(f"`{policy}`" for policy in KNOWS) in page
+    for feature in frozenset().union(*KNOWS.values()):
+        assert " | ".join([feature.value, *("yes" if feature in known else "no" for known in KNOWS.values())]) in page

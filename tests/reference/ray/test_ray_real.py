@@ -115,6 +115,7 @@ def test_random_problems(ask_ray: Ask) -> None:
 
 
 @pytest.mark.slow
+@pytest.mark.timeout(3600)
 def test_ten_thousand_problems_of_which_each_feature_decides_500(ask_ray: Ask) -> None:
     questions = [each for decimals in (False, True) for each in drawn(5000, Edition.CURRENT, decimals)]
     assert len(questions) == 10_000
