@@ -72,8 +72,17 @@ def fewer_nodes(cluster: Cluster, judge: Judge) -> Cluster:
     return cluster if len(kept) == len(cluster.nodes) else _on(cluster, {n.name for n in kept})
 
 
+def _lowered(group: TaskGroup, least: int) -> TaskGroup:
+    """The size goes down with the minimum: a rigid group must not turn elastic, which the policy may not know."""
+    size = None if group.size is None else group.size - (group.min_member - least)
+    return replace(group, min_member=least, size=size)
+
+
 def _with_groups(cluster: Cluster, app: Application, groups: tuple[TaskGroup, ...]) -> Cluster:
-    changed = replace(app, task_groups=groups)
+    least = app.min_members
+    if least is not None:  # goes down with the minima of the groups, and stays within reach
+        least = max(1, min(least - app.members + sum(g.min_member for g in groups), sum(g.most for g in groups)))
+    changed = replace(app, task_groups=groups, min_members=least)
     return replace(cluster, applications=tuple(changed if a.name == app.name else a for a in cluster.applications))
 
 
@@ -84,7 +93,10 @@ def fewer_task_groups(cluster: Cluster, judge: Judge) -> Cluster:
         at = cluster
 
         def keeps(groups: tuple[TaskGroup, ...], app: Application = app, at: Cluster = at) -> bool:
-            return bool(groups) and judge(_with_groups(at, app, groups))
+            if not groups:
+                return False
+            candidate = _with_groups(at, app, groups)
+            return not candidate.problems() and judge(candidate)  # a composite may name a group that is gone
 
         kept = _fewer(app.task_groups, keeps)
         if len(kept) < len(app.task_groups):
@@ -103,7 +115,7 @@ def fewer_members(cluster: Cluster, judge: Judge) -> Cluster:
             for fewer in sorted({1, now // 2, now - 1}):
                 if not 1 <= fewer < now:
                     continue
-                groups = tuple(replace(g, min_member=fewer) if g.name == group_name else g for g in app.task_groups)
+                groups = tuple(_lowered(g, fewer) if g.name == group_name else g for g in app.task_groups)
                 candidate = _with_groups(cluster, app, groups)
                 if judge(candidate):
                     cluster, step = candidate, True
@@ -134,7 +146,7 @@ def _narrower(cluster: Cluster) -> Iterator[Cluster]:
         for app in part.applications:
             for group in app.task_groups:
                 if group.min_member > 1:
-                    fewer = replace(group, min_member=group.min_member - 1)
+                    fewer = _lowered(group, group.min_member - 1)
                     yield _with_groups(part, app, tuple(fewer if g is group else g for g in app.task_groups))
 
 
