@@ -32,7 +32,10 @@ Spec: TypeAlias = "str | Callable[..., Machine]"
 
 
 def machine(spec: Spec, /, **parameters: Any) -> Machine:
-    """The machine of ``spec`` (a shipped name, ``file.py:function``, or a spec function) with these parameters."""
+    """The machine of ``spec`` (a shipped name, ``file.py:function``, or a spec function) with these parameters.
+
+    A parameter may be given as on the command line: ``policy="fair"``.
+    """
     from specs.loading import build_spec
 
     return build_spec(spec, parameters)

@@ -51,13 +51,15 @@ def spec_builder(spec: str, assignments: Sequence[str] = ()) -> Callable[[], Mac
 
 
 def build_spec(spec: str | Callable[..., Machine], values: Mapping[str, Any]) -> Machine:
-    """The machine of ``spec`` with parameters given as Python values."""
+    """The machine of ``spec`` with parameters given as Python values; a text is read as on the command line."""
     function = find_function(spec) if isinstance(spec, str) else spec
     name = spec if isinstance(spec, str) else function.__name__
     try:
         known = {p.name: p for p in parameters_of(function)}
         for given in values:
             check_known(known, given)
+        texts = [f"{given}={value}" for given, value in values.items() if type(value) is str]
+        values = {**values, **parse_assignments(list(known.values()), texts)}
     except ParameterError as error:
         raise SpecLoadError(f"{name}: {error}") from None
     return _call(name, function, values)

@@ -5,6 +5,7 @@ They are read from the signature, and filled from text (``policy=fair size=3,2``
 
 from __future__ import annotations
 
+import contextlib
 import enum
 import inspect
 import types
@@ -48,6 +49,9 @@ class Parameter:
                 return _parse(kind, text)
             except ValueError:
                 continue
+        if tuple in self.kinds:
+            with contextlib.suppress(ValueError):
+                return (_parse(int, text),)  # a tuple of one has no comma
         raise ParameterError(f"{self.name}: expected {self.kind}, found {text!r}")
 
 

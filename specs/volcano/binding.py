@@ -122,7 +122,7 @@ def _scope(p: Mapping[str, Any]) -> Scope:
         return tuple(value) if isinstance(value, list) else value
 
     named = ("queues", "namespaces", "jobs", "size", "minimum", "capacity")
-    numbers: dict[str, Any] = {name: p[name] for name in named}
+    numbers: dict[str, Any] = {name: each(p[name]) for name in named}
     sizes = Sizes(**numbers, queue_weight=each(p["queue_weight"]), namespace_weight=each(p["namespace_weight"]))
     return scope(Layout(p["layout"]), SpecEdition(p["edition"]), sizes)
 

@@ -24,7 +24,7 @@ def volcano(
     queues: int = Sizes.queues,
     namespaces: int = Sizes.namespaces,
     jobs: int = Sizes.jobs,
-    size: int = Sizes.size,
+    size: int | tuple[int, ...] = Sizes.size,
     minimum: int = Sizes.minimum,
     capacity: int = Sizes.capacity,
     queue_weight: int | tuple[int, ...] = Sizes.queue_weight,
@@ -40,9 +40,9 @@ def volcano(
 ) -> Machine:
     """Volcano's allocate action: proportion, namespace fair share, DRF, gangs, statements.
 
-    ``jobs``: of each namespace in each queue; ``minimum``: minAvailable of their ``size`` tasks; weights and memory:
-    one number, or one for each. ``repaired`` mends what the findings show. The last five say how often each event
-    happens. Layouts other than grid bring their own numbers. ValueError for sizes that make no sense.
+    ``jobs``: of each namespace in each queue; ``minimum``: minAvailable of their ``size`` tasks; size, weights and
+    memory: one number, or one for each. ``repaired`` mends what the findings show. The last five say how often each
+    event happens. Layouts other than grid bring their own numbers. ValueError for sizes that make no sense.
     """
     sizes = Sizes(
         queues,

@@ -5,6 +5,7 @@ from __future__ import annotations
 import enum
 from collections.abc import Sequence
 from dataclasses import dataclass, fields
+from itertools import islice
 
 from specs.parameters import check_size
 
@@ -115,7 +116,7 @@ class Sizes:
     queues: int = 2
     namespaces: int = 2
     jobs: int = 1
-    size: int = 3
+    size: int | tuple[int, ...] = 3
     minimum: int = 2
     capacity: int = 4
     queue_weight: int | tuple[int, ...] = 1
@@ -139,8 +140,8 @@ def scope(layout: Layout, edition: Edition, sizes: Sizes) -> Scope:
     check_size("queues", g.queues, most=2)
     check_size("namespaces", g.namespaces, most=MOST)
     check_size("jobs", g.jobs, most=MOST)
-    check_size("size", g.size, most=MOST_UNITS)
-    check_size("minimum", g.minimum, most=g.size)
+    tasks = _each("size", g.size, g.queues * g.namespaces * g.jobs, "job", most=MOST_UNITS)
+    check_size("minimum", g.minimum, most=max(tasks))
     check_size("capacity", g.capacity, most=MOST_UNITS)
     check_size("memory_capacity", g.memory_capacity, least=0)
     memories = _each("memory", g.memory, g.namespaces, "namespace", least=0)
@@ -151,11 +152,12 @@ def scope(layout: Layout, edition: Edition, sizes: Sizes) -> Scope:
     weights = _each("namespace_weight", g.namespace_weight, g.namespaces, "namespace")
     if edition is Edition.CURRENT and set(weights) != {1}:
         raise ValueError(f"namespace_weight is 1 with edition=current, which has no such weights; found {weights}")
+    dealt = iter(tasks)
     return Scope(
         g.capacity,
         _each("queue_weight", g.queue_weight, g.queues, "queue"),
         weights,
-        (((g.size,) * g.jobs,) * g.namespaces,) * g.queues,
+        tuple(tuple(tuple(islice(dealt, g.jobs)) for _ in range(g.namespaces)) for _ in range(g.queues)),
         g.minimum,
         memories,
         g.memory_capacity,
@@ -179,10 +181,12 @@ def _check_fixed(layout: Layout, static: Static, sizes: Sizes) -> None:
             raise ValueError(f"{field.name} is fixed by layout={layout.value}: expected {expected}, found {found}")
 
 
-def _each(name: str, value: int | Sequence[int], count: int, what: str, least: int = 1) -> tuple[int, ...]:
+def _each(
+    name: str, value: int | Sequence[int], count: int, what: str, least: int = 1, most: int = 1000
+) -> tuple[int, ...]:
     values = (value,) * count if isinstance(value, int) else tuple(value)
     if len(values) != count:
         raise ValueError(f"{name} is one integer, or one per {what} ({count}), found {len(values)}")
     for each in values:
-        check_size(name, each, least=least)
+        check_size(name, each, least=least, most=most)
     return values

@@ -73,7 +73,7 @@ class State:
         scales = events.scale_ups > 0
         s = scope
         queues, namespaces, jobs = len(s.sizes), len(s.sizes[0]), len(s.sizes[0][0])
-        alike = not s.static
+        alike = not s.static and len({size for q in s.sizes for n in q for size in n}) == 1
         m.sort(Queue, queues, symmetric=alike and len(set(s.queue_weights)) == 1)
         same = len(set(s.namespace_weights)) == 1 and len(set(s.memory)) == 1
         m.sort(Namespace, namespaces, symmetric=alike and same)

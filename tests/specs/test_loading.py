@@ -279,3 +279,7 @@ def test_naming_a_spec_loads_no_engine_and_no_other_spec() -> None:
     root = Path(__file__).resolve().parents[2]
     run = subprocess.run([sys.executable, "-c", script], cwd=root, capture_output=True, text=True, check=True)
     assert run.stdout.strip() == "[] []"
+
+
+def test_a_tuple_of_one_is_typed_as_its_number() -> None:
+    assert load_spec("composite", ["blocks=1", "slots=4"]).parameters["slots"] == [4]
