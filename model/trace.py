@@ -83,6 +83,14 @@ class Trace:
     def __bool__(self) -> bool:
         return True  # a trace without steps is a trace: the initial state is the evidence
 
+    def _repr_html_(self) -> str:
+        from model.display import html
+
+        return html(self)
+
+    def _repr_pretty_(self, printer: Any, cycle: bool) -> None:
+        printer.text(self.table())
+
     @property
     def last(self) -> NamedState:
         """The state at the end."""

@@ -159,6 +159,17 @@ class Verdict:
         violated = [p for p in self.properties if p.outcome is Outcome.VIOLATED and p.trace is not None]
         return min(violated, key=lambda p: (p.kind in later, len(p.trace or ())), default=None)
 
+    def _repr_html_(self) -> str:
+        from model.display import html
+
+        return html(self)
+
+    def _repr_pretty_(self, printer: Any, cycle: bool) -> None:
+        others = [f"  {p.name}: {p.outcome.name}" for p in self.properties if p.outcome is not Outcome.HOLDS]
+        printer.text(
+            "\n".join([f"{self.spec}: {self.outcome.name}, {self.coverage.distinct_states:,} states", *others])
+        )
+
     def __getitem__(self, name: str) -> PropertyVerdict:
         """The answer for one property. KeyError if there is none of that name."""
         return property_named(self.spec, self.properties, name)

@@ -11,6 +11,7 @@ from typing import Any, TypeVar, overload
 
 from model.language import checks, enabling, liveness
 from model.language.data.declarations import DataDeclarations
+from model.language.displayed import Displayed
 from model.language.errors import Location, SpecError, definition, where
 from model.language.expressions import Expr, Symbol
 from model.language.fairness import Fairness
@@ -77,8 +78,8 @@ class Cell:
     indices: tuple[int, ...]
 
 
-@dataclass(eq=False)
-class Machine(DataDeclarations):
+@dataclass(eq=False, repr=False)
+class Machine(Displayed, DataDeclarations):
     """A spec: sorts, variables, actions, properties. ``parameters`` are its function's, filled in by the loader."""
 
     name: str
@@ -94,9 +95,6 @@ class Machine(DataDeclarations):
     _attached: dict[type, object] = field(default_factory=dict, init=False)
     _groups: list[str] = field(default_factory=list, init=False)
     _actions_fixed_at: Location | None = field(default=None, init=False)
-
-    def __repr__(self) -> str:
-        return f"<Machine {self.name}>"
 
     # ---- declarations
 

@@ -7,6 +7,10 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from dataclasses import dataclass, field
+from html import escape
+
+SHOWN_ROWS = 20
+"""A notebook shows so many nodes and pending gangs, and counts the rest."""
 
 
 @dataclass(frozen=True, slots=True, order=True)
@@ -45,3 +49,24 @@ class Placement:
     def nodes_used(self) -> int:
         """How many different nodes the assignments touch."""
         return len({a.node for a in self.assignments})
+
+    def _repr_html_(self) -> str:
+        pods: dict[str, list[str]] = {}
+        for a in self.assignments:
+            pods.setdefault(a.node, []).append(f"{a.application}/{a.task_group} × {a.count}")
+        return (
+            f"<p><b>{len(self.admitted):,} admitted, {len(self.pending):,} pending</b></p>\n"
+            + _table(("node", "pods"), [(node, ", ".join(held)) for node, held in sorted(pods.items())])
+            + _table(("moved", "where"), [(m.pod, f"{m.source} → {m.target}") for m in self.moves])
+            + _table(("pending", "because"), list(self.pending.items()))
+        )
+
+
+def _table(head: tuple[str, str], rows: list[tuple[str, str]]) -> str:
+    def row(tag: str, cells: tuple[str, str]) -> str:
+        return "<tr>" + "".join(f'<{tag} style="text-align:left">{escape(c)}</{tag}>' for c in cells) + "</tr>\n"
+
+    if len(rows) > SHOWN_ROWS:
+        rows = [*rows[:SHOWN_ROWS], (f"and {len(rows) - SHOWN_ROWS:,} more", "")]
+    body = "".join(row("td", cells) for cells in rows)
+    return f'<table style="margin-left:0">{row("th", head)}{body}</table>\n' if rows else ""
