@@ -6,6 +6,8 @@
 #   make crosswise  explorer, bounded search and Spin on every spec and mutant: same verdicts, same trace lengths
 #   make test-clusters  sweeps on real local Ray and Dask clusters, which get an environment of their own
 #   make test-reports   JUnit and SARIF against their published schemas, the workflow by actionlint (npm, actionlint)
+#   make test-page  the review page in the Chromium on the PATH: fails where there is none
+#   make notebooks  runs the notebooks and stores their outputs
 #   make mutants    every mutant of every spec: each must break the property that it names
 #   make bench      the speed benchmark
 #   make bench-explore  the explorer against Spin and TLC (TLC_JAR=tla2tools.jar), as ratios
@@ -36,7 +38,7 @@ WORKERS  ?= 2
 PYTHON ?= $(shell for p in python3.11 python3 python; do \
 	$$p -c 'import sys; sys.exit(sys.version_info[:2] != (3, 11))' >/dev/null 2>&1 && { echo $$p; break; }; done)
 
-.PHONY: help venv review test test-slow test-peers peer-ray features-ray mutants bench bench-explore bench-prove bench-specs \
+.PHONY: help venv review test test-slow test-peers test-page notebooks peer-ray features-ray mutants bench bench-explore bench-prove bench-specs \
 	bench-schedule bench-place small-scope lint docs format clean
 .PHONY: test-clusters test-reports
 .DELETE_ON_ERROR:
@@ -86,6 +88,12 @@ crosswise: $(READY) $(TLC_JAR)
 	TLC_JAR=$(TLC_JAR) GANGPROOF_PEERS=required $(BIN)/python -m pytest -q -n $(WORKERS) --timeout=1800 \
 		tests/export/test_crosswise.py tests/export/test_peers.py
 .PHONY: crosswise
+
+test-page: $(READY)
+	GANGPROOF_BROWSER=required $(BIN)/python -m pytest -q tests/review/test_page_in_browser.py
+
+notebooks: $(READY)
+	$(BIN)/python tests/notebooks/executed.py notebooks/*.ipynb
 
 # Ray brings versions of its own of what it needs; 2.48 does not run with the protobuf of today.
 peer-ray: $(VENV)/peer-ray/.ready $(VENV)/peer-ray-2.48/.ready

@@ -11,11 +11,12 @@ import itertools
 import os
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
+from fractions import Fraction
 from pathlib import Path
 
 from reference.cluster import Application, Cluster, Queue, SortPolicy, TaskGroup, TopologyConstraint
 from reference.errors import InputWarning
-from reference.manifests import Place, PlaceOf, load
+from reference.manifests import LoadResult, Place, PlaceOf, System, load
 from reference.schedulers.amounts import show
 from reference.schedulers.domains import Keys, together
 from reference.schedulers.ray.cluster_files import RayNodes, read_files
@@ -66,10 +67,17 @@ def lint(paths: Sequence[str]) -> Linted:
     if _is_cluster_yaml(paths):
         files = read_files(paths)
         assert files.cluster is not None
-        return Linted(tuple(_minimum(files.cluster)), files.warnings)
+        return Linted(tuple(ray_findings(files.cluster)), files.warnings)
     result = load([*paths], require_nodes=False)
-    found = _Linter(result.cluster, result.places, paths[0]).findings()
-    return Linted(tuple(found), result.warnings)
+    return Linted(cluster_findings(result, paths[0]), result.warnings)
+
+
+def cluster_findings(result: LoadResult, file: str) -> tuple[Finding, ...]:
+    """The findings in what was read; ``file`` stands for a place that is not known."""
+    # These admit a gang whole or not at all, so none ever holds a part of a quota.
+    atomic = result.system in (System.VOLCANO, System.KUEUE, System.KAI)
+    found = _Linter(result.cluster, result.places, file).findings()
+    return tuple(each for each in found if not (atomic and each.rule is Rule.STARVE))
 
 
 def _is_cluster_yaml(paths: Sequence[str]) -> bool:
@@ -78,7 +86,8 @@ def _is_cluster_yaml(paths: Sequence[str]) -> bool:
     return any(b"available_node_types:" in p.read_bytes() for p in files if p.is_file() and os.access(p, os.R_OK))
 
 
-def _minimum(nodes: RayNodes) -> Iterator[Finding]:
+def ray_findings(nodes: RayNodes) -> Iterator[Finding]:
+    """The findings in the node types of a Ray cluster."""
     workers = {name: each.min_workers for name, each in nodes.node_types.items() if each.min_workers}
     most = nodes.max_num_nodes - 1
     if sum(workers.values()) > most:
@@ -179,7 +188,8 @@ class _Linter:
             if a.placeholder_ask.amount(r) + b.placeholder_ask.amount(r) > left[r]
         ]
         if pairs:
-            a, b, r = max(pairs, key=lambda p: p[0].placeholder_ask.amount(p[2]) + p[1].placeholder_ask.amount(p[2]))
+            # by what is asked of what is left: bytes and cores do not compare
+            a, b, r = max(pairs, key=lambda p: Fraction(sum(g.placeholder_ask.amount(p[2]) for g in p[:2]), left[p[2]]))
             places = [self._place(PlaceOf.QUEUE, parent.name)]
             places += [self._place(PlaceOf.GANG, each.name) for each in (a, b)]
             more = len({(x.name, y.name) for x, y, _ in pairs}) - 1
@@ -189,7 +199,9 @@ class _Linter:
                 f"{show(r, b.placeholder_ask.amount(r))}: each fits alone, and reserved in part each can keep from the "
                 "other what it lacks"
             )
-            yield Finding(Rule.STARVE, tuple(places), why + (f" (and {more} more pairs)" if more else ""))
+            yield Finding(
+                Rule.STARVE, tuple(places), why + (f" (and {more} more pair{'s' * (more > 1)})" if more else "")
+            )
 
     def _fits(self, app: Application, left: Mapping[str, int]) -> bool:
         path = self._cluster.queues.path(app.queue)
@@ -200,4 +212,4 @@ class _Linter:
         return ask.fits_in_limit(effective) and all(ask.amount(r) <= amount for r, amount in left.items())
 
 
-__all__ = ["SOURCES", "Finding", "Linted", "Rule", "lint"]
+__all__ = ["SOURCES", "Finding", "Linted", "Rule", "cluster_findings", "lint", "ray_findings"]

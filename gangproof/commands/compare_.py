@@ -143,7 +143,7 @@ def _witness_json(witness: Witness) -> dict[str, Any]:
 
 def _text(cluster: Cluster, comparison: Comparison, enough: Mapping[str, tuple[int, ...]]) -> str:
     from gangproof.answers import percent
-    from gangproof.review.pictures import show_limit
+    from gangproof.text.amounts import show_limit
     from gangproof.text.metrics import compaction_text, metrics_text
     from gangproof.witness_rows import free, members, reasons
 

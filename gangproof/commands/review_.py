@@ -1,24 +1,30 @@
-"""``gangproof review``: one page about one cluster."""
+"""``gangproof review``: one page about one cluster, or about a change to it."""
 
 from __future__ import annotations
 
 import os
 import tempfile
+from dataclasses import replace
 from pathlib import Path
 
 import click
 
-from gangproof.inputs import cluster_input, known_to, read_cluster, solver
+from gangproof.inputs import cluster_input
 from gangproof.output import paragraph, print_json, warn
 from gangproof.sizes import Seconds
 
 UNDECIDED = 3
+SYSTEMS = ("yunikorn", "volcano", "kueue", "kai", "coscheduling", "kubernetes", "ray")
+"""The values of `reference.manifests.System`, which is too heavy to import for --help."""
 
 
 @click.command("review")
 @cluster_input
 @click.option("-o", "--output", type=click.Path(dir_okay=False, path_type=Path), help="Write the page here.")
-@click.option("--policy", default="yunikorn", show_default=True, help="Which reference scheduler to compare.")
+@click.option("--system", type=click.Choice(SYSTEMS), help="Whose spec and scheduler.  [default: that of the files]")
+@click.option("--policy", help="Which reference scheduler to compare.  [default: the system's]")
+@click.option("--common", multiple=True, metavar="PATH", help="Files that BEFORE and AFTER share; may be repeated.")
+@click.option("--fail-on-regression", is_flag=True, help="Exit with 1 if AFTER is worse than BEFORE in anything.")
 @click.option("--time-limit", type=Seconds(), default=60.0, show_default=True, help="Solver seconds.")
 @click.option(
     "--check-time-limit",
@@ -32,43 +38,58 @@ def command(
     paths: tuple[str, ...],
     gang_seed: int,
     output: Path | None,
-    policy: str,
+    system: str | None,
+    policy: str | None,
+    common: tuple[str, ...],
+    fail_on_regression: bool,
     time_limit: float,
     check_time_limit: float,
     as_json: bool,
 ) -> int:
-    """Review the cluster of INPUT: check the gang design on an instance made from it, place its gangs greedily and
-    optimally, and write one HTML page.
+    """Review the cluster of INPUT: check its system's design on instances made from it, place its gangs greedily and
+    optimally, lint it, and write one HTML page.
+
+    Two paths that are each a whole input are BEFORE and AFTER: the answer then says which gangs, properties and
+    findings change.
 
     Exit status: 0 the review was made, whatever it found; 3 it was made, but a check or the optimum is undecided within
-    the time limits; 1 the independent judge refuses a placement; 2 bad input.
+    the time limits; 1 the independent judge refuses a placement, or --fail-on-regression finds one; 2 bad input.
     """
-    from gangproof.names import known_policy
-    from gangproof.review.build import Budget, build
-    from gangproof.review.page import render
-    from gangproof.review.summary import review_json, review_text
+    from gangproof.review import Budget, changes, render
+    from gangproof.review.build import build
+    from gangproof.review.subject import read, read_one_or_two
+    from gangproof.review.summary import changes_json, changes_text, review_json, review_text
+    from reference.manifests import System
 
-    known_policy(policy)
     if output is None and not as_json:
         output = Path("report.html")
     if output is not None:
         check_writable(output)
-    cluster, warnings = read_cluster(paths, gang_seed, known_to(policy) | solver())
-    title = ", ".join(Path(p).resolve().name for p in paths)
-    review = build(
-        cluster, title, paths, warnings, policy, Budget(check_seconds=check_time_limit, place_seconds=time_limit)
-    )
-    if output is not None:
-        write(output, render(review))
-    if as_json:
-        print_json(review_json(review))
+    whose = System(system) if system else None
+    if common:
+        subjects = [replace(read([path, *common], whose, gang_seed), title=path) for path in paths]
     else:
-        click.echo(review_text(review))
-        click.echo(paragraph(f"The page is in {output}."))
-    if review.refusals:
-        warn(review.refusals)
+        subjects = read_one_or_two(paths, whose, gang_seed)
+    if (common or fail_on_regression) and len(subjects) != 2:
+        option = "--common" if common else "--fail-on-regression"
+        raise click.BadParameter(f"{option} needs two whole inputs, BEFORE and AFTER; found {len(subjects)}")
+    warn(list(dict.fromkeys(each for subject in subjects for each in subject.warnings)))
+    budget = Budget(check_seconds=check_time_limit, place_seconds=time_limit)
+    reviews = [build(subjects[0], policy, budget)]
+    reviews += [build(after, policy, budget, reviews[0].checks) for after in subjects[1:]]
+    changed = changes(*reviews) if len(reviews) == 2 else None
+    if output is not None:
+        write(output, render(reviews[-1], changed))
+    if as_json:
+        print_json(changes_json(changed) if changed else review_json(reviews[0]))
+    else:
+        click.echo(changes_text(changed) if changed else review_text(reviews[0]))
+        click.echo(paragraph(f"The page is in {output}; it lists what was abstracted."))
+    refusals = [each for review in reviews for each in review.placed.refusals]
+    warn(refusals)
+    if refusals or (fail_on_regression and changed and changed.regressions):
         return 1
-    return 0 if review.decided else UNDECIDED
+    return 0 if all(review.decided for review in reviews) else UNDECIDED
 
 
 def check_writable(path: Path) -> None:

@@ -1,27 +1,30 @@
-"""Everything a review says, put together: the checks, both placements, what waits, and the smallest difference."""
+"""Everything a review says, as data: the checks, both placements, what waits and what would let it in."""
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
-from dataclasses import dataclass, field
-from fractions import Fraction
+import itertools
+from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import dataclass
+from pathlib import Path
 
-from gangproof.review.abstraction import Abstraction, abstractions
-from gangproof.review.pictures import NodePicture, gang_colours, node_pictures, show_resources
-from gangproof.witness_rows import reasons
+from gangproof.review.instances import kubernetes, kueue, ray, volcano, yunikorn
+from gangproof.review.instances.abstraction import Abstraction
+from gangproof.review.placing import Placed, place
+from gangproof.review.subject import Subject, read
 from model.explore import explore
-from model.verdict import Outcome, Verdict
-from reference.cluster import Application, Cluster, Placement
-from reference.schedulers import schedule
-from solver_placement import Solution, Status
-from solver_placement.comparison.compare import compare
-from solver_placement.comparison.witness import Witness
+from model.verdict import Outcome, PropertyVerdict, Verdict
+from reference.cluster import Application, Cluster
+from reference.cluster.features import RULES, features
+from reference.manifests import System
+from solver_placement import explain
 
-PICTURES = 40
-ROWS = 60
-"""A page shows so many pictures and rows, and counts the rest."""
+MOST_CHECKS = 6
+MOST_EXPLAINED = 5
+"""For so many pending gangs, the oldest, corrections are looked for."""
 TIMED_OUT = "placeholder timeout"
 """How the reference begins the reason of a gang that waited for others until its placeholders timed out."""
+STAND_INS = {System.KAI: "volcano", System.COSCHEDULING: "kubernetes"}
+"""The nearest policy for systems that have no reference scheduler."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -34,155 +37,120 @@ class Budget:
 
 
 @dataclass(frozen=True, slots=True)
-class Change:
-    """One cell of a trace step."""
-
-    cell: str
-    before: str
-    after: str
-
-
-@dataclass(frozen=True, slots=True)
-class TraceRow:
-    """One step of the counterexample."""
-
-    number: int
-    call: str
-    changes: tuple[Change, ...]
-    fault: str | None
-
-
-@dataclass(frozen=True, slots=True)
-class Counterexample:
-    """The shortest one."""
-
-    name: str
-    about: str
-    rows: tuple[TraceRow, ...]
-
-
-@dataclass(frozen=True, slots=True)
 class Check:
-    """One instance of the spec, explored."""
+    """One instance of a spec, explored."""
 
     abstraction: Abstraction
     verdict: Verdict
-    headline: str
-    covered: str
-    counterexample: Counterexample | None
 
+    @property
+    def counterexamples(self) -> list[PropertyVerdict]:
+        """The violated properties that have a trace, the most telling first."""
+        found = [p for p in self.verdict.properties if p.outcome is Outcome.VIOLATED and p.trace is not None]
+        return sorted(found, key=lambda p: p is not self.verdict.first_violation)
 
-@dataclass(frozen=True, slots=True)
-class Side:
-    """One placement, as pictures."""
-
-    title: str
-    pictures: tuple[NodePicture, ...]
-    left_out: str
-
-
-@dataclass(frozen=True, slots=True)
-class Greedy:
-    """What the reference scheduler did, and what that is worth."""
-
-    placement: Placement
-    weight: int
+    def claim(self, name: str) -> str:
+        """What a property says; "" for a built-in one."""
+        return next((" ".join(p.doc.split()) for p in self.abstraction.machine.properties if p.name == name), "")
 
 
 @dataclass(frozen=True, slots=True)
 class Waiting:
-    """A gang that at least one of the two leaves out."""
+    """A gang that greedy or the optimum leaves out, with the reason of each, or "admitted". Each of ``corrections``
+    would make it fit beside what greedy admits."""
 
-    gang: str
-    asks: str
-    queue: str
+    gang: Application
     greedy: str
     optimal: str
+    corrections: tuple[str, ...]
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass(frozen=True, slots=True, repr=False)
 class Review:
-    """The whole page as data."""
+    """The whole page as data. ``cautions`` are reasons to distrust a good verdict."""
 
-    title: str
-    inputs: tuple[str, ...]
-    warnings: tuple[str, ...]
-    cluster: Cluster
-    policy: str
+    subject: Subject
     checks: tuple[Check, ...]
-    greedy: Greedy
-    solution: Solution
-    greedy_gap: Fraction
-    gap_sentence: str
-    refusals: tuple[str, ...]
-    cautions: tuple[str, ...]
-    gangs: tuple[Application, ...]
-    sides: tuple[Side, ...]
+    placed: Placed
     waiting: tuple[Waiting, ...]
-    waiting_left_out: str
-    witness: Witness | None = None
-    witness_reasons: tuple[str, ...] = ()
-    colours: dict[str, str] = field(default_factory=dict)
+    cautions: tuple[str, ...]
 
     @property
     def decided(self) -> bool:
         """Whether every check has an answer and the best weight is proved."""
-        return self.solution.weight_proven and all(c.verdict.outcome is not Outcome.UNKNOWN for c in self.checks)
+        return self.placed.solution.weight_proven and all(c.verdict.outcome is not Outcome.UNKNOWN for c in self.checks)
+
+    def __repr__(self) -> str:
+        return f"<Review of {self.subject.title}>"
+
+    def _repr_html_(self) -> str:
+        from gangproof.review.page import fragment
+
+        return fragment(self)
+
+
+def review(
+    *paths: str | Path, system: str | None = None, policy: str | None = None, budget: Budget | None = None
+) -> Review:
+    """Review the cluster in these files and directories.
+
+    ``system`` (a value of `System`) and ``policy`` default to those of the files. Raises InputError for bad input,
+    ValueError for an unknown system.
+    """
+    return build(read([str(path) for path in paths], System(system) if system else None), policy, budget)
 
 
 def build(
-    cluster: Cluster, title: str, inputs: Sequence[str], warnings: Sequence[str], policy: str, budget: Budget
+    subject: Subject, policy: str | None = None, budget: Budget | None = None, known: Sequence[Check] = ()
 ) -> Review:
-    """Check, schedule, solve and compare one cluster."""
-    colours = gang_colours(cluster)
-    comparison = compare(
-        cluster, {policy: lambda c: schedule(c, policy=policy).placement}, time_limit=budget.place_seconds
-    )
-    (row,) = comparison.policies
-    stuck = [gang for gang, reason in row.placement.pending.items() if reason.startswith(TIMED_OUT)]
-    checks = tuple(_check(a, budget) for a in abstractions(cluster, stuck))
-    solution = comparison.solution
-    greedy = Greedy(row.placement, row.objective.weight)
-    refusals = [f"{policy}: {v}" for v in row.refusals] + [f"optimal: {v}" for v in comparison.solution_refusals]
-    waiting = _waiting(cluster, greedy.placement, solution.placement)
-    witness = comparison.witness
-    proved = "proved" if solution.status is Status.OPTIMAL else "best found, not proved"
-    return Review(
-        title=title,
-        inputs=tuple(inputs),
-        warnings=tuple(warnings),
-        cluster=cluster,
-        policy=policy,
-        checks=checks,
-        greedy=greedy,
-        solution=solution,
-        greedy_gap=row.gap,
-        gap_sentence=_gap_sentence(greedy.weight, solution),
-        refusals=tuple(refusals),
-        cautions=tuple(_cautions(stuck, checks)),
-        gangs=tuple(sorted(cluster.applications, key=lambda a: (a.submitted, a.name))[:ROWS]),
-        sides=(
-            _side(f"Greedy ({policy})", cluster, greedy.placement, colours),
-            _side(f"Optimal ({proved})", cluster, solution.placement, colours),
-        ),
-        waiting=tuple(waiting[:ROWS]),
-        waiting_left_out=_left_out(len(waiting), ROWS, "gangs"),
-        witness=witness,
-        witness_reasons=tuple(reasons(witness)) if witness else (),
-        colours=colours,
-    )
+    """Check, schedule, solve and compare. An instance that is among ``known`` is not explored again."""
+    budget, system = budget or Budget(), subject.system
+    placed = place(subject.question, policy or STAND_INS.get(system, system.value), budget.place_seconds)
+    stuck = [gang for gang, reason in placed.greedy.pending.items() if reason.startswith(TIMED_OUT)]
+    instances = iter(abstractions(subject, stuck))
+    checks: list[Check] = []
+    for each in itertools.islice(instances, MOST_CHECKS):
+        checks.append(_check(each, budget, [*known, *checks]))
+    cautions = [*_cautions(stuck, checks), *placed.cautions]
+    if (unchecked := next(instances, None)) is not None:
+        cautions.append(f"only {MOST_CHECKS} instances are checked: not {unchecked.title}, nor any after it")
+    if not checks:
+        why = "there is no spec of KAI" if system is System.KAI else "nothing here can run within its limits"
+        cautions.append(f"the design is not checked: {why}")
+    if policy is None and system in STAND_INS:
+        cautions.append(f"there is no reference scheduler of {system.value}: {placed.policy} stands in for it")
+    return Review(subject, tuple(checks), placed, tuple(_waiting(placed, budget)), tuple(cautions))
 
 
-def _check(abstraction: Abstraction, budget: Budget) -> Check:
+def abstractions(subject: Subject, stuck: Sequence[str] = ()) -> Iterable[Abstraction]:
+    """The instances of the subject's own spec; ``stuck`` gangs are known to wait for each other."""
+    question = subject.question
+    if not isinstance(question, Cluster):
+        return ray.abstractions(question, subject.kuberay)
+    match subject.system:
+        case System.YUNIKORN:
+            return yunikorn.abstractions(question, stuck)
+        case System.VOLCANO:
+            return volcano.abstractions(question)
+        case System.KUEUE:
+            return kueue.abstractions(question)
+        case System.KUBERNETES:
+            return kubernetes.abstractions(question)
+        case System.COSCHEDULING:
+            return kubernetes.at_permit(question)
+        case System.KAI | System.RAY:
+            return ()
+
+
+def _check(abstraction: Abstraction, budget: Budget, known: Sequence[Check]) -> Check:
+    def key(each: Abstraction) -> object:
+        return each.command, [sort.names for sort in each.machine.sorts.values()]
+
+    for check in known:
+        if key(check.abstraction) == key(abstraction):
+            return Check(abstraction, check.verdict)
     verdict = explore(abstraction.machine, max_states=budget.max_states, time_limit=budget.check_seconds)
-    c = verdict.coverage
-    covered = f"{c.distinct_states:,} distinct states, {c.transitions:,} transitions, depth {c.depth}."
-    if not c.complete:
-        covered += f" Not every state was covered: {c.budget}."
-    worst = verdict.first_violation
-    found = f"{worst.name} is violated" if worst else f"{len(verdict.properties)} properties"
-    headline = f"{found}; {abstraction.covers}, {c.distinct_states:,} states"
-    return Check(abstraction, verdict, headline, covered, _counterexample(abstraction, verdict))
+    return Check(abstraction, verdict)
 
 
 def _cautions(stuck: Sequence[str], checks: Sequence[Check]) -> Iterator[str]:
@@ -198,55 +166,19 @@ def _cautions(stuck: Sequence[str], checks: Sequence[Check]) -> Iterator[str]:
             )
 
 
-def _counterexample(abstraction: Abstraction, verdict: Verdict) -> Counterexample | None:
-    worst = verdict.first_violation
-    if worst is None or worst.trace is None:
-        return None
-    declared = next((p for p in abstraction.machine.properties if p.name == worst.name), None)
-    rows = tuple(
-        TraceRow(
-            number, step.call, tuple(Change(cell, _text(a), _text(b)) for cell, (a, b) in changed.items()), step.fault
-        )
-        for number, (step, changed) in enumerate(zip(worst.trace.steps, worst.trace.changes(), strict=True), 1)
-    )
-    return Counterexample(worst.name, declared.doc if declared else worst.how, rows)
+def _waiting(placed: Placed, budget: Budget) -> Iterator[Waiting]:
+    greedy, optimal = placed.greedy.pending, placed.solution.placement.pending
+    gangs = sorted(placed.cluster.applications, key=lambda a: (a.name not in greedy, a.submitted, a.name))
+    explainable = not placed.refusals and features(placed.cluster) & RULES <= explain.KNOWS
+    explained = [a.name for a in gangs if a.name in greedy][:MOST_EXPLAINED] if explainable else []
+    for app in gangs:
+        if app.name in greedy or app.name in optimal:
+            corrections = _corrections(placed, app.name, budget.place_seconds / 20) if app.name in explained else ()
+            yield Waiting(app, greedy.get(app.name, "admitted"), optimal.get(app.name, "admitted"), corrections)
 
 
-def _text(value: object) -> str:
-    return str(value).lower() if isinstance(value, bool) else str(value)
-
-
-def _gap_sentence(weight: int, solution: Solution) -> str:
-    if weight == solution.bound:
-        return "Greedy is optimal here."
-    if solution.weight_proven:
-        return f"The best placement is worth {solution.bound}, greedy reaches {weight}."
-    return f"No placement is worth more than {solution.bound}; the best found is worth {solution.objective.weight}."
-
-
-def _side(title: str, cluster: Cluster, placement: Placement, colours: dict[str, str]) -> Side:
-    pictures = node_pictures(cluster, placement, colours)
-    return Side(title, tuple(pictures[:PICTURES]), _left_out(len(pictures), PICTURES, "pictures"))
-
-
-def _left_out(count: int, limit: int, what: str) -> str:
-    return (
-        f"{count - limit:,} more {what} are not shown; the JSON of gangproof compare has them." if count > limit else ""
-    )
-
-
-def _waiting(cluster: Cluster, greedy: Placement, optimal: Placement) -> list[Waiting]:
-    return [
-        Waiting(
-            app.name,
-            show_resources(app.placeholder_ask) + f", {app.members} pods",
-            app.queue,
-            greedy.pending.get(app.name, "admitted"),
-            optimal.pending.get(app.name, "admitted"),
-        )
-        for app in sorted(cluster.applications, key=lambda a: (a.submitted, a.name))
-        if app.name in greedy.pending or app.name in optimal.pending
-    ]
-
-
-__all__ = ["Budget", "Review", "build"]
+def _corrections(placed: Placed, gang: str, seconds: float) -> tuple[str, ...]:
+    found = explain.explain_pending(explain.settled(placed.cluster, placed.greedy, gang), gang, time_limit=seconds)
+    if found.status is explain.Status.FITS:
+        return ("no limit has to change: there is room, and only the scheduler's policy keeps it out",)
+    return tuple(", and ".join(each.steps) for each in found.corrections[:3])

@@ -1,35 +1,75 @@
-"""The review as one self-contained HTML page. Names from manifests are escaped by the template engine."""
+"""The review as one self-contained HTML page. Names from manifests are escaped by the template engine, and the page's
+content security policy allows no request and no script but its own."""
 
 from __future__ import annotations
 
+import base64
+import hashlib
 from importlib.metadata import version
-
-from jinja2 import Environment, PackageLoader, StrictUndefined
+from importlib.resources import files
 
 from gangproof.answers import percent
-from gangproof.review.build import Review
-from gangproof.review.pictures import show_resources
-from gangproof.witness_rows import free, members
+from gangproof.linting import SOURCES
+from gangproof.review.build import MOST_EXPLAINED, Review
+from gangproof.review.difference import Changes
+from gangproof.review.pictures import gang_colours, node_pictures, quota_pictures, side_by_side
+from gangproof.review.summary import answers
+from gangproof.text.amounts import show_resources
+from gangproof.witness_rows import free, members, reasons
+from model.display import environment
+from reference.cluster import Cluster, Placement
+from reference.errors import sample
+from reference.manifests import System
+
+ROWS = 60
+"""A list on the page has so many rows, and counts the rest."""
+SYMPTOMS = {
+    "no_starving_gangs": "gangs get stuck until a placeholder timeout kills one",
+    "all_jobs_can_end": "a job is left with no way to ever run",
+    "preemption_comes_to_rest": "workloads preempt each other forever",
+    "victims_are_allowed_in_the_end": "a workload is preempted against the fair sharing rules",
+    "the_root_can_finish": "the gang is left with no way to be placed",
+    "idle_termination_keeps_minimum": "idle nodes are terminated below min_workers",
+}
+"""What an operator would see, for the properties that a configuration alone can violate."""
+_NAMES = {System.YUNIKORN: "YuniKorn", System.KAI: "KAI"}
 
 
-def render(review: Review) -> str:
-    """The page."""
-    environment = Environment(
-        loader=PackageLoader("gangproof.review"),
-        autoescape=True,
-        undefined=StrictUndefined,
-        trim_blocks=True,
-        lstrip_blocks=True,
-    )
-    assert environment.loader is not None
-    css, _, _ = environment.loader.get_source(environment, "report.css")
-    return environment.get_template("report.html.j2").render(
-        r=review,
-        css=css,
-        colours=review.colours,
-        percent=percent,
-        show=show_resources,
-        members=members,
-        free=free,
+def render(review: Review, changed: Changes | None = None) -> str:
+    """The page of ``review``; with ``changed``, of which it is the AFTER, the page begins with what differs."""
+    placed, best = review.placed, review.placed.solution
+    earlier = [changed.before.placed] if changed else []
+    colours = gang_colours(*(each.cluster for each in (placed, *earlier)))
+    greedy, *before = ((each.cluster, each.greedy) for each in (placed, *earlier))
+
+    def beside(left: tuple[Cluster, Placement], right: tuple[Cluster, Placement]) -> dict[str, object]:
+        kinds = {"Quota": quota_pictures, "Node": node_pictures}
+        return {kind: side_by_side(draw(*left, colours), draw(*right, colours)) for kind, draw in kinds.items()}
+
+    script = (files("gangproof.review") / "templates" / "report.js").read_text(encoding="utf-8")
+    return _filled(
+        "report.html.j2",
+        review,
+        changed,
+        system=_NAMES.get(review.subject.system, review.subject.system.value.capitalize()),
+        colours=colours,
+        greedy_and_optimal=beside(greedy, (best.cluster, best.placement)),
+        before_and_after=beside(before[0], greedy) if before else {},
+        script=script,
+        script_hash=base64.b64encode(hashlib.sha256(script.encode()).digest()).decode(),
         version=version("gangproof"),
+        SYMPTOMS=SYMPTOMS,
+        SOURCES=SOURCES,
+        MOST_EXPLAINED=MOST_EXPLAINED,
+        **{f.__name__: f for f in (percent, show_resources, members, free, reasons, sample)},
     )
+
+
+def fragment(review: Review, changed: Changes | None = None) -> str:
+    """For a notebook: the verdict table or, with ``changed``, what differs."""
+    return _filled("fragment.html.j2", review, changed)
+
+
+def _filled(name: str, review: Review, changed: Changes | None, **more: object) -> str:
+    template = environment("gangproof.review").get_template(name)
+    return template.render(r=review, changed=changed, answers=list(answers(review)), ROWS=ROWS, **more)

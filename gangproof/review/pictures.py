@@ -10,10 +10,13 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import NamedTuple
 
+from gangproof.text.amounts import show_amount
+from model.display.charts import COLOURS
 from reference.cluster import MEMORY, PODS, VCORE, Cluster, Node, Placement, Resources, total
+from reference.schedulers.amounts import show
+from reference.schedulers.ray.as_cluster import APART
 
-COLOURS = 10
-"""Gangs are coloured in turn by this many classes of the style sheet."""
+_GI = 1 << 30
 
 
 @dataclass(frozen=True, slots=True)
@@ -78,20 +81,57 @@ def node_pictures(cluster: Cluster, placement: Placement, colours: Mapping[str, 
                 continue
             parts = [("other pods", "other", other.amount(resource))]
             parts += [
-                (f"{app}/{group} x{count}", colours[app], groups[app, group].pod_resource.amount(resource) * count)
+                (f"{app}/{group} × {count}", colours[app], groups[app, group].pod_resource.amount(resource) * count)
                 for app, group, count in pods_here
             ]
             bars.append(_bar(resource, capacity.amount(resource), parts))
-        pods = tuple(f"{app}/{group} x{count}" for app, group, count in pods_here)
+        pods = tuple(f"{app}/{group} × {count}" for app, group, count in pods_here)
         note = "" if schedulable else "cordoned"
         pictures.append(NodePicture(tuple(n.name for n in nodes), pods, tuple(bars), note))
     return sorted(pictures, key=lambda p: (-len(p.pods) if p.pods else 1, p.names[0]))
 
 
-def gang_colours(cluster: Cluster) -> dict[str, str]:
+def quota_pictures(cluster: Cluster, placement: Placement, colours: Mapping[str, str]) -> list[NodePicture]:
+    """The same for each queue that has a maximum and gangs below it: often the quota is full, not the nodes."""
+    groups = {(a.name, g.name): g for a in cluster.applications for g in a.task_groups}
+    held: dict[str, list[Resources]] = {}
+    for a in placement.assignments:
+        held.setdefault(a.application, []).append(groups[a.application, a.task_group].pod_resource * a.count)
+    pictures = []
+    shown = [*_shown_resources(cluster), PODS]
+    for queue in cluster.queues:
+        below = [a.name for a in cluster.applications if f"{a.queue}.".startswith(f"{queue.name}.")]
+        gangs = [(name, colours[name], total(held[name])) for name in below if name in held]
+        parts = [("other pods", "other", cluster.queue_usage(queue.name)), *gangs]
+        bars = tuple(
+            _bar(r, queue.maximum[r], [(label, style, used.amount(r)) for label, style, used in parts])
+            for r in shown
+            if queue.maximum.amount(r) > 0
+        )
+        if below and bars:
+            pictures.append(NodePicture((queue.name,), tuple(name for name, _, _ in gangs), bars, ""))
+    return pictures
+
+
+def side_by_side(
+    left: list[NodePicture], right: list[NodePicture]
+) -> list[tuple[list[str], NodePicture | None, NodePicture | None]]:
+    """Rows of nodes that look the same on both sides: their names and both pictures, None where a side lacks them.
+
+    Nodes that hold gangs come first.
+    """
+    one, other = ({name: picture for picture in side for name in picture.names} for side in (left, right))
+    alike: dict[tuple[int, int], list[str]] = {}
+    for name in sorted(one.keys() | other.keys()):
+        alike.setdefault((id(one.get(name)), id(other.get(name))), []).append(name)
+    rows = [(names, one.get(names[0]), other.get(names[0])) for names in alike.values()]
+    return sorted(rows, key=lambda row: not any(picture and picture.pods for picture in row[1:]))
+
+
+def gang_colours(*clusters: Cluster) -> dict[str, str]:
     """A CSS class for each gang, in order of submission."""
-    ordered = sorted(cluster.applications, key=lambda a: (a.submitted, a.name))
-    return {a.name: f"g{i % COLOURS}" for i, a in enumerate(ordered)}
+    names = (a.name for each in clusters for a in sorted(each.applications, key=lambda a: (a.submitted, a.name)))
+    return {name: f"g{i % COLOURS}" for i, name in enumerate(dict.fromkeys(names))}
 
 
 def _bar(resource: str, capacity: int, parts: list[tuple[str, str, int]]) -> Bar:
@@ -101,41 +141,13 @@ def _bar(resource: str, capacity: int, parts: list[tuple[str, str, int]]) -> Bar
         if amount > 0
     )
     used = sum(amount for _, _, amount in parts)
-    return Bar(resource, show_amount(resource, used), show_amount(resource, capacity), segments)
+    if resource == MEMORY and capacity >= _GI:  # both numbers in one unit, so that they compare
+        return Bar(resource, f"{used / _GI:.1f}", f"{capacity / _GI:.1f}Gi", segments)
+    return Bar(resource, show(resource, used), show(resource, capacity), segments)
 
 
 def _shown_resources(cluster: Cluster) -> list[str]:
     """What gangs ask for, but for the count of pods: CPU and memory first, then by name."""
     asked = {r for a in cluster.applications for g in a.task_groups for r, n in g.min_resource.items() if n > 0}
-    return sorted(asked - {PODS}, key=lambda r: ({VCORE: 0, MEMORY: 1}.get(r, 2), r))
-
-
-def show_amount(resource: str, amount: int) -> str:
-    """An amount in the unit that people write: cores, devices, counts; bytes as Gi, Mi, G or M, rounded where none
-    divides."""
-    if resource == VCORE or resource == "gpu" or resource.endswith("/gpu"):
-        return f"{amount // 1000}" if amount % 1000 == 0 else f"{amount}m"
-    if resource == MEMORY or resource == "ephemeral-storage" or resource.startswith("hugepages-"):
-        return _bytes(amount)
-    return str(amount)
-
-
-def _bytes(amount: int) -> str:
-    for unit, size in (("Gi", 1 << 30), ("G", 10**9), ("Mi", 1 << 20), ("M", 10**6)):
-        if amount >= size and amount % size == 0 and amount // size < 10_000:
-            return f"{amount // size}{unit}"
-    for unit, size in (("Gi", 1 << 30), ("Mi", 1 << 20)):
-        if amount >= size:
-            return f"{amount / size:.1f}{unit}"
-    return str(amount)
-
-
-def show_resources(resources: Resources) -> str:
-    """``vcore 4, memory 8Gi``: all but the count of pods and what is 0."""
-    shown = [f"{name} {show_amount(name, amount)}" for name, amount in resources.items() if name != PODS and amount]
-    return ", ".join(shown) or "nothing"
-
-
-def show_limit(limit: Resources) -> str:
-    """``pods 10, vcore 20``: every type that is limited, 0 too."""
-    return ", ".join(f"{name} {show_amount(name, amount)}" for name, amount in limit.items())
+    real = (r for r in asked if r != PODS and not r.startswith(APART))
+    return sorted(real, key=lambda r: ({VCORE: 0, MEMORY: 1}.get(r, 2), r))

@@ -9,5 +9,16 @@ from reference.manifests.document import ManifestError
 from reference.manifests.load import LoadResult, load
 from reference.manifests.native_write import to_native
 from reference.manifests.notices import Place, PlaceOf
+from reference.manifests.systems import System
 
-__all__ = ["InputError", "InputWarning", "LoadResult", "ManifestError", "Place", "PlaceOf", "load", "to_native"]
+__all__ = [
+    "InputError",
+    "InputWarning",
+    "LoadResult",
+    "ManifestError",
+    "Place",
+    "PlaceOf",
+    "System",
+    "load",
+    "to_native",
+]

@@ -18,7 +18,7 @@ from reference.manifests.native import note_places
 from reference.manifests.notices import Place, PlaceOf
 from reference.manifests.openb import Table, choose, read_gangs, read_nodes
 from reference.manifests.queues import DEFAULT_QUEUE, QueueConfig
-from reference.manifests.systems import read_systems
+from reference.manifests.systems import System, read_systems, system_of
 
 
 @dataclass(frozen=True, slots=True)
@@ -26,13 +26,14 @@ class LoadResult:
     """What the files say.
 
     ``warnings`` are what was dropped or assumed, in reading order; ``sources`` the files that were read;
-    ``places`` where queues and gangs stand, as far as their files say.
+    ``places`` where queues and gangs stand, as far as their files say; ``system`` whose objects they are.
     """
 
     cluster: Cluster
     warnings: tuple[InputWarning, ...] = ()
     sources: tuple[str, ...] = ()
     places: Mapping[tuple[PlaceOf, str], Place] = field(default_factory=dict)
+    system: System | None = None
 
 
 def load(
@@ -68,7 +69,7 @@ def load(
     unread = {t.file for t in collection.tables if t is not node_table and t is not pod_table}
     sources = tuple(str(path) for path, _ in files if str(path) not in unread)
     notices = collection.notices
-    return LoadResult(cluster, notices.result(), sources, notices.places())
+    return LoadResult(cluster, notices.result(), sources, notices.places(), system_of(collection))
 
 
 def _native(collection: Collection) -> Cluster | None:

@@ -6,6 +6,7 @@ or capacity scheduling (ElasticQuota). Where there are none, everything shares `
 
 from __future__ import annotations
 
+import enum
 from collections.abc import Mapping
 from dataclasses import dataclass, replace
 from typing import Final
@@ -45,6 +46,32 @@ from reference.manifests.yunikorn_dump import read_dump_applications, read_dump_
 YUNIKORN: Final = "YuniKorn"
 VOLCANO_QUEUE: Final = "volcano.sh/queue-name"
 UNMANAGED: Final = "root.unmanaged"
+
+
+class System(enum.Enum):
+    """Whose objects an input has. Where it has queues, they decide."""
+
+    YUNIKORN = "yunikorn"
+    VOLCANO = "volcano"
+    KUEUE = "kueue"
+    KAI = "kai"
+    COSCHEDULING = "coscheduling"
+    KUBERNETES = "kubernetes"
+    RAY = "ray"
+
+
+def system_of(c: Collection) -> System | None:
+    """The system of the objects read; None where they name none, as with plain pods, tables and native files."""
+    present = {
+        System.YUNIKORN: c.configs or c.config_maps or c.dump,
+        System.VOLCANO: c.of(VOLCANO, "Queue", "PodGroup") or c.of(*VOLCANO_JOB),
+        System.KUEUE: c.of(KUEUE, "ClusterQueue", "LocalQueue", "Cohort", "Workload"),
+        System.KAI: c.of(KAI, "Queue", "PodGroup"),
+        System.COSCHEDULING: c.of(COSCHEDULING, "ElasticQuota", "PodGroup"),
+        System.KUBERNETES: c.of(KUBERNETES, "Workload", "CompositePodGroup", "PodGroup"),
+        System.RAY: c.of(RAY, "RayCluster"),
+    }
+    return next((system for system, objects in present.items() if objects), None)
 
 
 @dataclass(frozen=True, slots=True)

@@ -13,6 +13,7 @@ from console_blocks import ROOT, Command, blocks, run, steady
         ("conformance.md", 2),
         ("exports.md", 4),
         ("lint.md", 1),
+        ("reviewing.md", 5),
         ("ci.md", 3),
         ("schedulers.md", 2),
         ("sweep.md", 3),

@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from gangproof.review.abstraction import abstractions
+from gangproof.review.instances.yunikorn import abstractions
 from model.explore import explore
 from model.verdict import Outcome
 from reference.cluster import Cluster

@@ -15,12 +15,15 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from gangproof.cli import run
-from gangproof.review.abstraction import _scale, abstractions
-from gangproof.review.build import Budget, build
-from gangproof.review.contests import contests
+from gangproof.review.build import build
+from gangproof.review.instances.contests import contests
+from gangproof.review.instances.scale import Fidelity, scale
+from gangproof.review.instances.yunikorn import abstractions
 from gangproof.review.page import render
-from gangproof.review.pictures import node_pictures, show_amount
+from gangproof.review.pictures import node_pictures
+from gangproof.review.subject import Subject
 from gangproof.review.summary import review_text
+from gangproof.text.amounts import show_amount
 from model.semantics import Semantics
 from model.verdict import Outcome
 from reference.cluster import Application, Cluster, Node, Placement, Queue, QueueTree, Resources, SortPolicy, TaskGroup
@@ -40,7 +43,7 @@ class Tags(HTMLParser):
 
     def handle_starttag(self, tag: str, attrs: list[tuple[str, str | None]]) -> None:
         self.tags.append(tag)
-        self.loads += [value or "" for name, value in attrs if name in ("src", "href")]
+        self.loads += [value or "" for name, value in attrs if name in ("src", "href") and (value or "")[:1] != "#"]
 
 
 def cluster(**changes: object) -> Cluster:
@@ -72,6 +75,11 @@ def test_review_of_the_example(tmp_path: Path, capsys: pytest.CaptureFixture[str
     assert {"table", "h1", "style"} <= set(tags.tags)
     assert tags.loads == []  # self-contained
     assert "no_starving_gangs" in html
+    (finding,) = parsed["findings"]
+    assert "20 of vcore left" in finding["why"]  # the tightest resource, not the one with the largest numbers
+    assert all(text in html for text in (finding["rule"], *finding["where"]))
+    assert "raise max vcore of queue root.spark from 20 to 24" in html
+    assert ">8 / 20<" in html  # of the quota, under greedy
 
 
 def test_a_check_in_a_review_is_what_check_answers() -> None:
@@ -90,10 +98,10 @@ def test_names_are_escaped() -> None:
     hostile = cluster(
         applications=(gang,), nodes=(Node(HOSTILE, Resources(vcore=4000)), Node("&<b>", Resources(vcore=1)))
     )
-    page = render(build(hostile, HOSTILE, [HOSTILE], [HOSTILE], "yunikorn", Budget(place_seconds=10)))
+    page = render(build(Subject(hostile, HOSTILE, inputs=(HOSTILE,), warnings=(HOSTILE,))))
     tags = Tags()
     tags.feed(page)
-    assert "script" not in tags.tags
+    assert tags.tags.count("script") == 1  # the page's own
     assert "b>" not in tags.tags
     assert HOSTILE not in page
 
@@ -106,12 +114,12 @@ def test_a_counterexample_on_the_page_replays() -> None:
         for i, x in enumerate("ab")
     )
     two = cluster(queues=QueueTree(Queue("root", children=(parent,))), applications=gangs)
-    review = build(two, "two", [], [], "yunikorn", Budget())
+    review = build(Subject(two, "two"))
     (check,) = review.checks
     violated = check.verdict["no_starving_gangs"]
     assert violated.trace is not None
     assert Semantics(check.abstraction.machine).replay(violated.trace) is None
-    assert any("gang-a" in row.call for row in check.counterexample.rows) if check.counterexample else False
+    assert "allocate_placeholder(gang-a, nodes" in render(review)
 
 
 def app(name: str, members: int, submitted: int, queue: str = "root.batch", **each: int) -> Application:
@@ -128,7 +136,7 @@ def test_a_single_pod_does_not_push_the_gangs_out_that_wait_for_each_other() -> 
         app("late", 1, 3, "root.batch.b", vcore=100),
     )
     trap = cluster(queues=QueueTree(Queue("root", children=(parent,))), applications=apps)
-    review = build(trap, "trap", [], [], "yunikorn", Budget())
+    review = build(Subject(trap, "trap"))
     (check,) = review.checks
     assert {"gang-a", "gang-b"} < set(check.abstraction.gangs)
     assert check.verdict["no_starving_gangs"].outcome is Outcome.VIOLATED
@@ -179,7 +187,7 @@ def test_a_timeout_that_no_violation_explains_is_a_caution() -> None:
     """Six cores are free, but a node of one and a half holds one pod: the instance says too much of the nodes."""
     apart = tuple(Node(f"node-{i}", Resources(vcore=1500)) for i in range(4))
     apps = (app("one", 3, 0, vcore=1000), app("two", 3, 1, vcore=1000))
-    review = build(cluster(nodes=apart, applications=apps), "apart", [], [], "yunikorn", Budget())
+    review = build(Subject(cluster(nodes=apart, applications=apps), "apart"))
     assert [c.verdict.outcome for c in review.checks] == [Outcome.HOLDS]
     (caution,) = review.cautions
     assert caution.startswith(
@@ -191,12 +199,13 @@ def test_a_timeout_that_no_violation_explains_is_a_caution() -> None:
 
 def test_two_gangs_that_starve_each_other_only_in_their_own_proportions() -> None:
     """Three and four members under a quota of five: the second gang fits beside one member of the first."""
-    assert _scale([600, 800], 1000) == ((3, 4), 5, True)
+    scaled = scale([600, 800], 1000)
+    assert (scaled.sizes, scaled.limit, scaled.fidelity) == ((3, 4), 5, Fidelity.EXACT)
     leaves = tuple(Queue(f"root.batch.{x}") for x in "ab")
     parent = Queue("root.batch", maximum=Resources(vcore=1000), children=leaves)
     apps = (app("one", 3, 0, "root.batch.a", vcore=200), app("two", 4, 1, "root.batch.b", vcore=200))
     both = cluster(queues=QueueTree(Queue("root", children=(parent,))), applications=apps)
-    review = build(both, "both", [], [], "yunikorn", Budget())
+    review = build(Subject(both, "both"))
     (check,) = review.checks
     assert check.verdict["no_starving_gangs"].outcome is Outcome.VIOLATED
     assert review.cautions == ()
@@ -205,8 +214,9 @@ def test_two_gangs_that_starve_each_other_only_in_their_own_proportions() -> Non
 @settings(max_examples=60)
 @given(st.lists(st.integers(1, 64), min_size=1, max_size=3), st.integers(1, 200))
 def test_the_scale_keeps_which_gangs_fit_together(asks: list[int], limit: int) -> None:
-    sizes, quota, exact = _scale(asks, limit)
-    if exact:
+    scaled = scale(asks, limit)
+    sizes, quota = scaled.sizes, scaled.limit
+    if scaled.fidelity is not Fidelity.ROUNDED:
         for n in range(1, len(asks) + 1):
             for chosen in itertools.combinations(range(len(asks)), n):
                 assert (sum(asks[i] for i in chosen) <= limit) == (sum(sizes[i] for i in chosen) <= quota)

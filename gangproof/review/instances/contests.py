@@ -7,10 +7,13 @@ path) compete for nothing and are left out.
 from __future__ import annotations
 
 from collections.abc import Collection, Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from fractions import Fraction
 
+from gangproof.review.instances.abstraction import other_gangs
+from gangproof.text.amounts import show_amount
 from reference.cluster import PODS, Application, Cluster, Queue, Resources, SortPolicy, total
+from reference.errors import sample
 
 MOST_GANGS = 3
 """Four gangs of size three take minutes; three take seconds."""
@@ -33,6 +36,16 @@ class Contest:
     of: int
     hierarchy: bool
     notes: tuple[str, ...]
+
+    @property
+    def title(self) -> str:
+        """``root.spark, vcore``."""
+        return f"{self.name}, {self.resource}"
+
+    @property
+    def row(self) -> str:
+        """The limit as the mapping shows it."""
+        return f"{self.name}: {self.resource} {show_amount(self.resource, self.limit)} for gangs"
 
 
 @dataclass(frozen=True, slots=True)
@@ -79,8 +92,42 @@ def contests(cluster: Cluster, stuck: Collection[str] = ()) -> list[Contest]:
     return [_contest(quota, stuck, rejected) for quota in contended[:MOST_CONTESTS]]
 
 
+def tightest(cluster: Cluster, *, quotas: bool = True) -> Contest | None:
+    """The one limit that gangs press on most, be it the nodes or (with ``quotas``) a queue's maximum, and all gangs
+    that fit it alone, the largest first. None if there is no such gang.
+
+    Running pods are taken to have ended: beside pods that never end, any gang of a busy cluster would starve.
+    """
+    busy, cluster = bool(cluster.running), replace(cluster, running=())
+    free = free_in_all(cluster)
+    gangs = [
+        app
+        for app in _by_submission(list(cluster.applications))
+        if app.placeholder_ask.fits_in_limit(cluster.queues.effective_maximum(app.queue))
+        and all(amount <= free.amount(r) for r, amount in app.placeholder_ask.items() if r != PODS)
+    ]
+    limits = [*(_quotas(cluster, gangs) if quotas else ()), _nodes(cluster, gangs)]
+    for quota in sorted(limits, key=lambda q: (not q.contended, -q.pressure)):
+        asks = {a.name: _ask(a, quota.resource) for a in quota.gangs}
+        if fitting := sorted((a for a in quota.gangs if asks[a.name] <= quota.left), key=lambda a: -asks[a.name]):
+            notes = list(other_gangs(cluster.applications, fitting, "too large to ever run, or not under this limit"))
+            if busy:
+                notes.append("running pods: they are taken to have ended")
+            notes.append(f"other limits: only that of {quota.name} is counted")
+            return Contest(
+                quota.name, quota.resource, quota.left, tuple(fitting), len(quota.gangs), False, tuple(notes)
+            )
+    return None
+
+
 def _ask(app: Application, resource: str) -> int:
     return app.placeholder_ask.amount(resource)
+
+
+def free_in_all(cluster: Cluster) -> Resources:
+    """What is free on all schedulable nodes together."""
+    free = cluster.free_by_node()
+    return total(free[node.name] for node in cluster.nodes if node.schedulable)
 
 
 def _entering(cluster: Cluster) -> tuple[list[Application], list[str]]:
@@ -132,7 +179,7 @@ def _tightest(queue: Queue, usage: Resources, below: list[Application]) -> _Quot
 
 def _nodes(cluster: Cluster, gangs: list[Application]) -> _Quota:
     """All nodes together, by the resource that ``gangs`` press on most."""
-    free = total(cluster.free(n) for n in cluster.nodes if n.schedulable)
+    free = free_in_all(cluster)
     asked = sorted({r for a in gangs for r, n in a.placeholder_ask.items() if n > 0 and r != PODS}) or [PODS]
     resource = max(asked, key=lambda r: Fraction(sum(_ask(a, r) for a in gangs), max(1, free.amount(r))))
     pressing = tuple(a for a in gangs if _ask(a, resource) > 0)
@@ -160,7 +207,7 @@ def _contest(quota: _Quota, stuck: Collection[str], notes: list[str]) -> Contest
         gangs = _by_submission(by_leaf[one][:MOST_GANGS])
     left_out = [a.name for a in _by_submission(list(quota.gangs)) if a not in gangs]
     if left_out:
-        notes.append(f"gangs {', '.join(left_out)}: an instance holds at most {MOST_GANGS}, of at most two leaf queues")
+        notes.append(f"gangs {sample(left_out)}: an instance holds at most {MOST_GANGS}, of at most two leaf queues")
     if quota.in_use:
         notes.append(
             f"the pods that already run in {quota.name}: their use is taken off its quota, "
