@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import copy
 import sys
+import tempfile
 from pathlib import Path
 from typing import Any
 
@@ -19,22 +20,24 @@ SECONDS = 120
 
 
 def executed(notebook: Any) -> Any:
-    """A copy with the outputs of a run in a fresh kernel, started at the root of the repository. Raises on an error."""
+    """A copy with the outputs of a run in a fresh kernel, started in notebooks/ as Jupyter does. Raises on an error."""
     fresh = copy.deepcopy(notebook)
     for cell in fresh.cells:
         if cell.cell_type == "code":
             cell.outputs, cell.execution_count = [], None
     # sockets in the file system: no open port, also where a sandbox has no network
-    config = Config({"KernelManager": {"transport": "ipc"}})
-    client = NotebookClient(
-        fresh,
-        timeout=SECONDS,
-        kernel_name="python3",
-        resources={"metadata": {"path": str(ROOT)}},
-        record_timing=False,
-        config=config,
-    )
-    client.execute()
+    with tempfile.TemporaryDirectory() as sockets:
+        config = Config({"KernelManager": {"transport": "ipc", "ip": f"{sockets}/kernel"}})
+        client = NotebookClient(
+            fresh,
+            timeout=SECONDS,
+            kernel_name="python3",
+            resources={"metadata": {"path": str(ROOT / "notebooks")}},
+            record_timing=False,
+            coalesce_streams=True,
+            config=config,
+        )
+        client.execute()
     return fresh
 
 

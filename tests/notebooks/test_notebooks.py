@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import ast
 import copy
+import importlib
 import re
 from pathlib import Path
 
@@ -13,8 +15,40 @@ from executed import ROOT, executed, shown
 NOTEBOOKS = sorted((ROOT / "notebooks").glob("*.ipynb"))
 
 
-def test_there_is_one() -> None:
-    assert NOTEBOOKS
+# What each notebook's text concludes from its outputs; outputs stored anew must still say it.
+PROMISED = {
+    "greedy_against_optimal": [r"(solver 0\.0%.*){3}"],
+    "kubernetes_podgroup": ["homogeneous: misses 0 ", "heterogeneous: misses [1-9]", "pods: pending.*pods: admitted"],
+    "predicate_cache": ["worker first +VIOLATED", "replica type +HOLDS", "off +HOLDS", "one role for all +VIOLATED"],
+    "ray_autoscaler": ["ray: HOLDS.*keeps_minimum: VIOLATED.*ray: HOLDS", "3}; OPTIMAL: {'m': 2}", "{'small': 3}"],
+    "volcano_fair_share": [r"ns2 \| 9 \| 9 ", "11 or 12", "all_jobs_can_end: VIOLATED"],
+    "why_fair_is_rejected": ["quota 5: impossible.*quota 6: possible", "deadlock_free: VIOLATED"],
+    "your_own_manifests": ["regressions: 3", "training 3 HOLDS.*training 3 VIOLATED.*training 3 HOLDS"],
+}
+
+
+def test_all_are_there() -> None:
+    assert [path.stem for path in NOTEBOOKS] == list(PROMISED)
+
+
+@pytest.mark.parametrize("path", NOTEBOOKS, ids=lambda path: path.stem)
+def test_outputs_and_links_bear_out_the_text(path: Path) -> None:
+    stored = nbformat.read(path, as_version=4)
+    assert [claim for claim in PROMISED[path.stem] if not re.search(claim, str(shown(stored)))] == []
+    text = "".join(cell.source for cell in stored.cells if cell.cell_type == "markdown")
+    assert [link for link in re.findall(r"\]\((.*?)\)", text) if not (path.parent / link).exists()] == []
+
+
+@pytest.mark.parametrize("path", NOTEBOOKS, ids=lambda path: path.stem)
+def test_notebook_uses_public_names_only(path: Path) -> None:
+    """No name with an underscore in front, and none that a module's ``__all__`` leaves out."""
+    source = "\n".join(cell.source for cell in nbformat.read(path, as_version=4).cells if cell.cell_type == "code")
+    assert "._" not in source
+    for node in ast.walk(ast.parse(source)):
+        if isinstance(node, ast.ImportFrom):
+            module = importlib.import_module(node.module)
+            public = getattr(module, "__all__", [name for name in dir(module) if not name.startswith("_")])
+            assert {each.name for each in node.names} <= set(public)
 
 
 @pytest.mark.notebook
