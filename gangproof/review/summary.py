@@ -41,10 +41,10 @@ def answers(review: Review) -> Iterator[Answer]:
     tone = (
         Outcome.VIOLATED if placed.falls_short or placed.refusals else Outcome.UNKNOWN if placed.gap else Outcome.HOLDS
     )
-    yield Answer(f"greedy ({placed.policy})", f"{len(placed.greedy.admitted)} of {gangs}", more, tone, "placements")
+    yield Answer(f"greedy ({placed.policy})", f"{len(placed.greedy.admitted):,} of {gangs}", more, tone, "placements")
     more = f"weight {best.objective.weight} of at most {best.bound}, {best.status.value}{_launches(best.launched)}"
     name, doubt = ("optimal", None) if best.status is Status.OPTIMAL else ("best found", Outcome.UNKNOWN)
-    yield Answer(name, f"{len(best.placement.admitted)} of {gangs}", more, doubt, "placements")
+    yield Answer(name, f"{len(best.placement.admitted):,} of {gangs}", more, doubt, "placements")
     findings = review.subject.findings
     rules = ", ".join(dict.fromkeys(each.rule.value for each in findings))
     tone = Outcome.VIOLATED if findings else Outcome.HOLDS
