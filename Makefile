@@ -159,6 +159,7 @@ small-scope: $(READY)
 bench-place: $(READY)
 	$(BIN)/python bench/place.py --peers
 	$(BIN)/python bench/vector_packing.py
+	$(BIN)/python bench/vector_packing.py --orlib
 
 lint: $(READY)
 	$(BIN)/ruff check .

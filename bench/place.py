@@ -1,17 +1,18 @@
 """How near to its bound the placement of large clusters gets, HiGHS and plain CP-SAT beside it in the same run.
 
-    python bench/place.py --data DIR [--case NAME] [--seeds 1,2] [--peers] [--stretch N] [--json]
+    python bench/place.py --data DIR [--case NAME] [--seeds 1,2] [--peers] [--to-the-end] [--json]
 
 DIR has the folder ``openb`` with the tables of Alibaba's cluster-trace-gpu-v2023 (GANGPROOF_DATA names it, too); cases
 without openb need none. Each case runs on five seeds, each in a process of its own, and the worst is reported beside
 what is aimed at. The judge looks at every placement. A gap means something only where not everything fits: the weight
-submitted has to be 1.1 times the bound. ``--stretch`` lengthens the time limits where other work has the machine; CPU
-seconds are then held against the limit.
+submitted has to be 1.1 times the bound. A run ends when it has proved the gap aimed at, the peers' too, so seconds are
+the time to that gap; with ``--to-the-end`` it goes on to the optimum or the time limit. Peers run on our worst seed.
 """
 
 from __future__ import annotations
 
 import argparse
+import importlib
 import json
 import os
 import resource
@@ -61,15 +62,15 @@ CASES = {
 }
 
 
-def one(name: str, seed: int, data: Path, stretch: int, engine: str) -> Json:
+def one(name: str, seed: int, data: Path, to_the_end: bool, engine: str) -> Json:
     """One run of one engine in this process."""
     case = CASES[name]
     cluster = case.make(data, seed)
-    limit = case.seconds * stretch
+    gap = Fraction(0) if to_the_end else case.gap
     if engine != "gangproof":
-        return peers.run(engine, reduce_cluster(cluster), limit)
+        return peers.run(engine, reduce_cluster(cluster), case.seconds, float(gap))
     began, cpu = time.monotonic(), time.process_time()
-    solution = solve(cluster, time_limit=limit, fewest_nodes=False)
+    solution = solve(cluster, time_limit=case.seconds, gap=gap, fewest_nodes=False)
     seconds, cpu = time.monotonic() - began, time.process_time() - cpu
     submitted = sum(app.weight for app in cluster.applications)
     return {
@@ -87,14 +88,12 @@ def one(name: str, seed: int, data: Path, stretch: int, engine: str) -> Json:
     }
 
 
-def missed(row: Json, stretch: int) -> list[str]:
+def missed(row: Json, to_the_end: bool) -> list[str]:
     """What of the aims one run does not reach."""
     case = CASES[row["case"]]
-    seconds = row["seconds"] if stretch == 1 else row["cpu_seconds"]
-    # a second for what comes before and after the search
     checks = {
         "gap": Fraction(row["bound"] - row["objective"], row["bound"]) <= case.gap,
-        "seconds": seconds <= case.seconds + 1,
+        "seconds": to_the_end or row["seconds"] <= case.seconds,
         "megabytes": row["megabytes"] <= case.megabytes,
         "load": Fraction(row["load"]) >= LOAD,
         "judge": row["refusals"] == 0,
@@ -102,12 +101,11 @@ def missed(row: Json, stretch: int) -> list[str]:
     return [name for name, held in checks.items() if not held]
 
 
-def child(name: str, seed: int, data: Path, stretch: int, engine: str) -> Json:
+def child(name: str, seed: int, data: Path, to_the_end: bool, engine: str) -> Json:
     """One run in a process of its own."""
     command = [sys.executable, __file__, "--one", engine, "--case", name, "--seeds", str(seed)]
-    command += ["--data", str(data), "--stretch", str(stretch)]
+    command += ["--data", str(data), *["--to-the-end"] * to_the_end]
     done = subprocess.run(command, capture_output=True, text=True, check=True)
-    # HiGHS prints who it is
     answer: Json = json.loads(done.stdout.splitlines()[-1])
     return answer
 
@@ -118,27 +116,27 @@ def main() -> int:
     options.add_argument("--case", choices=CASES, action="append")
     options.add_argument("--seeds", default="1,2,3,4,5")
     options.add_argument("--data", type=Path, default=Path(os.environ.get("GANGPROOF_DATA", "data")))
-    options.add_argument("--stretch", type=int, default=1)
+    options.add_argument("--to-the-end", action="store_true")
     options.add_argument("--peers", action="store_true")
     options.add_argument("--json", action="store_true")
     options.add_argument("--one", choices=("gangproof", *peers.ENGINES), help=argparse.SUPPRESS)
     chosen = options.parse_args()
     seeds = [int(seed) for seed in chosen.seeds.split(",")]
     if chosen.one:
-        print(json.dumps(one(chosen.case[0], seeds[0], chosen.data, chosen.stretch, chosen.one)))
+        print(json.dumps(one(chosen.case[0], seeds[0], chosen.data, chosen.to_the_end, chosen.one)))
         return 0
+    importlib.import_module("solver_placement.methods.phase")  # compiles the kernels, once on a machine
     rows: list[Json] = []
     failed = False
     for name in chosen.case or CASES:
-        runs = [child(name, seed, chosen.data, chosen.stretch, "gangproof") for seed in seeds]
-        worst = max(runs, key=lambda row: (bool(missed(row, chosen.stretch)), row["gap"], row["cpu_seconds"]))
-        row = {**worst, "missed": sorted({each for run in runs for each in missed(run, chosen.stretch)})}
-        row["all_gaps"] = [round(run["gap"], 6) for run in runs]
+        runs = [child(name, seed, chosen.data, chosen.to_the_end, "gangproof") for seed in seeds]
+        worst = max(
+            runs, key=lambda row: (bool(missed(row, chosen.to_the_end)), row["gap"] * chosen.to_the_end, row["seconds"])
+        )
+        row = {**worst, "missed": sorted({each for run in runs for each in missed(run, chosen.to_the_end)})}
+        row |= {f"all_{key}": [round(run[key], 6) for run in runs] for key in ("gap", "seconds", "megabytes", "load")}
         for engine in peers.ENGINES if chosen.peers else ():
-            theirs = child(name, worst["seed"], chosen.data, chosen.stretch, engine)
-            row[engine] = theirs
-            if theirs.get("seconds"):
-                row[f"{engine} ratio"] = round(theirs["seconds"] / max(worst["seconds"], 0.1), 1)
+            row[engine] = child(name, worst["seed"], chosen.data, chosen.to_the_end, engine)
         failed |= bool(row["missed"])
         rows.append(row)
         if not chosen.json:

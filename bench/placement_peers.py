@@ -1,15 +1,17 @@
 """What others make of the same question: HiGHS on pod classes and nodes, CP-SAT on pods and nodes, both as they come.
 
-HiGHS is the one that OR-Tools brings. The formulations are the textbook's: a whole number per pod class and node
-(HiGHS), a boolean per pod and node (CP-SAT), no patterns, no column generation.
+The formulations are the textbook's: a whole number per pod class and node
+(HiGHS), a boolean per pod and node (CP-SAT), no patterns, no column generation. Both count shared GPUs by their sum,
+which is an easier question than ours.
 """
 
 from __future__ import annotations
 
+import math
 import time
+from itertools import accumulate
 from typing import Any
 
-from ortools.linear_solver import pywraplp
 from ortools.sat.python import cp_model
 
 from solver_placement.classes.problem import Problem
@@ -18,51 +20,50 @@ ENGINES = ("highs", "cpsat")
 MOST_VARIABLES = 1_000_000
 
 
-def run(engine: str, problem: Problem, seconds: float) -> dict[str, Any]:
+def run(engine: str, problem: Problem, seconds: float, gap: float) -> dict[str, Any]:
     """The objective and the bound that ``engine`` reaches, or how many variables were too many to try."""
-    return (highs if engine == "highs" else cpsat)(problem, seconds)
+    return (highs if engine == "highs" else cpsat)(problem, seconds, gap)
 
 
-def highs(problem: Problem, seconds: float) -> dict[str, Any]:
-    """Pods of each class on each node."""
-    began = time.monotonic()
-    solver = pywraplp.Solver.CreateSolver("HIGHS")
-    solver.SetTimeLimit(int(seconds * 1000))
-    gangs = [solver.IntVar(0, gang.count, "") for gang in problem.gangs]
-    need = [solver.Constraint(0, solver.infinity()) for _ in problem.pods]
-    for gang, z in zip(problem.gangs, gangs, strict=True):
-        for t, k in gang.pods:
-            need[t].SetCoefficient(z, -k)
-    for limit in problem.limits:
-        row = solver.Constraint(-solver.infinity(), limit.limit)
+def highs(problem: Problem, seconds: float, gap: float) -> dict[str, Any]:
+    """Pods of each class on each node. Building the model is not timed."""
+    import highspy  # not at the top: our own runs are to pay for loading it
+
+    solver = highspy.Highs()
+    for name, value in {"output_flag": False, "time_limit": float(seconds), "mip_rel_gap": gap, "threads": 1}.items():
+        solver.setOptionValue(name, value)
+    limits = [0] * len(problem.pods) + [limit.limit for limit in problem.limits]
+    columns = [(gang.weight, gang.count, dict(gang.pods)) for gang in problem.gangs]
+    for row, limit in enumerate(problem.limits, len(problem.pods)):
         for g, n in limit.uses.items():
-            row.SetCoefficient(gangs[g], n)
-    variables = len(gangs)
+            columns[g][2][row] = n
     for node in problem.nodes:
         for _ in range(node.count):
-            rows = [solver.Constraint(-solver.infinity(), free) for free in node.free]
             for t, fit in enumerate(node.fits):
                 if fit:
-                    x = solver.IntVar(0, fit, "")
-                    variables += 1
-                    need[t].SetCoefficient(x, 1)
-                    for row, amount in zip(rows, problem.pods[t].request, strict=True):
-                        row.SetCoefficient(x, amount)
-    objective = solver.Objective()
-    for gang, z in zip(problem.gangs, gangs, strict=True):
-        objective.SetCoefficient(z, gang.weight)
-    objective.SetMaximization()
-    status = solver.Solve()
-    found = status in (pywraplp.Solver.OPTIMAL, pywraplp.Solver.FEASIBLE)
+                    asked = {row: a for row, a in enumerate(problem.pods[t].request, len(limits)) if a}
+                    columns.append((0, fit, {t: -1, **asked}))
+            limits += node.free
+    gains, most, entries = zip(*columns, strict=True)
+    rows, values = [row for each in entries for row in each], [a for each in entries for a in each.values()]
+    m, n = len(limits), len(columns)
+    solver.addRows(m, [-math.inf] * m, limits, 0, [0] * m, [], [])
+    solver.addCols(n, gains, [0] * n, most, len(rows), [0, *accumulate(map(len, entries))], rows, values)
+    solver.changeColsIntegrality(n, list(range(n)), [1] * n)
+    solver.changeObjectiveSense(highspy.ObjSense.kMaximize)
+    began = time.monotonic()
+    solver.run()
+    info = solver.getInfo()
+    found = info.primal_solution_status == highspy.kSolutionStatusFeasible
     return {
-        "objective": round(objective.Value()) if found else None,
-        "bound": round(objective.BestBound(), 1),
-        "variables": variables,
+        "objective": round(info.objective_function_value) if found else None,
+        "bound": round(info.mip_dual_bound, 1) if math.isfinite(info.mip_dual_bound) else None,
+        "variables": n,
         "seconds": round(time.monotonic() - began, 1),
     }
 
 
-def cpsat(problem: Problem, seconds: float) -> dict[str, Any]:
+def cpsat(problem: Problem, seconds: float, gap: float) -> dict[str, Any]:
     """Each pod on each node."""
     gangs = [(gang, n) for gang in problem.gangs for n in range(gang.count)]
     pods = sum(k for gang, _ in gangs for _, k in gang.pods)
@@ -100,6 +101,7 @@ def cpsat(problem: Problem, seconds: float) -> dict[str, Any]:
     solver = cp_model.CpSolver()
     solver.parameters.max_time_in_seconds = seconds
     solver.parameters.num_workers = 2
+    solver.parameters.relative_gap_limit = gap
     status = solver.solve(model)
     found = status in (cp_model.OPTIMAL, cp_model.FEASIBLE)
     return {

@@ -1,10 +1,11 @@
 """Vector bin packing with known optima: the fewest bins for all items, against the optima and the best heuristics.
 
-    python bench/vector_packing.py --data DIR [--every 21] [--seconds 60] [--set New] [--json]
+    python bench/vector_packing.py --data DIR [--every 21] [--seconds 60] [--set New] [--orlib] [--json]
 
 DIR has ``vbp_vectorpack``, the sets Panigrahy, New and Triplet of Vectorpack/experiments_vector_paper (GANGPROOF_DATA
 names it, too). Of the instances whose optimum is known, sorted by set and name, every 21st is placed: an item is a gang
 of one pod, a bin is a node. An instance is matched where all items are on as many nodes as the optimum has bins.
+``--orlib`` places every instance of ``orlib_bpp`` instead (OR-Library), against the best known values in its files.
 """
 
 from __future__ import annotations
@@ -17,6 +18,7 @@ import sys
 import tarfile
 from collections.abc import Iterator
 from dataclasses import dataclass
+from itertools import islice
 from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
@@ -27,6 +29,8 @@ from reference.validate import validate  # noqa: E402
 from solver_placement import solve  # noqa: E402
 
 SETS = ("Panigrahy", "New", "Triplet")
+SMALL = "Panigrahy and New, up to 60 items"
+Row = dict[str, float]
 
 
 @dataclass(frozen=True)
@@ -46,8 +50,8 @@ class Instance:
 
     @property
     def items(self) -> int:
-        """How many items there are."""
-        return int(self.name.split("_")[1])
+        """How many items there are, by the first number in the name after the class."""
+        return int(self.name[1:].split("_")[self.set_name in SETS])
 
     def cluster(self) -> Cluster:
         """One node more than the best heuristic has bins, and a gang of one pod for each item."""
@@ -78,8 +82,30 @@ def instances(data: Path, sets: list[str]) -> Iterator[Instance]:
                 yield Instance(set_name, name, int(row["OPT"]), int(row["best_overall"]), opened.read().decode())
 
 
+def orlib(data: Path) -> Iterator[Instance]:
+    """OR-Library's instances. ``optimum`` is the file's best known value, ``heuristic`` first-fit decreasing."""
+    for file in sorted((data / "orlib_bpp").iterdir()):
+        tokens = iter(file.read_text().split())
+        for _ in range(int(next(tokens))):
+            name, (capacity, count, known) = next(tokens), map(int, islice(tokens, 3))
+            sizes, free = sorted(map(int, islice(tokens, count)), reverse=True), [capacity] * count
+            for size in sizes:
+                free[next(b for b, room in enumerate(free) if room >= size)] -= size
+            text = "\n".join(["1", str(capacity), str(count), *(f"{size} 1" for size in sizes)])
+            yield Instance("ORLIB", name, known, count - free.count(capacity), text)
+
+
+def missed(rows: dict[str, Row]) -> list[str]:
+    """The rows that miss their aim: more matches than the heuristic, or all; 95 % of the small instances."""
+    return [
+        name
+        for name, row in rows.items()
+        if row["matched"] < (0.95 * row["instances"] if name == SMALL else min(row["heuristic"] + 1, row["instances"]))
+    ]
+
+
 def main() -> int:
-    """Places every n-th instance. Exit status 1 where a class has no more matches than the best heuristic."""
+    """Places every n-th instance. Exit status 1 where an aim is ``missed``."""
     options = argparse.ArgumentParser(description=__doc__)
     options.add_argument("--data", type=Path, default=Path(os.environ.get("GANGPROOF_DATA", "data")))
     options.add_argument("--every", type=int, default=21)
@@ -87,9 +113,14 @@ def main() -> int:
     options.add_argument("--set", choices=SETS, action="append")
     options.add_argument("--most-items", type=int, default=10**6)
     options.add_argument("--json", action="store_true")
+    options.add_argument("--orlib", action="store_true")
     chosen = options.parse_args()
-    every = list(instances(chosen.data, chosen.set or list(SETS)))[:: chosen.every]
-    rows: dict[str, dict[str, int]] = {}
+    every = (
+        orlib(chosen.data)
+        if chosen.orlib
+        else islice(instances(chosen.data, chosen.set or list(SETS)), 0, None, chosen.every)
+    )
+    rows: dict[str, Row] = {}
     for each in every:
         if each.items > chosen.most_items:
             continue
@@ -98,20 +129,25 @@ def main() -> int:
         whole = len(answer.placement.admitted) == len(cluster.applications)
         if validate(cluster, answer.placement):
             raise AssertionError(f"{each.name}: the judge refuses the placement")
-        if whole and answer.objective.nodes < each.optimum:
+        if answer.bound < len(cluster.applications) or answer.nodes_bound > each.optimum:
+            raise AssertionError(f"{each.name}: our bounds exclude the published {each.optimum} bins")
+        if whole and answer.objective.nodes < each.optimum and not chosen.orlib:
             raise AssertionError(f"{each.name}: {answer.objective.nodes} bins, the published optimum is {each.optimum}")
-        row = rows.setdefault(each.group, dict.fromkeys(("instances", "matched", "proved", "heuristic"), 0))
-        matched = whole and answer.objective.nodes == each.optimum
-        row["instances"] += 1
-        row["matched"] += matched
-        row["proved"] += matched and answer.nodes_bound == each.optimum
-        row["heuristic"] += each.heuristic == each.optimum
+        matched = whole and answer.objective.nodes <= each.optimum
+        small = each.set_name in ("Panigrahy", "New") and each.items <= 60
+        for name in (*[SMALL] * small, each.group):
+            row = rows.setdefault(name, dict.fromkeys(("instances", "matched", "proved", "heuristic", "seconds"), 0))
+            row["instances"] += 1
+            row["matched"] += matched
+            row["proved"] += matched and answer.nodes_bound == answer.objective.nodes
+            row["heuristic"] += each.heuristic <= each.optimum
+            row["seconds"] = max(row["seconds"], round(answer.seconds, 1))
         if not chosen.json:
             found = answer.objective.nodes if whole else None
             shown = f"{each.group:20} {each.name:24} optimum {each.optimum:4} found {found} bound {answer.nodes_bound}"
             print(f"{shown} heuristic {each.heuristic} {answer.seconds:.1f} s", flush=True)
     print(json.dumps(rows, indent=2) if chosen.json else "\n".join(f"{name}: {row}" for name, row in rows.items()))
-    return int(any(row["matched"] < row["heuristic"] for row in rows.values()))
+    return int(bool(missed(rows)))
 
 
 if __name__ == "__main__":

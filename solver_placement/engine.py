@@ -2,8 +2,8 @@
 
 Two workers need their linear-programming subsolvers named; left alone, CP-SAT gives two workers to searches that do
 not prove anything on packing problems. A first attempt on one worker within a deterministic budget makes everyday
-inputs repeatable to the last pod; only what it cannot prove goes to the parallel search, whose objective is
-repeatable when it proves it, and whose placement may then differ between runs.
+inputs quick; only what it cannot prove goes to the parallel search, whose workers are interleaved in a fixed order.
+So the same seed gives the same answer unless the clock ends the run.
 """
 
 # float: seconds only
@@ -14,6 +14,7 @@ import threading
 import time
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
+from fractions import Fraction
 
 from ortools.sat.python import cp_model
 
@@ -42,11 +43,11 @@ class Watch:
         if self._tell is not None:
             self._tell(weight, bound)
 
-    def solve(self, solver: cp_model.CpSolver, model: cp_model.CpModel) -> int:
+    def solve(self, solver: cp_model.CpSolver, model: cp_model.CpModel, progress: _Progress | None = None) -> int:
         """Run ``solver``, so that ``stop`` can end it."""
         self._running = solver
         try:
-            return int(solver.solve(model))
+            return int(solver.solve(model, progress))
         finally:
             self._running = None
 
@@ -56,8 +57,8 @@ class Effort:
     """How hard to try.
 
     ``deadline`` is on the clock of ``time.monotonic``; ``patience`` is in CP-SAT's deterministic seconds;
-    ``fewest_nodes`` is False where only the weight is of interest; ``others`` is how many solutions are wanted beside
-    the best; ``watch`` looks on.
+    ``fewest_nodes`` is False where only the weight is of interest; a phase ends once it is within ``gap`` of its
+    bound, or after ``steps`` steps of the search; ``watch`` looks on.
     """
 
     deadline: float
@@ -65,12 +66,21 @@ class Effort:
     seed: int = 0
     patience: float = 2.0
     fewest_nodes: bool = True
-    others: int = 0
+    gap: Fraction = Fraction(0)
+    steps: int | None = None
     watch: Watch = field(default_factory=Watch)
 
     def left(self) -> float:
         """Seconds until the deadline, at least 0; 0 where somebody asked for an end."""
         return 0.0 if self.watch.stopped else max(0.0, self.deadline - time.monotonic())
+
+    def reached(self, value: float, bound: int) -> bool:
+        """Whether ``value`` is near enough to its ``bound``."""
+        return abs(bound - value) <= self.gap * abs(bound)
+
+    def for_weight(self) -> Effort:
+        """The part that the first phase may take: three quarters of the time, where a second one follows."""
+        return self.until(0.75 * self.left()) if self.fewest_nodes else self
 
     def until(self, seconds: float) -> Effort:
         """The same effort that ends ``seconds`` from now, if that is sooner."""
@@ -90,24 +100,46 @@ class Outcome(enum.Enum):
 class Run:
     """``values[i]`` of variable i where there is a solution. ``bound`` bounds the objective; None: nothing is known.
 
-    ``others`` are more solutions that were met on the way, none where the effort asks for none.
+    ``work`` is in CP-SAT's deterministic seconds.
     """
 
     outcome: Outcome
     objective: int
     bound: int | None
     values: tuple[int, ...]
-    others: tuple[tuple[int, ...], ...] = ()
+    work: float = 0.0
 
 
-def run(model: cp_model.CpModel, effort: Effort, maximise: bool) -> Run:
-    """Solve ``model`` until proven or until the effort is spent; the best of both attempts."""
-    first = _attempt(model, effort, maximise, workers=1)
+class _Progress(cp_model.CpSolverSolutionCallback):
+    """Tells the watch of each solution, and ends the run at one that is near enough to the bound."""
+
+    def __init__(self, effort: Effort, bound: int, maximise: bool) -> None:
+        super().__init__()
+        self._effort, self._bound, self._sharper = effort, bound, min if maximise else max
+        self.reached = False
+
+    def on_solution_callback(self) -> None:
+        value, self._bound = round(self.objective_value), self._sharper(self._bound, round(self.best_objective_bound))
+        self._effort.watch.tell(value, self._bound)
+        self.reached = self._effort.reached(value, self._bound)
+        if self.reached:
+            self.stop_search()
+
+
+def run(model: cp_model.CpModel, effort: Effort, maximise: bool, watched: int | None = None) -> Run:
+    """Solve ``model`` until proven or until the effort is spent; the best of both attempts.
+
+    Where the objective is that of a phase, ``watched`` is its bound so far: progress is then told, and the gap heeded.
+    """
+    progress = None if watched is None else _Progress(effort, watched, maximise)
+    first = _attempt(model, effort, maximise, 1, progress)
+    if progress is not None and progress.reached:
+        return first
     if first.outcome in (Outcome.OPTIMAL, Outcome.IMPOSSIBLE) or effort.workers < 2 or effort.left() < 0.05:
         return first
     if first.values:
         set_hint(model, {model.get_int_var_from_proto_index(i): value for i, value in enumerate(first.values)})
-    second = _attempt(model, effort, maximise, workers=effort.workers)
+    second = _attempt(model, effort, maximise, effort.workers, progress)
     return _best(first, second, maximise)
 
 
@@ -120,25 +152,27 @@ def _best(first: Run, second: Run, maximise: bool) -> Run:
         return Run(second.outcome, 0, bound, ())
     best = (max if maximise else min)(solved, key=lambda r: r.objective)
     outcome = Outcome.OPTIMAL if best.objective == bound else Outcome.FEASIBLE
-    return Run(outcome, best.objective, bound, best.values)
+    return Run(outcome, best.objective, bound, best.values, first.work + second.work)
 
 
-def _attempt(model: cp_model.CpModel, effort: Effort, maximise: bool, workers: int) -> Run:
+def _attempt(model: cp_model.CpModel, effort: Effort, maximise: bool, workers: int, progress: _Progress | None) -> Run:
     solver = cp_model.CpSolver()
     parameters = solver.parameters
     parameters.max_time_in_seconds = effort.left()
     parameters.random_seed = effort.seed
     parameters.num_workers = workers
-    if effort.others:
-        parameters.fill_additional_solutions_in_response = True
-        parameters.solution_pool_size = effort.others
+    parameters.interleave_search = workers > 1
     if workers == 1:
         parameters.max_deterministic_time = effort.patience
     elif workers == 2:
         parameters.subsolvers.extend(["max_lp", "reduced_costs"])
     # beside another thread, that one takes Ctrl-C, and stops this one by its watch
     parameters.catch_sigint_signal = threading.current_thread() is threading.main_thread()
-    status = effort.watch.solve(solver, model)
+    status = effort.watch.solve(solver, model, progress)
+    return replace(_read(solver, model, status, maximise), work=solver.response_proto.deterministic_time)
+
+
+def _read(solver: cp_model.CpSolver, model: cp_model.CpModel, status: int, maximise: bool) -> Run:
     if status == cp_model.INFEASIBLE:
         return Run(Outcome.IMPOSSIBLE, 0, None, ())
     if status == cp_model.MODEL_INVALID:
@@ -148,11 +182,10 @@ def _attempt(model: cp_model.CpModel, effort: Effort, maximise: bool, workers: i
         return Run(Outcome.NOTHING, 0, None, ())
     values = tuple(solver.response_proto.solution)
     objective, bound = _exactly(model, values, solver.response_proto.inner_objective_lower_bound, maximise)
-    others = tuple(tuple(each.values) for each in solver.response_proto.additional_solutions)
     if status == cp_model.OPTIMAL:
-        return Run(Outcome.OPTIMAL, objective, objective, values, others)
+        return Run(Outcome.OPTIMAL, objective, objective, values)
     believable = bound >= objective if maximise else bound <= objective
-    return Run(Outcome.FEASIBLE, objective, bound if believable else None, values, others)
+    return Run(Outcome.FEASIBLE, objective, bound if believable else None, values)
 
 
 def _exactly(model: cp_model.CpModel, values: Sequence[int], inner_bound: int, maximise: bool) -> tuple[int, int]:

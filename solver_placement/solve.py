@@ -12,6 +12,7 @@ from __future__ import annotations
 import time
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import replace
+from fractions import Fraction
 from types import MappingProxyType
 
 from reference.cluster import Cluster, Placement
@@ -29,18 +30,17 @@ from solver_placement.engine import Effort, Watch
 from solver_placement.formulations.model_cpsat import NodeModel
 from solver_placement.formulations.model_patterns import PatternModel, all_patterns
 from solver_placement.methods.bound import nodes_bound, weight_bound
-from solver_placement.methods.exact import Found, two_phases
+from solver_placement.methods.exact import Found, node_variables, two_phases
 from solver_placement.methods.greedy_start import greedy_start
-from solver_placement.methods.search import search
+from solver_placement.methods.search import search, search_on
 from solver_placement.objectives.names import OBJECTIVES
 from solver_placement.phases.lexicographic import Lexicographic
 
 Method = Callable[[Problem, Packing, Effort], Found]
 """From a problem and a packing to start from, never to a worse one."""
 
-MOST_NODE_VARIABLES = 40_000
-FEW_NODE_VARIABLES = 2_000
-"""Above this, single nodes seldom prove what search leaves open, and get less of the time."""
+FEW_NODE_VARIABLES = 200
+"""Up to here the model over single nodes is tried before the search, whose kernels take half a second to load."""
 
 KNOWS = frozenset(
     {
@@ -90,19 +90,21 @@ def by_greedy(problem: Problem, start: Packing, effort: Effort) -> Found:
     return bounded(problem, start, effort)
 
 
+def by_relaxation(problem: Problem, start: Packing, effort: Effort) -> Found:
+    """The greedy start, with the bounds of all nodes as one pool: weaker than those of ``greedy``, but instant."""
+    from solver_placement.methods.pooled import pooled_bounds  # loads HiGHS
+
+    return Found(start, *pooled_bounds(problem, problem.weight(start), effort))
+
+
 def auto(problem: Problem, start: Packing, effort: Effort) -> Found:
-    """Patterns where they can be listed; else search, and single nodes for what it leaves open while those are few."""
+    """A short try of an exact model where one is small, and the search for what is then still open."""
     patterns = all_patterns(problem)
-    if patterns is not None:
-        return two_phases(problem, PatternModel(problem, patterns), bounded(problem, start, effort), effort)
-    variables = sum(n.count * sum(1 for fit in n.fits if fit) for n in problem.nodes)
-    if variables > MOST_NODE_VARIABLES:
+    if patterns is None and node_variables(problem) > FEW_NODE_VARIABLES:
         return search(problem, start, effort)
-    share = 0.5 if variables <= FEW_NODE_VARIABLES else 0.85
-    found = search(problem, start, effort.until(share * effort.left()))
-    if problem.weight(found.packing) == found.bound and found.packing.nodes_used() == found.nodes_bound:
-        return found
-    return two_phases(problem, NodeModel(problem), found, effort)
+    short = replace(effort, workers=1, patience=0.2)
+    model = NodeModel(problem) if patterns is None else PatternModel(problem, patterns)
+    return search_on(problem, two_phases(problem, model, bounded(problem, start, short), short), effort)
 
 
 def bounded(problem: Problem, start: Packing, effort: Effort) -> Found:
@@ -114,7 +116,14 @@ def bounded(problem: Problem, start: Packing, effort: Effort) -> Found:
 
 
 METHODS: Mapping[str, Method] = MappingProxyType(
-    {"auto": auto, "patterns": by_patterns, "nodes": by_nodes, "search": search, "greedy": by_greedy}
+    {
+        "auto": auto,
+        "patterns": by_patterns,
+        "nodes": by_nodes,
+        "search": search,
+        "greedy": by_greedy,
+        "relaxation": by_relaxation,
+    }
 )
 """What ``solve`` can do, by name; ``auto`` chooses."""
 
@@ -126,6 +135,8 @@ def solve(
     method: str = "auto",
     workers: int = 2,
     seed: int = 0,
+    gap: Fraction = Fraction(0),
+    steps: int | None = None,
     starts: Iterable[Placement] = (),
     fewest_nodes: bool = True,
     objectives: Sequence[str] = (),
@@ -141,8 +152,10 @@ def solve(
     cluster's node types may be launched, at the least price unless ``objectives`` says otherwise. ``watch`` is told of
     progress, and may ask for an end: the answer is then the best so far.
 
-    The same input gives the same objective whenever the status is OPTIMAL, and the same placement when one worker
-    proves it, as it does for everyday inputs. Raises ValueError for an unknown method, ProblemTooLarge where a method
+    A phase ends once its value is within ``gap`` (a fraction) of its bound, or its search has taken ``steps`` steps.
+    The same input and seed give the same answer unless the clock or ``watch`` ends a phase, or a part of one.
+
+    Raises ValueError for an unknown method, ProblemTooLarge where a method
     or an objective cannot be used here, and InputError for an unknown objective, or
     a cluster with rules that are not in ``KNOWS``.
     """
@@ -153,7 +166,9 @@ def solve(
     check_sizes(cluster.applications)
     offered = offer(cluster, "moves" in objectives)
     names = _objectives(objectives, bool(offered.types))
-    effort = Effort(began + time_limit, workers, seed, fewest_nodes=fewest_nodes, watch=watch or Watch())
+    effort = Effort(
+        began + time_limit, workers, seed, fewest_nodes=fewest_nodes, gap=gap, steps=steps, watch=watch or Watch()
+    )
     lowered = as_resources(offered.cluster)
     if names == DEFAULT and not features(lowered) & NEIGHBOURS:
         placement, phases = _plain(lowered, method, starts, effort)
@@ -205,6 +220,7 @@ def _plain(cluster: Cluster, method: str, starts: Iterable[Placement], effort: E
         start = greedy_start(problem)
         for placement in starts:
             start = better(problem, problem.pack(placement), start)
+        effort.watch.tell(problem.weight(start), problem.everything)
         found = METHODS[method](problem, start, effort)
     phases = (
         Phase("admission", "maximise", problem.weight(found.packing), found.bound),

@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+import re
 from concurrent.futures import ThreadPoolExecutor
 from concurrent.futures import TimeoutError as StillRunning
 from dataclasses import replace
+from fractions import Fraction
 from typing import TYPE_CHECKING, Any
 
 import click
@@ -23,10 +25,22 @@ if TYPE_CHECKING:
 UNPROVED = 3
 
 
+def _gap(_context: click.Context, _option: click.Parameter, text: str) -> Fraction:
+    if re.fullmatch(r"(\d{1,9}|\d{0,9}\.\d{1,20})(e-\d{1,2})?%?", text):
+        gap = Fraction(text.removesuffix("%")) / (100 if text.endswith("%") else 1)
+        if gap < 1:
+            return gap
+    raise click.BadParameter(f"found {text!r}, expected a fraction below 1 such as 0.001, or a percentage: 0.1%")
+
+
 @click.command("place")
 @cluster_input
 @click.option("--time-limit", type=Seconds(), default=60.0, show_default=True, help="Seconds.")
-@click.option("--method", default="auto", show_default=True, help="Which formulation.")
+@click.option("--method", default="auto", show_default=True, help="Or patterns, nodes, search, greedy, relaxation.")
+@click.option("--gap", default="0", callback=_gap, help="End a phase this near to its bound: 0.001 or 0.1%.")
+@click.option(
+    "--steps", type=click.IntRange(0, 10**9), help="End a search after so many steps; repeatable, unlike time."
+)
 @click.option(
     "--objective",
     default="",
@@ -42,6 +56,8 @@ def command(
     gang_seed: int,
     time_limit: float,
     method: str,
+    gap: Fraction,
+    steps: int | None,
     objective: str,
     gangs: tuple[str, ...],
     seed: int,
@@ -55,7 +71,7 @@ def command(
 
     A defragmentation plan, the fewest running pods to move to let a gang in: --gang NAME --objective admission,moves.
 
-    Exit status: 0 proved optimal, 3 answered but not proved within the time limit, 1 the independent judge refuses the
+    Exit status: 0 proved optimal, 3 answered but not proved within the limits, 1 the independent judge refuses the
     placement, 2 bad input.
     """
     from gangproof.text.placement import refusals_text
@@ -75,7 +91,7 @@ def command(
 
         cluster = replace(cluster, applications=tuple(waiting_gang(cluster, name) for name in dict.fromkeys(gangs)))
     options = {"time_limit": time_limit, "method": method, "seed": seed, "objectives": objectives, "launch": True}
-    solution = _solve(cluster, options)
+    solution = _solve(cluster, {**options, "gap": gap, "steps": steps})
     refusals = validate(solution.cluster, solution.placement)
     if as_json:
         print_json(_json(solution, refusals, warnings))

@@ -18,6 +18,16 @@ class Found:
     bound: int
     nodes_bound: int
 
+    def settled(self, problem: Problem, effort: Effort) -> bool:
+        """Whether the packing is as near to its bounds as ``effort`` asks."""
+        nodes = not effort.fewest_nodes or effort.reached(self.packing.nodes_used(), self.nodes_bound)
+        return nodes and effort.reached(problem.weight(self.packing), self.bound)
+
+
+def node_variables(problem: Problem) -> int:
+    """How many counts of pod classes on single nodes there are: the size of the model over nodes."""
+    return sum(node.count * (len(node.fits) - node.fits.count(0)) for node in problem.nodes)
+
 
 def two_phases(problem: Problem, formulation: Formulation, start: Found, effort: Effort) -> Found:
     """Improve ``start`` by ``formulation``, which must be exact, until both phases are proven or the effort is spent.
@@ -26,10 +36,11 @@ def two_phases(problem: Problem, formulation: Formulation, start: Found, effort:
     """
     best, bound = start.packing, start.bound
     weight = formulation.weight()
-    if problem.weight(best) < bound:
+    effort.watch.tell(problem.weight(best), bound)
+    if not effort.reached(problem.weight(best), bound):
         formulation.hint(best)
         formulation.model.maximize(weight)
-        first = run(formulation.model, effort.until(0.75 * effort.left()), maximise=True)
+        first = run(formulation.model, effort.for_weight(), maximise=True, watched=bound)
         if first.outcome is Outcome.IMPOSSIBLE:
             raise Unsound("admitting nothing is a placement, yet the model has none")
         if first.bound is not None:
@@ -38,15 +49,15 @@ def two_phases(problem: Problem, formulation: Formulation, start: Found, effort:
             best = better(problem, formulation.read(first.values), best)
     # a bound on nodes for at least some weight is one for any greater weight too
     kept, fewest = problem.weight(best), start.nodes_bound
-    if not effort.fewest_nodes:
-        return Found(best, bound, fewest)
-    if problem.weight(best) == bound and best.nodes_used() == fewest:
+    if not effort.fewest_nodes or effort.reached(best.nodes_used(), fewest):
         return Found(best, bound, fewest)
     nodes = formulation.nodes_used()
     formulation.model.add(weight >= kept)
     formulation.hint(best)
     formulation.model.minimize(nodes)
-    second = run(formulation.model, effort, maximise=False)
+    before, effort.watch.phase = effort.watch.phase, "nodes"
+    second = run(formulation.model, effort, maximise=False, watched=fewest)
+    effort.watch.phase = before
     if second.outcome is Outcome.IMPOSSIBLE:
         raise Unsound(f"a weight of {kept} was placed, yet the model has no placement of it")
     if second.bound is not None:

@@ -18,6 +18,9 @@ from solver_placement.classes.problem import Packing, Pattern, Problem, better, 
 
 Amounts = npt.NDArray[np.int64]
 
+CHUNK = 256
+"""Nodes looked at in one go."""
+
 
 class Bins:
     """Every node's free capacity as one matrix (nodes x resources), and what was put on each node."""
@@ -27,11 +30,13 @@ class Bins:
         self.slots = [c for c, n in enumerate(problem.nodes) for _ in range(n.count)]
         slots, kinds, width = len(self.slots), len(problem.pods), len(problem.resources)
         self.free: Amounts = np.array([problem.nodes[c].free for c in self.slots], np.int64).reshape(slots, width)
-        self.fits: Amounts = np.array([problem.nodes[c].fits for c in self.slots], np.int64).reshape(slots, kinds)
+        self.fits: Amounts = np.array([n.fits for n in problem.nodes], np.int64)[self.slots].reshape(slots, kinds)
         self.requests: Amounts = np.array([p.request for p in problem.pods], np.int64).reshape(kinds, width)
         self.held: list[dict[int, int]] = [{} for _ in self.slots]
         self.stock = [0] * len(problem.pods)
         self.devices = DeviceState(problem, self.slots)
+        self._open: dict[int, Amounts] = {}
+        self._most: dict[int, int] = {}
 
     def _put(self, s: int, t: int, k: int) -> None:
         """``k`` more pods of class ``t`` on slot ``s``; fewer where ``k`` is negative."""
@@ -58,6 +63,7 @@ class Bins:
 
     def clear_stock(self) -> None:
         """Take away what no gang took, from the nodes that hold least first."""
+        self._open, self._most = {}, {}
         for s in sorted(range(len(self.slots)), key=lambda s: (sum(self.held[s].values()), s)):
             for t, k in list(self.held[s].items()):
                 if (gone := min(k, self.stock[t])) > 0:
@@ -75,22 +81,47 @@ class Bins:
             count = wanted - stocked
             if not count:
                 continue
-            asked = self.requests[t] > 0
-            room = (self.free[:, asked] // self.requests[t, asked]).min(axis=1, initial=count)
-            room = np.minimum(room, self.fits[:, t])
-            if (by_device := self.devices.room(t)) is not None:
-                room = np.minimum(room, by_device)
-            taken = np.minimum(np.maximum(count - (np.cumsum(room) - room), 0), room)
-            if int(taken.sum()) < count:
+            taken = self._first_fit(t, count, settled=not undo)
+            if taken is None:
                 for s, kind, k in undo:
                     self._put(s, kind, -k)
                 for kind, k in taken_from_stock:
                     self.stock[kind] += k
                 return False
-            for s in np.flatnonzero(taken).tolist():
-                self._put(s, t, int(taken[s]))
-                undo.append((s, t, int(taken[s])))
+            for s, k in taken:
+                self._put(s, t, k)
+                undo.append((s, t, k))
         return True
+
+    def _first_fit(self, t: int, count: int, settled: bool) -> list[tuple[int, int]] | None:
+        """(slot, pods) for ``count`` pods of class ``t``; None where they do not fit.
+
+        Where nothing on the nodes is about to be taken back (``settled``), what is found full is not looked at again.
+        """
+        if count > self._most.get(t, count):
+            return None
+        if t not in self._open:
+            self._open[t] = np.flatnonzero(self.fits[:, t])
+        slots, asked, by_device = self._open[t], self.requests[t] > 0, self.devices.room(t)
+        taken: list[tuple[int, int]] = []
+        left = count
+        for start in range(0, len(slots), CHUNK):
+            some = slots[start : start + CHUNK]
+            room = np.minimum(
+                (self.free[some].T[asked] // self.requests[t, asked, None]).min(axis=0), self.fits[some, t]
+            )
+            if by_device is not None:
+                room = np.minimum(room, by_device[some])
+            for i in room.nonzero()[0][:left].tolist():
+                if settled and not taken:
+                    self._open[t] = slots[start + i :]
+                taken.append((int(some[i]), min(left, int(room[i]))))
+                left -= taken[-1][1]
+                if not left:
+                    return taken
+        if settled:
+            self._most[t] = count - left
+        return None
 
     def packing(self, gangs: list[int]) -> Packing:
         """The answer so far."""

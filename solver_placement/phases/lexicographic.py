@@ -7,6 +7,7 @@ generation, packings from these and the greedy, and then better ones by solving 
 # float: shares of the time only
 from __future__ import annotations
 
+import itertools
 import random
 from collections.abc import Iterable, Sequence
 from dataclasses import replace
@@ -115,7 +116,7 @@ class Lexicographic:
         goal, score, bound = self.goals[self._phase], self._scores[self._phase], self._bounds[self._phase]
         effort.watch.phase = goal.name
         effort.watch.tell(goal.sign * score, goal.sign * bound)
-        return score < bound and effort.left() > 0
+        return score < bound and not effort.reached(score, bound) and effort.left() > 0
 
     def _improve(self, effort: Effort) -> None:
         # by node, a phase that needs patterns is only bounded
@@ -126,7 +127,7 @@ class Lexicographic:
             self._whole(effort.until(0.8 * effort.left()))
         if self._open(effort):
             self._relax(effort)
-        if self.method == "greedy":
+        if self.method in ("greedy", "relaxation"):
             return
         if self._open(effort) and not self.exact:
             effort.watch.phase = f"weighted sum up to {self.goals[self._phase].name}"
@@ -195,7 +196,9 @@ class Lexicographic:
         question, chance = self.question, random.Random(effort.seed + self._phase)
         nodes = sum(node.count for node in question.problem.nodes)
         size, in_vain = WINDOW, 0
-        while in_vain < min(MOST_IN_VAIN, 2 * nodes) and self._open(effort):
+        for _ in itertools.islice(itertools.count(), effort.steps):
+            if in_vain >= min(MOST_IN_VAIN, 2 * nodes) or not self._open(effort):
+                return
             window = windows.choose(question, self.best, self.goals[self._phase], size, chance)
             if self._needs_patterns():
                 layout: Exact = ByPattern(question, window, windows.near_patterns(question, window, chance))

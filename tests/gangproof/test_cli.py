@@ -124,6 +124,7 @@ def test_a_goal_that_is_never_reached_is_told_so(capsys: pytest.CaptureFixture[s
         (["export", "gang", "--to", "dot", "-o", "no/such/dir/gang.dot"], "no/such/dir"),
         (["schedule", "no/such/directory"], "no/such/directory"),
         (["schedule", "--policy", "lifo", str(EXAMPLE)], "lifo"),
+        (["place", "--gap", "5", str(EXAMPLE)], "0.1%"),
         (["place", "--method", "guess", str(EXAMPLE)], "guess"),
         (["review", str(EXAMPLE), "-o", "no/such/dir/report.html"], "no/such/dir"),
         (["compare"], "INPUT"),

@@ -5,21 +5,27 @@ from __future__ import annotations
 import functools
 import importlib.util
 import random
+import subprocess
+import sys
 import time
+from fractions import Fraction
 from pathlib import Path
 from types import ModuleType
 
+import numpy as np
 import pytest
 
 from reference.cluster import Cluster
 from reference.validate import validate
-from solver_placement import solve
+from solver_placement import Status, Watch, solve
 from solver_placement.classes.reduction import reduce_cluster
 from solver_placement.engine import Effort
-from solver_placement.methods.columns import Columns, Master
-from solver_placement.methods.dive import Diver
+from solver_placement.methods.arrays import Arrays, columns_of
+from solver_placement.methods.columns.dive import dive
+from solver_placement.methods.columns.master import Master
+from solver_placement.methods.columns.pricing import Pricing
 from solver_placement.methods.greedy_start import greedy_start
-from solver_placement.methods.integer_master import integer_master
+from solver_placement.methods.phase import Phase
 
 pytestmark = pytest.mark.no_cover
 
@@ -37,6 +43,10 @@ def inputs() -> ModuleType:
     return module
 
 
+def patient() -> Effort:
+    return Effort(time.monotonic() + 250, workers=1)
+
+
 def mixed(seed: int) -> Cluster:
     made: Cluster = inputs().mixed(120, 24, 8)(Path(), seed)
     return made
@@ -45,38 +55,95 @@ def mixed(seed: int) -> Cluster:
 @pytest.mark.parametrize("seed", [1, 2, 3])
 def test_dives_and_the_integer_master_come_near_the_bound(seed: int) -> None:
     problem = reduce_cluster(mixed(seed))
-    effort = Effort(time.monotonic() + 60, workers=1)
-    columns = Columns(problem)
-    start = greedy_start(problem)
-    columns.add_packing(start)
-    master = Master(columns, None)
-    bound = master.generate(effort)
-    assert bound is not None
-    diver, best = Diver(master, seed), start
-    for _ in range(4):
-        after = diver.improve(best, effort)
-        problem.check(after)
-        assert problem.weight(best) <= problem.weight(after) <= bound
-        best = after
-    whole = integer_master(master, best, bound, effort)
-    problem.check(whole)
-    assert problem.weight(best) <= problem.weight(whole) <= bound
+    phase = Phase(problem, None, greedy_start(problem), patient())
+    for kind in (phase.generate, phase.round_off, phase.refill, phase.refill, phase.integer_master):
+        before = phase.score
+        phase.step(kind)
+        problem.check(phase.best)
+        assert before <= phase.score <= phase.bound
     # on inputs of this size a dive leaves a few of a hundred at most
-    assert problem.weight(whole) * 100 >= bound * 97
+    assert phase.score * 100 >= phase.bound * 97
 
 
 def test_a_dive_keeps_what_is_fixed_and_leaves_no_bound_behind() -> None:
     problem = reduce_cluster(mixed(1))
-    effort = Effort(time.monotonic() + 60, workers=1)
-    columns = Columns(problem)
-    columns.add_packing(greedy_start(problem))
-    master = Master(columns, None)
-    before = master.generate(effort)
-    diver, best = Diver(master, 0), greedy_start(problem)
-    for _ in range(3):
-        best = diver.improve(best, effort)
-    assert all(use.lb() == 0 for _, _, use in master.used)
-    assert master.generate(effort) == before
+    start = greedy_start(problem)
+    kept = columns_of(start)[::2]
+    master = Master(Pricing(Arrays(problem)), None, kept, start.gangs)
+    assert master.generate(patient(), lambda value, bound: False)
+    before = master.value
+    values = dive(master, 0, np.random.default_rng(0), patient())
+    assert values is not None
+    packing = master.packing(values)
+    problem.check(packing)
+    assert problem.weight(packing) == round(master.value) >= problem.weight(start)
+    assert all(master.nodes[c] for c, _ in master.used(values))
+    assert not master.lower.any()
+    assert master.solve(patient())
+    assert master.value == pytest.approx(before)
+
+
+def test_whole_gangs_prove_what_prices_cannot() -> None:
+    """HiGHS proves 2614 too, on pod classes and single nodes."""
+    problem = reduce_cluster(inputs().mixed(1000, 200, 25)(Path(), 3))
+    phase = Phase(problem, None, greedy_start(problem), patient())
+    phase.step(phase.generate)
+    assert phase.bound == 2615
+    while phase.goes_on():
+        phase.step()
+    assert phase.score == phase.bound == 2614
+
+
+@pytest.mark.parametrize("seed", [1, 2, *(pytest.param(seed, marks=pytest.mark.slow) for seed in range(3, 41))])
+def test_the_search_agrees_with_the_exact_model(seed: int) -> None:
+    cluster = inputs().mixed(50, 8, 6)(Path(), seed)
+    searched, exact = (solve(cluster, method=method, time_limit=200) for method in ("search", "nodes"))
+    assert validate(cluster, searched.placement) == []
+    assert searched.phases == exact.phases
+
+
+def test_the_same_seed_takes_the_same_steps_on_a_slower_clock(monkeypatch: pytest.MonkeyPatch) -> None:
+    cluster = inputs().mixed(400, 80, 20)(Path(), 4)
+
+    def answer(seed: int) -> object:
+        told: list[tuple[int, int]] = []
+        watch = Watch(lambda value, bound: told.append((value, bound)))
+        return solve(cluster, seed=seed, steps=4, time_limit=1e7, watch=watch).placement, told
+
+    first, clock = answer(1), time.monotonic
+    monkeypatch.setattr(time, "monotonic", lambda: 1000 * clock())
+    assert first == answer(1) != answer(2)
+
+
+@pytest.mark.parametrize("method", ["search", "nodes"])
+def test_a_gap_ends_the_run_before_the_proof(method: str) -> None:
+    answer = solve(mixed(1), method=method, gap=Fraction(1, 5), fewest_nodes=False)
+    assert 0 < answer.gap <= Fraction(1, 5)
+    assert answer.status is Status.FEASIBLE
+
+
+@pytest.mark.parametrize("reports", [1, 2, 3, 4])
+def test_a_stopped_search_answers_with_what_it_last_told(reports: int) -> None:
+    told: list[tuple[int, int]] = []
+
+    def tell(value: int, bound: int) -> None:
+        told.append((value, bound))
+        if len(told) == reports:
+            watch.stop()
+
+    watch, cluster = Watch(tell), mixed(1)
+    answer = solve(cluster, method="search", watch=watch)
+    assert validate(cluster, answer.placement) == []
+    assert (answer.objective.weight, answer.bound) == told[reports - 1]
+
+
+def test_a_small_input_loads_no_compiler() -> None:
+    script = (
+        "import runpy, sys, solver_placement\n"
+        f"solver_placement.solve(runpy.run_path({str(FILE)!r})['mixed'](20, 3, 3)(None, 1))\n"
+        "assert not {'numba', 'highspy'} & set(sys.modules)"
+    )
+    subprocess.run([sys.executable, "-c", script], check=True)
 
 
 def test_the_inputs_follow_their_seed_and_are_more_than_fits() -> None:
@@ -96,6 +163,6 @@ def test_openb_with_shares_and_racks(large_data: Path) -> None:
     chance = random.Random(1)
     for make in (inputs().shared, inputs().racks):
         cluster = make(large_data, chance.randrange(100))
-        answer = solve(cluster, time_limit=120, fewest_nodes=False)
+        answer = solve(cluster, time_limit=120, gap=Fraction(1, 50), fewest_nodes=False)
         assert validate(cluster, answer.placement) == []
         assert answer.gap.numerator * 50 <= answer.gap.denominator

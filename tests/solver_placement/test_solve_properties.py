@@ -20,8 +20,8 @@ from solver_placement.classes.reduction import reduce_cluster
 from solver_placement.engine import Effort
 from solver_placement.formulations.model_cpsat import Formulation, NodeModel
 from solver_placement.formulations.model_patterns import PatternModel, all_patterns
-from solver_placement.methods.columns import Columns, Master
 from solver_placement.methods.exact import Found, two_phases
+from solver_placement.methods.phase import Phase
 
 # A tracer would take more time here than the tests do; what they run is run by others too.
 pytestmark = pytest.mark.no_cover
@@ -84,20 +84,21 @@ def test_bounds_bracket_the_optimum_even_without_proof(method: str, cluster: Clu
 
 @settings(max_examples=40)
 @given(cluster=tiny)
-def test_column_generation_bounds_both_phases(cluster: Cluster) -> None:
+def test_every_step_of_the_search_brackets_the_optimum_of_both_phases(cluster: Cluster) -> None:
     problem = reduce_cluster(cluster)
     weight, used = best(cluster)
     effort = Effort(time.monotonic() + 60, workers=1)
     if not problem.gangs:
         assert (weight, used) == (0, 0)
         return
-    columns = Columns(problem)
-    upper = Master(columns, None).generate(effort)
-    assert upper is not None
-    assert weight <= upper
-    lower = Master(columns, weight).generate(effort)
-    assert lower is not None
-    assert lower <= used
+    for at_least, optimum in ((None, weight), (weight, -used)):
+        # From nothing, and every kind of step whether or not it would have had its turn.
+        phase = Phase(problem, at_least, problem.empty(), effort)
+        assert optimum <= phase.bound
+        for kind in phase.kinds:
+            phase.step(kind)
+            problem.check(phase.best)
+            assert phase.score <= optimum <= phase.bound, kind.__name__
 
 
 @settings(max_examples=40)

@@ -1,0 +1,44 @@
+"""Which nodes to empty and fill anew, while the others keep their pods."""
+
+# float: chances only
+from __future__ import annotations
+
+from collections.abc import Sequence
+from itertools import compress
+
+import numpy as np
+
+from solver_placement.methods.arrays import Arrays, Column, Floats
+
+
+def every_node(arrays: Arrays, used: Sequence[Column]) -> list[Column]:
+    """``used``, and an empty column for each other node."""
+    idle = arrays.nodes - np.bincount(np.array([c for c, _ in used], np.int64), minlength=len(arrays.nodes))
+    return [*used, *((c, ()) for c in np.repeat(np.arange(len(idle)), idle).tolist())]
+
+
+def split(
+    arrays: Arrays, nodes: Sequence[Column], losses: Floats, size: int, chance: np.random.Generator
+) -> tuple[list[Column], list[Column]]:
+    """About ``size`` of ``nodes`` to empty, and the others.
+
+    Nodes are drawn at random, those with high ``losses`` (worth that their pods leave unused) more often. Under
+    required topology a node brings its domain along, since a gang can leave or enter a domain only as a whole.
+    """
+    losses = losses.clip(0)
+    odds = 1 + losses / max(losses.mean(), 1e-6)
+    order = np.argsort(chance.exponential(size=len(nodes)) / odds)
+    chosen = np.zeros(len(nodes), np.bool_)
+    if arrays.problem.looser is None:
+        chosen[order[:size]] = True
+    else:
+        classes, fits = np.array([c for c, _ in nodes]), arrays.fits > 0
+        reach = arrays.nodes @ fits
+        for i in order:
+            chosen[i] = True
+            local = np.flatnonzero(fits[classes[i]] & (reach <= size))
+            if len(local):
+                chosen |= fits[classes, chance.choice(local)]
+            if chosen.sum() >= size:
+                break
+    return list(compress(nodes, chosen)), list(compress(nodes, ~chosen))
