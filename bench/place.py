@@ -105,7 +105,7 @@ def child(name: str, seed: int, data: Path, to_the_end: bool, engine: str) -> Js
     """One run in a process of its own."""
     command = [sys.executable, __file__, "--one", engine, "--case", name, "--seeds", str(seed)]
     command += ["--data", str(data), *["--to-the-end"] * to_the_end]
-    done = subprocess.run(command, capture_output=True, text=True, check=True)
+    done = subprocess.run(command, stdout=subprocess.PIPE, text=True, check=True)
     answer: Json = json.loads(done.stdout.splitlines()[-1])
     return answer
 

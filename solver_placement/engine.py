@@ -58,7 +58,8 @@ class Effort:
 
     ``deadline`` is on the clock of ``time.monotonic``; ``patience`` is in CP-SAT's deterministic seconds;
     ``fewest_nodes`` is False where only the weight is of interest; a phase ends once it is within ``gap`` of its
-    bound, or after ``steps`` steps of the search; ``watch`` looks on.
+    bound, or after ``steps`` steps of the search; ``watch`` looks on. With ``all_linear`` a single worker keeps every
+    constraint in its linear program, which is slower and proves more.
     """
 
     deadline: float
@@ -66,6 +67,7 @@ class Effort:
     seed: int = 0
     patience: float = 2.0
     fewest_nodes: bool = True
+    all_linear: bool = False
     gap: Fraction = Fraction(0)
     steps: int | None = None
     watch: Watch = field(default_factory=Watch)
@@ -161,9 +163,12 @@ def _attempt(model: cp_model.CpModel, effort: Effort, maximise: bool, workers: i
     parameters.max_time_in_seconds = effort.left()
     parameters.random_seed = effort.seed
     parameters.num_workers = workers
+    # In OR-Tools 9.15 this part of presolve cuts off optima where amounts are large (memory to the byte).
+    parameters.presolve_inclusion_work_limit = 0
     parameters.interleave_search = workers > 1
     if workers == 1:
         parameters.max_deterministic_time = effort.patience
+        parameters.linearization_level = 2 if effort.all_linear else 1
     elif workers == 2:
         parameters.subsolvers.extend(["max_lp", "reduced_costs"])
     # beside another thread, that one takes Ctrl-C, and stops this one by its watch

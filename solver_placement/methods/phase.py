@@ -194,7 +194,9 @@ class Phase:
         model.model.add(goal <= self.bound)
         model.model.maximize(goal)
         model.hint(self.best)
-        found = run(model.model, self._reseeded(0.25 * 2 ** min(self._turns[self.exact], 20)), maximise=True)
+        turn = self._turns[self.exact]
+        effort = replace(self._reseeded(0.25 * 2 ** min(turn, 20)), all_linear=turn % 2 == 1)
+        found = run(model.model, effort, maximise=True)
         self._count(found, len(model.model.proto.variables))
         if found.values:
             self.offer(model.read(found.values))

@@ -15,7 +15,17 @@ from types import ModuleType
 import numpy as np
 import pytest
 
-from reference.cluster import Cluster
+from reference.cluster import (
+    Application,
+    Cluster,
+    Node,
+    Queue,
+    QueueTree,
+    Resources,
+    RunningPod,
+    TaskGroup,
+    TopologyConstraint,
+)
 from reference.validate import validate
 from solver_placement import Status, Watch, solve
 from solver_placement.classes.reduction import reduce_cluster
@@ -76,7 +86,7 @@ def test_a_dive_keeps_what_is_fixed_and_leaves_no_bound_behind() -> None:
     assert values is not None
     packing = master.packing(values)
     problem.check(packing)
-    assert problem.weight(packing) == round(master.value) >= problem.weight(start)
+    assert problem.weight(packing) == round(master.value) <= before + 1e-6
     assert all(master.nodes[c] for c, _ in master.used(values))
     assert not master.lower.any()
     assert master.solve(patient())
@@ -100,6 +110,55 @@ def test_the_search_agrees_with_the_exact_model(seed: int) -> None:
     searched, exact = (solve(cluster, method=method, time_limit=200) for method in ("search", "nodes"))
     assert validate(cluster, searched.placement) == []
     assert searched.phases == exact.phases
+
+
+def awkward(seed: int) -> Cluster:
+    """Shared GPUs beside running shares, racks, a quota, memory to the byte, and weights far apart."""
+    chance = random.Random(seed)
+
+    def amounts(*gpus: int, cores: int) -> Resources:
+        return Resources(gpu=chance.choice(gpus), vcore=chance.randint(1, cores), memory=chance.randint(1, cores << 33))
+
+    nodes = tuple(
+        Node(f"n{i}", amounts(1000, 2000, 3000, cores=16), {"rack": str(i // 2)}, devices=("gpu",)) for i in range(4)
+    )
+    running = tuple(RunningPod(n.name, n.name, "root.a", Resources(gpu=300)) for n in nodes if chance.random() < 0.4)
+    heaviest = chance.choice((5, 10**10))
+    apps = tuple(
+        Application(
+            f"a{i}",
+            chance.choice(("root.a", "root.b")),
+            (TaskGroup("g", chance.randint(1, 3), amounts(0, 200, 350, 400, 600, 1000, 2000, cores=3)),),
+            weight=chance.randint(1, chance.choice((5, heaviest))),
+            topology=(TopologyConstraint(("rack",)),) * (chance.random() < 0.2),
+        )
+        for i in range(8)
+    )
+    queues = QueueTree(Queue("root", children=(Queue("root.a"), Queue("root.b", maximum=amounts(4000, cores=20)))))
+    return Cluster(nodes, queues, apps, running=running)
+
+
+@pytest.mark.parametrize("seeds", [range(8), pytest.param(range(8, 300), marks=pytest.mark.slow)], ids=str)
+def test_no_step_excludes_the_optimum_of_an_awkward_cluster(seeds: range) -> None:
+    for seed in seeds:
+        problem, exact = reduce_cluster(awkward(seed)), solve(awkward(seed), method="nodes")
+        assert exact.status is Status.OPTIMAL
+        weight, nodes = exact.objective.weight, exact.objective.nodes
+        for at_least, optimum in ((None, weight), (weight, -nodes)) if problem.gangs else ():
+            phase = Phase(problem, at_least, problem.empty(), patient())
+            # backwards, the bounds come before any good packing that could cover for them
+            for kind in (phase.generate, *phase.kinds[-2::-1], phase.exact):
+                phase.step(kind)
+                problem.check(phase.best)
+                assert phase.score <= optimum <= phase.bound, (seed, kind.__name__)
+
+
+@pytest.mark.parametrize(("seed", "weight"), [(83, 19), (101, 9_978_779_915), (129, 20)])
+def test_presolve_keeps_the_optimum_with_memory_to_the_byte(seed: int, weight: int) -> None:
+    """With its default presolve CP-SAT 9.15 calls 12, 8,368,089,369 and 19 optimal."""
+    answer = solve(awkward(seed), method="nodes")
+    assert validate(awkward(seed), answer.placement) == []
+    assert answer.objective.weight == answer.bound == weight
 
 
 def test_the_same_seed_takes_the_same_steps_on_a_slower_clock(monkeypatch: pytest.MonkeyPatch) -> None:

@@ -170,8 +170,8 @@ def test_who_watches_may_ask_for_an_end() -> None:
         )
         for i in range(150)
     )
-    told: list[tuple[int, int]] = []
-    watch = Watch(lambda weight, bound: told.append((weight, bound)))
+    told: list[tuple[str, int, int]] = []
+    watch: Watch = Watch(lambda value, bound: told.append((watch.phase, value, bound)))
     threading.Timer(1.0, watch.stop).start()
     began = time.monotonic()
     cluster = Cluster(nodes, QUEUES, apps)
@@ -179,6 +179,6 @@ def test_who_watches_may_ask_for_an_end() -> None:
     assert time.monotonic() - began < 60
     assert validate(cluster, answer.placement) == []
     assert answer.objective.weight <= answer.bound
-    assert all(weight <= bound for weight, bound in told)
+    assert all(value >= bound if phase == "nodes" else value <= bound for phase, value, bound in told)
     watch.stop()
     assert Effort(time.monotonic() + 60, watch=watch).left() == 0.0

@@ -147,7 +147,9 @@ def test_amounts_beyond_the_solver_are_refused() -> None:
 
 def test_methods_that_cannot_be_used_are_named() -> None:
     cluster = Cluster((Node("n0", Resources(vcore=1)),), OPEN, (gang("a", 1, Resources(vcore=1)),))
-    with pytest.raises(ValueError, match="unknown method 'best'; there are auto, greedy, nodes, patterns, relaxation, search"):
+    with pytest.raises(
+        ValueError, match="unknown method 'best'; there are auto, greedy, nodes, patterns, relaxation, search"
+    ):
         solve(cluster, method="best")
     sizes = [gang(f"a{i:02}", 1, Resources(vcore=100 + i, memory=200 - i)) for i in range(40)]
     many = Cluster((Node("n0", Resources(vcore=2000, memory=2000)),), OPEN, tuple(sizes))

@@ -37,9 +37,18 @@ def dive(
     """
     before = master.lower, master.upper
     members = master.arrays.needs.priced(np.ones(len(master.arrays.requests)))[master.gangs]
+    released = 0.0
     try:
-        while master.solve(effort) and (target := math.floor(master.value + WHOLE)) >= least:
-            values, tried = master.program.primal(), []
+        while master.solve(effort):
+            values, tried, target = master.program.primal(), [], math.floor(master.value + WHOLE)
+            fixed = master.lower[master.first :]
+            if values[len(members) : master.first].sum() > WHOLE and fixed.sum() > released:
+                # The patterns fixed since do not hold the gangs that were chosen: choose them again.
+                released = fixed.sum()
+                master.restrict(np.r_[before[0][: master.first], fixed], before[1])
+                continue
+            if target < least:
+                break
             for bounds in islice(_roundings(master, values, members, chance, gangs_only), TRIES):
                 master.restrict(*bounds)
                 tried.append((_reach(master, target, effort), bounds))

@@ -117,8 +117,8 @@ class Master:
 
     def restrict(self, lower: Floats, upper: Floats) -> None:
         """Set the bounds of the first variables; the later ones are free."""
-        later = len(self.lower) - len(lower)
-        lower, upper = np.append(lower, np.zeros(later)), np.append(upper, np.full(later, np.inf))
+        lower = np.append(lower, np.zeros(len(self.lower) - len(lower)))
+        upper = np.append(upper, np.full(len(self.upper) - len(upper), np.inf))
         changed = np.flatnonzero((lower != self.lower) | (upper != self.upper))
         self.program.bound(changed, lower[changed], upper[changed])
         self.lower, self.upper = lower, upper
