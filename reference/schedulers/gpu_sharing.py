@@ -8,24 +8,27 @@ Rules, of all nodes with room the one with the least of:
 
 - fgd: what the fragmentation of the node grows by (``reference.simulation.fragmentation``: the GPU that the pods of the
   workload cannot use there, weighted by how many pods are such);
-- best-fit: what is left of the node, as a sum over types of shares of the largest node;
-- dot-product: the sum over types of (the pod's share of the largest node) x (the free share of the largest node), the
+- best-fit: what is left of the node, as the mean over CPU and GPU of shares of the largest node;
+- dot-product: the mean over both of (the pod's share of the largest node) x (the free share of the largest node), the
   least as in FGD's paper; as a heuristic of bin packing (``first-fit`` and its like) dot-product takes the most;
 - random: any, and any of its devices, by a seed.
 
-Ties go to the first node. Nodes that look alike are judged once. Shares are whole millionths, which order nodes only.
+As in FGD's simulator, all are whole percent, fgd through the logistic function of GPUs; the many ties that this makes
+are part of the published figures. Ties go to the first node. Nodes that look alike are judged once.
 """
 
 from __future__ import annotations
 
 import enum
 import heapq
+import math
 import random
 from collections import Counter
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
+from typing import NamedTuple
 
-from reference.cluster import PODS, Application, Assignment, Cluster, Constraints, Node, Placement, Resources
+from reference.cluster import PODS, VCORE, Application, Assignment, Cluster, Constraints, Node, Placement, Resources
 from reference.schedulers.yunikorn.queues import Queues
 from reference.simulation.fragmentation import DEVICE, Devices, PodClass, gpu_resource, pod_classes, unusable
 
@@ -50,8 +53,7 @@ class Ask:
     constraints: Constraints
 
 
-@dataclass(frozen=True, slots=True)
-class Look:
+class Look(NamedTuple):
     """Nodes that look alike: their kind (by number), what is free of each type but GPU, each device's free part."""
 
     kind: int
@@ -69,6 +71,7 @@ class Fleet:
         self.types = tuple(sorted(names - {self.gpu}))
         self.nodes = cluster.nodes
         self.classes = [(self.ask(c.request, c.constraints), c.count) for c in classes]
+        self._pods = max(sum(count for _, count in self.classes), 1)
         free = cluster.free_by_node()
         running: dict[str, list[int]] = {}
         for pod in cluster.running:
@@ -91,7 +94,7 @@ class Fleet:
         self.largest = [max((node.capacity.amount(t) for node in cluster.nodes), default=0) for t in self.types]
         self.most_gpu = max((node.capacity.amount(self.gpu) for node in cluster.nodes), default=0)
         self._admits: dict[tuple[int, Constraints], bool] = {}
-        self._choice: dict[tuple[Look, Ask], tuple[int, Look] | None] = {}
+        self._choice: dict[Ask, dict[Look, tuple[int, Look] | None]] = {}
         self._fragmented: dict[Look, int] = {}
 
     def ask(self, request: Resources, constraints: Constraints) -> Ask:
@@ -109,16 +112,21 @@ class Fleet:
         return node, before
 
     def _best(self, ask: Ask) -> tuple[int, Look] | None:
-        best: tuple[int, int, Look] | None = None
-        for look, members in self.members.items():
-            choice = self._choose(look, ask)
-            if choice is not None and (best is None or (choice[0], members[0]) < best[:2]):
-                best = (choice[0], members[0], choice[1])
+        ranked = ((score, self.members[look][0], after) for look, (score, after) in self._with_room(ask))
+        best = min(ranked, default=None)
         return None if best is None else best[1:]
+
+    def _with_room(self, ask: Ask) -> Iterator[tuple[Look, tuple[int, Look]]]:
+        known = self._choice.setdefault(ask, {})
+        for look in self.members:
+            if look not in known:
+                known[look] = self._choose(look, ask)
+            if (choice := known[look]) is not None:
+                yield look, choice
 
     def _any(self, ask: Ask) -> tuple[int, Look] | None:
         """Any node with room, and any of its devices."""
-        looks = [look for look in self.members if self._choose(look, ask) is not None]
+        looks = [look for look, _ in self._with_room(ask)]
         if not looks:
             return None
         look = self.chance.choices(looks, [len(self.members[look]) for look in looks])[0]
@@ -142,12 +150,8 @@ class Fleet:
 
     def _choose(self, look: Look, ask: Ask) -> tuple[int, Look] | None:
         """The score of ``ask`` on a node of this look, and what it looks like then; None where there is no room."""
-        key = (look, ask)
-        if key not in self._choice:
-            options = list(self._options(look, ask)) if self._fits(look, ask) else []
-            self._choice[key] = min(((self._score(look, after, ask), after) for after in options),
-                                    key=lambda each: (each[0], each[1].devices), default=None)  # fmt: skip
-        return self._choice[key]
+        options = self._options(look, ask) if self._fits(look, ask) else ()
+        return min(((self._score(look, after, ask), after) for after in options), default=None)
 
     def _fits(self, look: Look, ask: Ask) -> bool:
         if any(want > have for want, have in zip(ask.others, look.free, strict=True) if want > 0):
@@ -177,18 +181,18 @@ class Fleet:
     def _score(self, look: Look, after: Look, ask: Ask) -> int:
         match self.rule:
             case GpuRule.FGD:
-                return self.fragmented(after) - self.fragmented(look)
+                return _logistic(self.fragmented(after) - self.fragmented(look), self._pods * DEVICE)
             case GpuRule.BEST_FIT:
-                return sum(share for _, share in self._shares(after, ask))
+                return _percent(sum(share for _, share in self._shares(after, ask)), 2 * MILLION)
             case GpuRule.DOT_PRODUCT:
-                return sum(want * share for want, share in self._shares(look, ask))
+                return _percent(sum(want * share for want, share in self._shares(look, ask)), 2 * MILLION**2)
             case GpuRule.RANDOM:
                 return 0
 
     def _shares(self, look: Look, ask: Ask) -> Iterator[tuple[int, int]]:
-        """For each type but pods: what the pod asks and what is free, in millionths of the largest node."""
+        """For CPU and GPU: what the pod asks and what is free, in millionths of the largest node."""
         for name, want, have, most in zip(self.types, ask.others, look.free, self.largest, strict=True):
-            if name != PODS and most:
+            if name == VCORE and most:
                 yield want * MILLION // most, have * MILLION // most
         if self.most_gpu:
             yield ask.gpu * MILLION // self.most_gpu, sum(look.devices) * MILLION // self.most_gpu
@@ -213,6 +217,16 @@ class Fleet:
     def fragmentation(self) -> int:
         """The sum of ``fragmented`` over all nodes; divided by the number of pods, FGD's expected fragmentation."""
         return sum(self.fragmented(look) * len(members) for look, members in self.members.items())
+
+
+def _logistic(part: int, whole: int) -> int:
+    """The logistic function of ``part / whole`` in percent, rounded up: steps of about 0.04 around 0."""
+    return math.ceil(50 + 50 * math.tanh(part / (2 * whole)))  # float: a score, as upstream has it; decides no capacity
+
+
+def _percent(part: int, whole: int) -> int:
+    """Rounded up: a score is 100 less this, rounded down."""
+    return -(-100 * part // whole)
 
 
 def place_gangs(cluster: Cluster, rule: GpuRule, seed: int = 0) -> Placement:

@@ -161,22 +161,16 @@ def test_plots_stand_alone(tmp_path: Path) -> None:
     assert len(cells) == 1 + 3 * len(cluster.nodes)
 
 
-PUBLISHED = {
-    GpuRule.FGD: (95.39, 0.5),
-    GpuRule.BEST_FIT: (93.08, 0.5),
-    GpuRule.DOT_PRODUCT: (90.85, 0.75),
-    GpuRule.RANDOM: (87.47, 1.25),
-}
+PUBLISHED = {GpuRule.FGD: 95.39, GpuRule.BEST_FIT: 93.08, GpuRule.DOT_PRODUCT: 90.85, GpuRule.RANDOM: 87.47}
 """GPU allocation in % when 130 % of the capacity has been asked for, mean of ten seeds: the simulator of FGD on openb's
-default pods (hkust-adsl/kubernetes-scheduler-simulator, analysis_allo_discrete). And how near we come to it;
-docs/comparing.md says what is known of the difference."""
+default pods (hkust-adsl/kubernetes-scheduler-simulator, analysis_allo_discrete)."""
 
 
 Pods = list[tuple[Resources, Constraints]]
 
 
 def openb(folder: Path) -> tuple[tuple[Node, ...], Pods]:
-    """All nodes and the default pods, each on its own, parts of GPUs as they are."""
+    """The GPU nodes and the default pods, each on its own, parts of GPUs as they are."""
 
     def rows(name: str) -> list[dict[str, str]]:
         with (folder / name).open(newline="") as file:
@@ -187,7 +181,7 @@ def openb(folder: Path) -> tuple[tuple[Node, ...], Pods]:
 
     nodes = tuple(
         Node(row["sn"], amounts(row, int(row["gpu"]) * 1000), {"gpu-model": row["model"]})
-        for row in rows("openb_node_list_all_node.csv")
+        for row in rows("openb_node_list_gpu_node.csv")
     )
     pods: Pods = []
     for row in rows("openb_pod_list_default.csv"):
@@ -198,24 +192,23 @@ def openb(folder: Path) -> tuple[tuple[Node, ...], Pods]:
     return nodes, pods
 
 
+def allocated(nodes: tuple[Node, ...], pods: Pods, rule: GpuRule, seed: int) -> float:
+    """The simulator's experiment: nodes and pods in random order, then pods drawn from those until 130 % are asked."""
+    total = sum(n.capacity.amount("gpu") for n in nodes)
+    classes = [PodClass(request, constraints, n) for (request, constraints), n in Counter(pods).items()]
+    chance = random.Random(seed)
+    load, asked = chance.sample(pods, len(pods)), sum(request.amount("gpu") for request, _ in pods)
+    while asked < total * 13 // 10:
+        load.append(chance.choice(pods))
+        asked += load[-1][0].amount("gpu")
+    fleet = Fleet(Cluster(tuple(chance.sample(nodes, len(nodes))), QueueTree(Queue("root")), ()), classes, rule, seed)
+    return 100 * sum(request.amount("gpu") for request, where in load if fleet.place(fleet.ask(request, where))) / total
+
+
 @pytest.mark.slow
 @pytest.mark.large_data
 @pytest.mark.parametrize("rule", PUBLISHED)
 def test_the_published_allocation_of_fgd(rule: GpuRule, large_data: Path) -> None:
-    nodes, pods = openb(large_data / "openb")
-    total = sum(n.capacity.amount("gpu") for n in nodes)
-    classes = [PodClass(request, constraints, n) for (request, constraints), n in Counter(pods).items()]
-    chance = random.Random(42)
-    load, asked = list(pods), sum(request.amount("gpu") for request, _ in pods)
-    chance.shuffle(load)
-    while asked < total * 13 // 10:
-        load.append(chance.choice(pods))
-        asked += load[-1][0].amount("gpu")
-    chance.shuffle(load)
-    fleet = Fleet(Cluster(nodes, QueueTree(Queue("root")), ()), classes, rule, seed=42)
-    placed = 0
-    for request, constraints in load:
-        if fleet.place(fleet.ask(request, constraints)) is not None:
-            placed += request.amount("gpu")
-    published, near = PUBLISHED[rule]
-    assert abs(100 * placed / total - published) <= near
+    found = [allocated(*openb(large_data / "openb"), rule, seed) for seed in (42, 43, 44)]
+    print(f"{rule.value}: {sum(found) / len(found):.2f} ({min(found):.2f} to {max(found):.2f})")
+    assert abs(sum(found) / len(found) - PUBLISHED[rule]) <= 0.5
