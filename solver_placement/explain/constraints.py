@@ -16,7 +16,9 @@ from reference.cluster import PODS, Application, Cluster, Queue, RunningPod, Tai
 from reference.cluster.topology import TopologyConstraint
 from reference.errors import sample
 from reference.schedulers.amounts import show
+from solver_placement.classes.neighbours import company, selects
 from solver_placement.explain import edits
+from solver_placement.explain.neighbours import term_text
 
 FEW_OWNERS = 4
 """Running pods are told apart by gang where they are of at most so many gangs, else by how near their queues are."""
@@ -33,6 +35,9 @@ class Kind(enum.Enum):
     TAINT = "taint"
     CORDON = "cordon"
     TOPOLOGY = "topology"
+    POD_AFFINITY = "pod affinity"
+    POD_ANTI_AFFINITY = "pod anti-affinity"
+    SPREAD = "topology spread"
     NODE_CAPACITY = "node capacity"
     RUNNING_PODS = "running pods"
     NO_NODES = "no nodes"
@@ -56,7 +61,20 @@ Owner = tuple[str, str]
 """Whose running pods: a queue, and a gang in it or "" for all that are there."""
 
 
+COMPANY: Owner = ("", "the gang's company")
+"""Running pods that the gang's affinity or spread selects. They are no constraint: without them it may fit less."""
+
+
 def owners(cluster: Cluster, app: Application) -> Callable[[RunningPod], Owner]:
+    """Which owner a running pod belongs to, or ``COMPANY``."""
+    owner = _owners(cluster, app)
+    if not (selectors := {each for group in app.task_groups for each in company(group.neighbours)}):
+        return owner
+    wanted = functools.cache(lambda labels: any(selects(each, labels) for each in selectors))
+    return lambda pod: COMPANY if wanted(pod.neighbours.labels) else owner(pod)
+
+
+def _owners(cluster: Cluster, app: Application) -> Callable[[RunningPod], Owner]:
     """Which owner a running pod belongs to: its gang where gangs are few, else the lowest queue above both it and
     ``app``. So pods that count against the same maxima go together, and their subsets stay few."""
     if len({(pod.queue, pod.application) for pod in cluster.running}) <= FEW_OWNERS:
@@ -78,6 +96,7 @@ def constraints(cluster: Cluster, app: Application) -> list[Constraint]:
     return [
         *_queues(cluster, app, asked),
         *_topology(app),
+        *_neighbours(cluster, app),
         *_selectors(cluster, app),
         *_taints(cluster, app),
         *_cordon(cluster),
@@ -161,9 +180,33 @@ def _topology(app: Application) -> Iterator[Constraint]:
         )
 
 
+def _neighbours(cluster: Cluster, app: Application) -> Iterator[Constraint]:
+    def one(kind: Kind, where: str, whose: str, what: str, lift: edits.Edit) -> Constraint:
+        text = f"{kind.value} of {whose}: {what}"
+        return Constraint(kind, where, what, text, f"drop the {text}", lift)
+
+    for group in app.task_groups:
+        own, whose = group.neighbours, f"{app.name}/{group.name}"
+        for term in dict.fromkeys(own.anti_affinity):
+            lift = edits.without_anti_affinity(app.name, group.name, term)
+            yield one(Kind.POD_ANTI_AFFINITY, whose, whose, term_text(term), lift)
+        if own.affinity:
+            what = "; ".join(map(term_text, own.affinity))
+            yield one(Kind.POD_AFFINITY, whose, whose, what, edits.without_pod_affinity(app.name, group.name))
+        if own.spread:
+            what = "; ".join(f"{term_text(each)}, maxSkew {each.max_skew}" for each in own.spread)
+            yield one(Kind.SPREAD, whose, whose, what, edits.without_spread(app.name, group.name))
+    for term in dict.fromkeys(term for pod in cluster.running for term in pod.neighbours.anti_affinity):
+        if any(selects(term.selector, group.neighbours.labels) for group in app.task_groups):
+            names = sample([pod.name for pod in cluster.running if term in pod.neighbours.anti_affinity])
+            lift = edits.without_running_anti_affinity(term)
+            yield one(Kind.POD_ANTI_AFFINITY, "", f"running {names}", term_text(term), lift)
+
+
 def _selectors(cluster: Cluster, app: Application) -> Iterator[Constraint]:
     for group in app.task_groups:
         whose = f"{app.name}/{group.name}"
+        too = ", and with it the topology spread" if group.neighbours.spread else ""
         for key, value in dict.fromkeys(group.constraints.node_selector):
             matching = sum(node.labels.get(key) == value for node in cluster.nodes)
             if matching < len(cluster.nodes):
@@ -172,7 +215,7 @@ def _selectors(cluster: Cluster, app: Application) -> Iterator[Constraint]:
                     whose,
                     f"{key}={value}",
                     f"nodeSelector {key}={value} of {whose}: {_of(matching, cluster)} match",
-                    f"drop nodeSelector {key}={value} of {whose}",
+                    f"drop nodeSelector {key}={value} of {whose}{too}",
                     edits.without_selector(app.name, group.name, key, value),
                 )
         if group.constraints.affinity_terms:
@@ -184,7 +227,7 @@ def _selectors(cluster: Cluster, app: Application) -> Iterator[Constraint]:
                     whose,
                     "required node affinity",
                     f"required node affinity of {whose}: {_of(matching, cluster)} match",
-                    f"drop the required node affinity of {whose}",
+                    f"drop the required node affinity of {whose}{too}",
                     edits.without_affinity(app.name, group.name),
                 )
 
@@ -236,6 +279,8 @@ def _cordon(cluster: Cluster) -> Iterator[Constraint]:
 def _running(cluster: Cluster, app: Application) -> Iterator[Constraint]:
     owner = owners(cluster, app)
     for key, count in sorted(Counter(map(owner, cluster.running)).items()):
+        if key == COMPANY:
+            continue
         queue, application = key
         inner = queue != app.queue and not application
         whose = f"{'other queues in' if inner else 'queue'} {queue}" if queue else "queues elsewhere"

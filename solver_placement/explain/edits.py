@@ -10,7 +10,9 @@ from reference.cluster import (
     Application,
     Cluster,
     Constraints,
+    Neighbours,
     Node,
+    PodAffinityTerm,
     Queue,
     QueueTree,
     Resources,
@@ -98,14 +100,48 @@ def without_selector(app: str, group: str, key: str, value: str) -> Edit:
 
     def change(g: TaskGroup) -> TaskGroup:
         kept = tuple(pair for pair in g.constraints.node_selector if pair != (key, value))
-        return replace(g, constraints=replace(g.constraints, node_selector=kept))
+        return _on_more_nodes(g, replace(g.constraints, node_selector=kept))
 
     return _group(app, group, change)
 
 
 def without_affinity(app: str, group: str) -> Edit:
     """The task group requires no node affinity."""
-    return _group(app, group, lambda g: replace(g, constraints=replace(g.constraints, affinity_terms=())))
+    return _group(app, group, lambda g: _on_more_nodes(g, replace(g.constraints, affinity_terms=())))
+
+
+def _on_more_nodes(group: TaskGroup, constraints: Constraints) -> TaskGroup:
+    """More nodes are more domains to spread over, which could be harder: the spread goes too."""
+    return replace(group, constraints=constraints, neighbours=replace(group.neighbours, spread=()))
+
+
+def without_pod_affinity(app: str, group: str) -> Edit:
+    """The task group needs no other pods near it."""
+    return _group(app, group, lambda g: replace(g, neighbours=replace(g.neighbours, affinity=())))
+
+
+def without_spread(app: str, group: str) -> Edit:
+    """The task group has no topology spread."""
+    return _group(app, group, lambda g: replace(g, neighbours=replace(g.neighbours, spread=())))
+
+
+def _not_repelling(neighbours: Neighbours, term: PodAffinityTerm) -> Neighbours:
+    return replace(neighbours, anti_affinity=tuple(each for each in neighbours.anti_affinity if each != term))
+
+
+def without_anti_affinity(app: str, group: str, term: PodAffinityTerm) -> Edit:
+    """The task group does not have this term."""
+    return _group(app, group, lambda g: replace(g, neighbours=_not_repelling(g.neighbours, term)))
+
+
+def without_running_anti_affinity(term: PodAffinityTerm) -> Edit:
+    """No running pod has this term."""
+
+    def change(pod: RunningPod) -> RunningPod:
+        own = pod.neighbours
+        return replace(pod, neighbours=_not_repelling(own, term)) if term in own.anti_affinity else pod
+
+    return lambda cluster: replace(cluster, running=tuple(map(change, cluster.running)))
 
 
 def without_topology(app: str, where: str, keys: tuple[str, ...]) -> Edit:
@@ -177,6 +213,9 @@ def settled_pods(app: Application, group: TaskGroup, node: str, count: int) -> l
             app.name,
             group.name,
             app.priority,
+            group.neighbours,
+            app.namespace,
+            group.constraints,
         )
         for i in range(count)
     ]

@@ -23,6 +23,7 @@ from reference.errors import InputError, sample
 from reference.schedulers.amounts import show
 from reference.validate import validate
 from solver_placement.classes.problem import Unsound
+from solver_placement.classes.sizes import check_sizes
 from solver_placement.engine import Effort
 from solver_placement.explain.constraints import Constraint, Kind, constraints
 from solver_placement.explain.edits import settled_pods
@@ -32,6 +33,7 @@ from solver_placement.explain.minimal import Found, Memory, Numbers, explore
 
 KNOWS = frozenset(
     {Feature.TOPOLOGY, Feature.ELASTIC, Feature.MIN_MEMBERS, Feature.COMPOSITE, Feature.RESERVED}
+    | {Feature.POD_AFFINITY, Feature.SPREAD}
     | {Feature.PREFERRED_TOPOLOGY, Feature.PRIORITY, Feature.SHARES}
 )
 """What an explanation knows of a cluster beyond plain gangs. What only steers blocks nothing: it is known in that."""
@@ -92,6 +94,7 @@ def explain_pending(
     """
     refuse(cluster, KNOWS, "explain-pending")
     app = waiting_gang(cluster, gang)
+    check_sizes([app])
     began = time.monotonic()
     return _Search(replace(cluster, applications=(app,)), app, began, time_limit, seed).explain(most)
 

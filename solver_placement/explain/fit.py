@@ -18,6 +18,7 @@ from reference.cluster import Application
 from solver_placement.engine import Effort
 from solver_placement.explain.fit_model import solve_counts
 from solver_placement.explain.ground import Mask, Near, Question
+from solver_placement.explain.neighbours import allowed, too_few_domains
 
 Counts = npt.NDArray[np.int64]
 
@@ -144,6 +145,8 @@ def _refuted(question: Question, fixed: Counts) -> list[list[int]] | None:
     possible: list[list[int]] = []
     if (fits.sum(axis=1) < fixed).any() or _short(question, fixed, question.admits):
         return None
+    if too_few_domains(question.rules, fits, fixed):
+        return None
     for near in question.near:
         here = np.zeros_like(fixed)
         here[list(near.groups)] = fixed[list(near.groups)]
@@ -180,12 +183,14 @@ def first_fit(question: Question) -> Counts | None:
         request, left = question.requests[g], question.app.task_groups[g].min_member
         asked = request > 0
         room = np.where(question.admits[g], (free[:, asked] // request[asked]).min(axis=1), 0)
-        for n in np.argsort(room, kind="stable").tolist():
-            if left and room[n]:
-                take = min(left, int(room[n]))
-                counts[g, n] += take
-                free[n] -= take * request
-                left -= take
-        if left:
-            return None
+        while left:
+            able = np.flatnonzero((room > 0) & allowed(question.rules, g, counts))
+            if not len(able):
+                return None
+            n = able[room[able].argmin()]
+            take = 1 if any(g in rule.carriers for rule in question.rules) else min(left, int(room[n]))
+            counts[g, n] += take
+            free[n] -= take * request
+            room[n] -= take
+            left -= take
     return counts

@@ -17,6 +17,8 @@ from reference.cluster import Application
 from solver_placement.engine import Effort, Outcome, run
 from solver_placement.explain.edits import groups_below
 from solver_placement.explain.ground import Question
+from solver_placement.explain.neighbours import levels
+from solver_placement.formulations.neighbour_rows import add_rules
 
 LinearExpr = cp_model.LinearExpr
 
@@ -42,6 +44,7 @@ def solve_counts(question: Question, effort: Effort) -> tuple[bool | None, npt.N
         unit = math.gcd(*question.requests[:, r].tolist())
         model.add(LinearExpr.weighted_sum(pods, (question.requests[:, r] // unit).tolist()) <= most // unit)
     _domains(model, question, cells)
+    add_rules(model, question.rules, {g: [(n, v) for (h, n), v in cells.items() if h == g] for g in range(len(pods))})
     found = run(model, effort, maximise=False)
     if found.outcome is Outcome.IMPOSSIBLE:
         return False, None
@@ -86,10 +89,11 @@ def _useful_nodes(question: Question) -> list[int]:
     most = sum(group.most for group in question.app.task_groups)
     looks: dict[tuple[bytes, ...], int] = {}
     kept: list[int] = []
+    tables = [near.domain for near in question.near] + [each.domain for r in question.rules for each in levels(r)]
     for n in range(question.free.shape[0]):
         if not question.admits[:, n].any():
             continue
-        domains = np.array([near.domain[n] for near in question.near], np.int64)
+        domains = np.array([domain[n] for domain in tables], np.int64)
         look = (question.free[n].tobytes(), question.admits[:, n].tobytes(), domains.tobytes())
         looks[look] = looks.get(look, 0) + 1
         if looks[look] <= most:

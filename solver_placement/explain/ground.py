@@ -12,15 +12,20 @@ import numpy as np
 import numpy.typing as npt
 
 from reference.cluster import PODS, Application, Cluster, Queue, TaskGroup
+from solver_placement.classes.neighbours import Apart, Rule, rules_of
 from solver_placement.classes.problem import ProblemTooLarge
 from solver_placement.explain import edits
-from solver_placement.explain.constraints import Constraint, Kind, owners, repels, taint_text, topologies
+from solver_placement.explain.constraints import COMPANY, Constraint, Kind, owners, repels, taint_text, topologies
+from solver_placement.explain.neighbours import allowed
 
 Amounts = npt.NDArray[np.int64]
 Mask = npt.NDArray[np.bool_]
 
 LARGEST_AMOUNT = 2**53
 """Above this, amounts are refused: sums of a few hundred of them still fit 64 bits."""
+
+ON_NEIGHBOURS = frozenset({Kind.POD_AFFINITY, Kind.POD_ANTI_AFFINITY, Kind.SPREAD})
+CHANGING_RULES = ON_NEIGHBOURS | {Kind.RUNNING_PODS, Kind.NODE_SELECTOR, Kind.NODE_AFFINITY}
 
 
 @dataclass(frozen=True, slots=True)
@@ -37,7 +42,8 @@ class Question:
     """What is left for a subset of constraints.
 
     ``free``: nodes x resources, at most what the gang asks in all. ``admits``: groups x nodes. ``ask[r]``: the most of
-    resource r that the queues let the gang have. ``applications``: whether they let it start at all.
+    resource r that the queues let the gang have. ``applications``: whether they let it start at all. ``rules`` are
+    those on neighbours, over groups and nodes.
     """
 
     app: Application
@@ -47,6 +53,7 @@ class Question:
     near: tuple[Near, ...]
     ask: Amounts
     applications: bool
+    rules: Sequence[Rule]
 
 
 class Ground:
@@ -56,10 +63,11 @@ class Ground:
         self.cluster, self.app, self.constraints = cluster, app, constraints
         self.resources = tuple(edits.asked(app))
         groups = app.task_groups
-        self.requests = self._table([[max(g.pod_resource.amount(r), 0) for r in self.resources] for g in groups])
+        for name in self.resources:
+            if (amount := sum(g.pod_resource.amount(name) * g.most for g in groups)) > LARGEST_AMOUNT:
+                raise ProblemTooLarge(f"gang {app.name} asks {name} {amount} in all, expected at most {LARGEST_AMOUNT}")
+        self.requests = np.array([[max(g.pod_resource.amount(r), 0) for r in self.resources] for g in groups], np.int64)
         self.most = self.requests.T @ np.array([g.most for g in groups], np.int64)
-        if int(self.most.max(initial=0)) > LARGEST_AMOUNT:
-            raise ProblemTooLarge(f"gang {app.name} asks more than {LARGEST_AMOUNT} of a resource in all")
         nodes = cluster.nodes
         self._available = self._table([[n.available.amount(r) for r in self.resources] for n in nodes])
         unlimited = [PODS not in node.capacity for node in nodes]
@@ -68,17 +76,21 @@ class Ground:
         self._held = self._running()
         self._forbidden = [self._forbids(each) for each in constraints]
         self._near = self._topologies()
-        self._all = {c: i for i, c in enumerate(constraints)}
+        self._known_rules: dict[frozenset[int], Sequence[Rule]] = {}
 
     def _table(self, rows: list[list[int]]) -> Amounts:
-        if any(abs(amount) > LARGEST_AMOUNT for row in rows for amount in row):
-            raise ProblemTooLarge(f"an amount is above {LARGEST_AMOUNT}, the most that can be counted")
+        """Amounts by node and resource."""
+        for node, row in zip(self.cluster.nodes, rows, strict=True):
+            for name, amount in zip(self.resources, row, strict=True):
+                if abs(amount) > LARGEST_AMOUNT:
+                    raise ProblemTooLarge(f"node {node.name!r}: {name} {amount}, expected at most {LARGEST_AMOUNT}")
         return np.array(rows, np.int64).reshape(len(rows), len(self.resources))
 
     def _running(self) -> dict[int, Amounts]:
         """What the running pods of each constraint hold: nodes x resources."""
         owner = owners(self.cluster, self.app)
         numbers = {(c.where, c.what): i for i, c in enumerate(self.constraints) if c.kind is Kind.RUNNING_PODS}
+        numbers[COMPANY] = -1  # never lifted
         place = {node.name: n for n, node in enumerate(self.cluster.nodes)}
         held = {i: [[0] * len(self.resources) for _ in place] for i in numbers.values()}
         for pod in self.cluster.running:
@@ -152,7 +164,23 @@ class Ground:
         ask = np.array([self._allowed(r, lifted) for r in range(len(self.resources))], np.int64)
         kept = [c for i, c in enumerate(self.constraints) if c.kind is Kind.MAX_APPLICATIONS and i not in lifted]
         applications = all(self._more_applications(c.where, lifted) for c in kept)
-        return Question(self.app, self.requests, free, admits, near, ask, applications)
+        rules = self._rules(frozenset(i for i in lifted if self.constraints[i].kind in CHANGING_RULES))
+        # what no pod of the gang can make better is decided by the running pods alone
+        settled = [rule for rule in rules if isinstance(rule, Apart) or not rule.selected]
+        for g in range(len(admits)):
+            admits[g] &= allowed(settled, g, np.zeros(admits.shape, np.int64))
+        return Question(self.app, self.requests, free, admits, near, ask, applications, rules)
+
+    def _rules(self, lifted: frozenset[int]) -> Sequence[Rule]:
+        if not any(c.kind in ON_NEIGHBOURS and i not in lifted for i, c in enumerate(self.constraints)):
+            return ()
+        if lifted not in self._known_rules:
+            edited = self.cluster
+            for lift in filter(None, (self.constraints[i].lift for i in sorted(lifted))):
+                edited = lift(edited)
+            app = next(each for each in edited.applications if each.name == self.app.name)
+            self._known_rules[lifted] = rules_of(edited, app.task_groups, edited.nodes)
+        return self._known_rules[lifted]
 
     def _more_applications(self, queue: str, lifted: frozenset[int]) -> bool:
         """Whether one application more may run in a queue that has ``max_applications``."""

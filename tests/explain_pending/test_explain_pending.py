@@ -61,7 +61,8 @@ def _alone(cluster: Cluster, app: Application, group: TaskGroup) -> Iterator[tup
                 if n
             )
             faults = validate(cluster, Placement(tuple(sorted(part)), (app.name,)))
-            if all(fault.rule is Rule.PARTIAL_GANG for fault in faults):
+            # other groups may yet make it whole, be its company, or even out a spread
+            if all(fault.rule in (Rule.PARTIAL_GANG, Rule.POD_AFFINITY, Rule.SPREAD) for fault in faults):
                 yield part
 
 
@@ -374,5 +375,5 @@ def test_no_time_is_unknown_and_not_an_answer() -> None:
     assert not answer.in_time
 
 
-def test_of_all_rules_node_types_devices_and_other_pods_are_not_known() -> None:
-    assert RULES - KNOWS == {Feature.NODE_TYPES, Feature.POD_AFFINITY, Feature.SPREAD, Feature.DEVICES}
+def test_of_all_rules_node_types_and_devices_are_not_known() -> None:
+    assert RULES - KNOWS == {Feature.NODE_TYPES, Feature.DEVICES}
