@@ -7,7 +7,7 @@ against a placement is what no order can bring about.
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass
 
 from reference.cluster import (
@@ -42,6 +42,10 @@ class Pods:
         return all(matches(requirement, labels) for requirement in selector)
 
 
+Select = Callable[[Sequence[Requirement]], list[Pods]]
+"""All pods, placed or running, that a selector selects."""
+
+
 def neighbours_broken(cluster: Cluster, placed: Sequence[Pods]) -> Iterator[Broken]:
     """What ``placed`` breaks beside the pods that run."""
     node_of = {node.name: node for node in cluster.nodes}
@@ -50,8 +54,15 @@ def neighbours_broken(cluster: Cluster, placed: Sequence[Pods]) -> Iterator[Brok
         return
     everyone = [*placed, *running]
     yield from _too_near(everyone)
-    yield from _too_far(placed, everyone)
-    yield from _uneven(cluster, placed, running)
+    alike: dict[object, list[Pods]] = {}
+    for pods in everyone:
+        alike.setdefault(pods.neighbours.labels, []).append(pods)
+
+    def select(selector: Sequence[Requirement]) -> list[Pods]:
+        return [pods for each in alike.values() if each[0].selected(selector) for pods in each]
+
+    yield from _too_far(placed, select)
+    yield from _uneven(cluster, placed, select)
 
 
 def _too_near(everyone: Sequence[Pods]) -> Iterator[Broken]:
@@ -72,7 +83,7 @@ def _too_near(everyone: Sequence[Pods]) -> Iterator[Broken]:
                     break
 
 
-def _too_far(placed: Sequence[Pods], everyone: Sequence[Pods]) -> Iterator[Broken]:
+def _too_far(placed: Sequence[Pods], select: Select) -> Iterator[Broken]:
     """Of those with the same terms, the first in a domain needs a pod that was there: one that runs, or has other
     terms. Only one of them can have been the first of all that are selected, and have needed nobody."""
     by_terms: dict[tuple[PodAffinityTerm, ...], list[Pods]] = {}
@@ -85,7 +96,7 @@ def _too_far(placed: Sequence[Pods], everyone: Sequence[Pods]) -> Iterator[Broke
     for terms, pods in by_terms.items():
         keys = [term.topology_key for term in terms]
         selector = [requirement for term in terms for requirement in term.selector]
-        others = [o for o in everyone if (not o.where or o.neighbours.affinity != terms) and o.selected(selector)]
+        others = [o for o in select(selector) if not o.where or o.neighbours.affinity != terms]
         company = {domain for other in others for domain in _domains(other, keys)}
         lonely = {domain for mine in pods for domain in _domains(mine, keys)} - company
         if not any(not other.where and _domains(other, keys) for other in others):
@@ -100,7 +111,7 @@ def _domains(pods: Pods, keys: Sequence[str]) -> set[tuple[str, str]]:
     return {(key, pods.node.labels[key]) for key in keys if key in pods.node.labels}
 
 
-def _uneven(cluster: Cluster, placed: Sequence[Pods], running: Sequence[Pods]) -> Iterator[Broken]:
+def _uneven(cluster: Cluster, placed: Sequence[Pods], select: Select) -> Iterator[Broken]:
     """When the last pod with a constraint came to a domain, the pods that ran were there, and all like it."""
     known: dict[object, tuple[Counter[str], int]] = {}
     for mine in placed:
@@ -110,7 +121,7 @@ def _uneven(cluster: Cluster, placed: Sequence[Pods], running: Sequence[Pods]) -
             continue
         for constraint in spread:
             if (like := (constraint, spread, mine.constraints)) not in known:
-                known[like] = _counted(cluster, mine, constraint, (*placed, *running))
+                known[like] = _counted(cluster, mine, constraint, select(constraint.selector))
             then, fewest = known[like]
             domain = mine.node.labels[constraint.topology_key]
             if then[domain] - fewest > constraint.max_skew:
@@ -119,7 +130,7 @@ def _uneven(cluster: Cluster, placed: Sequence[Pods], running: Sequence[Pods]) -
 
 
 def _counted(
-    cluster: Cluster, mine: Pods, constraint: SpreadConstraint, everyone: Sequence[Pods]
+    cluster: Cluster, mine: Pods, constraint: SpreadConstraint, selected: Sequence[Pods]
 ) -> tuple[Counter[str], int]:
     """Selected pods that run or are like ``mine``, by domain; and the fewest selected pods in any domain."""
     keys = [each.topology_key for each in mine.neighbours.spread]
@@ -129,8 +140,8 @@ def _counted(
         if all(key in node.labels for key in keys) and off_by_labels(node, mine.constraints) is None
     }
     counts, then = dict.fromkeys(eligible.values(), 0), Counter[str]()
-    for other in everyone:
-        if other.node.name in eligible and other.selected(constraint.selector):
+    for other in selected:
+        if other.node.name in eligible:
             counts[eligible[other.node.name]] += other.count
             alike = other.neighbours.spread == mine.neighbours.spread and other.constraints == mine.constraints
             if alike or not other.where:

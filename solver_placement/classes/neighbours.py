@@ -22,7 +22,6 @@ Numbers = npt.NDArray[np.int64]
 Mask = npt.NDArray[np.bool_]
 
 
-@functools.lru_cache(maxsize=1 << 16)
 def selects(selector: Selector, labels: tuple[tuple[str, str], ...]) -> bool:
     """Whether ``selector`` selects a pod with ``labels``."""
     table = dict(labels)

@@ -4,14 +4,19 @@
 from __future__ import annotations
 
 from abc import ABC, abstractmethod
+from bisect import bisect_right
 from collections import Counter
 from collections.abc import Sequence
+from itertools import accumulate, pairwise
 
 from solver_placement.classes.neighbours import Numbers
 from solver_placement.classes.problem import Packing, Pattern
 from solver_placement.classes.question import Question
 from solver_placement.formulations.layouts import Bin, Layout, census
 from solver_placement.formulations.neighbour_rows import Expr, total
+
+MOST_CUTS, MOST_ON_A_NODE = 8, 256
+"""Waiting pod classes of a node, and pods of one, up to which cuts on moves are worth their time."""
 
 
 class Goal(ABC):
@@ -108,4 +113,28 @@ class Moves(OverNodes):
         gone = {t: layout.model.new_int_var(0, k, "") for t, k in home.items()}
         for t, count in gone.items():
             layout.model.add(count + each.pods.get(t, 0) >= home[t])
+        if len(each.nodes) == 1 and gone:
+            ((c, nodes),) = each.nodes.items()
+            # Without these cuts a linear program puts a fraction of a pod in every gap, and nobody has to leave.
+            for t in sorted(each.pods.keys() - self.question.moving)[:MOST_CUTS]:
+                for (k, low), (more, high) in pairwise(self._evictions(c, t)):
+                    above = (total(gone.values()) - low * nodes) * (more - k)
+                    layout.model.add(above >= (each.pods[t] - k * nodes) * (high - low))
         return total(gone.values())
+
+    def _evictions(self, c: int, t: int) -> list[tuple[int, int]]:
+        """The lower convex hull of (pods of class ``t`` on a node of class ``c``, at least so many pods have left)."""
+        node, pods = self.question.problem.nodes[c], self.question.problem.pods
+        home = [pods[u].request for u, k in self.question.home[c].items() for _ in range(k)]
+        staying = [list(accumulate(sorted(amounts))) for amounts in zip(*home, strict=True)]
+        hull = [(0, 0)]
+        for k in range(1, node.fits[t] + 1) if node.fits[t] <= MOST_ON_A_NODE else ():
+            left = (free - k * asked for free, asked in zip(node.free, pods[t].request, strict=True))
+            gone = len(home) - min(bisect_right(sums, room) for sums, room in zip(staying, left, strict=True))
+            while len(hull) > 1:
+                (a, at_a), (b, at_b) = hull[-2:]
+                if (at_b - at_a) * (k - a) < (gone - at_a) * (b - a):
+                    break
+                hull.pop()
+            hull.append((k, gone))
+        return hull

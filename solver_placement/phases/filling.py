@@ -20,7 +20,7 @@ from solver_placement.classes.movers import NO_QUEUE
 from solver_placement.classes.neighbours import Numbers, Together
 from solver_placement.classes.problem import Packing, packing_of, pattern_of
 from solver_placement.classes.question import Question
-from solver_placement.objectives.goals import Goal
+from solver_placement.objectives.goals import Goal, OverNodes
 
 MOST_EVICTION_TRIES = 30
 """Nodes on which room is sought for one pod."""
@@ -48,6 +48,8 @@ class Filler:
         self._slots = functools.lru_cache(1024)(lambda t: np.flatnonzero(question.fits[self._class, t]))
         self._aimed: dict[int, Numbers] = {}
         self._reserved: Sequence[Numbers] = ()
+        self._cost: OverNodes | None = None
+        self._growth: dict[int, dict[int, int]] = {}
         self._no_device: dict[int, set[int]] = {}
         self._journal: list[tuple[int, int, int]] = []
         self.gangs = np.array(packing.gangs, np.int64)
@@ -89,6 +91,11 @@ class Filler:
             self._opening[first : first + count] = 1e-9
         for (t, c), count in pods.items():
             self._aimed.setdefault(t, np.zeros(len(nodes), np.int64))[c] = count
+        return self.admit(gangs)
+
+    def admit(self, gangs: Sequence[int], cost: OverNodes | None = None) -> Filler:
+        """So many gangs of each class, as far as they fit; with ``cost``, each pod where that grows least (FGD)."""
+        self._cost = cost
         for g in sorted((g for g, n in enumerate(gangs) if n), key=self._hardest):
             while self.gangs[g] < gangs[g] and self._go_on() and self._admit(g):
                 pass
@@ -162,6 +169,8 @@ class Filler:
         opening = (self._pods[slots] == 0) * self._opening[slots] / self.question.fits[self._class[slots], t]
         # places that are kept are taken where there are most, which leaves the most nodes to those who keep apart
         left = -self._reserved[t][slots] if self._reserved else self._scale @ self._free[:, slots]
+        if self._cost is not None:
+            opening = np.array([self._grows(self._cost, s, t) for s in slots.tolist()])
         for s in slots[np.lexsort((left, opening * (not self._reserved), self._off_aim(t, slots)))].tolist():
             node = self.problem.nodes[self._class[s]]
             if t in self._no_device.get(s, ()):
@@ -169,11 +178,18 @@ class Filler:
             if any(node.devices) and not surely_arranged(self.problem, node, pattern_of(self._held[s] + Counter([t]))):
                 self._no_device.setdefault(s, set()).add(t)
                 continue
-            singly = any(node.devices) or t in self._rules or self._reserved
+            singly = any(node.devices) or t in self._rules or self._reserved or self._cost
             count = 1 if singly else int((self._free[request > 0, s] // request[request > 0]).min(initial=most))
             self._put(s, t, count)
             return count
         return 0
+
+    def _grows(self, cost: OverNodes, s: int, t: int) -> int:
+        known = self._growth.setdefault(s, {})
+        if t not in known:
+            c, held = int(self._class[s]), self._held[s]
+            known[t] = cost.of_node(c, pattern_of({**held, t: held[t] + 1})) - cost.of_node(c, pattern_of(held))
+        return known[t]
 
     def _off_aim(self, t: int, slots: Numbers) -> Numbers:
         return (self._aimed[t][self._class[slots]] <= 0).astype(np.int64) if t in self._aimed else slots * 0
@@ -205,6 +221,7 @@ class Filler:
         self._free[:, s] -= request * k
         self._held[s][t] += k
         self._pods[s] += k
+        self._growth.pop(s, None)
         if k < 0:
             self._no_device.pop(s, None)
         if t in self.question.moving:

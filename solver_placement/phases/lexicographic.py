@@ -20,6 +20,7 @@ from solver_placement.classes.problem import Packing, ProblemTooLarge, Unsound
 from solver_placement.classes.question import Question
 from solver_placement.engine import Effort, Outcome, Run, run
 from solver_placement.formulations.layouts import ByNode, ByPattern, ByPool, Exact, Layout, Window
+from solver_placement.objectives.goals import OverNodes
 from solver_placement.objectives.names import PHASES
 from solver_placement.phases import windows
 from solver_placement.phases.filling import Filler
@@ -119,10 +120,13 @@ class Lexicographic:
         return score < bound and not effort.reached(score, bound) and effort.left() > 0
 
     def _improve(self, effort: Effort) -> None:
+        goal = self.goals[self._phase]
         # by node, a phase that needs patterns is only bounded
         inexact = self._patterns is None and self._needs_patterns()
-        if self._open(effort) and self.goals[self._phase].sign > 0:
+        if self._open(effort) and goal.sign > 0:
             self.offer(self._filler(self.best, effort).fill(self.goals[self._phase :]).packing())
+        if self._open(effort) and isinstance(goal, OverNodes) and goal.needs_patterns:
+            self.offer(self._filler(self.question.base, effort).admit(self.best.gangs, goal).packing())
         if self.exact and not inexact:
             self._whole(effort.until(0.8 * effort.left()))
         if self._open(effort):
@@ -130,12 +134,12 @@ class Lexicographic:
         if self.method in ("greedy", "relaxation"):
             return
         if self._open(effort) and not self.exact:
-            effort.watch.phase = f"weighted sum up to {self.goals[self._phase].name}"
+            effort.watch.phase = f"weighted sum up to {goal.name}"
             found = reweighted(
                 self.question, self.goals[: self._phase + 1], self.best, effort.until(0.7 * effort.left())
             )
             if found is not None:
-                self._bound(self.goals[self._phase].sign * found[1])
+                self._bound(goal.sign * found[1])
                 self.offer(found[0])
         whole = self.method == "auto" and not self.exact and not inexact and self._cells <= MOST_CELLS
         self._search(effort.until(0.5 * effort.left()) if whole else effort)
