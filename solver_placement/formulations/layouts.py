@@ -173,7 +173,7 @@ class ByPattern(Exact):
 
 
 class ByPool(Layout):
-    """The relaxation: no walls between the nodes of a pool, and a pod that moves needs only room in the sum of all."""
+    """The relaxation: no walls between the nodes of a pool, and most pods that move need room in the sum only."""
 
     def __init__(self, question: Question, packing: Packing) -> None:
         super().__init__(question, Window.whole(question, packing), cp_model.CpModel())
@@ -183,13 +183,15 @@ class ByPool(Layout):
         self._fits[:, sorted(question.moving)] = 0
         for c, home in enumerate(question.home):
             self._fits[c, list(home)] = list(home.values())
+        cramped = self._cramped()
+        self._fits[:, cramped] = question.fits[:, cramped]
         cells: dict[int, list[tuple[int, Expr]]] = {}
         for pool in self._pools():
             self.bins.append(self._bin(pool))
             for t, count in self.bins[-1].pods.items():
                 cells.setdefault(t, []).append((pool[0], count))
         need = self._demand()
-        for t in sorted(need.keys() - question.moving):
+        for t in sorted(need.keys() - question.moving.difference(cramped)):
             self.model.add(total(count for _, count in cells.get(t, ())) == need[t])
         for r in range(len(problem.resources)):
             room = total(used * node.free[r] for used, node in zip(self.nodes, problem.nodes, strict=True))
@@ -197,6 +199,18 @@ class ByPool(Layout):
         # a pod that moves may launch a node, and so make a domain, which is not seen here
         if len(self.bins) == len(problem.nodes) and not (question.moving and question.offered.prices):
             add_rules(self.model, question.rules, cells)
+
+    def _cramped(self) -> list[int]:
+        """Pods that may move but have few nodes to go to, as many classes as there are cells for: they need a place."""
+        question, problem = self.question, self.question.problem
+        left, counts = question.free.copy(), np.array([node.count for node in problem.nodes], np.int64)
+        for c, home in enumerate(question.home):
+            left[c] -= sum(question.requests[t] * k for t, k in home.items())
+        waiting = sum(pod.total for t, pod in enumerate(problem.pods) if t not in question.moving)
+        room = {t: counts @ ((left >= question.requests[t]).all(axis=1) * question.fits[:, t]) for t in question.moving}
+        order = sorted((t for t in room if room[t] < waiting), key=lambda t: (room[t], t))
+        cells = np.count_nonzero(self._fits) + np.cumsum(np.count_nonzero(question.fits[:, order], axis=0))
+        return order[: np.count_nonzero(cells <= MOST_POOL_CELLS)]
 
     def _pools(self) -> list[list[int]]:
         """Each node class by itself; if that is too much, by free amounts, by capacity, or all in one."""

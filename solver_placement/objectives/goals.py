@@ -15,8 +15,8 @@ from solver_placement.classes.question import Question
 from solver_placement.formulations.layouts import Bin, Layout, census
 from solver_placement.formulations.neighbour_rows import Expr, total
 
-MOST_CUTS, MOST_ON_A_NODE = 8, 256
-"""Waiting pod classes of a node, and pods of one, up to which cuts on moves are worth their time."""
+MOST_CUTS, MOST_ON_A_NODE = 12, 256
+"""Pod classes of a node, and pods of one, up to which cuts on moves are worth their time."""
 
 
 class Goal(ABC):
@@ -110,17 +110,33 @@ class Moves(OverNodes):
         home: Counter[int] = Counter()
         for c, n in each.nodes.items():
             home.update({t: k * n for t, k in self.question.home[c].items()})
-        gone = {t: layout.model.new_int_var(0, k, "") for t, k in home.items()}
-        for t, count in gone.items():
-            layout.model.add(count + each.pods.get(t, 0) >= home[t])
-        if len(each.nodes) == 1 and gone:
-            ((c, nodes),) = each.nodes.items()
-            # Without these cuts a linear program puts a fraction of a pod in every gap, and nobody has to leave.
-            for t in sorted(each.pods.keys() - self.question.moving)[:MOST_CUTS]:
-                for (k, low), (more, high) in pairwise(self._evictions(c, t)):
-                    above = (total(gone.values()) - low * nodes) * (more - k)
-                    layout.model.add(above >= (each.pods[t] - k * nodes) * (high - low))
-        return total(gone.values())
+        left: list[Expr] = []
+        for t, k in home.items():
+            if max(each.pods[t].proto.domain) <= k:
+                left.append(k - each.pods[t])
+            else:
+                left.append(layout.model.new_int_var(0, k, ""))
+                layout.model.add(left[-1] + each.pods[t] >= k)
+        if len(each.nodes) == 1 and home:
+            self._cuts(layout, each, total(left))
+        return total(left)
+
+    def _cuts(self, layout: Layout, each: Bin, gone: Expr) -> None:
+        """Without them a linear program puts a fraction of a pod in every gap, and nobody has to leave."""
+        question, ((c, nodes),) = self.question, each.nodes.items()
+        guests = sorted(
+            each.pods.keys() - question.home[c].keys(), key=lambda t: (t in question.moving, question.fits[c, t], t)
+        )
+        hulls = {t: self._evictions(c, t) for t in guests[:MOST_CUTS]}
+        # of pods that take more than half of one resource, a node holds one in all
+        large = {
+            tuple(t for t in hulls if 2 * question.requests[t, r] > free) for r, free in enumerate(question.free[c])
+        }
+        for rivals in sorted(filter(None, large)):
+            layout.model.add(gone >= total(each.pods[t] * hulls[t][-1][1] for t in rivals))
+        for t in sorted(set(hulls).difference(*large)):
+            for (k, low), (more, high) in pairwise(hulls[t]):
+                layout.model.add((gone - low * nodes) * (more - k) >= (each.pods[t] - k * nodes) * (high - low))
 
     def _evictions(self, c: int, t: int) -> list[tuple[int, int]]:
         """The lower convex hull of (pods of class ``t`` on a node of class ``c``, at least so many pods have left)."""

@@ -125,12 +125,12 @@ class Lexicographic:
         inexact = self._patterns is None and self._needs_patterns()
         if self._open(effort) and goal.sign > 0:
             self.offer(self._filler(self.best, effort).fill(self.goals[self._phase :]).packing())
-        if self._open(effort) and isinstance(goal, OverNodes) and goal.needs_patterns:
-            self.offer(self._filler(self.question.base, effort).admit(self.best.gangs, goal).packing())
         if self.exact and not inexact:
             self._whole(effort.until(0.8 * effort.left()))
         if self._open(effort):
             self._relax(effort)
+        if self._open(effort) and isinstance(goal, OverNodes) and goal.needs_patterns:
+            self.offer(self._filler(self.question.base, effort).admit(self.best.gangs, goal).packing())
         if self.method in ("greedy", "relaxation"):
             return
         if self._open(effort) and not self.exact:
@@ -180,7 +180,7 @@ class Lexicographic:
 
     def _relax(self, effort: Effort) -> None:
         layout = ByPool(self.question, self.best)
-        found = self._run(layout, effort.until(0.3 * effort.left()))
+        found = self._run(layout, effort.until((0.7 if self.question.moving else 0.3) * effort.left()))
         self._bound(found.bound)
         if (values := found.values) and self._open(effort):
             pods = {
