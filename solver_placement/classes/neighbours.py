@@ -35,7 +35,7 @@ def company(neighbours: Neighbours) -> Iterator[Selector]:
     yield from (each.selector for each in neighbours.spread)
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass(frozen=True, slots=True, eq=False)
 class Level:
     """``domain[p]`` of each place, -1 for none; ``running[d]``: selected pods that run in domain d.
 
@@ -52,7 +52,7 @@ class Level:
         return found
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass(frozen=True, slots=True, eq=False)
 class Apart:
     """Anti-affinity: no ``selected`` pod shares a domain with one of ``carriers``, of which ``guards[d]`` run in d."""
 
@@ -69,7 +69,7 @@ class Apart:
         return allowed
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass(frozen=True, slots=True, eq=False)
 class Together:
     """Affinity: ``carriers`` need a ``selected`` pod in their domain on every level, but for the first of all."""
 
@@ -87,7 +87,7 @@ class Together:
         return allowed
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass(frozen=True, slots=True, eq=False)
 class Even:
     """Topology spread. A domain that is not ``certain`` has only nodes to launch, and counts once one holds a pod."""
 

@@ -17,6 +17,7 @@ from reference.placement_metrics import PlacementMetrics, measure
 from reference.validate import validate
 from solver_placement.answer import Objective, Solution, gap
 from solver_placement.classes.problem import Unsound
+from solver_placement.classes.sizes import check_sizes
 from solver_placement.comparison.witness import Policy, Search, Witness, find_witness, weight_of
 from solver_placement.solve import solve
 
@@ -79,6 +80,7 @@ def compare(
     ``time_limit`` is in seconds, for everything; a policy is not interrupted, and the solver has at least a third of
     the time. Raises what ``solve`` raises, and Unsound where a good placement has more weight than the bound.
     """
+    check_sizes(cluster.applications)
     deadline = time.monotonic() + time_limit
     runs = {name: _run(cluster, policy) for name, policy in policies.items()}
     left = deadline - time.monotonic()

@@ -185,17 +185,24 @@ def _neighbours(cluster: Cluster, app: Application) -> Iterator[Constraint]:
         text = f"{kind.value} of {whose}: {what}"
         return Constraint(kind, where, what, text, f"drop the {text}", lift)
 
+    # what several task groups demand alike is one constraint, as it is one thought of who wrote it
+    lifts: dict[tuple[Kind, str], list[tuple[str, edits.Edit]]] = {}
     for group in app.task_groups:
-        own, whose = group.neighbours, f"{app.name}/{group.name}"
-        for term in dict.fromkeys(own.anti_affinity):
-            lift = edits.without_anti_affinity(app.name, group.name, term)
-            yield one(Kind.POD_ANTI_AFFINITY, whose, whose, term_text(term), lift)
-        if own.affinity:
-            what = "; ".join(map(term_text, own.affinity))
-            yield one(Kind.POD_AFFINITY, whose, whose, what, edits.without_pod_affinity(app.name, group.name))
-        if own.spread:
-            what = "; ".join(f"{term_text(each)}, maxSkew {each.max_skew}" for each in own.spread)
-            yield one(Kind.SPREAD, whose, whose, what, edits.without_spread(app.name, group.name))
+        own, name = group.neighbours, group.name
+        spread = "; ".join(f"{term_text(each)}, maxSkew {each.max_skew}" for each in own.spread)
+        for kind, what, lift in (
+            *(
+                (Kind.POD_ANTI_AFFINITY, term_text(t), edits.without_anti_affinity(app.name, name, t))
+                for t in own.anti_affinity
+            ),
+            (Kind.POD_AFFINITY, "; ".join(map(term_text, own.affinity)), edits.without_pod_affinity(app.name, name)),
+            (Kind.SPREAD, spread, edits.without_spread(app.name, name)),
+        ):
+            if what:
+                lifts.setdefault((kind, what), []).append((name, lift))
+    for (kind, what), each in lifts.items():
+        whose = f"{app.name}/{','.join(dict(each))}"
+        yield one(kind, whose, whose, what, edits.all_of([lift for _, lift in each]))
     for term in dict.fromkeys(term for pod in cluster.running for term in pod.neighbours.anti_affinity):
         if any(selects(term.selector, group.neighbours.labels) for group in app.task_groups):
             names = sample([pod.name for pod in cluster.running if term in pod.neighbours.anti_affinity])

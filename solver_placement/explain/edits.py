@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+import functools
+from collections.abc import Callable, Sequence
 from dataclasses import replace
 
 from reference.cluster import (
@@ -23,6 +24,11 @@ from reference.cluster import (
 from reference.cluster.topology import TopologyConstraint
 
 Edit = Callable[[Cluster], Cluster]
+
+
+def all_of(edits: Sequence[Edit]) -> Edit:
+    """One after the other."""
+    return lambda cluster: functools.reduce(lambda edited, edit: edit(edited), edits, cluster)
 
 
 def asked(app: Application) -> dict[str, int]:

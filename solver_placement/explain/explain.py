@@ -26,7 +26,7 @@ from solver_placement.classes.problem import Unsound
 from solver_placement.classes.sizes import check_sizes
 from solver_placement.engine import Effort
 from solver_placement.explain.constraints import Constraint, Kind, constraints
-from solver_placement.explain.edits import settled_pods
+from solver_placement.explain.edits import all_of, settled_pods
 from solver_placement.explain.fit import Answer, Counts, Fit, decide
 from solver_placement.explain.ground import Ground
 from solver_placement.explain.minimal import Found, Memory, Numbers, explore
@@ -169,12 +169,7 @@ class _Search:
         return [self.constraints[i] for i in sorted(numbers)]
 
     def _lifted(self, lifted: Iterable[int]) -> Cluster:
-        edited = self.cluster
-        for i in sorted(lifted):
-            lift = self.constraints[i].lift
-            if lift is not None:
-                edited = lift(edited)
-        return edited
+        return all_of([each.lift for each in self._named(lifted) if each.lift])(self.cluster)
 
     def _placed(self, lifted: Numbers) -> Placement:
         """The placement found with ``lifted``, which the judge accepts on the cluster without them."""

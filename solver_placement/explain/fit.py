@@ -157,6 +157,10 @@ def _refuted(question: Question, fixed: Counts) -> list[list[int]] | None:
             d
             for d in np.flatnonzero((rows >= here[:, None]).all(axis=0)).tolist()
             if not _short(question, here, question.admits & (near.domain == d))
+            and not (
+                question.rules
+                and too_few_domains(question.rules, fits * _inside(question.admits, near, near.domain == d), fixed)
+            )
         ]
         if not left and here.any():
             return None

@@ -12,7 +12,7 @@ import numpy as np
 import numpy.typing as npt
 
 from reference.cluster import PODS, Application, Cluster, Queue, TaskGroup
-from solver_placement.classes.neighbours import Apart, Rule, rules_of
+from solver_placement.classes.neighbours import Apart, Rule, Together, rules_of
 from solver_placement.classes.problem import ProblemTooLarge
 from solver_placement.explain import edits
 from solver_placement.explain.constraints import COMPANY, Constraint, Kind, owners, repels, taint_text, topologies
@@ -156,17 +156,20 @@ class Ground:
         for i, mask in enumerate(self._forbidden):
             if mask is not None and i not in lifted:
                 admits &= ~mask
-        near = tuple(
-            sorted(
-                (near for i, near in self._near.items() if i not in lifted), key=lambda n: (-len(n.groups), n.domains)
-            )
-        )
+        rules = self._rules(frozenset(i for i in lifted if self.constraints[i].kind in CHANGING_RULES))
+        # pods that have no company but each other stay where the running ones are, or all where the first one goes
+        closed = [rule for rule in rules if isinstance(rule, Together) and rule.selected <= rule.carriers]
+        begun = [rule for rule in closed if any(level.running.any() for level in rule.levels)]
+        nears = [near for i, near in self._near.items() if i not in lifted]
+        for rule in closed:
+            for level in () if rule in begun else rule.levels:
+                nears.append(Near(tuple(sorted(rule.carriers)), level.domain, len(level.running) - 1))
+        near = tuple(sorted(nears, key=lambda n: (-len(n.groups), n.domains)))
         ask = np.array([self._allowed(r, lifted) for r in range(len(self.resources))], np.int64)
         kept = [c for i, c in enumerate(self.constraints) if c.kind is Kind.MAX_APPLICATIONS and i not in lifted]
         applications = all(self._more_applications(c.where, lifted) for c in kept)
-        rules = self._rules(frozenset(i for i in lifted if self.constraints[i].kind in CHANGING_RULES))
         # what no pod of the gang can make better is decided by the running pods alone
-        settled = [rule for rule in rules if isinstance(rule, Apart) or not rule.selected]
+        settled = [rule for rule in rules if isinstance(rule, Apart) or not rule.selected or rule in begun]
         for g in range(len(admits)):
             admits[g] &= allowed(settled, g, np.zeros(admits.shape, np.int64))
         return Question(self.app, self.requests, free, admits, near, ask, applications, rules)
@@ -174,10 +177,10 @@ class Ground:
     def _rules(self, lifted: frozenset[int]) -> Sequence[Rule]:
         if not any(c.kind in ON_NEIGHBOURS and i not in lifted for i, c in enumerate(self.constraints)):
             return ()
+        if not any(c.kind is Kind.SPREAD and i not in lifted for i, c in enumerate(self.constraints)):
+            lifted = frozenset(i for i in lifted if self.constraints[i].kind in ON_NEIGHBOURS | {Kind.RUNNING_PODS})
         if lifted not in self._known_rules:
-            edited = self.cluster
-            for lift in filter(None, (self.constraints[i].lift for i in sorted(lifted))):
-                edited = lift(edited)
+            edited = edits.all_of([lift for i in sorted(lifted) if (lift := self.constraints[i].lift)])(self.cluster)
             app = next(each for each in edited.applications if each.name == self.app.name)
             self._known_rules[lifted] = rules_of(edited, app.task_groups, edited.nodes)
         return self._known_rules[lifted]

@@ -46,10 +46,11 @@ def too_few_domains(rules: Sequence[Rule], fits: Numbers, needed: Numbers) -> bo
         both = sorted(rule.carriers & rule.selected)
         if isinstance(rule, Together) or not both:
             continue
-        room = rule.level.tally(fits[both].sum(axis=0))
-        most = np.minimum(room[:-1], 1).sum() + room[-1] if isinstance(rule, Apart) else _spread(rule, fits, room)
-        if most < needed[both].sum():
-            return True
+        for groups in (both, *([g] for g in both if len(both) > 1)):
+            room = rule.level.tally(fits[groups].sum(axis=0))
+            most = np.minimum(room[:-1], 1).sum() + room[-1] if isinstance(rule, Apart) else _spread(rule, fits, room)
+            if most < needed[groups].sum():
+                return True
     return False
 
 

@@ -8,6 +8,7 @@ from dataclasses import replace
 import pytest
 from large_cluster import large_cluster
 
+from reference.cluster import Neighbours, Operator, PodAffinityTerm, Requirement, SpreadConstraint
 from reference.validate import validate
 from solver_placement.explain import Status, explain_pending
 
@@ -43,3 +44,22 @@ def test_gangs_of_a_large_cluster_are_explained_in_time(seed: int, gangs: list[s
             (app,) = [a for a in edited.applications if a.name == gang]
             faults = validate(replace(edited, applications=(app,)), correction.placement)
             assert faults == []
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("demand", ["node", "rack", "affinity", "spread"])
+def test_demands_on_neighbours_are_explained_on_a_large_cluster(demand: str) -> None:
+    mine, labels = (Requirement("job", Operator.EXISTS),), (("job", "this"),)
+    own = {
+        "affinity": Neighbours(labels, affinity=(PodAffinityTerm("rack", mine),)),
+        "spread": Neighbours(labels, spread=(SpreadConstraint("rack", 1, mine),)),
+    }.get(demand, Neighbours(labels, anti_affinity=(PodAffinityTerm(demand, mine),)))
+    cluster = large_cluster(1)
+    cluster = replace(cluster, nodes=tuple(replace(n, labels={**n.labels, "node": n.name}) for n in cluster.nodes))
+    for app in cluster.applications:
+        gang = replace(app, task_groups=tuple(replace(group, neighbours=own) for group in app.task_groups))
+        began = time.process_time()
+        answer = explain_pending(replace(cluster, applications=(gang,)), app.name, time_limit=600.0)
+        print(f"{demand}, {app.name}: {answer.status.value} in {time.process_time() - began:.1f} CPU s")
+        assert answer.in_time
+        assert answer.minimal

@@ -129,7 +129,7 @@ def tiny(chance: random.Random, names: Sequence[str], demands: Sequence[str]) ->
         tuple(running),
         tuple(types) if "cost" in names else (),
         (Topology("t", ("zone", "rack")),),
-        (("m", 2),),
+        namespace_weights=(("m", 2),),
     )
     while len(cluster.applications) > 1 and math.prod(map(len, _choices(cluster, names))) > MOST_PLACEMENTS:
         cluster = replace(cluster, applications=cluster.applications[:-1])

@@ -4,14 +4,20 @@ from __future__ import annotations
 
 import random
 from collections.abc import Sequence
+from dataclasses import replace
 
 import pytest
 from every_placement import good_placements, scores, tiny
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
+from reference.cluster.features import reduce_to
+from reference.schedulers import KNOWS
+from reference.schedulers.all_policies import ALL_POLICIES
 from reference.validate import validate
-from solver_placement import METHODS, OBJECTIVES, Status, solve
+from solver_placement import METHODS, OBJECTIVES, Status, compare, explain, solve
+from solver_placement.explain.constraints import constraints
+from solver_placement.explain.edits import all_of
 from solver_placement.formulations import layouts
 
 pytestmark = pytest.mark.no_cover
@@ -89,3 +95,31 @@ def test_thousands_of_tiny_inputs(first: int) -> None:
     for seed in range(first, first + 100):
         print("seed", seed)
         hold_any(random.Random(seed), ["auto", others[seed % len(others)]])
+
+
+@pytest.mark.parametrize("seeds", [range(15), pytest.param(range(15, 150), marks=pytest.mark.slow)], ids=str)
+def test_comparisons_hold_for_every_rule(seeds: range) -> None:
+    """No policy is beyond the bound, and shrinking keeps a cluster well formed."""
+    for seed in seeds:
+        print("seed", seed)
+        chance, policy = random.Random(seed), ("kubernetes", "volcano", "yunikorn")[seed % 3]
+        cluster, _ = reduce_to(tiny(chance, (), chance.sample(DEMANDS, 1)), KNOWS[policy], policy)
+        found = compare(cluster, {policy: ALL_POLICIES[policy]})
+        assert not found.refused
+        assert (found.witness is None) == (found.policies[0].gap == 0)
+        assert found.witness is None or found.witness.cluster.problems() == []
+
+
+@pytest.mark.parametrize("seeds", [range(40), pytest.param(range(40, 1000), marks=pytest.mark.slow)], ids=str)
+def test_explanations_agree_with_enumeration(seeds: range) -> None:
+    """What is said to block does; corrections and fits come with a placement that the judge has accepted."""
+    for seed in seeds:
+        print("seed", seed)
+        chance = random.Random(seed)
+        cluster, _ = reduce_to(tiny(chance, (), chance.sample(DEMANDS, 2)), explain.KNOWS, "")
+        cluster = replace(cluster, applications=cluster.applications[:1])
+        found = explain.explain_pending(cluster, "a0", time_limit=600)
+        if found.status is not explain.Status.FITS:
+            others = [each.lift for each in constraints(cluster, *cluster.applications) if each not in found.blocking]
+            for asked in (cluster, all_of(others)(cluster)):
+                assert not any(placement.admitted for _, placement in good_placements(asked, ()))
