@@ -112,8 +112,8 @@ class Moves(OverNodes):
             home.update({t: k * n for t, k in self.question.home[c].items()})
         left: list[Expr] = []
         for t, k in home.items():
-            if max(each.pods[t].proto.domain) <= k:
-                left.append(k - each.pods[t])
+            if t not in each.pods or max(each.pods[t].proto.domain) <= k:
+                left.append(k - each.pods.get(t, 0))
             else:
                 left.append(layout.model.new_int_var(0, k, ""))
                 layout.model.add(left[-1] + each.pods[t] >= k)

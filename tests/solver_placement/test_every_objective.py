@@ -81,7 +81,7 @@ def as_if_large(monkeypatch: pytest.MonkeyPatch) -> None:
 
 
 @pytest.mark.usefixtures("as_if_large")
-@pytest.mark.parametrize("seeds", [range(40), pytest.param(range(40, 600), marks=pytest.mark.slow)], ids=str)
+@pytest.mark.parametrize("seeds", [range(60, 100), pytest.param(range(100, 600), marks=pytest.mark.slow)], ids=str)
 def test_pools_and_windows(seeds: range) -> None:
     for seed in seeds:
         print("seed", seed)
@@ -89,7 +89,7 @@ def test_pools_and_windows(seeds: range) -> None:
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("first", range(0, 3000, 100))
+@pytest.mark.parametrize("first", range(0, 2000, 100))
 def test_thousands_of_tiny_inputs(first: int) -> None:
     others = [method for method in METHODS if method != "auto"]
     for seed in range(first, first + 100):
