@@ -1,6 +1,7 @@
 """The autoscaler v2 of an installed Ray, one script of events a line: reads the JSON that
 ``reference/schedulers/ray/script.py`` plays, and prints what each loop did, in the same form, with ``ray_version``. Of
-a script with ``log`` true it also prints what Ray's instance manager logs, line by line, with the script's times.
+a script with ``log`` true it also prints what Ray's instance manager logs, line by line, with the script's times,
+and the lines of event_AUTOSCALER.log.
 
 The autoscaler's loop, its reconciler, instance manager, scheduler and subscribers are Ray's own; the cloud, the GCS,
 the installer and the clock are made here, and threads run at once. It runs in an environment of its own, which
@@ -9,6 +10,7 @@ the installer and the clock are made here, and threads run at once. It runs in a
 
 from __future__ import annotations
 
+import io
 import json
 import logging
 import sys
@@ -21,7 +23,9 @@ from typing import Any
 from unittest import mock
 
 import ray
+from ray._private.event.event_logger import EventLoggerAdapter
 from ray.autoscaler.v2 import autoscaler
+from ray.autoscaler.v2.event_logger import AutoscalerEventLogger
 from ray.autoscaler.v2.instance_manager.config import InstanceReconcileConfig, Provider
 from ray.autoscaler.v2.instance_manager.instance_manager import InstanceManager
 from ray.autoscaler.v2.instance_manager.instance_storage import InstanceStorage
@@ -33,6 +37,7 @@ from ray.autoscaler.v2.instance_manager.subscribers.threaded_ray_installer impor
 from ray.autoscaler.v2.scheduler import ResourceDemandScheduler
 from ray.core.generated import autoscaler_pb2 as pb
 from ray.core.generated.autoscaler_pb2 import DrainNodeReason
+from ray.core.generated.event_pb2 import Event
 from ray.core.generated.instance_manager_pb2 import Instance, NodeKind
 from ray_peer import counted, gang, node_type
 
@@ -343,18 +348,22 @@ class Lines(logging.Handler):
         self.lines.append(f"{at:%Y-%m-%d %H:%M:%S},{self.world.now % 1000:03d}\t{place} -- {text}")
 
 
-def logged(script: Json) -> tuple[list[Json], list[str]]:
-    """What each loop of a script does, and what the instance manager logs meanwhile."""
+def logged(script: Json) -> Json:
+    """What each loop of a script does, what the instance manager logs meanwhile, and the autoscaler's events."""
     logger = logging.getLogger(InstanceManager.__module__)
     world = World(script["cluster"])
     handler = Lines(world)
+    events, sink = io.StringIO(), logging.Logger("events", logging.INFO)
+    sink.addHandler(logging.StreamHandler(events))
+    adapter = EventLoggerAdapter(Event.SourceType.AUTOSCALER, sink)
+    world.autoscaler._scheduler = ResourceDemandScheduler(AutoscalerEventLogger(adapter))
     disabled, level, propagates = logging.root.manager.disable, logger.level, logger.propagate
     logging.disable(logging.NOTSET)
     logger.addHandler(handler)
     logger.setLevel(logging.INFO)
     logger.propagate = False
     try:
-        return play(script, world), handler.lines
+        return {"loops": play(script, world), "log": handler.lines, "events": events.getvalue().splitlines()}
     finally:
         logger.removeHandler(handler)
         logger.setLevel(level)
@@ -380,8 +389,7 @@ def main() -> None:
     for line in sys.stdin:
         script = json.loads(line)
         if script.get("log"):
-            loops, lines = logged(script)
-            answer = {"loops": loops, "log": lines}
+            answer = logged(script)
         else:
             answer = {"loops": play(script, World(script["cluster"]))}
         print(json.dumps({"ray_version": ray.__version__, **answer}), flush=True)

@@ -2,34 +2,35 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Mapping
+import importlib
+from collections.abc import Mapping
 from dataclasses import dataclass
 from pathlib import Path
-from typing import Final, TypeAlias
+from typing import TYPE_CHECKING, Final
 
-from model.conform import Log, read_log
 from model.errors import FileError
-from model.language import Machine
-from specs.kubernetes import log as kubernetes
-from specs.ray import log as ray
-from specs.yunikorn import log as yunikorn
 
-Reader: TypeAlias = Callable[[Machine, Iterable[str], str], Log]
+if TYPE_CHECKING:
+    from model.conform import Log
+    from model.language import Machine
 
 
 @dataclass(frozen=True, slots=True)
 class Format:
-    """A format: the ``spec`` that its logs speak of, whether a piece of a file looks like it, and who reads it."""
+    """A format: the ``spec`` that its logs speak of, and the ``module`` with its ``looks_like(text)`` and
+    ``read(machine, lines, name)``. That is imported when a file is read, so ``--help`` can list the formats at once."""
 
     spec: str
-    looks_like: Callable[[str], bool]
-    read: Reader
+    module: str
 
 
+# In the order in which they are tried: a full state dump may hold objects of Kubernetes.
 FORMATS: Final[Mapping[str, Format]] = {
-    "kubernetes": Format("kubernetes", kubernetes.looks_like, kubernetes.read),
-    "ray": Format("ray", ray.looks_like, ray.read),
-    "yunikorn": Format("yunikorn", yunikorn.looks_like, yunikorn.read),
+    "yunikorn-dump": Format("yunikorn", "specs.yunikorn.logs.dumps"),
+    "yunikorn": Format("yunikorn", "specs.yunikorn.logs.events"),
+    "ray": Format("ray", "specs.ray.logs.instances"),
+    "ray-events": Format("ray", "specs.ray.logs.events"),
+    "kubernetes": Format("kubernetes", "specs.kubernetes.log"),
 }
 _PIECE: Final = 1 << 16
 
@@ -37,17 +38,22 @@ _PIECE: Final = 1 << 16
 def read(machine: Machine, path: Path, form: str = "auto", formats: Mapping[str, Format] = FORMATS) -> Log:
     """The log in ``path``: ``form`` is one of ``formats``, jsonl, or auto. FileError where it is none, or one of
     another system's spec."""
+    from model.conform import read_log
+
     try:
         with path.open(encoding="utf-8") as lines:
             beginning = lines.read(_PIECE)
-            fitting = (name for name, each in formats.items() if each.looks_like(beginning))
+            fitting = (
+                name for name, each in formats.items() if importlib.import_module(each.module).looks_like(beginning)
+            )
             found = next(fitting, "jsonl") if form == "auto" else form
             if found == "jsonl":
                 return read_log(path)
             lines.seek(0)
             if machine.name != formats[found].spec:
                 raise FileError(f"{path}: a log of {formats[found].spec}, expected one of {machine.name}")
-            return formats[found].read(machine, lines, str(path))
+            log: Log = importlib.import_module(formats[found].module).read(machine, lines, str(path))
+            return log
     except OSError as error:
         raise FileError(f"{path}: {error.strerror}") from None
     except UnicodeDecodeError as error:

@@ -125,6 +125,7 @@ def of_conformance(spec: str, file: str, machine: Machine, found: Conformance) -
         return Place(file, int(line[1]) if line else None)
 
     message, _, details = conformance_text(machine, found, show_run=False).partition("\n\n")
+    message = " ".join(message.split())
     at = place(found.divergence.where if found.divergence else "")
     about = "The log is a run of the spec."
     cases = [Case("conformance", "conformance", about, _STATUS[found.ending.value], message, (at,), details)]

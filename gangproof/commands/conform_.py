@@ -12,10 +12,12 @@ from gangproof.ci.suites import of_conformance
 from gangproof.output import print_json
 from gangproof.sizes import Seconds
 from gangproof.text.progress import Bar
+from specs.logs import FORMATS, Format, read
 
 if TYPE_CHECKING:
     from model.conform import Conformance
 
+_FORMATS = {**FORMATS, "simulation": Format("yunikorn", "gangproof.simulated_logs")}
 _STATUS = {"conforms": 0, "diverges": 1, "unknown": 3, "vacuous": 4}
 
 
@@ -25,7 +27,7 @@ _STATUS = {"conforms": 0, "diverges": 1, "unknown": 3, "vacuous": 4}
 @click.option(
     "--format",
     "form",
-    type=click.Choice(("auto", "jsonl", "ray", "yunikorn", "kubernetes", "simulation")),
+    type=click.Choice(("auto", "jsonl", *_FORMATS)),
     default="auto",
     show_default=True,
     help="What LOG is; auto: as it looks.",
@@ -54,26 +56,25 @@ def command(
     """Whether the recorded run in LOG is one of SPEC: a shipped name or FILE.py:FUNCTION.
 
     LOG is a log of a real system, or a file of JSON lines: actions that happened, as far as they are known, and what
-    was seen. docs/conformance.md has the formats. All runs of SPEC that it may be are followed at once; where none is
+    was seen. docs/logs.md and docs/conformance.md have the formats.
+
+    All runs of SPEC that it may be are followed at once; where none is
     left, the first record that nothing explains is told, with what SPEC would have allowed there. A property that all
     of these runs violate is one that the log itself breaks.
 
     Exit status: 0 it is a run, 1 it is none or breaks a property, 2 bad input, 3 unknown: a budget ran out, 4 vacuous:
     the log has no record that could be refused.
     """
-    from gangproof import simulated_logs
     from gangproof.text.conformance import conformance_text
     from model.conform import Ending, Limits, conform
     from model.errors import FileError
     from specs.loading import load_spec
-    from specs.logs import FORMATS, Format, read
 
     *parameters, file = more
     if not Path(file).is_file():
         raise FileError(f"{file}: expected a log as the last argument, found no such file")
     machine = load_spec(spec, parameters)
-    simulation = Format("yunikorn", simulated_logs.looks_like, simulated_logs.read)
-    log = read(machine, Path(file), form, {**FORMATS, "simulation": simulation})
+    log = read(machine, Path(file), form, _FORMATS)
     with Bar() as bar:
 
         def tell(matched: int, records: int, candidates: int) -> None:

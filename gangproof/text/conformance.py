@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import textwrap
 
-from gangproof.output import WIDTH
+from gangproof.output import WIDTH, paragraph
 from model.conform import Conformance, Divergence, Ending
 from model.language import Machine
 
@@ -14,7 +14,7 @@ _MOST_EXPECTED = 12
 def conformance_text(machine: Machine, found: Conformance, *, show_run: bool) -> str:
     """The verdict, what the log breaks, where it diverges and what was expected there; the run, if it is asked for or
     if there is a divergence to explain."""
-    parts = [_verdict(machine, found)]
+    parts = [paragraph(_verdict(machine, found), indent="  ")]
     if found.names and found.divergence is None:
         parts.append(_wrapped("names", ", ".join(f"{name} = {element}" for name, element in found.names.items())))
     parts += [

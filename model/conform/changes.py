@@ -3,7 +3,8 @@
 Such a log observes some variables whole: what it does not tell of them does not change. One step may change several
 cells, and a source writes a record for each; so a step takes one record or several that follow each other, and after
 it the observed cells are what they were but for what these records tell. Steps that change no observed cell have no
-record.
+record. Records of one step do not contradict each other, unless the earlier is transient: else any value, however
+wrong, could hide before the right one.
 """
 
 from __future__ import annotations
@@ -90,17 +91,27 @@ class Changes(Follower):
         changed = (sources ^ targets) & self._mask
         told = np.zeros_like(self._mask)
         cells: dict[str, Told] = {}
+        lasting: dict[str, Told] = {}
+        possible = np.ones(len(here), np.bool_)
         for record, bucket in zip(window, after, strict=False):
             some = self.states.told(record, self.worlds[world])
+            if any(lasting.get(cell, value) != value for cell, value in some.items()):
+                break
+            if not record.transient:
+                lasting |= {cell: value for cell, value in some.items() if value is not None}
+            if record.new and all(cells.get(cell, value) == value for cell, value in some.items()):
+                possible &= ~self.states.showing(sources, {c: some[c] for c in some if c not in cells}, record.where)
             cells |= some
             for cell in some:
                 field = self.states.field(cell, record.where)
                 told[field.word] |= np.uint64(field.mask)
-            fits = ~(changed & ~told).any(axis=1) & self.states.showing(targets, cells, record.where)
+            fits = possible & ~(changed & ~told).any(axis=1) & self.states.showing(targets, cells, record.where)
             for row, instance, target in zip(
                 steps.rows[here[fits]].tolist(), steps.instances[here[fits]].tolist(), targets[fits], strict=True
             ):
                 bucket.setdefault((target.tobytes(), world), (closed.first + row, instance))
+        if window[0].new:
+            return
         # a record may tell what is so already
         same = np.flatnonzero(closed.worlds == world)
         same = same[self.states.fitting(closed.states[same], window[0], self.worlds[world])]

@@ -78,6 +78,8 @@ class _Pass:
     def _diverged(self, place: Place, group: Sequence[Record]) -> Conformance:
         follower = self._follower
         before = self._groups[: next(i for i, g in enumerate(self._groups) if g is group)]
+        if self._work.log.observed and place.matched:
+            before.append(list(group[: place.matched]))
         teller = Teller(self._work.program, self._work.semantics, self._work.naming, follower.states, follower.steps)
         self._matched += place.matched
         divergence = teller.divergence(place, self._matched + 1, follower.history)

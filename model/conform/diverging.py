@@ -87,15 +87,21 @@ class Teller:
         return f"{instance.action.name}({', '.join(told)})"
 
     def _seen(self, place: Place, record: Record) -> Mapping[str, tuple[str, ...]]:
-        """What the told cells are instead, in the states where a step that fits leads to; the log's own cells."""
-        if not record.state:
-            return {}
-        found: dict[str, set[str]] = {}
+        """What the told cells are instead, in those states after a step that fits which differ in the fewest of them;
+        by the log's own cells."""
+        by_distance: dict[int, dict[str, set[str]]] = {}
         for world in sorted(set(place.closed.worlds.tolist())):
-            targets = self._targets(place, record, world)
+            targets, told = self._targets(place, record, world), self._states.told(record, place.worlds[world])
+            if not told or not len(targets):
+                continue
+            wrong = {cell: ~self._states.showing(targets, {cell: value}, record.where) for cell, value in told.items()}
+            distance = np.sum(list(wrong.values()), axis=0)
+            found = by_distance.setdefault(int(distance.min()), {})
             for cell in record.state:
                 inner = self._naming.cell_in(place.worlds[world], cell, record.where)
-                found.setdefault(cell, set()).update(self._states.shown(targets, inner))
+                nearest = targets[wrong[inner] & (distance == distance.min())]
+                found.setdefault(cell, set()).update(self._states.shown(nearest, inner))
+        found = by_distance[min(by_distance)] if by_distance else {}
         return {cell: tuple(sorted(values)) for cell, values in found.items() if values}
 
     def _targets(self, place: Place, record: Record, world: int) -> Packed:

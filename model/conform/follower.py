@@ -94,9 +94,10 @@ class Follower:
         """For each of the ``steps`` whether it may be taken without a record."""
         return self._silent[steps.instances]
 
-    def _closed(self, layer: Layer, *, gap: bool = False) -> tuple[Layer, Steps]:
+    def _closed(self, layer: Layer, *, gap: bool = False, at_once: bool = False) -> tuple[Layer, Steps]:
         """``layer`` (kept already) with all that steps without a record lead to from it, in a gap all steps: the new
-        candidates, not yet kept, and of old and new ones all steps, with rows counted over both."""
+        candidates, not yet kept, and of old and new ones all steps, with rows counted over both. With ``at_once``
+        there are no new ones."""
         builder = self._builder_after(layer)
         frontier = layer
         every: list[Steps] = []
@@ -106,6 +107,8 @@ class Follower:
             steps = self._sound(frontier, expand(self.stepper, frontier))
             quiet = np.ones(len(steps.rows), np.bool_) if gap else self._quiet(frontier, steps)
             every.append(Steps(steps.rows + base, steps.instances, steps.targets))
+            if at_once:
+                break
             begin = len(builder)
             worlds, matched = frontier.worlds.tolist(), frontier.matched.tolist()
             for row, instance, target in zip(
@@ -153,7 +156,7 @@ class Follower:
             return self._ended(layer, group)
         self.checked += sum(r.says_something for r in group)
         for level in range(len(group)):
-            new, steps = self._closed(layer)
+            new, steps = self._closed(layer, at_once=group[0].at_once)
             self.history.keep(new)
             closed = both(layer, new)
             after = self._consumed(closed, steps, group)
@@ -256,7 +259,7 @@ class Follower:
         for group in records:
             place = self.after(layer, group) if len(layer) else None
             if not isinstance(place, Layer):
-                return group[0]
+                return group[0] if place is None else place.group[0]
             layer = place
         return None
 

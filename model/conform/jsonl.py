@@ -11,7 +11,7 @@ happened in any order; without it, or with "file", in that of the file. Every ot
     {"gap": true}        {"forget": ["i-04"]}        {"end": true}
 
 With ``observed`` in the header, a list of variables, the log tells of changes: each record has the ``state`` of cells
-of these variables, and no action.
+of these variables, and no action. ``"transient": true`` marks a value that the same step may overwrite.
 
 ``args`` may name some of the parameters, and for each one value or several; ``state`` is what was seen afterwards.
 """
@@ -28,7 +28,7 @@ from model.conform.stream import no_half_characters, whole_number
 from model.errors import FileError
 
 _HEADER: Final = {"unobserved", "observed", "names", "ties"}
-_RECORD: Final = {"action", "args", "state", "time", "gap", "forget", "end"}
+_RECORD: Final = {"action", "args", "state", "time", "gap", "forget", "end", "transient"}
 _MOST_CHARACTERS: Final = 1 << 20
 
 
@@ -59,6 +59,8 @@ def parse_log(lines: Iterable[str], name: str) -> Log:
                 records.append(_record(told, f"line {number}", header.get("ties") == "any"))
                 if header.get("observed") and records[-1].patterns:
                     raise ValueError("a log of changes (observed) tells of no action")
+                if records[-1].transient and not header.get("observed"):
+                    raise ValueError("transient is for a log of changes (observed)")
         except ValueError as error:
             raise FileError(f"{name}: line {number}: {error}") from None
     unobserved = tuple(_pattern(each) for each in header.get("unobserved", ()))
@@ -141,7 +143,7 @@ def _record(told: Mapping[str, Any], where: str, ties: bool) -> Record:
     forget = told.get("forget", [])
     if not isinstance(forget, list) or not _texts(forget):
         raise ValueError(f"forget: found {_short(forget)}, expected a list of names")
-    for key in ("gap", "end"):
+    for key in ("gap", "end", "transient"):
         if not isinstance(told.get(key, True), bool):
             raise ValueError(f"{key}: found {_short(told[key])}, expected true")
     record = Record(
@@ -152,6 +154,7 @@ def _record(told: Mapping[str, Any], where: str, ties: bool) -> Record:
         told.get("gap", False),
         tuple(forget),
         told.get("end", False),
+        transient=told.get("transient", False),
     )
     if sum((bool(actions or state), record.gap, bool(forget), record.end)) != 1:
         raise ValueError("expected one of: action and state, gap, forget, end")

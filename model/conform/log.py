@@ -40,6 +40,10 @@ class Record:
     stand for nothing; when they come again they stand for something else. ``end``: the run ended here, as the spec's
     terminal states say. Records of equal ``time`` may have happened in any order; None is a time of its own. ``told``:
     the source's own words.
+
+    ``at_once``: no unobserved step lies between the record before and this one, which has no ``time``. ``transient``,
+    in a log of changes: the values may have lasted for less than a step, so a later record of that step may differ.
+    ``new``, there too: the source writes this record only for a change, so it cannot tell what is so already.
     """
 
     where: str
@@ -50,6 +54,9 @@ class Record:
     forget: tuple[str, ...] = ()
     end: bool = False
     told: str = ""
+    at_once: bool = False
+    transient: bool = False
+    new: bool = False
 
     def __str__(self) -> str:
         if self.told:

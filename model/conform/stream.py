@@ -31,8 +31,8 @@ def no_half_characters(text: str) -> None:
                 raise ValueError(f"{word[:60]} has half of a character") from None
 
 
-def values(text: str, name: str) -> Iterator[object]:
-    """The values in ``text``; ``name`` is what messages call the file. FileError, with the line, where one is none."""
+def values(text: str, name: str, first: int = 1) -> Iterator[object]:
+    """The values in ``text``, which begins on line ``first`` of the file ``name``. FileError where one is none."""
     decoder, at = json.JSONDecoder(parse_int=whole_number), 0
     while True:
         while at < len(text) and text[at].isspace():
@@ -43,17 +43,18 @@ def values(text: str, name: str) -> Iterator[object]:
             value, end = decoder.raw_decode(text, at)
             no_half_characters(text[at:end])
         except RecursionError:
-            raise FileError(f"{name}: line {_line(text, at)}: its JSON is nested too deeply") from None
+            raise FileError(f"{name}: line {_line(text, at, first)}: its JSON is nested too deeply") from None
         except json.JSONDecodeError as error:
-            raise FileError(f"{name}: line {error.lineno}: not JSON: {error.msg} at column {error.colno}") from None
+            line = _line(text, error.pos, first)
+            raise FileError(f"{name}: line {line}: not JSON: {error.msg} at column {error.colno}") from None
         except ValueError as error:
-            raise FileError(f"{name}: line {_line(text, at)}: {error}") from None
+            raise FileError(f"{name}: line {_line(text, at, first)}: {error}") from None
         at = end
         yield value
 
 
-def _line(text: str, at: int) -> int:
-    return text.count("\n", 0, at) + 1
+def _line(text: str, at: int, first: int) -> int:
+    return text.count("\n", 0, at) + first
 
 
 __all__ = ["no_half_characters", "values", "whole_number"]

@@ -78,7 +78,9 @@ def _group(pod: Mapping[str, Any]) -> str | None:
 
 
 def _bound(event: Mapping[str, Any], groups: Mapping[str, str | None], where: str) -> Iterator[tuple[str, Record]]:
-    found = _ASSIGNED.search(str(event.get("message", ""))) if event.get("reason") == "Scheduled" else None
+    found = (
+        _ASSIGNED.search(str(event.get("message") or event.get("note"))) if event.get("reason") == "Scheduled" else None
+    )
     if found is None:
         return
     if found["pod"] not in groups:

@@ -73,7 +73,7 @@ class Oracle:
             for order in itertools.permutations(group):
                 some = states
                 for record in order:
-                    some = self.after(self.closed(some, log.unobserved), record)
+                    some = self.after(some if record.at_once else self.closed(some, log.unobserved), record)
                 new |= some
             if not new:
                 return number, self.closed(states, log.unobserved)
@@ -90,6 +90,14 @@ class Oracle:
             told = {c: v for record in records for c, v in record.state.items()}
             return {i: raw[i, told[names[i]]] if names[i] in told else state[i] for i in cells}
 
+        def contradict(records: Sequence[Record]) -> bool:
+            pairs = itertools.combinations(records, 2)
+            return any(b.state.get(c, v) != v for a, b in pairs if not a.transient for c, v in a.state.items())
+
+        def repeat(state: State, records: Sequence[Record]) -> bool:
+            after = [expected(state, records[:n]) for n in range(len(records) + 1)]
+            return any(r.new and after[n] == after[n + 1] for n, r in enumerate(records))
+
         start = {(0, s) for s in self.semantics.initial_states()}
         found, todo = set(start), list(start)
         while todo:
@@ -100,9 +108,13 @@ class Oracle:
                 for _, new in after
                 for m in range(min(MOST_MERGED, len(log.records) - done) + 1)
                 if all(new[i] == v for i, v in expected(state, log.records[done : done + m]).items())
+                and not repeat(state, log.records[done : done + m])
+                and not contradict(log.records[done : done + m])
             ]
-            if done < len(log.records) and all(
-                state[i] == v for i, v in expected(state, log.records[done : done + 1]).items()
+            if (
+                done < len(log.records)
+                and not log.records[done].new
+                and all(state[i] == v for i, v in expected(state, log.records[done : done + 1]).items())
             ):
                 moves.append((done + 1, state))
             for move in moves:

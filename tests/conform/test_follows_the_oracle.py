@@ -64,6 +64,13 @@ def spoilt(log: Log, chance: random.Random) -> Log:
     return replace(log, records=tuple(records))
 
 
+def flagged(log: Log, chance: random.Random) -> Log:
+    """The same with some records that are transient or new, or that follow at once."""
+    flags = ("transient", "new") if log.observed else ("at_once",)
+    records = (replace(r, **{f: r.time is None and chance.random() < 0.5 for f in flags}) for r in log.records)
+    return replace(log, records=tuple(records))
+
+
 def agree(machine: Machine, log: Log) -> Ending:
     """The verdict, after the oracle said the same of all that both tell."""
     found = conform(machine, log)
@@ -94,6 +101,7 @@ def test_a_run_conforms_and_a_spoilt_one_as_the_oracle_says(machine: Machine, se
     log = logged(machine, chance, 6)
     assert agree(machine, log) in (Ending.CONFORMS, Ending.VACUOUS)
     agree(machine, spoilt(log, chance))
+    agree(machine, flagged(log, chance))
 
 
 def changes(machine: Machine, chance: random.Random, steps: int) -> Log:
@@ -121,7 +129,7 @@ def test_changes_are_followed_as_the_oracle_does(machine: Machine, seed: int) ->
     chance = random.Random(seed)
     log = changes(machine, chance, 6)
     assume(log.observed)
-    for some in (log, spoilt(log, chance)):
+    for some in (log, spoilt(log, chance), flagged(spoilt(log, chance), chance)):
         found = conform(machine, some)
         matched, states = Oracle(machine).follow_changes(some)
         assert (found.ending is Ending.DIVERGES) is not bool(states)

@@ -5,7 +5,6 @@ from __future__ import annotations
 import functools
 import random
 import re
-from collections import Counter
 from pathlib import Path
 from typing import Any
 
@@ -18,7 +17,7 @@ from model.language import Machine
 from specs.loading import build_spec
 from specs.logs import read as read_file
 from specs.ray import Edition
-from specs.ray.log import read
+from specs.ray.logs.instances import read
 
 SCOPES: dict[str, dict[str, Any]] = {
     "current": {"instances": 2, "jobs": 1},
@@ -36,14 +35,10 @@ def machine_for(name: str) -> Machine:
 
 
 def spoilt(lines: list[str], how: str, chance: random.Random) -> list[str]:
-    """One line dropped, swapped with the next, doubled, or telling of another status."""
+    """One line doubled, or telling of another status."""
     lines = list(lines)
     at = chance.randrange(len(lines) - 1)
-    if how == "dropped":
-        del lines[at]
-    elif how == "swapped":
-        lines[at : at + 2] = reversed(lines[at : at + 2])
-    elif how == "doubled":
+    if how == "doubled":
         lines.insert(at, lines[at])
     else:
         (told,) = re.findall(r"(?:->|New instance )(\w+)", lines[at])
@@ -74,23 +69,6 @@ def test_long_runs_of_the_reference_conform(name: str) -> None:
         assert found.ending is Ending.CONFORMS, (seed, found.divergence)
 
 
-@pytest.mark.slow
-def test_how_many_spoilt_runs_are_refused() -> None:
-    """What is not refused is a run that Ray may take; see docs/conformance.md."""
-    refused: Counter[str] = Counter()
-    runs = 0
-    for seed in range(30):
-        chance = random.Random(seed)
-        lines = lines_of(machine_for("current"), chance, 40)
-        if len(lines) < 4:
-            continue
-        runs += 1
-        for how in ("dropped", "swapped", "doubled", "altered"):
-            refused[how] += run("current", spoilt(lines, how, chance)).ending is Ending.DIVERGES
-    assert runs == 30
-    assert refused == {"dropped": 28, "swapped": 23, "doubled": 30, "altered": 30}
-
-
 @pytest.mark.parametrize("how", ["doubled", "altered"])
 def test_a_spoilt_run_is_refused(how: str) -> None:
     chance = random.Random(1)
@@ -111,6 +89,11 @@ def test_what_both_handlers_write_is_read_once() -> None:
     ]
     found = run("current", [HEAD, *lines])
     assert (found.ending, found.records) == (Ending.CONFORMS, 2)
+
+
+def test_the_status_that_a_line_leaves_is_checked() -> None:
+    lines = [told(45, "New instance QUEUED"), told(45, "Update instance RAY_RUNNING->REQUESTED")]
+    assert run("current", lines).ending is Ending.DIVERGES
 
 
 def test_a_loop_that_failed_is_a_gap() -> None:

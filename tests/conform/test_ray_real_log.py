@@ -20,7 +20,8 @@ from specs.loading import build_spec
 from specs.ray import Edition
 from specs.ray.binding import release_of, scope_of
 from specs.ray.following import Follower, NoRowLeft
-from specs.ray.log import read
+from specs.ray.logs import events
+from specs.ray.logs.instances import read
 
 SCOPES: dict[Edition, dict[str, Any]] = {
     Edition.CURRENT: {"instances": 3},
@@ -99,14 +100,29 @@ def script_of(machine: Machine, chance: random.Random, steps: int) -> Json:
     return {"cluster": cluster, "steps": told, "log": True}
 
 
+def played(machine: Machine, ask_ray: Callable[..., list[Json]], runs: int) -> list[Json]:
+    """What Ray logs in so many random runs."""
+    scripts = [script_of(machine, random.Random(seed), 50) for seed in range(runs)]
+    return ask_ray(release_of(scope_of(machine)).value, "ray_loop_peer.py", scripts)
+
+
 @pytest.mark.parametrize("edition", list(Edition), ids=lambda edition: edition.value)
 def test_what_ray_logs_is_a_run_of_the_spec(edition: Edition, ask_ray: Callable[..., list[Json]]) -> None:
     machine = build_spec("ray", SCOPES[edition])
-    scripts = [script_of(machine, random.Random(seed), 50) for seed in range(6)]
-    answers = ask_ray(release_of(scope_of(machine)).value, "ray_loop_peer.py", scripts)
     told = 0
-    for number, answer in enumerate(answers):
+    for number, answer in enumerate(played(machine, ask_ray, 6)):
         found = conform(machine, read(machine, answer["log"], "monitor.log"))
         assert found.ending is Ending.CONFORMS, (number, found.divergence)
         told += found.matched
     assert told > 60
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("edition", list(Edition), ids=lambda edition: edition.value)
+def test_the_events_of_ray_are_a_run_of_the_spec(edition: Edition, ask_ray: Callable[..., list[Json]]) -> None:
+    machine = build_spec("ray", SCOPES[edition] | {"instances": 2})
+    logs = [answer["events"] for answer in played(machine, ask_ray, 8) if answer["events"]]
+    for lines in logs:
+        found = conform(machine, events.read(machine, lines, "event_AUTOSCALER.log"))
+        assert found.ending is Ending.CONFORMS, (lines, found.divergence)
+    assert all(words in str(logs) for words in ("Adding 1", "Adding 2", "Removing 1"))

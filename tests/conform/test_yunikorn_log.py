@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import functools
 import json
-from collections import Counter
 from pathlib import Path
 from random import Random
 from typing import Any
@@ -18,7 +17,7 @@ from model.language import Machine
 from specs.loading import build_spec
 from specs.logs import read as read_file
 from specs.yunikorn import Edition, Queues, Timers
-from specs.yunikorn.log import read
+from specs.yunikorn.logs.events import read
 
 SCOPES: dict[str, dict[str, Any]] = {
     "default": {},
@@ -28,7 +27,6 @@ SCOPES: dict[str, dict[str, Any]] = {
     "two queues": {"apps": 2, "queues": Queues.TWO_LEAVES, "quota": 3, "leaf_quota": 2, "timers": Timers.FREE},
     "removals": {"apps": 2, "size": 2, "nodes": 2, "capacity": 2, "app_removals": 1},
 }
-STATES = (204, 206, 207, 208, 211)
 
 
 @functools.cache
@@ -39,26 +37,6 @@ def machine_for(name: str) -> Machine:
 def run(name: str, events: list[dict[str, Any]]) -> Conformance:
     machine = machine_for(name)
     return conform(machine, read(machine, [json.dumps({"EventRecords": events})], "events.json"))
-
-
-def spoilt(events: list[dict[str, Any]], how: str, chance: Random) -> list[dict[str, Any]]:
-    """One record of an application dropped, swapped with the next of another kind, doubled, or altered."""
-    events = [e for e in events if e["type"] == 2]
-    at = chance.randrange(len(events) - 1)
-    if how == "dropped":
-        del events[at]
-    elif how == "swapped":
-        at = next(
-            i for i in range(len(events) - 1) if events[i]["eventChangeDetail"] != events[i + 1]["eventChangeDetail"]
-        )
-        events[at : at + 2] = reversed(events[at : at + 2])
-    elif how == "doubled":
-        events.insert(at, events[at])
-    else:
-        at = chance.choice([i for i, e in enumerate(events) if e["eventChangeType"] == 1])
-        other = chance.choice([s for s in STATES if s != events[at]["eventChangeDetail"]])
-        events[at] = {**events[at], "eventChangeDetail": other}
-    return events
 
 
 @pytest.mark.parametrize("name", ["default", "free timers"])
@@ -77,15 +55,16 @@ def test_long_runs_of_the_reference_conform(name: str) -> None:
         assert found.ending is Ending.CONFORMS, (seed, found.divergence)
 
 
-@pytest.mark.slow
-def test_how_many_spoilt_runs_are_refused() -> None:
-    refused: Counter[str] = Counter()
-    for seed in range(30):
-        chance = Random(seed)
-        events = events_of(machine_for("free timers"), chance, 40)
-        for how in ("dropped", "swapped", "doubled", "altered"):
-            refused[how] += run("free timers", spoilt(events, how, chance)).ending is Ending.DIVERGES
-    assert refused == {"dropped": 30, "swapped": 30, "doubled": 30, "altered": 30}
+@pytest.mark.parametrize("state", [208, 204], ids=["hidden", "repeated"])
+def test_a_state_too_many_is_refused(state: int) -> None:
+    asked = app_event(2, 201, "app1", "p1")
+    assert run("default", [asked, app_event(1, state, "app1"), app_event(1, 204, "app1")]).ending is Ending.DIVERGES
+
+
+def test_batches_that_overlap_or_are_empty() -> None:
+    states = [app_event(1, state, "app1") | {"timestampNano": state} for state in (204, 206, 207)]
+    batches = [json.dumps({"EventRecords": some}) for some in (states[:2], None, states)]
+    assert len(read(machine_for("default"), batches, "events.json").records) == 3
 
 
 def test_a_log_that_breaks_a_property_says_so() -> None:

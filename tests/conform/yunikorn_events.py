@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from dataclasses import dataclass
 from random import Random
 from typing import Any
 
 from model.language import Machine
 from specs.walking import Call
-from specs.yunikorn.current.binding import Follower
+from specs.yunikorn.current.binding import GROUP, UNIT, Follower
 
 _DETAIL = {
     "REJECTED": 202,
@@ -24,9 +25,9 @@ _DETAIL = {
 
 @dataclass(frozen=True)
 class Seen:
-    """What a partition has: states of applications, asks, and allocations with their nodes."""
+    """What a partition has: the states that applications came to, asks, and allocations with their nodes."""
 
-    states: dict[str, str]
+    states: dict[str, list[str]]
     asks: set[tuple[str, str]]
     allocations: dict[tuple[str, str], str]
 
@@ -34,7 +35,7 @@ class Seen:
 def seen(follower: Follower) -> Seen:
     applications = follower.subject.applications
     return Seen(
-        {a: app.state.value.upper() for a, app in applications.items()},
+        {a: [state.value.upper() for state in app.log] for a, app in applications.items()},
         {(a, r.key) for a, app in applications.items() for r in app.waiting},
         {(a, r.key): r.node for a, app in applications.items() for r in app.allocations.values()},
     )
@@ -55,8 +56,8 @@ def between(before: Seen, after: Seen, call: Call | None) -> list[dict[str, Any]
     for app, key in sorted(before.asks - after.asks - after.allocations.keys()):
         if "/real" not in key:
             events.append(app_event(3, 102, app, key))
-    for app, state in sorted(after.states.items()):
-        if before.states.get(app, "NEW") != state:
+    for app, states in sorted(after.states.items()):
+        for state in states[len(before.states.get(app, ())) :]:
             events.append(app_event(1, _DETAIL[state], app))
     for app, key in sorted(after.allocations.keys() - before.allocations.keys()):
         events.append(app_event(2, 200, app, key))
@@ -72,9 +73,12 @@ def between(before: Seen, after: Seen, call: Call | None) -> list[dict[str, Any]
 
 
 def events_of(machine: Machine, random: Random, steps: int) -> list[dict[str, Any]]:
-    """The events of a random run, until nothing can happen."""
-    follower = Follower(machine)
-    events: list[dict[str, Any]] = []
+    """The events of a random run."""
+    return [event for events in walk(Follower(machine), random, steps) for event in events]
+
+
+def walk(follower: Follower, random: Random, steps: int) -> Iterator[list[dict[str, Any]]]:
+    """Takes random steps until nothing can happen; the events of each."""
     for _ in range(steps):
         before = seen(follower)
         options = list(follower.options())
@@ -85,5 +89,39 @@ def events_of(machine: Machine, random: Random, steps: int) -> list[dict[str, An
             slow = [c for c in options if not c[0].endswith("timeout") and c[0] not in ("expire", "remove_application")]
             call = random.choice(slow if slow and random.random() < 0.95 else options)
             follower.happen(call)
-        events += between(before, seen(follower), call)
-    return events
+        yield between(before, seen(follower), call)
+
+
+def dumps_of(machine: Machine, random: Random, steps: int) -> list[dict[str, Any]]:
+    """A full state dump after each step of a random run."""
+    follower = Follower(machine)
+    core, dumps = follower.subject.partition, []
+    logs: dict[str, list[dict[str, Any]]] = {}
+    gone: set[str] = set()
+
+    def listed(requests: Any) -> list[dict[str, Any]]:
+        told = ({"allocationKey": r.key, "nodeId": r.node, "placeholder": r.placeholder} for r in requests)
+        return [{key: value for key, value in each.items() if value} for each in told]
+
+    for time, events in enumerate(walk(follower, random, steps), 1):
+        gone |= {e["objectID"] for e in events if e["eventChangeDetail"] in (0, 212)}
+        applications = []
+        for name, app in follower.subject.applications.items():
+            known, data = logs.get(name, []), app.data_of(GROUP)
+            logs[name] = known + [{"time": time, "applicationState": s.value.title()} for s in app.log[len(known) :]]
+            told = {
+                "applicationID": name,
+                "applicationState": app.state.value.title(),
+                "requests": listed(app.waiting),
+                "allocations": listed(app.allocations.values()),
+                "stateLog": logs[name],
+                "placeholderData": [{"count": data.count, "replaced": data.replaced, "timedout": data.timed_out}],
+            }
+            applications += [] if name in gone else [told]
+        nodes = [{"nodeID": name, "allocations": listed(there.values())} for name, there in core.on_node.items()]
+        root = core.queues["root"]
+        queue = {"runningApps": root.running, "allocatedResource": {"pods": root.allocated.amount(UNIT)}}
+        dumps.append(
+            {"partitions": [{}], "applications": applications, "nodes": [{"nodesInfo": nodes}], "queues": [queue]}
+        )
+    return dumps

@@ -125,6 +125,7 @@ def _once(told: Iterable[Change | int]) -> list[Change | int]:
 
 def _records(loops: Iterable[Loop], heads: set[str], observed: Sequence[Pattern]) -> Iterator[Record]:
     gone: list[str] = []
+    status: dict[str, str] = {}
     for loop in loops:
         if gone:
             yield Record(f"line {loop.changes[0].line}" if loop.changes else "the end", forget=tuple(gone))
@@ -136,9 +137,13 @@ def _records(loops: Iterable[Loop], heads: set[str], observed: Sequence[Pattern]
                 gone.append(change.instance)
             if loop.failed_at is None:
                 name, where = change.instance, f"line {change.line}"
+                if change.source not in (None, status.get(name)):  # else the line before has said so
+                    yield Record(where, state={f"status[{name}]": change.source}, told=change.text)
+                status[name] = change.target
                 patterns = tuple(Pattern(p.action, dict.fromkeys(p.arguments, (name,))) for p in observed)
                 yield Record(where, patterns, {f"status[{name}]": change.target}, told=change.text)
         if loop.failed_at is not None:
+            status.clear()
             yield Record(f"line {loop.failed_at}", gap=True)
 
 

@@ -15,12 +15,13 @@ from dataclasses import dataclass, field
 from typing import Any, Final
 
 from model.conform import Log, Record
+from model.conform.fields import Fields
 from model.conform.log import Told
 from model.conform.stream import values
 from model.errors import FileError
 from model.language import Machine
 from specs.yunikorn.current.state import Member
-from specs.yunikorn.parameters import Edition
+from specs.yunikorn.logs.common import check_scope, with_transients
 
 OBSERVED: Final = ("core", "removed", "placeholder", "placed", "reals")
 _APP, _NODE = 2, 3
@@ -80,44 +81,36 @@ def looks_like(text: str) -> bool:
 
 def read(machine: Machine, lines: Iterable[str], name: str) -> Log:
     """The log in ``lines``; ``name`` is what messages call the file. FileError for what has no such records."""
-    if Edition(machine.parameters["edition"]) is not Edition.CURRENT:
-        raise FileError(f"{name}: events are those of today's YuniKorn: say edition=current")
+    check_scope(machine, name)
     told = list(_told("".join(lines), name))
     nodes: dict[str, str] = {}
     for event in told:
         if isinstance(event, Event) and (event.type, event.change, event.detail) == (_NODE, _ADD, _ON_NODE):
             nodes.setdefault(event.key, event.subject)
-    if machine.parameters["groups"] > 1:
-        raise FileError(f"{name}: events do not say of which task group a pod is: say groups=1")
-    return Log(tuple(_records(told, nodes, machine.sorts[Member].names)), observed=OBSERVED)
+    return Log(with_transients(_records(told, nodes, machine.sorts[Member].names)), observed=OBSERVED)
 
 
 def _told(text: str, name: str) -> Iterator[Event | str]:
     """The events of applications and nodes; for a gap, where it is."""
-    expected: tuple[str, int] | None = None
-    number = 0
-    for batch, where in _values(text, name):
-        records = batch.get("EventRecords", [batch] if "type" in batch else [])
-        if not isinstance(records, list):
-            raise FileError(f"{name}: {where}: EventRecords: found {records!r}, expected a list")
-        if "EventRecords" in batch:
-            here = str(batch.get("InstanceUUID", "")), _integer(batch, "LowestID", f"{name}: {where}")
-            if expected is not None and (here[0] != expected[0] or here[1] > expected[1]):
-                yield where
-            expected = here[0], _integer(batch, "HighestID", f"{name}: {where}") + 1
-        for record in records:
+    core, following, number = "", None, 0
+    earlier: set[str] = set()
+    for value, where in _values(text, name):
+        batch = Fields(value, name, where)
+        now = batch.get("InstanceUUID", str) or core
+        if core not in ("", now) or (following is not None and batch.get("LowestID", int) > following):
+            yield where
+        core = now
+        if "EventRecords" in value:
+            following = batch.get("HighestID", int) + 1
+        records = [value] if "type" in value else batch.get("EventRecords", list)
+        for each in records:
             number += 1
-            place = f"record {number}"
-            if not isinstance(record, dict):
-                raise FileError(f"{name}: {place}: found {record!r}, expected an object")
-            kind = _integer(record, "type", f"{name}: {place}")
-            if kind in (_APP, _NODE):
-                change, detail = (
-                    _integer(record, key, f"{name}: {place}") for key in ("eventChangeType", "eventChangeDetail")
-                )
-                yield Event(
-                    place, kind, change, detail, str(record.get("objectID", "")), str(record.get("referenceID", ""))
-                )
+            record = Fields(each, name, f"record {number}")
+            # Batches that were polled overlap, and a stream that is opened again repeats its history.
+            if (kind := record.get("type", int)) in (_APP, _NODE) and repr(each) not in earlier:
+                change, detail = record.get("eventChangeType", int), record.get("eventChangeDetail", int)
+                yield Event(record.where, kind, change, detail, record.name("objectID"), record.get("referenceID", str))
+        earlier |= {repr(each) for each in records if "timestampNano" in each}
 
 
 def _values(text: str, name: str) -> Iterator[tuple[Mapping[str, Any], str]]:
@@ -131,23 +124,18 @@ def _values(text: str, name: str) -> Iterator[tuple[Mapping[str, Any], str]]:
             yield each, f"object {count}"
 
 
-def _integer(told: Mapping[str, Any], key: str, where: str) -> int:
-    """An enum or a number; absent is zero, as Go writes it."""
-    value = told.get(key, 0)
-    if isinstance(value, bool) or not isinstance(value, int):
-        raise FileError(f"{where}: {key}: found {value!r}, expected a whole number")
-    return value
-
-
 def _records(told: Iterable[Event | str], nodes: Mapping[str, str], members: tuple[str, ...]) -> Iterator[Record]:
     applications: dict[str, _Application] = {}
+    whole = True  # after a gap a restarted core may tell again what it has recovered
     for event in told:
         if isinstance(event, str):
+            whole = False
             yield Record(event, gap=True)
         elif event.type == _APP:
             state = _state(event, nodes, applications.setdefault(event.subject, _Application(members)))
             if state:
-                yield Record(event.where, state=state, told=str(event))
+                new = whole and (event.change == _SET or event.detail in (_ALLOCATION, *_REMOVED_ALLOCATIONS))
+                yield Record(event.where, state=state, told=str(event), new=new)
 
 
 def _state(event: Event, nodes: Mapping[str, str], app: _Application) -> dict[str, Told]:
@@ -187,6 +175,8 @@ def _allocated(a: str, key: str, nodes: Mapping[str, str], app: _Application) ->
             app.nodes[key] = nodes[key]
             placed = {f"placed[{a}, {p}, {nodes[key]}]": True}
         return {f"placeholder[{a}, {p}]": "ALLOCATED", **placed}
+    if key in app.nodes:  # the same pod again is not one more
+        return _counted(a, app.nodes[key], app, 0)
     node = nodes.get(key, app.left)
     app.left = None
     if node is None:

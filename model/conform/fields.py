@@ -1,0 +1,52 @@
+"""Typed members of the JSON objects in a log, with errors that say where."""
+
+from __future__ import annotations
+
+from typing import Any, Final, TypeVar
+
+from model.errors import FileError
+
+_T = TypeVar("_T")
+_KINDS: Final = {int: "a whole number", str: "a text", bool: "true or false", list: "a list", dict: "an object"}
+
+
+class Fields:
+    """An object at ``where`` in ``file``. FileError if ``value`` is none."""
+
+    def __init__(self, value: object, file: str, where: str) -> None:
+        if not isinstance(value, dict):
+            raise FileError(f"{file}: {where}: found {_short(value)}, expected an object")
+        self.members: Final[dict[str, Any]] = value
+        self.file, self.where = file, where
+
+    def error(self, key: str, expected: str) -> FileError:
+        """The error to raise about a member."""
+        found = _short(self.members[key]) if key in self.members else "nothing"
+        return FileError(f"{self.file}: {self.where}: {key}: found {found}, expected {expected}")
+
+    def get(self, key: str, kind: type[_T]) -> _T:
+        """A member of that kind. One that is absent or null is zero or empty, as Go and protobuf write it."""
+        value = self.members.get(key)
+        if value is None:
+            return kind()
+        if type(value) is not kind:
+            raise self.error(key, _KINDS[kind])
+        return value
+
+    def name(self, key: str) -> str:
+        """A text that has to be there."""
+        if not (text := self.get(key, str)):
+            raise self.error(key, "a name")
+        return text
+
+    def objects(self, key: str) -> list[Fields]:
+        """The objects in a list."""
+        return [Fields(each, self.file, f"{self.where}.{key}[{n}]") for n, each in enumerate(self.get(key, list))]
+
+
+def _short(value: object) -> str:
+    text = repr(value)
+    return text if len(text) <= 100 else f"{text[:100]}..."
+
+
+__all__ = ["Fields"]

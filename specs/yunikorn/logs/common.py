@@ -1,0 +1,50 @@
+"""What events and dumps share: the scope that they can speak of, and values that the core has only within one step."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from dataclasses import replace
+from typing import Final
+
+from model.conform.log import Record, Told
+from model.errors import FileError
+from model.language import Machine
+from specs.yunikorn.current.life_cycle import CORE
+from specs.yunikorn.parameters import Edition
+
+_EDGES: Final = {(source.name, target.name) for source, targets in CORE.items() for target in targets}
+_WAITS: Final = ("COMPLETING", "FAILING", "RESUMING")
+"""States in which an application waits for its allocations to go. The step that enters one may also leave it."""
+
+
+def check_scope(machine: Machine, name: str) -> None:
+    """FileError where the file ``name`` cannot be read for ``machine``."""
+    if Edition(machine.parameters["edition"]) is not Edition.CURRENT:
+        raise FileError(f"{name}: events and dumps are those of today's YuniKorn: say edition=current")
+    if machine.parameters["groups"] > 1:
+        raise FileError(f"{name}: events and dumps are read for one task group: say groups=1")
+
+
+def with_transients(records: Iterable[Record]) -> tuple[Record, ...]:
+    """``records``, of which those are transient whose value the core may pass through on its way to the next."""
+    found = list(records)
+    history: dict[str, list[tuple[int, Told]]] = {}
+    for number, record in enumerate(found):
+        for cell, value in record.state.items():
+            history.setdefault(cell, []).append((number, value))
+    for cell, told in history.items():
+        for (_, before), (number, value), (_, after) in zip(told, told[1:], told[2:], strict=False):
+            if len(found[number].state) == 1 and _passes(cell, before, value, after):
+                found[number] = replace(found[number], transient=True)
+    return tuple(found)
+
+
+def _passes(cell: str, before: Told, value: Told, after: Told) -> bool:
+    if cell.startswith("core["):
+        # None: the application is removed
+        return (before, value) in _EDGES and (after is None or (value in _WAITS and (value, after) in _EDGES))
+    # pods that go together, with a node or an application, are counted down one by one
+    return cell.startswith("reals[") and isinstance(value, int) and (before, after) == (value + 1, value - 1)
+
+
+__all__ = ["check_scope", "with_transients"]
