@@ -8,6 +8,7 @@
 #   make test-reports   JUnit and SARIF against their published schemas, the workflow by actionlint (npm, actionlint)
 #   make test-page  the review page in the Chromium on the PATH: fails where there is none
 #   make notebooks  runs the notebooks and stores their outputs
+#   make drills     malformed inputs, kill -9, no memory, a full disk, a read-only home, no fonts, a shared cache
 #   make mutants    every mutant of every spec: each must break the property that it names
 #   make bench      the speed benchmark
 #   make bench-explore  the explorer against Spin and TLC (TLC_JAR=tla2tools.jar), as ratios
@@ -40,7 +41,7 @@ PYTHON ?= $(shell for p in python3.11 python3 python; do \
 
 .PHONY: help venv review test test-slow test-peers test-page notebooks peer-ray features-ray mutants bench bench-explore bench-prove bench-specs \
 	bench-schedule bench-place small-scope lint docs format clean
-.PHONY: test-clusters test-reports
+.PHONY: test-clusters test-reports drills
 .DELETE_ON_ERROR:
 
 help:
@@ -129,6 +130,9 @@ $(SCHEMAS)/.ready: | $(READY)
 
 test-reports: $(READY) $(SCHEMAS)/.ready
 	GANGPROOF_REPORT_SCHEMAS=$(SCHEMAS) $(BIN)/python -m pytest -q -o "pythonpath=. $(SCHEMAS)" tests/gangproof/test_ci_reports.py
+
+drills: $(READY)
+	$(BIN)/python -m pytest -q -s tests/drills --timeout=1800
 
 features-ray: $(READY)
 	$(BIN)/python -m pytest -q -s tests/reference/ray/test_ray_features.py -m slow

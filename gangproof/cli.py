@@ -19,6 +19,7 @@ import traceback
 import click
 
 BAD_INPUT = 2
+UNKNOWN = 3
 INTERNAL_ERROR = 70
 INTERRUPTED = 130
 
@@ -81,6 +82,8 @@ def main(arguments: list[str] | None = None) -> None:
         # PYTHONUNBUFFERED: what a raw file takes of a write only in part would be lost without a word
         encoding, errors = sys.stdout.encoding, sys.stdout.errors
         sys.stdout = open(1, "w", encoding=encoding, errors=errors, closefd=False)  # noqa: SIM115 - as above
+    if isinstance(sys.stdout, io.TextIOWrapper):
+        sys.stdout.reconfigure(errors="backslashreplace")  # a name that the terminal cannot show is no reason to fail
     if hasattr(signal, "SIGPIPE"):
         # like other filters: when the reader of our output is gone (head, less), end by the signal; its status 141 is
         # none of ours, while an exception in the middle of printing would take the verdict's status away
@@ -100,6 +103,9 @@ def run(arguments: list[str] | None = None) -> int:
     except (click.Abort, KeyboardInterrupt):
         click.echo("interrupted", err=True)
         return INTERRUPTED
+    except MemoryError:
+        click.echo("error: out of memory, so the answer is unknown; allow more, or ask a smaller question", err=True)
+        return UNKNOWN
     except RecursionError:
         click.echo("error: the spec nests expressions too deeply; combine values with sum_, all_ or any_", err=True)
         return BAD_INPUT
@@ -138,8 +144,10 @@ def _say_on_stderr(text: str) -> None:
 
 
 def _is_users_mistake(error: Exception) -> bool:
-    from gangproof.mistakes import USER_MISTAKES
-
+    try:
+        from gangproof.mistakes import USER_MISTAKES
+    except (ImportError, MemoryError):  # a traceback from here would end with status 1, which means violated
+        return False
     return isinstance(error, USER_MISTAKES)
 
 

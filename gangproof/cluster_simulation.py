@@ -9,11 +9,11 @@ from pathlib import Path
 from typing import Any
 
 from gangproof.answers import fraction_json, percent
+from gangproof.files import write_text
 from gangproof.output import paragraph, print_json, table, warn
 from gangproof.text.placement import cut
 from reference.cluster import Cluster
 from reference.cluster.features import reduce_to
-from reference.errors import InputError
 from reference.manifests import load
 from reference.simulation import Metrics, Run, Settings, Workload, make, simulate
 from reference.simulation.log import lines
@@ -78,11 +78,7 @@ def run_trace(
 
 
 def _write(path: str, head: dict[str, Any], run: Run) -> None:
-    try:
-        with Path(path).open("w", encoding="utf-8") as stream:
-            stream.writelines(line + "\n" for line in lines(head, run.log))
-    except OSError as error:
-        raise InputError(f"that it cannot be written ({error.strerror})", "a file to write", path) from None
+    write_text(Path(path), (line + "\n" for line in lines(head, run.log)))
 
 
 # --- JSON ---

@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import codecs
 import json
+import sys
 import textwrap
 from collections.abc import Sequence
 from typing import Any
@@ -13,8 +15,9 @@ WIDTH = 80
 
 
 def print_json(answer: Any) -> None:
-    """``answer`` on stdout; keys keep their order."""
-    click.echo(json.dumps(answer, indent=2, ensure_ascii=False))
+    """``answer`` on stdout; keys keep their order. Where stdout is not UTF-8, all but ASCII is escaped."""
+    utf8 = codecs.lookup(sys.stdout.encoding or "utf-8").name == "utf-8"
+    click.echo(json.dumps(answer, indent=2, ensure_ascii=not utf8))
 
 
 def warn(warnings: Sequence[object]) -> None:

@@ -7,6 +7,7 @@ from fractions import Fraction
 from html import escape
 from pathlib import Path
 
+from gangproof.files import write_text
 from reference.cluster import PODS, Cluster, Placement, Resources, total
 from solver_placement.comparison.compare import Comparison
 
@@ -34,7 +35,7 @@ def write_plots(folder: Path, cluster: Cluster, comparison: Comparison) -> list[
         "nodes.svg": node_picture(cluster, placements),
     }
     for name, text in plots.items():
-        (folder / name).write_text(text, encoding="utf-8")
+        write_text(folder / name, text)
     return [folder / name for name in plots]
 
 

@@ -61,7 +61,10 @@ def with_reports(command: Callable[..., int]) -> Callable[..., int]:
 def _check_replaced(file: Path, mark: bytes) -> None:
     """In ``lint --sarif *.yaml`` the name of the report is missing, and the first manifest must survive that."""
     if file.is_file():
-        with file.open("rb") as stream:
-            beginning = stream.read(256)
+        try:
+            with file.open("rb") as stream:
+                beginning = stream.read(256)
+        except OSError as error:
+            raise click.FileError(str(file), error.strerror) from None
         if beginning and mark not in beginning:
             raise click.BadParameter(f"{file} exists and is no such report; it is not overwritten, name another file")

@@ -2,13 +2,12 @@
 
 from __future__ import annotations
 
-import os
-import tempfile
 from dataclasses import replace
 from pathlib import Path
 
 import click
 
+from gangproof.files import write_text
 from gangproof.inputs import cluster_input
 from gangproof.output import paragraph, print_json, warn
 from gangproof.sizes import Seconds
@@ -79,7 +78,7 @@ def command(
     reviews += [build(after, policy, budget, reviews[0].checks) for after in subjects[1:]]
     changed = changes(*reviews) if len(reviews) == 2 else None
     if output is not None:
-        write(output, render(reviews[-1], changed))
+        write_text(output, render(reviews[-1], changed))
     if as_json:
         print_json(changes_json(changed) if changed else review_json(reviews[0]))
     else:
@@ -101,31 +100,3 @@ def check_writable(path: Path) -> None:
             raise click.BadParameter(f"-o {path}: the directory {path.parent} does not exist")
     except OSError as error:
         raise click.BadParameter(f"-o {path}: cannot be written: {error.strerror}") from error
-
-
-def write(path: Path, text: str) -> None:
-    """Write the whole file, or leave the old one and raise a click error. A link is followed; what is no regular file
-    (a pipe, a device) is written to as it is."""
-    part: Path | None = None
-    try:
-        target = path.resolve()
-        if target.exists() and not target.is_file():
-            target.write_text(text, encoding="utf-8")
-            return
-        handle, name = tempfile.mkstemp(prefix=".gangproof-", suffix=".html", dir=target.parent)
-        part = Path(name)
-        with os.fdopen(handle, "w", encoding="utf-8") as file:
-            file.write(text)
-        part.chmod(0o666 & ~_umask())
-        part.replace(target)
-    except OSError as error:
-        if part is not None:
-            part.unlink(missing_ok=True)
-        raise click.BadParameter(f"-o {path}: cannot be written: {error.strerror}") from error
-
-
-def _umask() -> int:
-    """The process's umask, which can only be read by setting it."""
-    mask = os.umask(0o077)
-    os.umask(mask)
-    return mask

@@ -96,11 +96,13 @@ def test_a_cache_that_cannot_be_written_is_told_and_the_run_goes_on(tmp_path: Pa
 
 def test_the_oldest_go_when_all_take_too_much(kept_in: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(cache, "_MOST_BYTES", 250)
+    kept_in.mkdir(exist_ok=True)
+    (kept_in / "mine.o").write_bytes(bytes(1000))
     for number in range(4):
-        assert cache.keep(f"key{number}", bytes(68)) is None
-        os.utime(kept_in / f"key{number}.o", (number, number))
-    assert sorted(p.name for p in kept_in.iterdir()) == ["key2.o", "key3.o"]
-    assert cache.load("key3") == bytes(68)
+        assert cache.keep(f"{number:064}", bytes(68)) is None
+        os.utime(kept_in / f"{number:064}.o", (number, number))
+    assert sorted(p.name for p in kept_in.iterdir()) == [f"{2:064}.o", f"{3:064}.o", "mine.o"]
+    assert cache.load(f"{3:064}") == bytes(68)
 
 
 def test_nothing_is_kept_where_it_is_turned_off(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:

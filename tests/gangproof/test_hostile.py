@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 
 from gangproof.cli import run
-from gangproof.commands.review_ import write
+from gangproof.files import write_text
 
 EXAMPLE = Path(__file__).resolve().parents[2] / "examples" / "spark-gangs"
 SPEC = """
@@ -87,7 +87,7 @@ def test_a_page_goes_where_the_link_points_and_leaves_other_files_alone(tmp_path
     page.write_text("old")
     other.write_text("mine")
     link.symlink_to(page)
-    write(link, "new")
+    write_text(link, "new")
     assert (page.read_text(), other.read_text()) == ("new", "mine")
     assert link.is_symlink()
     assert sorted(p.name for p in tmp_path.iterdir()) == ["link.html", "page.html", "page.html.part"]
@@ -104,7 +104,7 @@ def test_a_page_may_go_into_a_pipe(tmp_path: Path) -> None:
     pipe = tmp_path / "pipe"
     os.mkfifo(pipe)
     with subprocess.Popen(["cat", str(pipe)], stdout=subprocess.PIPE, text=True) as reader:
-        write(pipe, "page")
+        write_text(pipe, "page")
         assert reader.communicate(timeout=20)[0] == "page"
     assert pipe.is_fifo()
 

@@ -12,12 +12,15 @@ from __future__ import annotations
 import contextlib
 import hashlib
 import os
+import re
 import tempfile
 from pathlib import Path
 
 _DIGEST = hashlib.sha256().digest_size
 _MOST_BYTES = 256 << 20
 _SUFFIX = ".o"
+_OWN = re.compile(r"[0-9a-f]{64}(\.o|\w+\.tmp)")
+"""Keys are SHA-256 digests. The directory is the user's choice, and may hold other files."""
 
 
 def directory() -> Path | None:
@@ -56,7 +59,7 @@ def keep(key: str, code: bytes) -> str | None:
     try:
         where.mkdir(mode=0o700, parents=True, exist_ok=True)
         # Renamed when whole: another process may be reading.
-        handle, name = tempfile.mkstemp(dir=where, suffix=".tmp")
+        handle, name = tempfile.mkstemp(dir=where, prefix=key, suffix=".tmp")
         try:
             with os.fdopen(handle, "wb") as file:
                 file.write(hashlib.sha256(code).digest() + code)
@@ -72,9 +75,9 @@ def keep(key: str, code: bytes) -> str | None:
 
 
 def _thin_out(where: Path) -> None:
-    """Delete the files written longest ago until the rest take no more than _MOST_BYTES."""
+    """Delete our files written longest ago until the rest take no more than _MOST_BYTES."""
     files = []
-    for path in where.iterdir():
+    for path in (each for each in where.iterdir() if _OWN.fullmatch(each.name)):
         with contextlib.suppress(FileNotFoundError):  # another process thins out as well
             status = path.stat()
             files.append((status.st_mtime_ns, status.st_size, path))

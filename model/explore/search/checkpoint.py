@@ -17,6 +17,8 @@ is always a whole one, whatever happens in between. It replaces nothing but a ch
 from __future__ import annotations
 
 import contextlib
+import fcntl
+import glob
 import hashlib
 import json
 import os
@@ -60,14 +62,17 @@ def write(path: Path, search: Search) -> int:
     """
     check_target(path, search)
     target = Path(os.path.realpath(path))
+    _remove_abandoned(target)
     # Never a file that is there already: not one of the user's, not that of another run.
     part = target.with_name(f"{target.name}.{secrets.token_hex(6)}.part")
     descriptor = os.open(part, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o666)
     try:
         with os.fdopen(descriptor, "wb", buffering=0) as file:
+            with contextlib.suppress(OSError):  # without locks nobody can take it for abandoned either
+                fcntl.flock(file, fcntl.LOCK_EX)
             size = _write(file, search)
             os.fsync(file.fileno())
-        part.rename(target)
+            part.rename(target)
     except BaseException:
         with contextlib.suppress(OSError):
             part.unlink()
@@ -79,6 +84,16 @@ def write(path: Path, search: Search) -> int:
         finally:
             os.close(directory)
     return size
+
+
+def _remove_abandoned(target: Path) -> None:
+    """Delete what killed runs had begun to write, each up to the size of a checkpoint. A writer locks its file before
+    the first byte, so one that begins like a checkpoint and is not locked has no writer any more."""
+    for part in target.parent.glob(f"{glob.escape(target.name)}.{'[0-9a-f]' * 12}.part"):
+        with contextlib.suppress(OSError), part.open("rb") as file:
+            fcntl.flock(file, fcntl.LOCK_SH | fcntl.LOCK_NB)
+            if file.read(len(_NAME)) == _NAME:
+                part.unlink()
 
 
 def check_target(path: Path, search: Search | None = None) -> None:

@@ -11,6 +11,8 @@ import ctypes
 import functools
 import mmap
 import os
+import resource
+import sys
 from pathlib import Path
 
 import numpy as np
@@ -22,6 +24,8 @@ _LARGE = 4 << 20
 _BEYOND = 16
 _MAP_FIXED = 0x10  # Linux, BSD and macOS alike
 _SHARE = 0.8
+# Of a ulimit, for the stacks of threads, the compiler, and putting the answer together.
+_HEADROOM = 96 << 20
 # Linux: do not reserve swap for pages that may never be written. Python 3.11 does not name it.
 _NO_RESERVE = 0x4000 if hasattr(mmap, "MADV_HUGEPAGE") else 0
 _CGROUP_LIMITS = ("/sys/fs/cgroup/memory.max", "/sys/fs/cgroup/memory/memory.limit_in_bytes")
@@ -82,6 +86,8 @@ class Array:
     def grow(self, size: int) -> None:
         """Make it ``size`` bytes. MemoryError if they cannot be had."""
         if size > self.reserved:
+            if size - self.reserved > max(_HUGE, _below_ulimit()):
+                raise MemoryError(f"{size} bytes are more than the ulimit leaves")
             try:
                 self._map.resize(self._first + size)
             except SystemError:
@@ -121,6 +127,7 @@ def _reserve(wanted: int, least: int) -> mmap.mmap | None:
     """Addresses for ``wanted`` bytes, or for as many as can be had; None if those are not more than ``least``."""
     if not _NO_RESERVE or _addresses_count():
         return None
+    wanted = min(wanted, _below_ulimit() // 32)  # there are many arrays, and the first must not take all
     while wanted > least + _HUGE:
         try:
             return _mapped(wanted + _HUGE)
@@ -154,7 +161,7 @@ def reserve(beyond: bool = False) -> int:
 
 
 def available_memory() -> int:
-    """Bytes that this process may take: what the machine has left, or its control group if that is less."""
+    """Bytes that this process may take: what the machine has left, its control group, or its ulimit."""
     free = int(psutil.virtual_memory().available)
     for limit, used in zip(_CGROUP_LIMITS, _CGROUP_USED, strict=True):
         try:
@@ -163,7 +170,16 @@ def available_memory() -> int:
             continue
         if most.isdigit() and now.isdigit():
             free = min(free, max(0, int(most) - int(now)))
-    return free
+    return min(free, _below_ulimit())
+
+
+def _below_ulimit() -> int:
+    """Bytes that arrays may still map under ``ulimit -v`` and ``-d``, which count addresses, used or not."""
+    left = sys.maxsize
+    for kind, taken in ((resource.RLIMIT_AS, "vms"), (resource.RLIMIT_DATA, "data")):
+        if (allowed := resource.getrlimit(kind)[0]) != resource.RLIM_INFINITY:
+            left = min(left, allowed - getattr(psutil.Process().memory_info(), taken) - _HEADROOM)
+    return max(0, left)
 
 
 def default_budget() -> int:
