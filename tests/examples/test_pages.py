@@ -16,7 +16,9 @@ from console_blocks import ROOT, Command, blocks, run, steady
         ("reviewing.md", 5),
         ("ci.md", 3),
         ("schedulers.md", 2),
-        ("sweep.md", 3),
+        pytest.param("sweep.md", 3, marks=pytest.mark.slow),
+        pytest.param("logs.md", 8, marks=pytest.mark.slow),
+        pytest.param("comparing-how-to.md", 5, marks=pytest.mark.slow),
         ("testing.md", 1),
     ],
 )
