@@ -53,6 +53,11 @@ class Instance:
         """How many items there are, by the first number in the name after the class."""
         return int(self.name[1:].split("_")[self.set_name in SETS])
 
+    @property
+    def negative(self) -> bool:
+        """Whether a size is below 0, as in some of Triplet C. A pod asks for 0 there, so the optimum may be higher."""
+        return "-" in self.text
+
     def cluster(self) -> Cluster:
         """One node more than the best heuristic has bins, and a gang of one pod for each item."""
         lines = [[int(token) for token in line.split()] for line in self.text.splitlines() if line.strip()]
@@ -129,7 +134,7 @@ def main() -> int:
         whole = len(answer.placement.admitted) == len(cluster.applications)
         if validate(cluster, answer.placement):
             raise AssertionError(f"{each.name}: the judge refuses the placement")
-        if answer.bound < len(cluster.applications) or answer.nodes_bound > each.optimum:
+        if not each.negative and (answer.bound < len(cluster.applications) or answer.nodes_bound > each.optimum):
             raise AssertionError(f"{each.name}: our bounds exclude the published {each.optimum} bins")
         if whole and answer.objective.nodes < each.optimum and not chosen.orlib:
             raise AssertionError(f"{each.name}: {answer.objective.nodes} bins, the published optimum is {each.optimum}")
@@ -145,7 +150,10 @@ def main() -> int:
         if not chosen.json:
             found = answer.objective.nodes if whole else None
             shown = f"{each.group:20} {each.name:24} optimum {each.optimum:4} found {found} bound {answer.nodes_bound}"
-            print(f"{shown} heuristic {each.heuristic} {answer.seconds:.1f} s", flush=True)
+            print(
+                f"{shown} heuristic {each.heuristic} {answer.seconds:.1f} s{' (negative sizes)' * each.negative}",
+                flush=True,
+            )
     print(json.dumps(rows, indent=2) if chosen.json else "\n".join(f"{name}: {row}" for name, row in rows.items()))
     return int(bool(missed(rows)))
 
