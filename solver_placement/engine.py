@@ -1,9 +1,9 @@
 """One call to CP-SAT: budgets, workers, and a bound that can be believed.
 
-Two workers need their linear-programming subsolvers named; left alone, CP-SAT gives two workers to searches that do
-not prove anything on packing problems. A first attempt on one worker within a deterministic budget makes everyday
-inputs quick; only what it cannot prove goes to the parallel search, whose workers are interleaved in a fixed order.
-So the same seed gives the same answer unless the clock ends the run.
+A first attempt with CP-SAT's defaults has a deterministic budget. What it cannot prove goes, unless ``workers`` is 1,
+to a second one until the deadline. Racing workers would make the answer differ between runs, so they are interleaved
+in a fixed order. For two that does not pay: one thread with every constraint in its linear program proves packing
+problems sooner. Either way the same seed gives the same answer unless the clock ends the run.
 """
 
 # float: seconds only
@@ -162,15 +162,15 @@ def _attempt(model: cp_model.CpModel, effort: Effort, maximise: bool, workers: i
     parameters = solver.parameters
     parameters.max_time_in_seconds = effort.left()
     parameters.random_seed = effort.seed
-    parameters.num_workers = workers
+    parameters.num_workers = workers if workers > 2 else 1
     # In OR-Tools 9.15 this part of presolve cuts off optima where amounts are large (memory to the byte).
     parameters.presolve_inclusion_work_limit = 0
-    parameters.interleave_search = workers > 1
+    parameters.interleave_search = workers > 2
     if workers == 1:
         parameters.max_deterministic_time = effort.patience
         parameters.linearization_level = 2 if effort.all_linear else 1
     elif workers == 2:
-        parameters.subsolvers.extend(["max_lp", "reduced_costs"])
+        parameters.linearization_level = 2
     # beside another thread, that one takes Ctrl-C, and stops this one by its watch
     parameters.catch_sigint_signal = threading.current_thread() is threading.main_thread()
     status = effort.watch.solve(solver, model, progress)

@@ -43,7 +43,7 @@ def search_on(problem: Problem, known: Found, effort: Effort) -> Found:
             second.step()
             first.offer(second.best)
     best, fewest = first.best, known.nodes_bound
-    while effort.fewest_nodes:
+    while effort.fewest_nodes and effort.left() > 0:
         # fewer nodes may come with more weight, which is then the weight to keep
         if second is None or second.at_least != problem.weight(best):
             second = Phase(problem, problem.weight(best), best, effort)
