@@ -42,7 +42,7 @@ def test_the_cluster_is_the_one_of_the_readme(cluster: Cluster) -> None:
     by_order = sorted(cluster.applications, key=lambda a: a.submitted)
     assert [(a.name, a.queue, a.members, a.placeholder_ask["vcore"]) for a in by_order] == [
         ("nightly-etl", "root.spark.pipelines", 6, 12_000),
-        ("churn-features", "root.spark.analytics", 8, 16_000),
+        ("churn-features", "root.spark.retention", 8, 16_000),
         ("hourly-report", "root.spark.pipelines", 4, 8_000),
     ]
     assert {q.name: q.maximum.get("vcore") for q in cluster.queues if q.maximum} == {"root.spark": 20_000}

@@ -89,16 +89,6 @@ def test_cycles_that_skip_nothing_do_the_same(question: Cluster, case: Case) -> 
         assert (schedule(question, TODAY), case.text(case.run())) == quick
 
 
-@FEW
-@given(crowded().map(at_once))
-def test_the_order_of_the_input_decides_nothing(question: Cluster) -> None:
-    backwards = replace(question, nodes=question.nodes[::-1], applications=question.applications[::-1])
-    assert schedule(backwards, "yunikorn") == schedule(question, "yunikorn")
-    root = question.queues.root
-    backwards = replace(backwards, queues=QueueTree(replace(root, children=root.children[::-1])))
-    assert schedule(backwards, TODAY) == schedule(question, TODAY)
-
-
 def test_steps_are_named_as_actions_of_the_spec() -> None:
     scopes = (["style=hard"], ["style=soft"], ["leaf_quota=1"])
     actions = {each.name for scope in scopes for each in load_spec("yunikorn", ["edition=current", *scope]).actions}

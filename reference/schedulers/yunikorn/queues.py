@@ -76,7 +76,7 @@ class Queues:
         state = QueueState(queue)
         state.path = (*above, state)
         self.states[queue.name] = state
-        state.children = [self._build(child, state.path) for child in queue.children]
+        state.children = [self._build(child, state.path) for child in sorted(queue.children, key=lambda q: q.name)]
         return state
 
     def resize(self, capacity: Resources, sign: int) -> None:
@@ -90,7 +90,7 @@ class Queues:
         return self.states[name]
 
     def leaves(self) -> list[QueueState]:
-        """Leaves in file order."""
+        """Leaves, depth first, siblings by name."""
         return [state for state in self.states.values() if state.queue.is_leaf]
 
     def take(self, leaf: str, resources: Resources) -> None:
@@ -138,7 +138,7 @@ class Queues:
         """Leaves in the order in which a cycle visits them: at every parent the child with the smallest share first.
 
         Parents always sort fairly, also upstream. A share is the largest, over types, of used / guaranteed; a type
-        without a guarantee compares with the whole cluster. Ties keep file order.
+        without a guarantee compares with the whole cluster. Ties go by name.
         """
         yield from self._in_order(self.root)
 

@@ -72,7 +72,7 @@ class ClusterPartition(Partition):
 def _named(queue: Queue, name: str) -> Iterator[tuple[Queue, str]]:
     """A dot in a queue's own name, which other systems allow, is written as YuniKorn writes one in a user's name."""
     yield queue, name
-    for child in sorted(queue.children, key=lambda child: child.name):  # which breaks ties between equal shares
+    for child in queue.children:
         own = child.name.removeprefix(f"{queue.name}.").replace(".", "_dot_")
         yield from _named(child, f"{name}.{own}")
 

@@ -215,15 +215,15 @@ class QueueState:
             listed.discard(app)
 
     def sorted_children(self) -> list[QueueState]:
-        """Children with something pending: parents sort fairly, the smallest share first, ties by file order.
+        """Children with something pending: parents sort fairly, the smallest share first, ties by name.
 
-        Between shares that are equal upstream takes the queue with more pending first, and a stable order of a map
-        that has none; here it is the order of the configuration.
+        Between shares that are equal upstream takes the queue with more pending first, and then the order of a map,
+        which is random.
         """
         pending = [child for child in self.children if not child.pending.is_zero()]
         if len(pending) < 2:
             return pending
-        return sorted(pending, key=lambda child: (child._priority(), child.share()))
+        return sorted(pending, key=lambda child: (child._priority(), child.share(), child.name))
 
     def _priority(self) -> int:
         """The highest priority of an ask here or below, negated."""
