@@ -14,11 +14,21 @@ from dataclasses import dataclass
 from fractions import Fraction
 from pathlib import Path
 
-from reference.cluster import Application, Cluster, Queue, SortPolicy, TaskGroup, TopologyConstraint
+from reference.cluster import (
+    PODS,
+    Application,
+    Cluster,
+    Constraints,
+    Queue,
+    Resources,
+    SortPolicy,
+    TaskGroup,
+    TopologyConstraint,
+)
 from reference.errors import InputWarning
 from reference.manifests import LoadResult, Place, PlaceOf, System, load
 from reference.schedulers.amounts import show
-from reference.schedulers.domains import Keys, together
+from reference.schedulers.domains import room_by_domain, together
 from reference.schedulers.ray.cluster_files import RayNodes, read_files
 
 Places = Mapping[tuple[PlaceOf, str], Place]
@@ -99,6 +109,40 @@ def ray_findings(nodes: RayNodes) -> Iterator[Finding]:
         )
 
 
+def _roots(app: Application) -> list[str]:
+    inside = {child for each in app.composites for child in each.children}
+    names = [*(group.name for group in app.task_groups), *(each.name for each in app.composites)]
+    return [name for name in names if name not in inside]
+
+
+def _above(app: Application, name: str) -> tuple[TopologyConstraint, ...]:
+    """The topology of the composites that ``name`` is in, and of the gang."""
+    parent = next((each for each in app.composites if name in each.children), None)
+    return (*parent.topology, *_above(app, parent.name)) if parent else app.topology
+
+
+def _cheapest(app: Application, costs: Mapping[str, int]) -> int:
+    """The least sum of ``costs`` over task groups that are enough for the gang."""
+    composites = {each.name: each for each in app.composites}
+
+    def cost(name: str) -> int:
+        each = composites.get(name)
+        return sum(sorted(map(cost, each.children))[: each.min_children]) if each else costs[name]
+
+    return sum(map(cost, _roots(app)))
+
+
+def _least_ask(app: Application, resource: str) -> int:
+    """A lower bound on what the gang takes of ``resource``, in whichever way it is whole."""
+    size = {group.name: group.pod_resource.amount(resource) for group in app.task_groups}
+    asked = _cheapest(app, {group.name: group.min_member * size[group.name] for group in app.task_groups})
+    missing = max(0, (app.min_members or 0) - app.members)
+    for group in sorted(app.task_groups, key=lambda group: size[group.name]):
+        more = min(missing, group.most - group.min_member)
+        asked, missing = asked + more * size[group.name], missing - more
+    return asked
+
+
 class _Linter:
     """The rules, for one cluster."""
 
@@ -136,40 +180,42 @@ class _Linter:
             yield Finding(Rule.FAIR, places, why)
         for queue in path:
             for resource, most in queue.maximum.items():
-                if (asked := app.placeholder_ask.amount(resource)) > most:
+                if (asked := _least_ask(app, resource)) > most:
                     places = (here, self._place(PlaceOf.QUEUE, queue.name))
                     told = f"{show(resource, asked)} of {resource} in all"
                     why = f"gang {app.name!r} asks for {told}, and {queue.name} has at most {show(resource, most)}"
                     yield Finding(Rule.QUOTA, places, why)
-        for group in app.task_groups:
-            yield from self._domain(app, group, [*group.topology, *app.topology], here)
+        if self._cluster.nodes:
+            yield from (Finding(Rule.DOMAIN, (here,), why) for why in self._domains(app))
 
-    def _domain(
-        self, app: Application, group: TaskGroup, near: Sequence[TopologyConstraint], here: str
-    ) -> Iterator[Finding]:
-        keys = together(near)
-        if not keys or not self._cluster.nodes:
-            return
-        held = self._held(group, keys)
+    def _domains(self, app: Application) -> list[str]:
+        """Groups that no domain holds, unless the gang can do without them; else the gang as a whole."""
+        near = {group.name: [*group.topology, *_above(app, group.name)] for group in app.task_groups}
+        lacking = {
+            g.name: self._too_small(g, near[g.name], f"{app.name!r} (group {g.name!r})") for g in app.task_groups
+        }
+        if _cheapest(app, {name: len(why) for name, why in lacking.items()}):
+            return [why for each in lacking.values() for why in each]
+        # Pods that are no larger and no choosier than any of the gang's: what holds too few of them is too small.
+        groups = app.task_groups
+        smallest = Resources({r: min(g.min_resource.amount(r) for g in groups) for r in app.placeholder_ask})
+        same = groups[0].constraints if len({g.constraints for g in groups}) == 1 else None
+        tolerated = Constraints(tolerations=tuple(each for g in groups for each in g.constraints.tolerations))
+        whole = TaskGroup(app.name, _least_ask(app, PODS), smallest, same or tolerated)
+        roots = _roots(app)
+        shared = [*app.topology, *(each for c in app.composites if [c.name] == roots for each in c.topology)]
+        return self._too_small(whole, shared, repr(app.name))
+
+    def _too_small(self, group: TaskGroup, near: Sequence[TopologyConstraint], who: str) -> list[str]:
+        if not (keys := together(near)):
+            return []
+        held = room_by_domain(self._cluster.nodes, group, keys)
         best = max(held.values(), default=0)
-        if group.min_member > best:
-            most = f"the largest holds {best}" if held else "no node has these labels"
-            why = (
-                f"{group.min_member} pods of {app.name!r} (group {group.name!r}) have to be in one domain of "
-                f"{', '.join(keys)}, and {most}, were it empty"
-            )
-            yield Finding(Rule.DOMAIN, (here,), why)
-
-    def _held(self, group: TaskGroup, keys: Keys) -> dict[tuple[str, ...], int]:
-        """For each domain how many pods of the group its nodes hold when nothing runs there."""
-        held: dict[tuple[str, ...], int] = {}
-        for node in self._cluster.nodes:
-            domain = TopologyConstraint(keys).domain(node.labels)
-            if domain is not None and node.admits(group.constraints):
-                request = node.counted(group.pod_resource)
-                fit = min((node.available.amount(r) // a for r, a in request.items() if a), default=group.min_member)
-                held[domain] = held.get(domain, 0) + max(fit, 0)
-        return held
+        most = f"the largest holds {best}" if held else "no node has these labels"
+        why = (
+            f"{group.min_member} pods of {who} have to be in one domain of {', '.join(keys)}, and {most}, were it empty"
+        )
+        return [why] if group.min_member > best else []
 
     def _starving(self, parent: Queue) -> Iterator[Finding]:
         """Two gangs of different leaves below ``parent``, each of which fits, and which do not fit together: reserved

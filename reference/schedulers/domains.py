@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 import json
+from collections import Counter
 from collections.abc import Iterable
 from dataclasses import replace
 
-from reference.cluster import Node, TopologyConstraint
+from reference.cluster import Node, TaskGroup, TopologyConstraint
 
 Keys = tuple[str, ...]
 """Node labels; () for no constraint."""
@@ -15,6 +16,17 @@ Keys = tuple[str, ...]
 def together(constraints: Iterable[TopologyConstraint]) -> Keys:
     """The labels on which pods have to agree that keep every required one of ``constraints``: those of all of them."""
     return tuple(dict.fromkeys(key for each in constraints if each.required for key in each.keys))
+
+
+def room_by_domain(nodes: Iterable[Node], group: TaskGroup, keys: Keys) -> Counter[tuple[str, ...]]:
+    """How many pods of ``group`` each domain holds when nothing runs there; a domain is the values of ``keys``."""
+    held: Counter[tuple[str, ...]] = Counter()
+    for node in nodes:
+        if all(key in node.labels for key in keys) and node.admits(group.constraints):
+            request = node.counted(group.pod_resource)
+            fit = min((node.available.amount(r) // n for r, n in request.items() if n), default=group.most)
+            held[tuple(node.labels[key] for key in keys)] += max(fit, 0)
+    return held
 
 
 def label_of(keys: Keys) -> str:

@@ -8,9 +8,14 @@ from typing import Any
 
 import pytest
 from command_line import EXAMPLE, answer
+from hypothesis import given, settings
 
 from gangproof.cli import run
-from gangproof.linting import SOURCES, Rule
+from gangproof.linting import SOURCES, Rule, _Linter
+from reference.cluster import Cluster
+from reference.cluster.features import reduce_to
+from reference.schedulers import KNOWS, schedule
+from reference.strategies_rich import rich_clusters
 
 Json = dict[str, Any]
 POOL = [{"name": f"n{i}", "capacity": {"vcore": 2000}, "labels": {"rack": f"r{i // 2}"}} for i in range(4)]
@@ -42,6 +47,16 @@ def lint(capsys: pytest.CaptureFixture[str], tmp_path: Path, given: Json) -> lis
 
 
 NEAR = {"topology": [{"keys": ["rack"], "required": True}]}
+
+
+def roles(*members: int, needed: int = 0, **more: Any) -> Json:
+    """Gang x with a task group for each of ``members``; with ``needed``, so many of them are enough."""
+    groups = [{"name": f"g{i}", "min_member": n, "min_resource": {"vcore": 1000}} for i, n in enumerate(members)]
+    if needed:
+        more = {"composites": [{"name": "c", "children": [g["name"] for g in groups], "min_children": needed, **more}]}
+    return cluster(gang("x", "root.p.a", 0, task_groups=groups, **more))
+
+
 CASES: list[tuple[str, Json, Json]] = [
     (
         "gang-on-fair-queue",
@@ -59,6 +74,15 @@ CASES: list[tuple[str, Json, Json]] = [
         cluster(gang("x", "root.p.a", 5, group=NEAR)),
         cluster(gang("x", "root.p.a", 4, group=NEAR)),
     ),
+    ("ask-over-quota", roles(5, 5, needed=2), roles(9, 5, needed=1)),
+    (
+        "ask-over-quota",
+        cluster(gang("x", "root.p.a", 1, group={"size": 9}, min_members=9)),
+        cluster(gang("x", "root.p.a", 1, group={"size": 9}, min_members=8)),
+    ),
+    ("domain-too-small", roles(1, 4, **NEAR), roles(1, 3, **NEAR)),
+    ("domain-too-small", roles(5, 1, needed=2, **NEAR), roles(5, 1, needed=1, **NEAR)),
+    ("domain-too-small", roles(3, 3, needed=2, **NEAR), roles(3, 3, needed=1, **NEAR)),
 ]
 
 
@@ -73,6 +97,15 @@ def test_a_rule_finds_and_passes(
     text = json.dumps(broken, indent=1).splitlines()[line - 1 :]
     assert any(name in "\n".join(text[:4]) for name in ('"x"', '"root.p"')), found["where"]
     assert lint(capsys, tmp_path, mended) == []
+
+
+@settings(max_examples=settings.default.max_examples // 2)
+@given(rich_clusters(KNOWS["kubernetes"] | KNOWS["volcano"]))
+def test_no_gang_that_is_admitted_is_called_too_large(question: Cluster) -> None:
+    for policy in ("kubernetes", "volcano"):
+        asked, _ = reduce_to(question, KNOWS[policy], policy)
+        said = [f.why for f in _Linter(asked, {}, "").findings() if f.rule in (Rule.QUOTA, Rule.DOMAIN)]
+        assert [why for name in schedule(asked, policy).placement.admitted for why in said if repr(name) in why] == []
 
 
 def test_running_pods_take_from_what_is_left(capsys: pytest.CaptureFixture[str], tmp_path: Path) -> None:
