@@ -44,6 +44,18 @@ class Check:
     verdict: Verdict
 
     @property
+    def unreached(self) -> list[str]:
+        """The situations that the spec is about (its `sometimes`) and that never arise in this instance."""
+        return [p.name for p in self.verdict.properties if p.outcome is Outcome.VACUOUS and p.kind == "sometimes"]
+
+    @property
+    def outcome(self) -> Outcome:
+        """The verdict's, but VACUOUS only with something `unreached`. A rule that has no case here, such as one on
+        failures where nothing fails, matters to the author of a spec and not to the owner of a cluster."""
+        outcome = self.verdict.outcome
+        return Outcome.HOLDS if outcome is Outcome.VACUOUS and not self.unreached else outcome
+
+    @property
     def counterexamples(self) -> list[PropertyVerdict]:
         """The violated properties that have a trace, the most telling first."""
         found = [p for p in self.verdict.properties if p.outcome is Outcome.VIOLATED and p.trace is not None]
@@ -67,7 +79,7 @@ class Waiting:
 
 @dataclass(frozen=True, slots=True, repr=False)
 class Review:
-    """The whole page as data. ``cautions`` are reasons to distrust a good verdict."""
+    """The whole page as data. ``cautions`` are reasons to distrust a verdict."""
 
     subject: Subject
     checks: tuple[Check, ...]
@@ -112,6 +124,9 @@ def build(
     for each in itertools.islice(instances, MOST_CHECKS):
         checks.append(_check(each, budget, [*known, *checks]))
     cautions = [*_cautions(stuck, checks), *placed.cautions]
+    cautions += dict.fromkeys(
+        c.abstraction.if_violated for c in checks if c.counterexamples and c.abstraction.if_violated
+    )
     if (unchecked := next(instances, None)) is not None:
         cautions.append(f"only {MOST_CHECKS} instances are checked: not {unchecked.title}, nor any after it")
     if not checks:

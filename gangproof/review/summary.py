@@ -33,7 +33,7 @@ class Answer:
 def answers(review: Review) -> Iterator[Answer]:
     """Design, greedy, optimal, lint."""
     for number, check in enumerate(review.checks, 1):
-        outcome = check.verdict.outcome
+        outcome = check.outcome
         yield Answer(f"design, {check.abstraction.title}", outcome.name, _found(check), outcome, f"check-{number}")
     placed, best = review.placed, review.placed.solution
     gangs = counted(len(placed.cluster.applications), "gang")
@@ -61,10 +61,11 @@ def _found(check: Check) -> str:
         found = f"{violated[0].name} is violated" + (f", and {len(violated) - 1} more" if violated[1:] else "")
     elif verdict.outcome is Outcome.UNKNOWN:
         found = verdict.coverage.budget or "not every property is decided"
-    elif verdict.outcome is Outcome.VACUOUS:
-        found = "no violation, but parts of the spec are not exercised"
+    elif check.unreached:
+        found = f"no violation; never happens here: {', '.join(check.unreached).replace('_', ' ')}"
     else:
-        found = f"{len(verdict.properties)} properties"
+        idle = sum(p.outcome is Outcome.VACUOUS for p in verdict.properties)
+        found = f"{len(verdict.properties) - idle} properties" + (f", {idle} more not applicable" if idle else "")
     return f"{found}; {check.abstraction.covers}, {verdict.coverage.distinct_states:,} states"
 
 
@@ -110,6 +111,7 @@ def review_json(review: Review) -> dict[str, Any]:
                 "mapping": [{"cluster": here, "spec": there} for here, there in check.abstraction.mapping],
                 "dropped": list(check.abstraction.dropped),
                 **check.verdict.to_json(),
+                "verdict": check.outcome.value,
             }
             for check in review.checks
         ],

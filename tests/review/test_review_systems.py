@@ -55,6 +55,7 @@ def test_own_spec_and_policy(example: str, system: str | None, policy: str, spec
     assert [p.name for c in found.checks for p in c.counterexamples] == violated
     assert found.placed.refusals == ()
     assert any("stands in" in each for each in found.cautions) == (system is not None)
+    assert any("a race in Ray" in each for each in found.cautions) == bool(violated)
     assert max(map(len, review_text(found).splitlines())) <= 80
     page = unescape(render(found))
     told = [*found.subject.warnings, *found.placed.dropped, *found.cautions, *found.placed.greedy.pending.values()]
@@ -150,7 +151,9 @@ def test_the_judge_accepts_what_kueue_places(cluster: Cluster) -> None:
 
 def test_the_preemption_loop_of_kueue_14543_is_found_from_its_workloads() -> None:
     cluster = cohort(workload("a", 4, 100), workload("b", 4, 100), workload("a", 2), workload("a", 4))
-    (check,) = build(Subject(cluster, "", System.KUEUE)).checks
+    found = build(Subject(cluster, "", System.KUEUE))
+    (check,), (caution,) = found.checks, found.cautions
+    assert "needs fair sharing and preemption on" in caution
     assert check.verdict["preemption_comes_to_rest"].outcome is Outcome.VIOLATED
 
 

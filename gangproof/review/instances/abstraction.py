@@ -22,7 +22,8 @@ from specs.parameters import shown
 class Abstraction:
     """``title`` names the part of the cluster and ``subject`` what the spec models. ``covers`` says how much of that
     part is here and ``gangs`` which gangs; ``mapping`` pairs what stands in the cluster with what stands in the
-    instance; ``dropped`` says what is left out. ``repair`` is the parameter that turns on the spec's proposed fix."""
+    instance; ``dropped`` says what is left out. ``repair`` is the parameter that turns on the spec's proposed fix;
+    ``if_violated`` is what the reader has to know before acting on a violation."""
 
     title: str
     subject: str
@@ -32,6 +33,7 @@ class Abstraction:
     mapping: tuple[tuple[str, str], ...]
     dropped: tuple[str, ...]
     repair: str = ""
+    if_violated: str = ""
 
     @property
     def command(self) -> str:

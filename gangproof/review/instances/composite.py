@@ -4,11 +4,14 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterator, Sequence
+from dataclasses import replace
 
 from gangproof.review.instances.abstraction import Abstraction, element_names
-from reference.cluster import Application, Cluster, TaskGroup
+from reference.cluster import Application, Cluster, Queue, QueueTree, TaskGroup
+from reference.cluster.features import Feature, reduce_to
 from reference.errors import sample
-from reference.schedulers.domains import Keys, together
+from reference.schedulers import KNOWS, schedule
+from reference.schedulers.domains import Keys, room_by_domain, together
 from specs.composite.state import Block, Child, Rack
 from specs.loading import build_spec
 
@@ -39,6 +42,16 @@ def _abstract(cluster: Cluster, app: Application) -> Abstraction:
     # the spec's blocks have equally many racks: a shorter one is filled up with racks without room
     racks = [rack for block in blocks for rack in [*held[block].most_common(), *[("no-rack", 0)] * width][:width]]
     slots = tuple(min(count * least // real, sum(pods)) for _, count in racks)
+    dropped = list(_dropped(app, groups))
+    placed = _is_placed_alone(cluster, app)
+    if placed != any(
+        _children_placed(slots[i : i + width], pods, least) >= needed for i in range(0, len(slots), width)
+    ):
+        slots = (sum(pods), *slots[1:]) if placed else (least * needed - 1, *[0] * len(slots[1:]))
+        dropped.append(
+            f"room: not to scale. The reference scheduler {'places' if placed else 'cannot place'} this gang on the "
+            "empty cluster, and the slots are set so that the same is true of the instance"
+        )
     sizes = {"children": len(groups), "pods": pods, "min_count": least, "min_groups": needed, "blocks": len(blocks)}
     machine = build_spec("composite", {**sizes, "slots": slots, "busy": 0, "changes": 0})
     names = iter(element_names([*(g.name for g in groups), *(name for name, _ in racks), *blocks]))
@@ -54,18 +67,31 @@ def _abstract(cluster: Cluster, app: Application) -> Abstraction:
     )
     covers = f"{len(groups)} of {len(app.task_groups)} groups"
     subject = "Kubernetes' cycle for hierarchies and topology"
-    return Abstraction(f"gang {app.name}", subject, covers, (app.name,), machine, mapping, (*_dropped(app, groups),))
+    return Abstraction(f"gang {app.name}", subject, covers, (app.name,), machine, mapping, (*dropped,))
+
+
+def _is_placed_alone(cluster: Cluster, app: Application) -> bool:
+    alone = Cluster(cluster.nodes, QueueTree(Queue("root")), (replace(app, queue="root"),))
+    alone, _ = reduce_to(alone, KNOWS["kubernetes"] - {Feature.POD_AFFINITY, Feature.SPREAD}, "the check")
+    return bool(schedule(alone, "kubernetes").placement.admitted)
+
+
+def _children_placed(slots: Sequence[int], pods: Sequence[int], least: int) -> int:
+    """In one block, where each child in turn takes all that it can of the roomiest rack."""
+    free, placed = list(slots), 0
+    for count in pods:
+        free.sort()
+        if free[-1] >= least:
+            free[-1], placed = max(0, free[-1] - count), placed + 1
+    return placed
 
 
 def _held(cluster: Cluster, group: TaskGroup, outer: Keys, inner: Keys) -> dict[str, Counter[str]]:
     """For each domain of the gang and each of the group inside it: how many such pods fit when it is empty."""
     held: dict[str, Counter[str]] = {}
-    for node in cluster.nodes:
-        if node.admits(group.constraints) and all(key in node.labels for key in (*outer, *inner)):
-            request = node.counted(group.pod_resource)
-            fit = min((node.available.amount(r) // n for r, n in request.items() if n), default=group.most)
-            block, rack = ("/".join(node.labels[k] for k in keys) or "cluster" for keys in (outer, (*outer, *inner)))
-            held.setdefault(block, Counter())[rack] += max(fit, 0)
+    for values, count in room_by_domain(cluster.nodes, group, (*outer, *inner)).items():
+        block, rack = ("/".join(each) or "cluster" for each in (values[: len(outer)], values))
+        held.setdefault(block, Counter())[rack] += count
     return held or {"no-domain": Counter({"no-rack": 0})}
 
 
@@ -73,10 +99,7 @@ def _dropped(app: Application, groups: Sequence[TaskGroup]) -> Iterator[str]:
     if rest := [g.name for g in app.task_groups[len(groups) :]]:
         yield f"groups {sample(rest)}: an instance holds {MOST_CHILDREN}, and needs about the same fraction of them"
     if len({(g.min_member, g.min_resource, g.constraints, g.topology) for g in groups}) > 1:
-        yield (
-            f"the groups differ, the spec's do not: all are taken to be like {groups[0].name}, so whether the gang "
-            "fits may differ from the cluster"
-        )
+        yield f"the groups differ, the spec's do not: all are taken to be like {groups[0].name}"
     if len(app.composites) > 1:
         yield "inner composites: all groups stand directly below the root"
     yield f"scale: minCount is at most {MOST_PODS} and room is scaled with it; pods beyond minCount count as one"

@@ -9,7 +9,7 @@ from fractions import Fraction
 from gangproof.review.instances.abstraction import Abstraction, element_names, gang_row, other_gangs, other_resources
 from gangproof.review.instances.scale import Fidelity, Scale
 from gangproof.text.amounts import show_amount
-from reference.cluster import PODS, Application, Cluster, Queue, Resources, RunningPod, TaskGroup
+from reference.cluster import PODS, Application, Cluster, Queue, QueueTree, Resources, RunningPod, TaskGroup, total
 from specs.kueue import shares
 from specs.loading import build_spec
 
@@ -21,11 +21,13 @@ MOST = 16
 _DROPPED = (
     "preemption settings: they are not read; the check assumes fair sharing with both strategies, and preemption "
     "within and between ClusterQueues. With preemption off, its violations cannot happen",
-    "borrowingLimit, lendingLimit, cohorts inside the cohort: all unused quota may be borrowed",
+    "borrowingLimit, lendingLimit, cohorts inside the cohort: quota that is neither lent nor asked for is taken off; "
+    "all other unused quota may be borrowed",
     "nodes, flavors, topology: only quota is counted",
     "partial admission: a workload has its minimum size",
     "time: workloads, running ones too, arrive in any order and never end",
 )
+_IF_ON = "the violation needs fair sharing and preemption on. Both are off by default, and the review reads neither"
 
 
 def abstractions(cluster: Cluster) -> list[Abstraction]:
@@ -35,7 +37,7 @@ def abstractions(cluster: Cluster) -> list[Abstraction]:
     for cohort in cluster.queues.root.children:
         names = {q.name for q in cohort.walk()}
         if any(a.queue in names for a in cluster.applications):
-            found += _abstract(cohort, [a for a in workloads if a.queue in names])
+            found += _abstract(cluster.queues, cohort, [a for a in workloads if a.queue in names])
     return found
 
 
@@ -51,8 +53,12 @@ def _running(cluster: Cluster) -> list[Application]:
     return [Application(*owner, tuple(map(group, pods)), priority=pods[0].priority) for owner, pods in owners.items()]
 
 
-def _abstract(cohort: Queue, workloads: list[Application]) -> list[Abstraction]:
-    fitting = [a for a in workloads if a.placeholder_ask.fits_in_limit(cohort.maximum)]
+def _abstract(tree: QueueTree, cohort: Queue, workloads: list[Application]) -> list[Abstraction]:
+    fitting = [
+        a
+        for a in workloads
+        if a.placeholder_ask.fits_in_limit(tree.effective_maximum(a.queue)) and _fits_beside_reserved(cohort, a)
+    ]
     asked = {r: sum(a.placeholder_ask.amount(r) for a in fitting) for r in cohort.maximum}
     if not any(asked.values()):
         return []
@@ -68,8 +74,15 @@ def _abstract(cohort: Queue, workloads: list[Application]) -> list[Abstraction]:
     names = [q.name for q in queues]
     in_turn = [app for turn in itertools.zip_longest(*(lines[name] for name in names)) for app in turn if app]
     gangs = [a for a in fitting if a in in_turn[:MOST_WORKLOADS]]
-    quotas, weights = [q.deserved.amount(resource) for q in queues], _small([q.weight for q in queues])
-    if (rest := cohort.maximum[resource] - sum(quotas)) > 0:
+    # What a ClusterQueue neither lends nor asks for is of no use to anybody.
+    idle = {
+        q.name: max(0, q.reserved.amount(resource) - sum(map(ask, lines.get(q.name, ()))))
+        for q in cohort.children
+        if q.is_leaf
+    }
+    quotas = [max(0, q.deserved.amount(resource) - idle.get(q.name, 0)) for q in queues]
+    weights = _small([q.weight for q in queues])
+    if (rest := cohort.maximum[resource] - sum(idle.values()) - sum(quotas)) > 0:
         names, quotas, weights = [*names, "rest-of-cohort"], [*quotas, rest], (*weights, 1)
     nominal, scaled = _scale(quotas, [ask(a) for a in gangs])
     ranks = sorted({a.priority for a in gangs})
@@ -90,11 +103,11 @@ def _abstract(cohort: Queue, workloads: list[Application]) -> list[Abstraction]:
         for a, size in zip(gangs, scaled.sizes, strict=True)
     ]
     mapping += [
-        (f"{name}: nominal quota {resource} {show_amount(resource, quota)}", f"nominal {units}, weight {weight}")
+        (f"{name}: usable quota {resource} {show_amount(resource, quota)}", f"nominal {units}, weight {weight}")
         for name, quota, units, weight in zip(names, quotas, nominal, weights, strict=True)
     ]
     dropped = [
-        *other_gangs(workloads, fitting, "larger than the cohort's quota"),
+        *other_gangs(workloads, fitting, "larger than what their ClusterQueue has and can borrow"),
         *other_gangs(fitting, gangs, f"an instance holds the {MOST_WORKLOADS} largest, of {MOST_QUEUES} ClusterQueues"),
         *other_resources(gangs, resource),
         scaled.note(resource),
@@ -103,7 +116,12 @@ def _abstract(cohort: Queue, workloads: list[Application]) -> list[Abstraction]:
     ]
     title, subject = f"{cohort.name}, {resource}", "Kueue's preemption for fair sharing"
     covers, chosen = f"{len(gangs)} of {len(workloads)} workloads", tuple(a.name for a in gangs)
-    return [Abstraction(title, subject, covers, chosen, machine, (*mapping,), (*dropped,), "repaired=true")]
+    return [Abstraction(title, subject, covers, chosen, machine, (*mapping,), (*dropped,), "repaired=true", _IF_ON)]
+
+
+def _fits_beside_reserved(cohort: Queue, app: Application) -> bool:
+    kept = total(q.reserved for q in cohort.children if q.is_leaf and q.name != app.queue)
+    return (app.placeholder_ask + kept).fits_in_limit(cohort.maximum)
 
 
 def _scale(quotas: list[int], asks: list[int]) -> tuple[tuple[int, ...], Scale]:

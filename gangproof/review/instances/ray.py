@@ -16,6 +16,11 @@ _DROPPED = (
     "timeouts and upscaling speed: a node may count as idle at any time; a launch times out only if it is lost",
     "drains by others and changes of the maximum: off; add drains=true or reconfigure=true to the command",
 )
+_RACE = (
+    "falling below min_workers is a race in Ray 2.60, not a mistake in these files. It can hit any group with "
+    "0 < minimum < maximum when a drain outlasts a loop, and lasts until a new node is up "
+    "(specs/ray/findings/minimum-drains.md)"
+)
 
 
 def abstractions(request: SchedulingRequest, kuberay: bool) -> Iterator[Abstraction]:
@@ -26,6 +31,10 @@ def abstractions(request: SchedulingRequest, kuberay: bool) -> Iterator[Abstract
             continue
         most = min(group.max_workers, 2)
         least = most if group.min_workers >= group.max_workers else min(group.min_workers, 1)
+        dropped: tuple[str, ...] = _DROPPED
+        if 0 < least < most and group.idle_timeout_s is None and request.idle_timeout_s is None:
+            least = 0
+            dropped += ("min_workers: this group has no idle timeout, and the spec always has one",)
         machine = build_spec("ray", {"min_workers": least, "max_workers": most, "kuberay": kuberay})
         mapping = (
             (f"{name}: {group.min_workers} to {group.max_workers} workers", f"min_workers {least}, max_workers {most}"),
@@ -33,5 +42,13 @@ def abstractions(request: SchedulingRequest, kuberay: bool) -> Iterator[Abstract
         )
         covers = f"{most} of {group.max_workers} workers"
         yield Abstraction(
-            f"group {name}", "Ray's autoscaler v2", covers, (), machine, mapping, _DROPPED, "repaired=true"
+            f"group {name}",
+            "Ray's autoscaler v2",
+            covers,
+            (),
+            machine,
+            mapping,
+            dropped,
+            "repaired=true",
+            _RACE if 0 < least < most else "",
         )

@@ -8,11 +8,12 @@ shares that they do not have would report starvation that cannot happen.
 from __future__ import annotations
 
 import math
-from collections.abc import Iterator
+import operator
+from collections.abc import Iterator, Sequence
 
 from gangproof.review.instances.abstraction import Abstraction, element_names, gang_row, other_gangs, other_resources
 from gangproof.review.instances.contests import tightest
-from gangproof.review.instances.scale import Fidelity, scale
+from gangproof.review.instances.scale import Fidelity, Scale, scale
 from reference.cluster import Application, Cluster, Queue
 from reference.cluster.features import Feature, reduce_to
 from specs.loading import build_spec
@@ -40,7 +41,7 @@ def abstractions(cluster: Cluster) -> list[Abstraction]:
     asks = [a.placeholder_ask.amount(resource) for a in gangs]
     pod = math.gcd(*(g.pod_resource.amount(resource) for a in gangs for g in a.task_groups))
     scaled = scale(asks, contest.limit, (min(max(asks) // pod, MOST_UNITS), *range(MOST_UNITS, 0, -1)))
-    weights = _weights(queues)
+    weights = _weights(queues, asks, contest.limit, scaled) if queues else ()
     machine = build_spec(
         "volcano",
         {
@@ -77,9 +78,18 @@ def abstractions(cluster: Cluster) -> list[Abstraction]:
     return [Abstraction(contest.title, subject, covers, chosen, machine, (*mapping,), (*dropped,), "repaired=true")]
 
 
-def _weights(queues: list[Queue]) -> tuple[int, ...]:
-    weights = [max(1, q.weight) for q in queues]
-    return tuple(max(1, w * MOST_WEIGHT // max(MOST_WEIGHT, *weights)) for w in weights)
+def _weights(queues: list[Queue], asks: list[int], limit: int, scaled: Scale) -> tuple[int, ...]:
+    """Weights under which the same gangs fit their queue's share as in the cluster: the real ones, or the nearest.
+    Else rounding would push a gang over its share, and it would starve in the instance only."""
+
+    def fitting(sizes: Sequence[int], room: int, weights: Sequence[int]) -> list[bool]:
+        return [size * sum(weights) <= room * weights[2 * i // len(sizes)] for i, size in enumerate(sizes)]
+
+    real = tuple(max(1, q.weight) for q in queues)
+    wanted = fitting(asks, limit, real)
+    nearest = sorted(range(1, MOST_WEIGHT), key=lambda w: abs(w * sum(real) - real[0] * MOST_WEIGHT))
+    tried = [real] * (max(real) <= MOST_WEIGHT) + [(w, MOST_WEIGHT - w) for w in nearest]
+    return min(tried, key=lambda each: sum(map(operator.ne, fitting(scaled.sizes, scaled.limit, each), wanted)))
 
 
 def _dropped(gangs: list[Application], queues: list[Queue], fidelity: Fidelity) -> Iterator[str]:
@@ -89,7 +99,7 @@ def _dropped(gangs: list[Application], queues: list[Queue], fidelity: Fidelity) 
         if all(q.weight == 1 for q in queues):
             yield "the greedy schedule on this page may use the plugin capacity, as these queues set no weights"
         if fidelity is not Fidelity.EXACT:
-            yield "shares: after rounding, a gang near its queue's share may be on the other side of it"
+            yield "shares: weights are adjusted to the rounding, so that as far as possible the same gangs fit them"
     else:
         yield (
             "shares between queues: all gangs stand in one queue, so starvation by shares is not looked for (the spec "
