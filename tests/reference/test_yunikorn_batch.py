@@ -245,4 +245,6 @@ def test_openb(large_data: Path) -> None:
     result = schedule(made)
     assert time.process_time() - started < 60
     assert validate(made, result.placement) == []
-    assert len(result.placement.admitted) > 0.9 * len(made.applications)
+    # With shares rounded up to whole GPUs the gangs ask for a fifth more than there is: the cluster has to end up full.
+    used = sum(a.placeholder_ask.amount("gpu") for a in made.applications if a.name not in result.placement.pending)
+    assert used > 0.98 * sum(node.capacity.amount("gpu") for node in made.nodes)
