@@ -11,6 +11,7 @@ from collections.abc import Mapping, Sequence
 
 from reference.cluster import Application, Cluster, Constraints, Queue, TaskGroup
 from reference.errors import one_line
+from reference.schedulers.amounts import show
 from solver_placement.classes.kinds import NodeKind
 from solver_placement.classes.movers import NO_QUEUE
 from solver_placement.classes.options import required_keys
@@ -66,7 +67,11 @@ def why_no_way(app: Application) -> str:
 
 def _larger_than_cluster(app: Application, free: Counter[str]) -> str | None:
     """The first resource of which its groups together ask more than all nodes have free."""
-    short = (f"{name} {need} > {free[name]} free" for name, need in app.placeholder_ask.items() if need > free[name])
+    short = (
+        f"{name} {show(name, need)} > {show(name, free[name])} free"
+        for name, need in app.placeholder_ask.items()
+        if need > free[name]
+    )
     return next((f"larger than the cluster: {each}" for each in short), None)
 
 
@@ -80,8 +85,8 @@ def _larger_than_queue(
             running = usage[queue.name].get(name, 0)
             room, need = max(limit - running, 0), ask.amount(name)
             if need > room and need > 0:
-                held = f" (maximum {limit}, running pods hold {running})" if running else ""
-                return f"larger than queue maximum {queue.name}: {name} {need} > {room}{held}"
+                held = f" (maximum {show(name, limit)}, running pods hold {show(name, running)})" if running else ""
+                return f"larger than queue maximum {queue.name}: {name} {show(name, need)} > {show(name, room)}{held}"
         if queue.max_applications is not None and queue.max_applications - begun[queue.name] < 1:
             held = f", {begun[queue.name]} run" if begun[queue.name] else ""
             return f"queue {queue.name} allows {queue.max_applications} applications{held}"
@@ -100,7 +105,7 @@ def _room(group: TaskGroup, kinds: Sequence[NodeKind]) -> tuple[int, str]:
             fit = min((k // request[r] for r, k in known.items() if k is not None), default=UNLIMITED)
             room += fit * len(kind.names)
             short = next((r for r, k in known.items() if k is not None and k < request[r]), None)
-            reason = None if short is None else f"{short}: needs {request[short]}, too little free"
+            reason = None if short is None else f"{short}: needs {show(short, request[short])}, too little free"
         if reason is not None:
             why[reason] += len(kind.names)
     nodes = sum(len(kind.names) for kind in kinds)

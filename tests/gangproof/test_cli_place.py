@@ -82,8 +82,8 @@ OVER_ZONES = {"spread": [{"topology_key": "zone", "max_skew": 1, "selector": []}
     ("cluster", "reason", "blocking"),
     [
         (native(min_member=5), "all nodes have room for 4 of 5 members", ["node capacity"]),
-        (native(groups=3), "larger than the cluster: vcore 12 > 8 free", ["node capacity"]),
-        (native(quota=1), "larger than queue maximum root: vcore 4 > 1", ["queue maximum"]),
+        (native(groups=3), "larger than the cluster: vcore 0.012 > 0.008 free", ["node capacity"]),
+        (native(quota=1), "larger than queue maximum root: vcore 0.004 > 0.001", ["queue maximum"]),
         (
             native(constraints={"node_selector": [{"key": "rack", "value": each} for each in "ab"]}),
             "no node admits task group g0: nodeSelector",

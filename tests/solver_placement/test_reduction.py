@@ -99,14 +99,14 @@ def test_an_overcommitted_queue_still_admits_what_does_not_use_the_type() -> Non
 @pytest.mark.parametrize(
     ("app", "reason"),
     [
-        (gang("a", 4, Resources(vcore=4)), "larger than queue maximum root.a: vcore 16 > 12"),
+        (gang("a", 4, Resources(vcore=4)), "larger than queue maximum root.a: vcore 0.016 > 0.012"),
         (gang("a", 6, Resources(vcore=1)), "larger than queue maximum root: pods 6 > 5"),
         (gang("a", 3, Resources(vcore=3)), "task group g: all nodes have room for 2 of 3 members"),
         (
             gang("a", 1, Resources(vcore=6)),
             "no node admits task group g: node is cordoned (1 of 4 nodes); "
             "taint spot=yes:NoSchedule is not tolerated (1 of 4 nodes); "
-            "vcore: needs 6, too little free (2 of 4 nodes)",
+            "vcore: needs 0.006, too little free (2 of 4 nodes)",
         ),
         (gang("a", 1, Resources(vcore=1), weight=0), "weight 0: admitting it is worth nothing"),
         (gang("a", 1, Resources(vcore=1), queue="root.full"), "queue root.full allows 0 applications"),
