@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Mapping
-from typing import Any, TypeVar
+from typing import TYPE_CHECKING, Any, TypeVar
 
 import click
 
@@ -11,7 +11,15 @@ from gangproof.output import warn
 from reference.cluster import Cluster
 from reference.cluster.features import Feature, reduce_to
 
+if TYPE_CHECKING:
+    from reference.manifests import LoadResult
+
 F = TypeVar("F", bound=Callable[..., Any])
+
+KUEUE = "kueue"
+"""The policy that gives a placement only: it has no options, no log and no simulation."""
+STAND_INS = {"kai": "volcano", "coscheduling": "kubernetes"}
+"""The nearest policy for systems that have no reference scheduler."""
 
 
 def cluster_input(command: F) -> F:
@@ -38,7 +46,36 @@ def read_cluster(
     from reference.manifests import load
 
     result = load(paths, gang_seed=gang_seed, shared_gpus=shared_gpus)
-    cluster, warnings = result.cluster, [str(w) for w in result.warnings]
+    return _reduced(result, engines, [])
+
+
+def read_for_policies(
+    paths: tuple[str, ...], gang_seed: int, policies: tuple[str, ...], others: Mapping[str, frozenset[Feature]]
+) -> tuple[Cluster, list[str], tuple[str, ...]]:
+    """As ``read_cluster`` for ``policies`` and the engines ``others``, and the policies to run.
+
+    Without ``policies`` that is the scheduler whose objects the files have, or YuniKorn's where they name none.
+    """
+    from reference.manifests import load
+    from reference.schedulers import kueue
+
+    result = load(paths, gang_seed=gang_seed)
+    notes = []
+    if not policies:
+        system = result.system.value if result.system else "yunikorn"
+        if system in STAND_INS:
+            notes.append(f"there is no reference scheduler of {system}: {STAND_INS[system]} stands in for it")
+        # Ray's autoscaler does not place the pods of a RayCluster; Kubernetes does.
+        policies = ("kubernetes" if system == "ray" else STAND_INS.get(system, system),)
+    if KUEUE in policies:
+        notes += kueue.LEFT_OUT
+    return *_reduced(result, {**known_to(*policies), **others}, notes), policies
+
+
+def _reduced(
+    result: LoadResult, engines: Mapping[str, frozenset[Feature]], notes: list[str]
+) -> tuple[Cluster, list[str]]:
+    cluster, warnings = result.cluster, [*map(str, result.warnings), *notes]
     for who, known in engines.items():
         cluster, reduced = reduce_to(cluster, known, who)
         warnings += reduced
@@ -48,9 +85,9 @@ def read_cluster(
 
 def known_to(*names: str) -> dict[str, frozenset[Feature]]:
     """What these reference schedulers know."""
-    from reference.schedulers import KNOWS
+    from reference.schedulers import KNOWS, kueue
 
-    return {name: KNOWS.get(name, frozenset()) for name in names}
+    return {name: kueue.KNOWS if name == KUEUE else KNOWS.get(name, frozenset()) for name in names}
 
 
 def solver(*, launches: bool = False, objectives: Iterable[str] = ()) -> dict[str, frozenset[Feature]]:

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
-from gangproof.inputs import cluster_input, known_to, read_cluster, solver
+from gangproof.inputs import KUEUE, cluster_input, read_for_policies, solver
 from gangproof.output import paragraph, print_json, table, warn
 from gangproof.sizes import Seconds
 
@@ -27,9 +27,7 @@ UNPROVED = 3
     "--policy",
     "policies",
     multiple=True,
-    default=("yunikorn",),
-    show_default=True,
-    help="Repeat for more; `all` for all.",
+    help="Repeat for more; `all` for all but kueue. Default: the scheduler whose objects INPUT has, else yunikorn.",
 )
 @click.option("--time-limit", type=Seconds(), default=60.0, show_default=True, help="Seconds in all.")
 @click.option("--plots", "plots", metavar="DIR", help="Write plots there, as SVG.")
@@ -56,20 +54,21 @@ def command(
     independent judge refuses a placement, 2 bad input.
     """
     from gangproof.names import known_policy
+    from reference.schedulers import kueue
     from reference.schedulers.all_policies import ALL_POLICIES
     from solver_placement.comparison.compaction import compaction
     from solver_placement.comparison.compare import compare
 
     for name in policies:
-        known_policy(name, *ALL_POLICIES, "all")
+        known_policy(name, *ALL_POLICIES, KUEUE, "all")
     if plots is not None:
         try:
             Path(plots).mkdir(parents=True, exist_ok=True)
         except OSError as error:
             raise click.BadParameter(f"--plots {plots}: {error.strerror}") from None
-    chosen = tuple(ALL_POLICIES) if "all" in policies else policies
-    cluster, warnings = read_cluster(paths, gang_seed, known_to(*chosen) | solver())
-    runs = {name: ALL_POLICIES[name] for name in chosen}
+    chosen = tuple(name for each in policies for name in (ALL_POLICIES if each == "all" else [each]))
+    cluster, warnings, chosen = read_for_policies(paths, gang_seed, chosen, solver())
+    runs = {name: kueue.place if name == KUEUE else ALL_POLICIES[name] for name in chosen}
     comparison = compare(cluster, runs, time_limit=time_limit)
     enough = {} if trials is None else {name: compaction(cluster, run, trials=trials) for name, run in runs.items()}
     if plots is not None:

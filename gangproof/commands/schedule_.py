@@ -7,7 +7,7 @@ import time
 
 import click
 
-from gangproof.inputs import cluster_input, known_to, read_cluster
+from gangproof.inputs import KUEUE, cluster_input, read_for_policies
 from gangproof.output import paragraph, print_json, warn
 
 RAY = "ray"
@@ -18,9 +18,8 @@ RAY = "ray"
 @cluster_input
 @click.option(
     "--policy",
-    default="yunikorn",
-    show_default=True,
-    help="yunikorn (the design of 2020/21), yunikorn-current (today's code), volcano, kubernetes or ray.",
+    help="yunikorn (the design of 2020/21), yunikorn-current (today's code), volcano, kubernetes, kueue or ray. "
+    "Default: the scheduler whose objects INPUT has, else yunikorn.",
 )
 @click.option(
     "--option",
@@ -30,7 +29,7 @@ RAY = "ray"
     help="An option of the policy, such as scoring_strategy=MostAllocated. Repeat for more.",
 )
 @click.option("--json", "as_json", is_flag=True, help="Answer in JSON.")
-def command(paths: tuple[str, ...], gang_seed: int, policy: str, given: tuple[str, ...], as_json: bool) -> int:
+def command(paths: tuple[str, ...], gang_seed: int, policy: str | None, given: tuple[str, ...], as_json: bool) -> int:
     """Run a reference scheduler on INPUT: manifests, queues, openb CSV or native JSON.
 
     With --policy ray, INPUT is a JSON file with node types, instances and demand, or a RayCluster or cluster YAML with
@@ -42,10 +41,11 @@ def command(paths: tuple[str, ...], gang_seed: int, policy: str, given: tuple[st
     from gangproof.answers import placement_json, refusals_json
     from gangproof.names import known_policy
     from gangproof.text.placement import placement_text, refusals_text
-    from reference.schedulers import POLICIES
+    from reference.schedulers import POLICIES, kueue
     from reference.validate import validate
 
-    known_policy(policy, RAY)
+    if policy is not None:
+        known_policy(policy, KUEUE, RAY)
     options = dict(map(_option, given))
     if policy == RAY:
         from gangproof.ray_decision import decide
@@ -54,9 +54,11 @@ def command(paths: tuple[str, ...], gang_seed: int, policy: str, given: tuple[st
             raise click.BadParameter(f"--option {given[0]}: the policy ray has no options")
         decide(paths, as_json)
         return 0
-    cluster, warnings = read_cluster(paths, gang_seed, known_to(policy))
+    cluster, warnings, (policy,) = read_for_policies(paths, gang_seed, (policy,) if policy else (), {})
+    if policy == KUEUE and options:
+        raise click.BadParameter(f"--option {given[0]}: the policy kueue has no options")
     started = time.monotonic()
-    placement = POLICIES[policy](cluster, **options).placement
+    placement = kueue.place(cluster) if policy == KUEUE else POLICIES[policy](cluster, **options).placement
     seconds = time.monotonic() - started
     refusals = validate(cluster, placement)
     if as_json:

@@ -7,6 +7,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
+from gangproof.inputs import STAND_INS
 from gangproof.review.instances import kubernetes, kueue, ray, volcano, yunikorn
 from gangproof.review.instances.abstraction import Abstraction
 from gangproof.review.placing import Placed, place
@@ -23,8 +24,6 @@ MOST_EXPLAINED = 5
 """For so many pending gangs, the oldest, corrections are looked for."""
 TIMED_OUT = "placeholder timeout"
 """How the reference begins the reason of a gang that waited for others until its placeholders timed out."""
-STAND_INS = {System.KAI: "volcano", System.COSCHEDULING: "kubernetes"}
-"""The nearest policy for systems that have no reference scheduler."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -117,7 +116,7 @@ def build(
 ) -> Review:
     """Check, schedule, solve and compare. An instance that is among ``known`` is not explored again."""
     budget, system = budget or Budget(), subject.system
-    placed = place(subject.question, policy or STAND_INS.get(system, system.value), budget.place_seconds)
+    placed = place(subject.question, policy or STAND_INS.get(system.value, system.value), budget.place_seconds)
     stuck = [gang for gang, reason in placed.greedy.pending.items() if reason.startswith(TIMED_OUT)]
     instances = iter(abstractions(subject, stuck))
     checks: list[Check] = []
@@ -132,7 +131,7 @@ def build(
     if not checks:
         why = "there is no spec of KAI" if system is System.KAI else "nothing here can run within its limits"
         cautions.append(f"the design is not checked: {why}")
-    if policy is None and system in STAND_INS:
+    if policy is None and system.value in STAND_INS:
         cautions.append(f"there is no reference scheduler of {system.value}: {placed.policy} stands in for it")
     return Review(subject, tuple(checks), placed, tuple(_waiting(placed, budget)), tuple(cautions))
 
