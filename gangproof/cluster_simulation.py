@@ -12,7 +12,7 @@ from gangproof.answers import fraction_json, percent
 from gangproof.files import write_text
 from gangproof.output import paragraph, print_json, table, warn
 from gangproof.text.placement import cut
-from reference.cluster import Cluster
+from reference.cluster import PODS, Cluster
 from reference.cluster.features import reduce_to
 from reference.manifests import load
 from reference.simulation import Metrics, Run, Settings, Workload, make, simulate
@@ -50,6 +50,7 @@ def run_trace(
         workload = found.workload
         warnings += [str(each) for each in found.warnings]
     settings = settings_file.settings
+    warnings += _missing_resources(cluster, workload, settings)
     scheduler = make(policy, cluster, order, strict=strict, release_ms=settings_file.release_ms)
     autoscaler = RayAutoscaler(settings.autoscaler) if settings.autoscaler else None
     started = time.monotonic()
@@ -75,6 +76,19 @@ def run_trace(
     else:
         print_text(cluster, workload, settings, run, seconds)
     return 0
+
+
+def _missing_resources(cluster: Cluster, workload: Workload, settings: Settings) -> list[str]:
+    """A warning for each resource that jobs need and no node or node type lists: mostly a misspelt column."""
+    kinds = settings.autoscaler.node_types if settings.autoscaler else ()
+    offered = {name for node in cluster.nodes for name in node.capacity}
+    offered |= {name for kind in kinds for name in kind.resources}
+    asked = {name for job in workload.jobs for name, amount in job.application.placeholder_ask.items() if amount}
+    have = ", ".join(sorted(offered)) or "nothing"
+    return [
+        f"no node has {name!r}, so the jobs that ask for it never start; nodes have {have}"
+        for name in sorted(asked - offered - {PODS})
+    ]
 
 
 def _write(path: str, head: dict[str, Any], run: Run) -> None:

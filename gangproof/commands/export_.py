@@ -109,7 +109,12 @@ def _tla(machine: Machine, output: Path | None) -> None:
             f"{output.name}: TLC wants a file to be called as its module, and {output.stem} is none"
         )
     if output is not None and not is_file and not output.is_dir():
-        raise click.BadParameter(f"{output}: --to tla writes to a directory, which must exist, or to a .tla file")
+        if output.suffix:
+            raise click.BadParameter(f"{output}: --to tla writes to a directory or to a .tla file")
+        try:
+            output.mkdir(parents=True)
+        except OSError as error:
+            raise click.BadParameter(f"{output}: {error.strerror}") from None
     module = tla(machine, output.stem if output is not None and is_file else None)
     if output is None:
         beginning = f"\\* {'-' * 20} {module.name}.cfg {'-' * 20}"

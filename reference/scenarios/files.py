@@ -77,7 +77,7 @@ def _scenario(field: Field, system: str, edition: str | None) -> Scenario:
     return Scenario(
         system,
         field.need("id", "a name").name(),
-        field.need("upstream", "which test of which project says so").name(),
+        field.optional("upstream", Field.name, ""),
         field.optional("edition", Field.name, edition),
         field,
     )

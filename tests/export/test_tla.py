@@ -307,7 +307,7 @@ def test_the_command(capsys: pytest.CaptureFixture[str], tmp_path: Path) -> None
     capsys.readouterr()
     for words, said in [
         (["-o", str(tmp_path / "3.tla")], "3 is none"),
-        (["-o", str(tmp_path / "gang.txt")], "writes to a directory, which must exist, or to a .tla file"),
+        (["-o", str(tmp_path / "gang.txt")], "writes to a directory or to a .tla file"),
         (["--loops"], "--project and --loops are for pictures"),
     ]:
         assert run(["export", "gang", "--to", "tla", *words]) == 2

@@ -4,7 +4,8 @@ openb: each pod is a gang of one that comes when the pod was created and has wor
 one that never was, until its deletion. Times are in seconds.
 
 Our own: a line for each job, with the columns ``name, arrival_ms, duration_ms`` and, optional, ``members`` (1),
-``queue``, ``weight`` (1). Every other column is a resource that a member asks for, in its base unit.
+``queue``, ``weight`` (1). Every other column is a resource that a member asks for, in its base unit;
+``cpu`` is another name for ``vcore``.
 """
 
 from __future__ import annotations
@@ -16,7 +17,7 @@ from reference.errors import InputWarning
 from reference.manifests import tables
 from reference.manifests.document import Field, ManifestError
 from reference.manifests.openb import Table, read_timed_pods
-from reference.manifests.quantity import INT64_MAX
+from reference.manifests.quantity import INT64_MAX, base_name
 from reference.simulation.clock import MS_PER_SECOND
 from reference.simulation.traces.queues import dealt
 from reference.simulation.workload import Job, Workload
@@ -54,7 +55,7 @@ def read_table(file: str, text: str, cluster: Cluster) -> tuple[Workload, tuple[
     rows = tuple(_rows(file, text))
     for number, row in enumerate(rows):
         cells = row.string_map()
-        asked = {name: _whole(row, name, 0) for name in cells if name not in (*NEEDED, *OPTIONAL)}
+        asked = {base_name(name): _whole(row, name, 0) for name in cells if name not in (*NEEDED, *OPTIONAL)}
         group = TaskGroup("members", _whole(row, "members", 1, 1), Resources(asked))
         queue = cells.get("queue") or next(queues)
         name = row.need("name", "a name").name("the job's name")
@@ -74,7 +75,9 @@ def _whole(row: Field, column: str, least: int, default: int | None = None) -> i
 
 
 def _rows(file: str, text: str) -> Iterator[Field]:
-    header = tables.header(file, text, (*NEEDED, *OPTIONAL, VCORE, MEMORY))
+    header = tables.header(file, text, (*NEEDED, *OPTIONAL, "cpu", VCORE, MEMORY))
+    if {"cpu", VCORE} <= set(header):
+        raise ManifestError("the columns 'cpu' and 'vcore'", "one of them: they are the same resource", file, 1)
     for column in header:
         if not column or header.count(column) > 1:
             raise ManifestError(f"the column {column!r}", "columns with a name each, each once", file, 1)
