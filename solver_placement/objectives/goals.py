@@ -111,8 +111,10 @@ class Moves(OverNodes):
         for c, n in each.nodes.items():
             home.update({t: k * n for t, k in self.question.home[c].items()})
         left: list[Expr] = []
+        # A move between two nodes of a pool leaves its count as it is: there the count only bounds the moves.
+        single = sum(each.nodes.values()) == 1
         for t, k in home.items():
-            if t not in each.pods or max(each.pods[t].proto.domain) <= k:
+            if t not in each.pods or (single and max(each.pods[t].proto.domain) <= k):
                 left.append(k - each.pods.get(t, 0))
             else:
                 left.append(layout.model.new_int_var(0, k, ""))

@@ -89,3 +89,14 @@ def test_the_fewest_moves_are_those_of_enumeration(count: int) -> None:
             assert answer.phases[1].bound <= -best[1]
             assert method == "greedy" or scores(made, made, answer.placement, names) == best
     assert max(seen) >= 2
+
+
+@pytest.mark.parametrize("method", ["auto", "search", "greedy"])
+@pytest.mark.parametrize("names", [("admission", "moves"), ("admission", "nodes", "moves")], ids=",".join)
+def test_a_move_between_identical_nodes(names: tuple[str, ...], method: str) -> None:
+    """Their pool holds the same pods before and after, and the relaxation has to allow the move all the same."""
+    made = cluster([[2], [2]], 1, 4)
+    made = replace(made, applications=tuple(replace(made.applications[0], name=name) for name in "abcde"))
+    answer = solve(made, objectives=names, method=method)
+    assert validate(made, answer.placement) == []
+    assert (answer.objective.weight, answer.phases[-1].value, answer.phases[-1].bound) == (1, 1, 1)
