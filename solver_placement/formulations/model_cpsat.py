@@ -1,7 +1,7 @@
 """The exact model over single nodes: how many pods of each class on each node, how many gangs of each class.
 
-Nodes of one class are alike, so within a class they are ordered by what they hold. The same model over a few nodes,
-with the pods on all others fixed, is the neighbourhood of ``search``.
+Nodes of one class are alike, so within a class they are ordered by what they hold. The same model over a few nodes
+is a window of ``layouts.ByNode``.
 """
 
 from __future__ import annotations
@@ -25,9 +25,6 @@ class Formulation(Protocol):
 
     model: cp_model.CpModel
     gangs: list[cp_model.IntVar]
-
-    def nodes_of(self, c: int) -> cp_model.LinearExprT:
-        """Nodes of class ``c`` in use, as ``nodes_used``."""
 
     def weight(self) -> cp_model.LinearExprT:
         """The weight of the admitted gangs."""
@@ -66,12 +63,9 @@ def demand_of(problem: Problem, gangs: Sequence[cp_model.IntVar]) -> list[cp_mod
 
 
 class NodeModel:
-    """``slots[s]`` is the node class of the s-th node in the model.
+    """``slots[s]`` is the node class of the s-th node in the model; all nodes are in it where ``slots`` is None."""
 
-    ``elsewhere[t]`` pods of class t are on nodes outside the model. All nodes are in it where ``slots`` is None.
-    """
-
-    def __init__(self, problem: Problem, slots: Sequence[int] | None = None, elsewhere: Sequence[int] = ()) -> None:
+    def __init__(self, problem: Problem, slots: Sequence[int] | None = None) -> None:
         self.problem = problem
         every = [c for c, n in enumerate(problem.nodes) for _ in range(n.count)]
         self.slots = every if slots is None else sorted(slots)
@@ -90,10 +84,9 @@ class NodeModel:
             self._capacity(c, here)
             self._devices(c, here)
             self.pods.append(here)
-        fixed = list(elsewhere) or [0] * len(problem.pods)
         for t, need in enumerate(demand_of(problem, self.gangs)):
             # surplus is harmless and is trimmed: the inequality is the easier row
-            self.model.add(LinearExpr.sum(placed[t]) + fixed[t] >= need)
+            self.model.add(LinearExpr.sum(placed[t]) >= need)
         for (a, one), (b, two) in pairwise(zip(self.slots, self.pods, strict=True)):
             if a == b:
                 first = max(one, key=lambda t: problem.pods[t].request)

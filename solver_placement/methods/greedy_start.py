@@ -33,7 +33,6 @@ class Bins:
         self.fits: Amounts = np.array([n.fits for n in problem.nodes], np.int64)[self.slots].reshape(slots, kinds)
         self.requests: Amounts = np.array([p.request for p in problem.pods], np.int64).reshape(kinds, width)
         self.held: list[dict[int, int]] = [{} for _ in self.slots]
-        self.stock = [0] * len(problem.pods)
         self.devices = DeviceState(problem, self.slots)
         self._open: dict[int, Amounts] = {}
         self._most: dict[int, int] = {}
@@ -47,46 +46,14 @@ class Bins:
             self.devices.give(s, t, -k)
         self.held[s][t] = self.held[s].get(t, 0) + k
 
-    def prepare(self, nodes: Sequence[Sequence[Pattern]]) -> None:
-        """Put patterns on empty nodes ahead of any gang; their pods are stock that gangs then take."""
-        waiting = [list(patterns) for patterns in nodes]
-        for s, c in enumerate(self.slots):
-            pattern = waiting[c].pop() if waiting[c] else ()
-            if self.devices:
-                # largest first, or shares may lie in the way of whole devices
-                pattern = tuple(sorted(pattern, key=lambda tk: self.problem.pods[tk[0]].request, reverse=True))
-            for t, k in pattern:
-                room = self.devices.room(t)
-                count = k if room is None else min(k, int(room[s]))
-                self._put(s, t, count)
-                self.stock[t] += count
-
-    def clear_stock(self) -> None:
-        """Take away what no gang took, from the nodes that hold least first."""
-        self._open, self._most = {}, {}
-        for s in sorted(range(len(self.slots)), key=lambda s: (sum(self.held[s].values()), s)):
-            for t, k in list(self.held[s].items()):
-                if (gone := min(k, self.stock[t])) > 0:
-                    self._put(s, t, -gone)
-                    self.stock[t] -= gone
-
     def place(self, pods: Pattern) -> bool:
-        """Put all of ``pods`` on the first nodes that take them, stock first, large pods first; or change nothing."""
+        """Put all of ``pods`` on the first nodes that take them, large pods first; or change nothing."""
         undo: list[tuple[int, int, int]] = []
-        taken_from_stock: list[tuple[int, int]] = []
-        for t, wanted in sorted(pods, key=lambda tk: self.problem.pods[tk[0]].request, reverse=True):
-            stocked = min(wanted, self.stock[t])
-            self.stock[t] -= stocked
-            taken_from_stock.append((t, stocked))
-            count = wanted - stocked
-            if not count:
-                continue
+        for t, count in sorted(pods, key=lambda tk: self.problem.pods[tk[0]].request, reverse=True):
             taken = self._first_fit(t, count, settled=not undo)
             if taken is None:
                 for s, kind, k in undo:
                     self._put(s, kind, -k)
-                for kind, k in taken_from_stock:
-                    self.stock[kind] += k
                 return False
             for s, k in taken:
                 self._put(s, t, k)
@@ -157,20 +124,6 @@ class FirstFit:
     def packing(self) -> Packing:
         """The answer so far."""
         return self.bins.packing(self.gangs)
-
-
-def round_off(problem: Problem, gangs: Sequence[int], nodes: Sequence[Sequence[Pattern]]) -> Packing:
-    """A packing near a fractional one: its whole gangs and whole patterns first, then whatever still fits."""
-    best = problem.empty()
-    for order in orders(problem)[:2]:
-        fit = FirstFit(problem)
-        fit.bins.prepare(nodes)
-        fit.admit(order, gangs)
-        fit.admit(order, [gang.count for gang in problem.gangs])
-        fit.bins.clear_stock()
-        fit.admit(order, [gang.count for gang in problem.gangs])
-        best = better(problem, fit.packing(), best)
-    return best
 
 
 def greedy_start(problem: Problem) -> Packing:
