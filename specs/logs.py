@@ -5,6 +5,8 @@ from __future__ import annotations
 import importlib
 from collections.abc import Mapping
 from dataclasses import dataclass
+from io import StringIO
+from itertools import chain
 from pathlib import Path
 from typing import TYPE_CHECKING, Final
 
@@ -38,18 +40,18 @@ _PIECE: Final = 1 << 16
 def read(machine: Machine, path: Path, form: str = "auto", formats: Mapping[str, Format] = FORMATS) -> Log:
     """The log in ``path``: ``form`` is one of ``formats``, jsonl, or auto. FileError where it is none, or one of
     another system's spec."""
-    from model.conform import read_log
+    from model.conform import parse_log
 
     try:
-        with path.open(encoding="utf-8") as lines:
-            beginning = lines.read(_PIECE)
+        with path.open(encoding="utf-8") as file:
+            beginning = file.read(_PIECE)
+            lines = chain(StringIO(beginning + file.readline()), file)  # a pipe can be read only once
             fitting = (
                 name for name, each in formats.items() if importlib.import_module(each.module).looks_like(beginning)
             )
             found = next(fitting, "jsonl") if form == "auto" else form
             if found == "jsonl":
-                return read_log(path)
-            lines.seek(0)
+                return parse_log(lines, str(path))
             if machine.name != formats[found].spec:
                 raise FileError(f"{path}: a log of {formats[found].spec}, expected one of {machine.name}")
             log: Log = importlib.import_module(formats[found].module).read(machine, lines, str(path))

@@ -8,7 +8,7 @@ have been taken or not, arguments may be unknown, and several records may have o
 
 from model.conform.answer import Broken, Conformance, Divergence, Ending
 from model.conform.conform import Limits, conform
-from model.conform.jsonl import read_log
+from model.conform.jsonl import parse_log
 from model.conform.log import Log, Pattern, Record
 
 __all__ = [
@@ -21,5 +21,5 @@ __all__ = [
     "Pattern",
     "Record",
     "conform",
-    "read_log",
+    "parse_log",
 ]

@@ -20,7 +20,6 @@ from __future__ import annotations
 
 import json
 from collections.abc import Iterable, Mapping
-from pathlib import Path
 from typing import Any, Final
 
 from model.conform.log import Log, Pattern, Record
@@ -32,19 +31,8 @@ _RECORD: Final = {"action", "args", "state", "time", "gap", "forget", "end", "tr
 _MOST_CHARACTERS: Final = 1 << 20
 
 
-def read_log(path: Path) -> Log:
-    """The log in the file ``path``. FileError with the line for what is none."""
-    try:
-        with path.open(encoding="utf-8") as lines:
-            return parse_log(lines, str(path))
-    except OSError as error:
-        raise FileError(f"{path}: {error.strerror}") from None
-    except UnicodeDecodeError as error:
-        raise FileError(f"{path}: not a text file in UTF-8: {error.reason} at byte {error.start}") from None
-
-
 def parse_log(lines: Iterable[str], name: str) -> Log:
-    """The same from its ``lines``; ``name`` is what messages call the file."""
+    """The log in ``lines``; ``name`` is what messages call the file. FileError with the line for what is none."""
     header: Mapping[str, Any] = {}
     records: list[Record] = []
     for number, text in enumerate(lines, 1):
@@ -191,4 +179,4 @@ def _short(told: object) -> str:
     return text if len(text) <= 60 else f"{text[:57]}..."
 
 
-__all__ = ["parse_log", "read_log"]
+__all__ = ["parse_log"]
