@@ -217,7 +217,7 @@ class _Judge:
             asked += [_pod(self.groups[a.application, a.task_group]).get(name, 0)] * a.count
         whole = sum(amount for amount in asked if amount >= 1000) + node.occupied.get(name, 0)
         devices = (node.capacity.get(name, 0) - whole) // 1000
-        return shares_fit(sorted((a for a in asked if 0 < a < 1000), reverse=True), [1000] * devices)
+        return shares_fit([a for a in asked if 0 < a < 1000], devices, 1000)
 
     def queues(self) -> Iterator[Violation]:
         """No queue, at any level, is over its maximum or more gangs run there than maxapplications."""

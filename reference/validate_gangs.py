@@ -86,19 +86,31 @@ def apart(constraint: TopologyConstraint, used: Sequence[Node]) -> str | None:
     return None
 
 
-def shares_fit(shares: Sequence[int], devices: list[int]) -> bool:
-    """Whether ``shares``, largest first, fit on devices with so much free each: every way is tried."""
-    if not shares:
-        return True
-    if sum(shares) > sum(devices):
-        return False
-    tried: set[int] = set()
-    for i, free in enumerate(devices):
-        if free >= shares[0] and free not in tried:
-            tried.add(free)
-            devices[i] -= shares[0]
-            fits = shares_fit(shares[1:], devices)
-            devices[i] += shares[0]
-            if fits:
-                return True
+def shares_fit(shares: Sequence[int], devices: int, size: int) -> bool:
+    """Whether ``shares`` fit on so many devices of ``size``: every way is tried, device by device (Korf 2002)."""
+    ways = [iter([tuple(sorted(shares, reverse=True))])]
+    seen: set[tuple[tuple[int, ...], int]] = set()
+    while ways:
+        left, unused = next(ways[-1], None), devices + 1 - len(ways)
+        if left is None:
+            ways.pop()
+        elif not left:
+            return True
+        elif (slack := unused * size - sum(left)) >= 0 and left[0] <= size and (left, unused) not in seen:
+            seen.add((left, unused))
+            ways.append(_completions(left[1:], 0, size - left[0], slack))
     return False
+
+
+def _completions(shares: tuple[int, ...], first: int, free: int, slack: int) -> Iterator[tuple[int, ...]]:
+    """What remains of ``shares``, largest first, after each way to fill ``free`` with those from ``first`` on.
+
+    A way leaves no room for another share, and at most ``slack`` unused.
+    """
+    if free <= slack and (not shares or shares[-1] > free):
+        yield shares
+    while first < len(shares) and free - sum(shares[first:]) <= slack:
+        share, alike = shares[first], shares.count(shares[first])
+        for k in range(min(alike, free // share), 0, -1):
+            yield from _completions(shares[:first] + shares[first + k :], first + alike - k, free - k * share, slack)
+        first += alike
