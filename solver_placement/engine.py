@@ -1,9 +1,9 @@
 """One call to CP-SAT: budgets, workers, and a bound that can be believed.
 
 A first attempt with CP-SAT's defaults has a deterministic budget. What it cannot prove goes, unless ``workers`` is 1,
-to a second one until the deadline. Racing workers would make the answer differ between runs, so they are interleaved
-in a fixed order. For two that does not pay: one thread with every constraint in its linear program proves packing
-problems sooner. Either way the same seed gives the same answer unless the clock ends the run.
+to a second one until the deadline or the last step. Racing workers would make the answer differ between runs, so they
+are interleaved in a fixed order. For two that does not pay: one thread with every constraint in its linear program
+proves packing problems sooner. Either way the same seed gives the same answer unless the clock ends the run.
 """
 
 # float: seconds only
@@ -17,6 +17,9 @@ from dataclasses import dataclass, field, replace
 from fractions import Fraction
 
 from ortools.sat.python import cp_model
+
+STEP = 0.1
+"""Deterministic seconds of a second attempt that count as one step."""
 
 
 class Watch:
@@ -161,7 +164,7 @@ def _attempt(model: cp_model.CpModel, effort: Effort, maximise: bool, workers: i
     solver = cp_model.CpSolver()
     parameters = solver.parameters
     parameters.max_time_in_seconds = effort.left()
-    parameters.random_seed = effort.seed
+    parameters.random_seed = effort.seed % 2**31
     parameters.num_workers = workers if workers > 2 else 1
     # In OR-Tools 9.15 this part of presolve cuts off optima where amounts are large (memory to the byte).
     parameters.presolve_inclusion_work_limit = 0
@@ -171,6 +174,8 @@ def _attempt(model: cp_model.CpModel, effort: Effort, maximise: bool, workers: i
         parameters.linearization_level = 2 if effort.all_linear else 1
     elif workers == 2:
         parameters.linearization_level = 2
+    if workers > 1 and effort.steps is not None:
+        parameters.max_deterministic_time = effort.steps * STEP
     # beside another thread, that one takes Ctrl-C, and stops this one by its watch
     parameters.catch_sigint_signal = threading.current_thread() is threading.main_thread()
     status = effort.watch.solve(solver, model, progress)

@@ -12,7 +12,7 @@ from collections.abc import Iterator, Sequence
 import numpy as np
 import numpy.typing as npt
 
-from solver_placement.classes.arrange import Devices, GaveUp, arrange
+from solver_placement.classes.arrange import Devices, GaveUp
 from solver_placement.classes.problem import NodeClass, Pattern, Problem
 
 Amounts = npt.NDArray[np.int64]
@@ -93,9 +93,7 @@ class DeviceState:
             for s, each in enumerate(here):
                 if each is not None:
                     self._size[r] = each.size
-                    free[s, : each.count] = each.size
-                    for share, d in zip(each.held, arrange(each.held, each.count, each.size) or (), strict=True):
-                        free[s, d] -= share
+                    free[s, : each.count] = each.free()
             self._free[r] = free
             self._has[r] = np.array([each is not None for each in here])
 

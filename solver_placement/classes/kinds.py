@@ -8,6 +8,7 @@ from dataclasses import dataclass, field, replace
 
 from reference.cluster import PODS, Application, Cluster, Node, TaskGroup, Topology
 from reference.cluster.node import DEVICE
+from solver_placement.classes.arrange import loads
 from solver_placement.classes.options import ladder
 
 Free = Mapping[str, int | None]
@@ -42,7 +43,8 @@ PLAIN = Detail()
 class NodeKind:
     """Nodes with the same free amounts and taints, and the same labels as far as a gang asks for them.
 
-    ``held`` are the shares of running pods per type that the node hands out by device.
+    ``held`` are the shares of running pods per type that the node hands out by device. It is ``crowded`` where
+    they do not fit on the devices of some type: it then hands out nothing of that.
     """
 
     node: Node
@@ -50,6 +52,7 @@ class NodeKind:
     held: Mapping[str, tuple[int, ...]]
     names: tuple[str, ...]
     tag: Hashable = None
+    crowded: bool = False
 
 
 def node_kinds(cluster: Cluster, detail: Detail = PLAIN) -> list[NodeKind]:
@@ -72,6 +75,9 @@ def node_kinds(cluster: Cluster, detail: Detail = PLAIN) -> list[NodeKind]:
         free = _free(node, used_on[node.name])
         labels = frozenset((k, v) for k, v in node.labels.items() if k in asked)
         held_here = {name: tuple(sorted(held)) for name, held in shares[node.name].items()}
+        crowded = [name for name, held in held_here.items() if held and _crowded(held, free.get(name) or 0)]
+        free = {**free, **dict.fromkeys(crowded, 0)}
+        held_here |= dict.fromkeys(crowded, ())
         devices = tuple(sorted(held_here.items()))
         key = (
             tuple(sorted(free.items())),
@@ -79,10 +85,15 @@ def node_kinds(cluster: Cluster, detail: Detail = PLAIN) -> list[NodeKind]:
             frozenset(node.taints),
             node.schedulable,
             devices,
+            bool(crowded),
             detail.node_tags.get(node.name),
         )
-        alike.setdefault(key, (NodeKind(node, free, held_here, (), key[-1]), []))[1].append(node.name)
+        alike.setdefault(key, (NodeKind(node, free, held_here, (), key[-1], bool(crowded)), []))[1].append(node.name)
     return [replace(kind, names=tuple(names)) for kind, names in alike.values()]
+
+
+def _crowded(held: tuple[int, ...], free: int) -> bool:
+    return loads(held, (free + sum(held)) // DEVICE, DEVICE) is None
 
 
 def _free(node: Node, used: Mapping[str, int]) -> Free:

@@ -7,6 +7,7 @@ from collections.abc import Mapping
 from dataclasses import replace
 
 from reference.cluster import PODS, Application, Assignment, Cluster, Move, Placement, Resources, RunningPod, TaskGroup
+from solver_placement.classes.kinds import node_kinds
 from solver_placement.classes.neighbours import company, selects
 
 NO_QUEUE = ""
@@ -26,12 +27,16 @@ def movable(cluster: Cluster) -> dict[str, RunningPod]:
     everyone |= {pod.neighbours for pod in cluster.running}
     selectors = {selector for each in everyone for selector in company(each)}
     tied = {n for n in everyone if n.affinity or n.spread or any(selects(each, n.labels) for each in selectors)}
-    clashing = _clashing(cluster)
+    clashing, crowded = (
+        _clashing(cluster),
+        {name for kind in node_kinds(cluster) if kind.crowded for name in kind.names},
+    )
     return {
         f"running pod {pod.name}": pod
         for pod in cluster.running
         if nodes[pod.node].admits(pod.constraints)
         and min(free[pod.node].values(), default=0) >= 0
+        and pod.node not in crowded
         and not (pod.neighbours in tied or pod.name in clashing or pod.resources.is_zero())
     }
 

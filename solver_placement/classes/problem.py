@@ -13,7 +13,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 
 from reference.cluster import Application, Assignment, Placement, TaskGroup
-from solver_placement.classes.arrange import Devices, arrange
+from solver_placement.classes.arrange import Devices, arrange, loads
 
 Pattern = tuple[tuple[int, int], ...]
 """What one node holds: (pod class, count), by pod class, counts at least 1. ``()`` is an empty node."""
@@ -184,13 +184,16 @@ class Problem:
         shares = [(t, a) for t, k, a in asked for _ in range(k) if 0 < a < size]
         return shares, sum(k * (a // size) for _, k, a in asked if a >= size)
 
-    def arranged(self, node: NodeClass, pattern: Iterable[tuple[int, int]]) -> bool:
-        """Whether the devices of ``node`` can be arranged for ``pattern``, which it fits by sums. Raises GaveUp."""
+    def arranged(self, node: NodeClass, pattern: Iterable[tuple[int, int]], patient: bool = False) -> bool:
+        """Whether the devices of ``node`` can be arranged for ``pattern``, which it fits by sums.
+
+        Raises GaveUp, unless ``patient``.
+        """
         for r, devices in enumerate(node.devices):
             if devices is not None:
                 shares, whole = self.split(pattern, r, devices.size)
                 amounts = (*devices.held, *(a for _, a in shares))
-                if arrange(amounts, devices.count - whole, devices.size) is None:
+                if (loads if patient else arrange)(amounts, devices.count - whole, devices.size) is None:
                     return False
         return True
 
@@ -234,7 +237,8 @@ class Problem:
                 for r, free in enumerate(node.free):
                     used = sum(self.pods[t].request[r] * k for t, k in pattern)
                     hold(used <= free, f"node class {c}: {self.resources[r]} {used} of {free}")
-                hold(self.arranged(node, pattern), f"node class {c}: {pattern} cannot be arranged on the devices")
+                arranged = self.arranged(node, pattern, patient=True)
+                hold(arranged, f"node class {c}: {pattern} cannot be arranged on the devices")
         hold(have == self.demand(packing.gangs), "the pods placed are not the pods of the admitted gangs")
         for row in self.limits:
             used = sum(n * packing.gangs[g] for g, n in row.uses.items())

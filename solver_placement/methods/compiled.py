@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable
+from pickle import UnpicklingError
 from typing import Any, TypeVar, cast
 
 import numba
@@ -16,7 +17,8 @@ def compiled(signature: str) -> Callable[[F], F]:
     def decorate(function: F) -> F:
         try:
             return cast(F, numba.njit(signature, nogil=True, error_model="numpy", cache=True)(function))
-        except RuntimeError:  # no directory is writable: compile in every process
+        except (RuntimeError, OSError, EOFError, UnpicklingError):
+            # no directory is writable, the disk is full, or the cache is cut off: compile in every process
             return cast(F, numba.njit(signature, nogil=True, error_model="numpy")(function))
 
     return decorate

@@ -1,4 +1,4 @@
-"""The objectives by name, each as its phases. docs/placement.md defines them."""
+"""The objectives by name, each as its phases. docs/objectives.md defines them."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 """Tiny clusters that state everything, every placement of them that the judge accepts, and what each comes to.
 
-Shares nothing with the solver: objectives are computed from names, as docs/placement.md defines them.
+Shares nothing with the solver: objectives are computed from names, as docs/objectives.md defines them.
 """
 
 from __future__ import annotations

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import itertools
+from collections import Counter
 from collections.abc import Iterator
 
 import pytest
@@ -24,8 +25,9 @@ from reference.cluster import (
 from reference.cluster.features import Feature, features
 from reference.strategies_rich import rich_clusters
 from reference.validate import validate
+from reference.validate_gangs import shares_fit
 from solver_placement import Status, solve
-from solver_placement.classes.arrange import arrange
+from solver_placement.classes.arrange import _by_completion, arrange
 from solver_placement.classes.problem import ProblemTooLarge
 from solver_placement.classes.reduction import reduce_cluster
 from solver_placement.solve import KNOWS, NEIGHBOURS
@@ -145,7 +147,10 @@ def test_an_arrangement_is_found_if_there_is_one(shares: list[int], devices: int
         all(sum(s for s, at in zip(shares, way, strict=True) if at == d) <= 10 for d in range(devices)) for way in ways
     )
     found = arrange(shares, devices, 10)
-    assert (found is not None) == possible
+    assert (found is not None) == possible == shares_fit(shares, devices, 10)
+    held = _by_completion(Counter(shares), devices, 10)
+    assert (held is not None) == possible
+    assert held is None or (len(held), sum(held), max((10, *held))) == (devices, sum(shares), 10)
     if found is not None:
         assert all(sum(s for s, at in zip(shares, found, strict=True) if at == d) <= 10 for d in range(devices))
 

@@ -5,7 +5,6 @@ from __future__ import annotations
 
 import numpy as np
 
-from solver_placement.classes.arrange import arrange
 from solver_placement.classes.devices import cut_to_fit, device_rows
 from solver_placement.classes.problem import Pattern
 from solver_placement.methods.arrays import Arrays, Floats, Ints
@@ -62,9 +61,6 @@ class Pricing:
         """Shares and free devices of the first resource that is handed out by device."""
         for r, devices in enumerate(self.arrays.problem.nodes[c].devices):
             if devices is not None:
-                free, asked = np.full(devices.count, devices.size), self.arrays.requests[pods, r]
-                at = arrange(devices.held, devices.count, devices.size) or ()
-                for share, d in zip(devices.held, at, strict=True):
-                    free[d] -= share
+                free, asked = np.array(devices.free(), np.int64), self.arrays.requests[pods, r]
                 return np.stack([asked.clip(0, devices.size), (asked // devices.size).clip(1)], axis=1), free
         return np.zeros((0, 2), np.int64), np.zeros(0, np.int64)
