@@ -51,19 +51,24 @@ def with_reports(command: Callable[..., int]) -> Callable[..., int]:
         for file, mark in ((junit, b"<testsuite"), (sarif, b"sarif-2.1.0")):
             if file is not None:
                 check_file(file, taken)
-                _check_replaced(file, mark)
+                _remove_earlier(file, mark)
                 taken.append(file)
         return command(reports=Reports(str(click.get_current_context().info_name), junit, sarif), **others)
 
     return reporting
 
 
-def _check_replaced(file: Path, mark: bytes) -> None:
-    """In ``lint --sarif *.yaml`` the name of the report is missing, and the first manifest must survive that."""
+def _remove_earlier(file: Path, mark: bytes) -> None:
+    """In ``lint --sarif *.yaml`` the name of the report is missing, and the first manifest must survive that.
+
+    An earlier report goes before the work: if this run fails or is killed, CI would take it for this run's.
+    """
     if file.is_file():
         try:
             with file.open("rb") as stream:
                 beginning = stream.read(256)
+            if mark in beginning:
+                file.resolve().unlink()
         except OSError as error:
             raise click.FileError(str(file), error.strerror) from None
         if beginning and mark not in beginning:

@@ -36,7 +36,7 @@ def _result(case: Case) -> dict[str, Any]:
     first, *related = map(_location, dict.fromkeys(case.places))
     result: dict[str, Any] = {
         "ruleId": case.rule,
-        "level": "error" if case.status is Status.FAILED else "warning",
+        "level": "error",  # also for UNKNOWN and VACUOUS: code scanning lets a warning pass
         "message": _message(case.message),
         "locations": [first],
         "relatedLocations": [{"id": number, **each} for number, each in enumerate(related, 1)],

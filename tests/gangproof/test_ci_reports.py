@@ -54,6 +54,7 @@ def results() -> list[dict[str, Any]]:
     assert suite.tests == len({case.name for case in suite}) > 0
     assert suite.failures + suite.errors == sum(not case.is_passed for case in suite) == len(one["results"])
     assert {r["ruleId"] for r in one["results"]} <= {rule["id"] for rule in one["tool"]["driver"]["rules"]}
+    assert all(r["level"] == "error" for r in one["results"])
     return one["results"]
 
 
@@ -103,6 +104,13 @@ def test_what_does_not_pass_is_at_its_line(line: str, status: int, rule: str, th
     found, told = reported(line)
     assert found == status
     assert there in text_at(next(r for r in told if r["ruleId"] == rule)["locations"][0])
+
+
+def test_a_run_without_an_answer_leaves_no_earlier_pass() -> None:
+    assert reported("check toy.py") == (0, [])
+    Path("toy.py").write_text("(")
+    assert run(["check", "toy.py", "--junit=out.xml", "--sarif=out.sarif"]) == 2
+    assert not list(Path().glob("out.*"))
 
 
 def test_a_certificate() -> None:
