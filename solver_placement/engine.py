@@ -13,6 +13,7 @@ import enum
 import threading
 import time
 from collections.abc import Callable, Mapping, Sequence
+from concurrent.futures import ThreadPoolExecutor, wait
 from dataclasses import dataclass, field, replace
 from fractions import Fraction
 
@@ -47,10 +48,23 @@ class Watch:
             self._tell(weight, bound)
 
     def solve(self, solver: cp_model.CpSolver, model: cp_model.CpModel, progress: _Progress | None = None) -> int:
-        """Run ``solver``, so that ``stop`` can end it."""
+        """Run ``solver``, so that ``stop`` can end it, and Ctrl-C raises KeyboardInterrupt."""
+        # CP-SAT's own handler ends only this one run, and does not put Python's back: the next Ctrl-C would kill.
+        solver.parameters.catch_sigint_signal = False
         self._running = solver
         try:
-            return int(solver.solve(model, progress))
+            if threading.current_thread() is not threading.main_thread():
+                return int(solver.solve(model, progress))
+            with ThreadPoolExecutor(1) as pool:
+                running = pool.submit(solver.solve, model, progress)
+                try:
+                    while not running.done():
+                        wait([running], timeout=0.1)
+                finally:
+                    while not running.done():  # a search that has not begun yet does not hear it
+                        solver.stop_search()
+                        wait([running], timeout=0.01)
+                return int(running.result())
         finally:
             self._running = None
 
@@ -176,8 +190,6 @@ def _attempt(model: cp_model.CpModel, effort: Effort, maximise: bool, workers: i
         parameters.linearization_level = 2
     if workers > 1 and effort.steps is not None:
         parameters.max_deterministic_time = effort.steps * STEP
-    # beside another thread, that one takes Ctrl-C, and stops this one by its watch
-    parameters.catch_sigint_signal = threading.current_thread() is threading.main_thread()
     status = effort.watch.solve(solver, model, progress)
     return replace(_read(solver, model, status, maximise), work=solver.response_proto.deterministic_time)
 

@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from pickle import UnpicklingError
+from contextlib import suppress
 from typing import Any, TypeVar, cast
 
 import numba
+from numba.core.caching import FunctionCache
 
 F = TypeVar("F", bound=Callable[..., Any])
 
@@ -17,8 +18,10 @@ def compiled(signature: str) -> Callable[[F], F]:
     def decorate(function: F) -> F:
         try:
             return cast(F, numba.njit(signature, nogil=True, error_model="numpy", cache=True)(function))
-        except (RuntimeError, OSError, EOFError, UnpicklingError):
-            # no directory is writable, the disk is full, or the cache is cut off: compile in every process
+        except Exception:  # noqa: BLE001 - a damaged pickle raises anything; a fault of the kernel comes again below
+            # Emptied, the cache is filled by the next process. A read-only or full one stays unused.
+            with suppress(RuntimeError, OSError):
+                FunctionCache(function).flush()  # type: ignore[no-untyped-call]
             return cast(F, numba.njit(signature, nogil=True, error_model="numpy")(function))
 
     return decorate

@@ -1,0 +1,33 @@
+"""During and after a run of CP-SAT, Ctrl-C is a KeyboardInterrupt, as a notebook's kernel needs it."""
+
+from __future__ import annotations
+
+import subprocess
+import sys
+
+SCRIPT = """
+import os, signal, time
+from ortools.sat.python import cp_model
+from solver_placement.engine import Effort, Watch, run
+
+def ctrl_c(*_):
+    os.kill(os.getpid(), signal.SIGINT)
+
+signal.signal(signal.SIGINT, signal.default_int_handler)
+model = cp_model.CpModel()
+model.maximize(model.new_bool_var("x"))
+try:
+    run(model, Effort(time.monotonic() + 60, watch=Watch(ctrl_c)), maximise=True, watched=1)
+except KeyboardInterrupt:
+    print("during")
+try:
+    ctrl_c()
+    time.sleep(60)
+except KeyboardInterrupt:
+    print("after")
+"""
+
+
+def test_ctrl_c_is_neither_swallowed_nor_deadly() -> None:
+    done = subprocess.run([sys.executable, "-c", SCRIPT], capture_output=True, text=True, timeout=120, check=False)
+    assert (done.returncode, done.stdout.split()) == (0, ["during", "after"])
