@@ -54,7 +54,6 @@ class Search:
         self._semantics = Semantics(encoding.machine)
         self._deadline = deadline
         self._unrolling = Unrolling(encoding)
-        self._unrolling.begin()
 
     def drop(self, claim: Claim) -> None:
         """``claim`` is decided, and need not be looked at any more."""
@@ -79,7 +78,9 @@ class Search:
     def _look(self, length: int, traces: dict[str, Trace]) -> bool:
         """Look at runs of ``length`` steps: at their last states, and at their last steps. False if there are none."""
         unrolling, last = self._unrolling, length - 1
-        if length:
+        if not length:
+            unrolling.begin(self._deadline.check)
+        else:
             # What ends in a fault is asked for before the step is asserted, as no fault.
             self._those([c for c in self.left if c.leads_nowhere], last, traces)
             unrolling.step()

@@ -10,7 +10,7 @@ The last step of a run may be what violates a claim, so it does not change place
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from typing import Final
 
 import z3
@@ -29,13 +29,13 @@ MOST_PAIRS: Final = 20_000
 
 
 class Orderings:
-    """What is demanded of the runs of ``encoding``'s machine, from their first state on."""
+    """What is demanded of the runs of ``encoding``'s machine, from their first state on. ``check`` may raise."""
 
-    def __init__(self, encoding: Encoding) -> None:
+    def __init__(self, encoding: Encoding, check: Callable[[], None]) -> None:
         self._encoding: Final = encoding
         self._program: Final[Program] = encoding.program
-        self._independent: Final = _independent(self._program)
-        self._before: Final = _before(self._program)
+        self._independent: Final = _independent(self._program, check)
+        self._before: Final = _before(self._program, check)
 
     def of(self, chosen: Sequence[Formula]) -> list[Formula]:
         """What the last of these choices adds: that its elements are in order, and that the two before it are."""
@@ -60,12 +60,16 @@ class Orderings:
         return self._encoding.words.every(parts)
 
 
-def _independent(program: Program) -> dict[int, list[int]]:
+def _independent(program: Program, check: Callable[[], None]) -> dict[int, list[int]]:
     """By place, the later places that could as well come after it."""
     writes = [frozenset(w.cell for w in i.writes) for i in program.instances]
-    reads = [_reads(i) for i in program.instances]
+    reads = []
+    for instance in program.instances:
+        check()
+        reads.append(_reads(instance))
     found: dict[int, list[int]] = {}
     for place in range(len(program.instances)):
+        check()
         others = [
             other
             for other in range(place + 1, len(program.instances))
@@ -82,7 +86,7 @@ def _reads(instance: Instance) -> frozenset[int]:
     return frozenset(n.value for n in parts(roots) if n.op == "cell")
 
 
-def _before(program: Program) -> list[tuple[list[int], list[int]]]:
+def _before(program: Program, check: Callable[[], None]) -> list[tuple[list[int], list[int]]]:
     """Places whose instances bring an element that needs the one before it, and places that bring that one."""
     machine = program.machine
     symmetry = _symmetry(machine)
@@ -97,6 +101,7 @@ def _before(program: Program) -> list[tuple[list[int], list[int]]]:
     found = []
     for c in symmetry.classes:
         for one, other in zip(c.elements, c.elements[1:], strict=False):
+            check()
             places = []
             for place, used in enumerate(uses):
                 own = [value for sort, value in used if sort is c.sort]

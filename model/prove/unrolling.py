@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from typing import Final
 
 import z3
@@ -38,10 +39,10 @@ class Unrolling:
             self._chosen.append(self.encoding.chosen(str(len(self._chosen))))
         self._states.append(state)
 
-    def begin(self) -> None:
-        """State 0 is an initial state. Of runs that end alike one need be looked at."""
+    def begin(self, check: Callable[[], None] = lambda: None) -> None:
+        """State 0 is an initial state. Of runs that end alike one need be looked at. ``check`` may raise."""
         self.solver.add(self.encoding.initial(self._states[0]))
-        self._orderings = Orderings(self.encoding)
+        self._orderings = Orderings(self.encoding, check)
 
     def step(self) -> None:
         """One more step."""

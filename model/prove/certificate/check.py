@@ -220,8 +220,9 @@ class _Solver:
         return found
 
     def _next(self, deadline: Deadline) -> str:
+        left = deadline.left
         try:
-            found = self._lines.get(timeout=deadline.left)
+            found = self._lines.get(timeout=None if left is None else min(left, threading.TIMEOUT_MAX / 2))
         except queue.Empty:
             raise _NoAnswer("had no answer when the time limit ran out") from None
         if found is None:

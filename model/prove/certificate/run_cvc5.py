@@ -5,11 +5,17 @@ It is run as a script and imports nothing of gangproof: what proved a claim has 
 
 from __future__ import annotations
 
+import ctypes
+import signal
 import sys
+
+_PR_SET_PDEATHSIG = 1
 
 
 def main() -> None:
     """First the version, then an answer for each ``check-sat``: sat, unsat or unknown, as soon as it is known."""
+    if sys.platform == "linux":  # a check can take hours: end with the caller, even one that is killed
+        ctypes.CDLL(None).prctl(_PR_SET_PDEATHSIG, signal.SIGKILL)
     import cvc5
 
     solver = cvc5.Solver(cvc5.TermManager())
