@@ -28,6 +28,7 @@ from gangproof.sweeps.grid import value_text
 from gangproof.text.verdict import headline
 from model.explore import explore
 from model.language import Machine
+from model.language.properties import NO_FAULT
 from model.trace import Value
 from model.verdict import Outcome, Verdict
 from specs.loading import load_spec
@@ -68,7 +69,8 @@ def assert_holds(
     """Every property of ``spec`` (or ``only`` these) holds in all reachable states, and none is vacuous; the verdict.
 
     AssertionError with what is violated and its shortest trace, or with what is not decided: a budget that ran out
-    (``time_limit``, in seconds) is no pass. Without ``only``, neither is an action that never fires.
+    (``time_limit``, in seconds) is no pass. Without ``only``, neither is an action that never fires. A faulty
+    step, such as a value out of range, always fails: it hides the states behind it from every property.
     """
     __tracebackhide__ = True
     verdict = explore(machine_of(spec, **parameters), symmetry=symmetry, time_limit=time_limit)
@@ -76,7 +78,9 @@ def assert_holds(
     for name in only:
         if name not in known:
             raise ValueError(f"{verdict.spec} has no property {name!r}: {', '.join(known)}")
-    failing = [p for p in verdict.properties if p.outcome is not Outcome.HOLDS and (not only or p.name in only)]
+    faults = [p.name for p in verdict.properties if p.name in NO_FAULT and p.outcome is Outcome.VIOLATED]
+    asked = [*only, *faults] if only else known
+    failing = [p for p in verdict.properties if p.outcome is not Outcome.HOLDS and p.name in asked]
     if failing:
         told = [f"{p.name} {p.outcome.value}: {p.how}" for p in failing]
         shown = next((p.trace for p in failing if p.trace is not None), None)
@@ -135,7 +139,7 @@ def state_machine(
     the system that ``make`` returns, and afterwards both must show the same. Its ``TestCase`` is what pytest runs.
 
     A failure is shrunk to few steps, and tells the cell that differs. ValueError for an action that the spec does not
-    have, or a spec with several initial states.
+    have, actions of which none can be the first step, or a spec with several initial states.
     """
     machine = machine_of(spec, **parameters)
     known = [a.name for a in machine.finish().actions]
@@ -152,6 +156,8 @@ def state_machine(
             self.walk = SpecWalk(machine)
             self.system = make()
             self.walk.compare("at the start", self.system.observed())
+            if not self.options():
+                raise ValueError(f"{machine.name}: none of {sorted(wanted)} is enabled at first, so nothing is tested")
 
         def options(self) -> list[Call]:
             """What may happen now."""

@@ -21,6 +21,7 @@ from model.language.errors import explained
 from specs.editions import of_edition
 from specs.parameters import ParameterError, check_known, parameters_of, parse_assignments, shown
 from specs.registry import SHIPPED, SLICED, slice_of, spec_function
+from specs.user_files import SourceOnly, neighbours_in
 
 if TYPE_CHECKING:
     from specs.slicing import Slice
@@ -123,23 +124,19 @@ def _load_file(path: Path) -> ModuleType:
     if not path.is_file():
         raise SpecLoadError(f"{path}: there is no such file")
     name = f"gangproof_user_spec_{path.stem}"
-    loader = importlib.util.spec_from_file_location(name, path)
+    loader = importlib.util.spec_from_file_location(name, path, loader=SourceOnly(name, str(path.absolute())))
     if loader is None or loader.loader is None:
         raise SpecLoadError(f"{path}: not a Python file")
     module = importlib.util.module_from_spec(loader)
     sys.modules[name] = module  # type hints are resolved through it
-    before = list(sys.path)
-    sys.path.insert(0, str(path.resolve().parent))  # a spec may import its neighbours
     try:
-        with redirect_stdout(sys.stderr):  # stdout is for the answer
+        with neighbours_in(path.resolve().parent), redirect_stdout(sys.stderr):  # stdout is for the answer
             loader.loader.exec_module(module)
     except (SpecError, KeyboardInterrupt):
         raise
     except BaseException as error:  # noqa: BLE001 - the user's file may raise anything
         sys.modules.pop(name, None)
         raise SpecLoadError(_told(error, str(path))) from None
-    finally:
-        sys.path[:] = before
     return module
 
 

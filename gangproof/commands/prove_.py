@@ -121,7 +121,7 @@ def command(
     Exit status: 0 holds, 1 violated, 2 bad input, 3 unknown, 4 vacuous.
     """
     from gangproof.names import known_property
-    from gangproof.text.proof import proof_text
+    from gangproof.text.proof import assumed, proof_text
     from model.proof import Method
     from model.prove import prove
     from model.prove.needs import Limits
@@ -157,6 +157,8 @@ def command(
         print_json({**proof.to_json(), "slice": None})
     else:
         click.echo(proof_text(machine, proof))
+    if only and proof.outcome.exit_status == 0:
+        warn(assumed(only))
     reports.write(lambda: of_proof([spec, *parameters], machine, proof))
     if certificate is not None:
         written = write_certificate(machine, proof, certificate)
@@ -180,6 +182,7 @@ def _any_size(
 ) -> int:
     from gangproof.names import known_property
     from gangproof.text.any_size import any_size_text, slice_json, without_slice
+    from gangproof.text.proof import assumed
     from model.prove.any_size import SAMPLES as SAMPLES_OF_EACH
     from model.prove.any_size import prove_any_size
     from model.prove.solving import INTERRUPTED, Deadline, OutOfTime
@@ -223,5 +226,7 @@ def _any_size(
         print_json({**proof.to_json(), "slice": slice_json(family, report)})
     else:
         click.echo(any_size_text(family, report, proof))
+    if only and proof.outcome.exit_status == 0:
+        warn(assumed(only))
     reports.write(lambda: of_proof([spec, *parameters, "--any-size"], family.machine, proof))
     return proof.outcome.exit_status

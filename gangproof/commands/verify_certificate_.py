@@ -8,7 +8,7 @@ import click
 
 from gangproof.ci.options import Reports, with_reports
 from gangproof.ci.suites import of_certificate
-from gangproof.output import paragraph, print_json
+from gangproof.output import paragraph, print_json, warn
 from gangproof.sizes import Seconds
 
 
@@ -31,6 +31,7 @@ def command(
 
     Exit status: 0 verified, 1 refused, and the check that fails is told, 2 bad input, 3 unknown.
     """
+    from gangproof.text.proof import assumed
     from model.prove.certificate.check import Answer, check_certificate
     from model.prove.certificate.read import read_certificate
     from specs.loading import load_spec
@@ -42,6 +43,8 @@ def command(
             raise click.UsageError(f"{file} is of {certified.spec}, which is not shipped: say where it is, as SPEC")
         spec, parameters = certified.spec, certified.parameters
     checked = check_certificate(certified, load_spec(spec, parameters), time_limit)
+    if checked.answer is Answer.VERIFIED:
+        warn(assumed(certified.claims))
     reports.write(lambda: of_certificate(str(file), checked.answer.value, checked.problem))
     if as_json:
         print_json(checked.to_json())

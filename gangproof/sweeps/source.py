@@ -13,8 +13,8 @@ from pathlib import Path
 
 from model.language import Machine, SpecError
 from specs.loading import SpecLoadError, load_spec
+from specs.user_files import INSTALLED
 
-_INSTALLED = ["gangproof", "model", "reference", "solver_placement", "specs"]
 # Loading a spec changes sys.path and sys.modules, which the threads of a Dask worker share.
 _IMPORTING = threading.Lock()
 
@@ -85,6 +85,6 @@ def _imported(file: Path, content: bytes) -> Iterator[Path]:
             package = Path(*file.parts[: -node.level], *(node.module or "").split("."))
         for alias in node.names:
             module = package.joinpath(*alias.name.split("."))
-            if module.parts[0] not in _INSTALLED:
+            if module.parts[0] not in INSTALLED:
                 for each in (module, *module.parents[:-1]):
                     yield from (each.with_suffix(".py"), each / "__init__.py")

@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator
 
 from gangproof.output import paragraph, table
 from gangproof.text.verdict import also_violated, trace_text
 from model.language import Machine, PropertyKind
+from model.language.properties import NO_FAULT
 from model.proof import Claimed, Proof
 from model.trace import in_steps
 from model.verdict import Outcome, typed
@@ -33,6 +34,12 @@ def proof_text(machine: Machine, proof: Proof) -> str:
     if violated is not None:
         parts += ["", *trace_text(machine, violated)]
     return "\n".join([*parts, *also_violated(proof.properties, violated)])
+
+
+def assumed(claims: Collection[str]) -> list[str]:
+    """A warning, where proved ``claims`` leave open whether runs are cut short by a faulty step."""
+    missing = " and ".join(name for name in NO_FAULT if name not in claims)
+    return [f"this assumes {missing}, not proved here: a run ends at a faulty step"] if missing else []
 
 
 def _headline(proof: Proof) -> str:
@@ -112,4 +119,4 @@ def _what_blocks(claimed: Claimed) -> Iterator[str]:
     yield paragraph(f"  {shown}", indent="    ")
 
 
-__all__ = ["blocked_text", "lemmas_text", "proof_text"]
+__all__ = ["assumed", "blocked_text", "lemmas_text", "proof_text"]

@@ -14,6 +14,9 @@ BUILT_IN = ("deadlock_free", "values_in_range", "one_write_per_cell")
 """Properties that every machine has: no state without a step but the terminal ones, no value outside its domain, and no
 cell written twice in a step."""
 
+NO_FAULT = BUILT_IN[1:]
+"""A step that violates one of these leads to no state, so other properties say nothing of what would follow it."""
+
 
 class PropertyKind(enum.Enum):
     """What a property claims; see the decorators of `Machine`."""

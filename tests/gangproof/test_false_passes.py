@@ -1,0 +1,81 @@
+"""Ways in which a spec that is wrong could seem to hold."""
+
+from __future__ import annotations
+
+import os
+import py_compile
+from pathlib import Path
+from types import SimpleNamespace
+
+import pytest
+from command_line import TOY
+
+from gangproof.cli import run
+from gangproof.testing import assert_holds, state_machine
+
+WITH_NEIGHBOUR = "from toy_limits.slots import SPARE\n" + TOY.replace("<= slots", "<= slots - SPARE")
+OVERFLOW = """
+from model.language import Expr, Machine
+
+def counter() -> Machine:
+    m = Machine("counter")
+    x = m.scalar("x", range(3), init=0)
+
+    @m.action
+    def up() -> None:
+        x.next = x + 1
+
+    @m.always
+    def small() -> Expr:
+        return x < 3
+
+    return m
+"""
+
+
+@pytest.fixture(autouse=True)
+def project(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.chdir(tmp_path)
+    Path("counter.py").write_text(OVERFLOW)
+    for folder, spare in (("good", 0), ("bad", 1)):
+        Path(folder, "toy_limits").mkdir(parents=True)
+        Path(folder, "toy.py").write_text(WITH_NEIGHBOUR)
+        Path(folder, "toy_limits/slots.py").write_text(f"SPARE = {spare}")
+
+
+@pytest.mark.parametrize("command", ["check good/toy.py", "sweep good/toy.py jobs=2 --results=kept"])
+@pytest.mark.parametrize(("name", "old", "new"), [("toy.py", "<=", "=="), ("toy_limits/slots.py", "0", "1")])
+def test_an_edit_within_the_same_second(command: str, name: str, old: str, new: str) -> None:
+    file = Path("good", name)
+    before = file.stat()
+    py_compile.compile(str(file))
+    assert run(command.split()) == 0
+    file.write_text(file.read_text().replace(old, new))
+    os.utime(file, ns=(before.st_atime_ns, before.st_mtime_ns))
+    assert run(command.split()) == 1
+
+
+def test_two_specs_with_neighbours_of_one_name() -> None:
+    assert_holds("good/toy.py")
+    with pytest.raises(AssertionError, match="slots_suffice violated"):
+        assert_holds("bad/toy.py")
+
+
+def test_only_does_not_hide_a_faulty_step() -> None:
+    with pytest.raises(AssertionError, match="x becomes 3"):
+        assert_holds("counter.py", only=["small"])
+
+
+def test_a_proof_of_one_property_says_what_it_assumes(capsys: pytest.CaptureFixture[str]) -> None:
+    for line in (
+        "prove counter.py --property=small --any-size",
+        "prove counter.py --property=small --certificate=proof",
+        "verify-certificate proof counter.py",
+    ):
+        assert run(line.split()) == 0
+        assert "assumes values_in_range" in capsys.readouterr().err
+
+
+def test_a_stateful_test_that_can_take_no_step() -> None:
+    with pytest.raises(ValueError, match="nothing is tested"):
+        state_machine("good/toy.py", lambda: SimpleNamespace(observed=dict), actions=["stop"])()
