@@ -22,7 +22,7 @@ def check_file(file: Path, taken: Sequence[Path]) -> None:
             raise click.BadParameter(f"{file} would be overwritten: it is another file of this command")
     except OSError as error:
         raise click.FileError(str(file), error.strerror) from None
-    if file.absolute() in [other.absolute() for other in taken]:
+    if os.path.realpath(file) in map(os.path.realpath, taken):
         raise click.BadParameter(f"{file} is to be written twice")
 
 

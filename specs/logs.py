@@ -43,7 +43,7 @@ def read(machine: Machine, path: Path, form: str = "auto", formats: Mapping[str,
     from model.conform import parse_log
 
     try:
-        with path.open(encoding="utf-8") as file:
+        with path.open(encoding="utf-8-sig") as file:
             beginning = file.read(_PIECE)
             lines = chain(StringIO(beginning + file.readline()), file)  # a pipe can be read only once
             fitting = (

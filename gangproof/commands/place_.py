@@ -67,7 +67,8 @@ def command(
     """The placement of most weight, then fewest nodes, on INPUT, and how far from the best it can be.
 
     Nodes of the cluster's node types are launched where that admits more, at the least price. Ctrl-C ends the search;
-    the answer is then the best so far, with its bound.
+    the answer is then the best so far, with its bound. A first greedy placement is always finished, whatever the time
+    limit; so is compiling the search, some seconds on its first use.
 
     A defragmentation plan, the fewest running pods to move to let a gang in: --gang NAME --objective admission,moves.
 
@@ -158,7 +159,9 @@ def _text(cluster: Cluster, solution: Solution) -> str:
         f"({solution.method}, {solution.seconds:.2f} s)"
     )
     parts = [paragraph(head)]
-    if tuple(phase.name for phase in solution.phases) != ("admission", "nodes"):
+    if not solution.phases:
+        parts.append("These objectives tell no two placements of this cluster apart.")
+    elif tuple(phase.name for phase in solution.phases) != ("admission", "nodes"):
         shown = (
             f"{p.name} {p.value} ({'at most' if p.sense == 'maximise' else 'at least'} {p.bound})"
             for p in solution.phases

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import click
 
-from gangproof.files import write_text
+from gangproof.files import check_file, write_text
 from gangproof.inputs import cluster_input
 from gangproof.output import paragraph, print_json, warn
 from gangproof.sizes import Seconds
@@ -59,11 +59,15 @@ def command(
     from gangproof.review.subject import read, read_one_or_two
     from gangproof.review.summary import changes_json, changes_text, review_json, review_text
     from reference.manifests import System
+    from reference.manifests.files import SUFFIXES
 
     if output is None and not as_json:
         output = Path("report.html")
     if output is not None:
         check_writable(output)
+        check_file(output, [Path(path) for path in (*paths, *common)])
+        if output.name.lower().endswith(SUFFIXES):  # as in `review -o *.yaml`, where the name of the page is missing
+            raise click.BadParameter(f"-o: found {output}, the name of an input; expected one such as report.html")
     whose = System(system) if system else None
     if common:
         subjects = [replace(read([path, *common], whose, gang_seed), title=path) for path in paths]

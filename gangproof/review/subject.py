@@ -67,10 +67,10 @@ def read_one_or_two(paths: Sequence[str], system: System | None = None, gang_see
         return whole
     try:
         return [read(paths, system, gang_seed)]
-    except InputError:
+    except InputError as together:
         # a mistake in AFTER is not to be reported as nodes that are there twice
         if whole and (whole[0].system is not System.RAY or all(Path(path).is_dir() for path in paths)):
-            if not errors[0].found.startswith(("no node", "no waiting")):
+            if "a second" in together.found or not errors[0].found.startswith(("no node", "no waiting")):
                 raise errors[0] from None
         raise
 
