@@ -140,4 +140,7 @@ def test_a_gang_of_a_billion_is_refused_by_the_reference_at_once(
     (tmp_path / "big.json").write_text(json.dumps(native))
     assert run(["schedule", str(tmp_path / "big.json")]) == 2
     assert "1,000,000,000 pods in all gangs" in capsys.readouterr().err
+    assert run(["place", str(tmp_path / "big.json")]) == 2
+    assert "minMember: found 1000000000" in capsys.readouterr().err
+    (tmp_path / "big.json").write_text(json.dumps(native).replace(str(10**9), str(10**8)))
     assert run(["place", str(tmp_path / "big.json"), "--time-limit", "10"]) == 0
