@@ -9,6 +9,7 @@ from __future__ import annotations
 import os
 import re
 from collections.abc import Callable, Iterable
+from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
@@ -33,6 +34,7 @@ from model.export.peers import Found, missing_for_spin, missing_for_tlc, run_spi
 from model.export.promela import promela
 from model.export.tla import Module, tla
 from model.language import Expr, Machine, PropertyKind, require
+from model.language.properties import BUILT_IN
 from model.strategies import live_machines, machines
 from specs.gang import gang
 from specs.loading import load_spec
@@ -130,9 +132,10 @@ def test_spin_finds_a_mutant(name: str, tmp_path: Path) -> None:
     model = promela(machine, (claim,) if claim in wanted.kinds or claim in goals_of(machine) else ())
     found = run_spin(model, tmp_path)
     assert disagreement_of_spin(found, wanted) is None
-    if found.violated == "deadlock_free":
+    if found.violated in BUILT_IN:
         # Spin stops at its first error, which hides the one that is meant.
-        del wanted.violated["deadlock_free"]
+        wanted.violated = {n: steps for n, steps in wanted.violated.items() if n == claim}
+        model = replace(model, text=model.text.replace("assert(holds_values_in_range)", "skip"))
         found = run_spin(model, tmp_path, deadlocks=False)
         assert disagreement_of_spin(found, wanted) is None
     assert found.violated == (claim if claim in wanted.kinds else None)
