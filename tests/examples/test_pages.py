@@ -9,6 +9,7 @@ from console_blocks import ROOT, Command, blocks, run, steady
 @pytest.mark.parametrize(
     ("page", "count"),
     [
+        ("answers.md", 1),
         ("certificates.md", 7),
         ("conformance.md", 2),
         ("exports.md", 4),
