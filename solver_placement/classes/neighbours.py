@@ -163,7 +163,7 @@ class _Tables:
     @functools.cached_property
     def bare(self) -> list[Node]:
         """Spread counts the domains of tainted and cordoned nodes too."""
-        return [replace(node, taints=(), schedulable=True) for node in self.nodes]
+        return [replace(n, taints=(), schedulable=True) if n.taints or not n.schedulable else n for n in self.nodes]
 
     def selected(self, selector: Selector) -> frozenset[int]:
         return frozenset(t for each, ts in self.classes.items() if selects(selector, each.labels) for t in ts)

@@ -174,7 +174,7 @@ def _nodes(change: Callable[[Node], Node]) -> Edit:
 
 def without_taint(taint: Taint) -> Edit:
     """No node has the taint."""
-    return _nodes(lambda n: replace(n, taints=tuple(t for t in n.taints if t != taint)))
+    return _nodes(lambda n: replace(n, taints=tuple(t for t in n.taints if t != taint)) if taint in n.taints else n)
 
 
 uncordoned: Edit = _nodes(lambda n: n if n.schedulable else replace(n, schedulable=True))
@@ -190,6 +190,8 @@ def roomy(app: Application, resource: str) -> Edit:
     """Every node has room for the whole gang, as far as ``resource`` goes."""
     most = sum(group.pod_resource.amount(resource) * group.most for group in app.task_groups)
 
+    raised = functools.cache(lambda capacity, amount: Resources({**capacity, resource: amount}))
+
     def edit(cluster: Cluster) -> Cluster:
         held: dict[str, int] = {}
         for pod in cluster.running:
@@ -201,7 +203,7 @@ def roomy(app: Application, resource: str) -> Edit:
             enough = node.occupied.amount(resource) + held.get(node.name, 0) + most
             if node.capacity.amount(resource) >= enough:
                 return node
-            return replace(node, capacity=Resources({**node.capacity, resource: enough}))
+            return replace(node, capacity=raised(node.capacity, enough))
 
         return replace(cluster, nodes=tuple(change(node) for node in cluster.nodes))
 

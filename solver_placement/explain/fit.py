@@ -145,7 +145,7 @@ def _refuted(question: Question, fixed: Counts) -> list[list[int]] | None:
     possible: list[list[int]] = []
     if (fits.sum(axis=1) < fixed).any() or _short(question, fixed, question.admits):
         return None
-    if too_few_domains(question.rules, fits, fixed):
+    if too_few_domains(question, fits, fixed):
         return None
     for near in question.near:
         here = np.zeros_like(fixed)
@@ -159,7 +159,7 @@ def _refuted(question: Question, fixed: Counts) -> list[list[int]] | None:
             if not _short(question, here, question.admits & (near.domain == d))
             and not (
                 question.rules
-                and too_few_domains(question.rules, fits * _inside(question.admits, near, near.domain == d), fixed)
+                and too_few_domains(question, fits * _inside(question.admits, near, near.domain == d), fixed)
             )
         ]
         if not left and here.any():

@@ -104,19 +104,18 @@ class Ground:
         nodes, groups = self.cluster.nodes, self.app.task_groups
 
         def of(rule: Callable[[TaskGroup, int], bool]) -> Mask:
-            return np.array([[rule(g, n) for n in range(len(nodes))] for g in groups], np.bool_).reshape(
-                len(groups), len(nodes)
-            )
-
-        def whose(group: TaskGroup) -> bool:
-            return constraint.where == f"{self.app.name}/{group.name}"
+            found = np.zeros((len(groups), len(nodes)), np.bool_)
+            for g, group in enumerate(groups):
+                if constraint.where in ("", f"{self.app.name}/{group.name}"):
+                    found[g] = [rule(group, n) for n in range(len(nodes))]
+            return found
 
         match constraint.kind:
             case Kind.NODE_SELECTOR:
-                return of(lambda g, n: whose(g) and _misses(constraint.what, g, nodes[n].labels))
+                return of(lambda g, n: _misses(constraint.what, g, nodes[n].labels))
             case Kind.NODE_AFFINITY:
                 plain = edits.bare(self.cluster).nodes
-                return of(lambda g, n: whose(g) and not plain[n].admits(edits.only_affinity(g)))
+                return of(lambda g, n: not plain[n].admits(edits.only_affinity(g)))
             case Kind.TAINT:
                 taints = [{t for t in node.taints if taint_text(t) == constraint.what} for node in nodes]
                 return of(lambda g, n: any(repels(taint, g) for taint in taints[n]))

@@ -7,11 +7,15 @@ not among those that may end, and a spread goes together with any node selector 
 from __future__ import annotations
 
 from collections.abc import Sequence
+from typing import TYPE_CHECKING
 
 import numpy as np
 
 from reference.cluster import Operator, PodAffinityTerm, SpreadConstraint
 from solver_placement.classes.neighbours import Apart, Even, Level, Mask, Numbers, Rule, Together
+
+if TYPE_CHECKING:
+    from solver_placement.explain.ground import Question
 
 
 def term_text(term: PodAffinityTerm | SpreadConstraint) -> str:
@@ -40,23 +44,43 @@ def allowed(rules: Sequence[Rule], g: int, counts: Numbers) -> Mask:
     return found
 
 
-def too_few_domains(rules: Sequence[Rule], fits: Numbers, needed: Numbers) -> bool:
+def too_few_domains(question: Question, fits: Numbers, needed: Numbers) -> bool:
     """Whether the domains cannot hold ``needed`` pods of each group, of which a node holds ``fits`` alone."""
-    for rule in rules:
+    for rule in question.rules:
         both = sorted(rule.carriers & rule.selected)
         if isinstance(rule, Together) or not both:
             continue
-        for groups in (both, *([g] for g in both if len(both) > 1)):
+        ceiling = (
+            1 if isinstance(rule, Apart) else _fewest(question, rule, fits) + rule.max_skew - rule.level.running[:-1]
+        )
+        for groups in _all_and_each(both):
             room = rule.level.tally(fits[groups].sum(axis=0))
-            most = np.minimum(room[:-1], 1).sum() + room[-1] if isinstance(rule, Apart) else _spread(rule, fits, room)
-            if most < needed[groups].sum():
+            outside = room[-1] if isinstance(rule, Apart) else 0
+            if np.clip(ceiling, 0, room[:-1]).sum() + outside < needed[groups].sum():
                 return True
     return False
 
 
-def _spread(rule: Even, fits: Numbers, room: Numbers) -> int:
-    """No domain gets more than the skew above what the tightest one can hold."""
-    running = rule.level.running[:-1]
-    reach = running + rule.level.tally(fits[sorted(rule.selected)].sum(axis=0))[:-1]
-    fewest = int(reach.min()) if len(reach) >= rule.min_domains else 0
-    return int(np.clip(fewest + rule.max_skew - running, 0, room[:-1]).sum())
+def _all_and_each(groups: list[int]) -> list[list[int]]:
+    return [groups, *([g] for g in groups if len(groups) > 1)]
+
+
+def _fewest(question: Question, rule: Even, fits: Numbers) -> int:
+    """An upper bound on the selected pods in the emptiest domain; no domain gets more than the skew above it.
+
+    Every domain needs room for so many, and some groups need pods enough for what the others have no room for.
+    """
+    level, selected = rule.level, sorted(rule.selected)
+    running = level.running[:-1]
+    if len(running) < rule.min_domains:
+        return 0
+    alone = fits[selected].sum(axis=0)
+    smallest = question.requests[selected].min(axis=0)
+    shared = (question.free[:, smallest > 0] // smallest[smallest > 0]).min(axis=1)
+    fewest = int((running + level.tally(np.minimum(alone, shared))[:-1]).min())
+    for groups in _all_and_each(selected):
+        others = np.sort(running + level.tally(alone - fits[groups].sum(axis=0))[:-1])
+        pods = sum(question.app.task_groups[g].most for g in groups)
+        # the emptiest has no more than the mean of any k domains, even if these get all of the pods
+        fewest = min(fewest, int(((others.cumsum() + pods) // np.arange(1, len(others) + 1)).min()))
+    return fewest

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import random
+import time
 from dataclasses import replace
 
 from test_explain_pending import PLAIN
@@ -9,15 +11,24 @@ from test_explain_pending import PLAIN
 from reference.cluster import (
     Application,
     Assignment,
+    Constraints,
     Neighbours,
+    Node,
     Operator,
     Placement,
     PodAffinityTerm,
     Requirement,
     Resources,
+    RunningPod,
+    SpreadConstraint,
     TaskGroup,
 )
+from solver_placement.engine import Effort
 from solver_placement.explain import Status, explain_pending, settled
+from solver_placement.explain.constraints import constraints
+from solver_placement.explain.fit import Fit, decide
+from solver_placement.explain.fit_model import solve_counts
+from solver_placement.explain.ground import Ground
 
 
 def test_a_gang_that_was_placed_first_keeps_another_out_of_its_rack() -> None:
@@ -36,3 +47,33 @@ def test_a_gang_that_was_placed_first_keeps_another_out_of_its_rack() -> None:
         "1 running pod of gang db",
     ]
     assert [each.constraints for each in answer.corrections] == [(each,) for each in answer.blocking]
+
+
+def test_counting_over_domains_agrees_with_the_solver() -> None:
+    draw = random.Random(0).randint
+    mine, labels = (Requirement("job", Operator.EXISTS),), (("job", "this"),)
+
+    def group(name: str) -> TaskGroup:
+        own = Neighbours(labels, spread=(SpreadConstraint("rack", draw(1, 2), mine),) * draw(0, 1))
+        where = Constraints(node_selector=(("disk", "1"),) * draw(0, 1))
+        least = draw(1, 5)
+        return TaskGroup(name, least, Resources({"x": draw(1, 3)}), where, size=least + draw(0, 3), neighbours=own)
+
+    seen = set()
+    for _ in range(400):
+        nodes = tuple(
+            Node(f"n{n}", Resources({"x": draw(0, 12)}), {"rack": str(draw(0, 2)), "disk": str(draw(0, 1))})
+            for n in range(5)
+        )
+        running = tuple(
+            RunningPod(f"p{p}", f"n{draw(0, 4)}", "root.web", Resources(), neighbours=Neighbours(labels))
+            for p in range(draw(0, 5))
+        )
+        app = Application("train", "root.ml", (group("ps"), group("worker")))
+        cluster = replace(PLAIN, nodes=nodes, applications=(app,), running=running)
+        question = Ground(cluster, app, constraints(cluster, app)).question(frozenset())
+        effort = Effort(time.monotonic() + 600, workers=1, seed=0)
+        fits, _ = solve_counts(question, effort)
+        assert decide(question, effort).fit is (Fit.YES if fits else Fit.NO), cluster
+        seen.add(fits)
+    assert seen == {True, False}

@@ -8,7 +8,17 @@ from dataclasses import replace
 import pytest
 from large_cluster import large_cluster
 
-from reference.cluster import Neighbours, Operator, PodAffinityTerm, Requirement, SpreadConstraint
+from reference.cluster import (
+    Application,
+    Neighbours,
+    Operator,
+    PodAffinityTerm,
+    Requirement,
+    Resources,
+    SpreadConstraint,
+    TaskGroup,
+    TopologyConstraint,
+)
 from reference.validate import validate
 from solver_placement.explain import Status, explain_pending
 
@@ -63,3 +73,12 @@ def test_demands_on_neighbours_are_explained_on_a_large_cluster(demand: str) -> 
         print(f"{demand}, {app.name}: {answer.status.value} in {time.process_time() - began:.1f} CPU s")
         assert answer.in_time
         assert answer.minimal
+
+
+def test_counting_shows_that_one_rack_and_a_spread_exclude_each_other() -> None:
+    """30 pods in one rack need 29 in every other, and the gang has 200 more. The solver gets no time."""
+    own = Neighbours((("job", "this"),), spread=(SpreadConstraint("rack", 1, (Requirement("job", Operator.EXISTS),)),))
+    ps = TaskGroup("ps", 30, Resources(), topology=(TopologyConstraint(("rack",)),), neighbours=own)
+    gang = Application("g", "root.t0.q0", (ps, TaskGroup("worker", 200, Resources(), neighbours=own)))
+    cluster = replace(large_cluster(1), applications=(gang,))
+    assert explain_pending(cluster, "g", time_limit=0.0).status is Status.BLOCKED
