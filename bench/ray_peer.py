@@ -14,11 +14,11 @@ import time
 from typing import Any
 
 import ray
-from google.protobuf.json_format import MessageToDict
+from google.protobuf.json_format import MessageToDict, ParseDict
 from ray.autoscaler.v2 import scheduler
 from ray.autoscaler.v2.instance_manager.config import NodeTypeConfig
-from ray.autoscaler.v2.schema import AutoscalerInstance
-from ray.autoscaler.v2.utils import ResourceRequestUtil
+from ray.autoscaler.v2.schema import AutoscalerInstance, Stats
+from ray.autoscaler.v2.utils import ClusterStatusFormatter, ClusterStatusParser, ResourceRequestUtil
 from ray.core.generated import autoscaler_pb2 as pb
 from ray.core.generated.instance_manager_pb2 import Instance, NodeKind, TerminationRequest
 
@@ -152,8 +152,17 @@ def snapshot(request: scheduler.SchedulingRequest, camel: bool) -> Json:
     return MessageToDict(state, preserving_proto_field_name=not camel)
 
 
+def status_text(reply: Json) -> str:
+    """What ``ray status -v`` prints for a GetClusterStatusReply in protobuf's JSON."""
+    message = ParseDict(reply, pb.GetClusterStatusReply())
+    status = ClusterStatusParser.from_get_cluster_status_reply(message, Stats(gcs_request_time_s=0.001))
+    return ClusterStatusFormatter.format(status, verbose=True)
+
+
 def answer(given: Json) -> Json:
     """Ray's answer to one problem."""
+    if "status" in given:
+        return {"ray_version": ray.__version__, "text": status_text(given["status"])}
     request = scheduling_request(given)
     if "snapshot" in given:
         return {"ray_version": ray.__version__, "snapshot": snapshot(request, given["snapshot"] == "camel")}

@@ -22,13 +22,14 @@ from pathlib import Path
 from typing import Final
 
 from reference.errors import InputWarning
-from reference.manifests.document import Field, embedded_json, json_field, yaml_fields
+from reference.manifests.document import Field, ManifestError, embedded_json, json_field, yaml_fields
 from reference.manifests.files import find_files, format_of, read_text
 from reference.manifests.notices import Notices
 from reference.manifests.objects import unread
 from reference.manifests.quantity import INT64_MAX, QuantityError, parse_quantity
 from reference.schedulers.ray.arithmetic import DOUBLES, Amount, Arithmetic
 from reference.schedulers.ray.request import Instance, NodeKind, NodeTypeConfig
+from reference.schedulers.ray.status_text import is_status, read_status
 
 HEAD: Final = "headgroup"
 """How KubeRay names the type of the head."""
@@ -68,12 +69,21 @@ def read_files(paths: Sequence[Path | str], arithmetic: Arithmetic = DOUBLES) ->
     """Sorts the documents of ``paths``, files and directories. Raises ManifestError for what is neither a cluster nor a
     request, and for a second of either."""
     found = RayFiles()
+    statuses = []
     for path, _ in find_files(paths):
         text, file = read_text(path), str(path)
+        if is_status(text):
+            statuses.append((text, file))
+            continue
         is_json = format_of(path, text) == "json"
         for root in [json_field(text, file)] if is_json else yaml_fields(text, file):
             for each in _items(root):
                 _take(each, found, arithmetic)
+    for text, file in statuses:
+        if found.cluster is None:
+            raise ManifestError("the text of ray status alone", "a RayCluster or cluster YAML beside it", file)
+        head = found.cluster.instances[0].node_type
+        _take(read_status(text, file, found.cluster.node_types, head, found.notices), found, arithmetic)
     return found
 
 

@@ -70,7 +70,8 @@ def load_files(
 ) -> tuple[SchedulingRequest, tuple[InputWarning, ...]]:
     """The request in some files, and what was not looked at in them: the JSON as above or, in its place or beside it, a
     RayCluster or cluster YAML with the node types (``cluster_files``). Beside one of these, a snapshot of the GCS may
-    stand for the JSON (``gcs_snapshot``). Raises ManifestError."""
+    stand for the JSON (``gcs_snapshot``), or the text of ``ray status -v`` (``status_text``).
+    Raises ManifestError."""
     files = read_files(paths, arithmetic)
     if files.cluster is None and files.request is None:
         raise ManifestError(

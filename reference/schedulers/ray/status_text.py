@@ -1,0 +1,199 @@
+"""Nodes and demand of a running Ray from the text of ``ray status -v`` (autoscaler v2, releases 2.48 and 2.60).
+
+The text becomes the JSON of ``read``, with the line of each entry, and is checked there. It says less than a snapshot
+of the GCS; each assumption that fills a gap is a warning.
+"""
+
+from __future__ import annotations
+
+import re
+from collections import Counter
+from collections.abc import Mapping
+from decimal import Decimal
+from typing import Any, Final
+
+from reference.errors import shorten
+from reference.manifests.document import Document, Field, ManifestError
+from reference.manifests.notices import Notices
+from reference.manifests.position import Path, Position
+from reference.schedulers.ray.request import IMPLICIT_PREFIX, NodeTypeConfig
+
+_HEADER: Final = re.compile(r"^=+ Autoscaler status: ", re.MULTILINE)
+_UNITS: Final = {"TiB": 2**40, "GiB": 2**30, "MiB": 2**20, "KiB": 2**10, "B": 1}
+_COUNT: Final = r"([0-9]{1,7})"
+_NUMBER: Final = r"[0-9]{1,19}(?:\.[0-9]+)?(?:e[-+][0-9]{2})?"
+_AMOUNT: Final = rf"(-?{_NUMBER}(?:[KMGT]iB|B)?)"
+_PAIR: Final = rf"'[^']+': {_NUMBER}"
+_BUNDLE: Final = rf"\{{(?:{_PAIR}(?:, {_PAIR})*)?\}}"
+_SHAPE: Final = rf"{_BUNDLE} \* [0-9]{{1,7}}"
+_USAGE: Final = rf"{_AMOUNT}/{_AMOUNT} (.+?)(?: \({_AMOUNT} used of {_AMOUNT} reserved in placement groups\))?"
+_FORMER: Final = {"Total Constraints:": "From request_resources:", "Total Demands:": "Pending Demands:"}
+_MOST: Final = 1_000_000
+
+
+def is_status(text: str) -> bool:
+    """Whether ``ray status`` has written the text."""
+    return _HEADER.search(text) is not None
+
+
+def read_status(text: str, file: str, types: Mapping[str, NodeTypeConfig], head: str, notices: Notices) -> Field:
+    """The request that ``text`` stands for; ``head`` is the head's node type. Raises ManifestError."""
+    return _Status(file, types, head, notices).read(text)
+
+
+class _Status(Document):
+    """Reads line by line, with a method for each section."""
+
+    def __init__(self, file: str, types: Mapping[str, NodeTypeConfig], head: str, notices: Notices) -> None:
+        self.file, self._types, self._head, self._notices = file, types, head, notices
+        self._parts: dict[str, list[dict[str, Any]]] = {"instances": [], "requests": [], "gangs": [], "constraints": []}
+        self._places: dict[Path, Position] = {}
+        self._counted: Counter[str] = Counter()
+        self._listed: Counter[str] = Counter()
+        self._number, self._line = 0, ""
+        self._node: dict[str, Any] | None = None  # from "Node:" to its "Activity:"
+
+    def position(self, path: Path, of_key: bool = False) -> Position | None:
+        return self._places.get(path[:2])
+
+    def read(self, text: str) -> Field:
+        sections = {
+            "Active:": self._count,
+            "Idle:": self._count,
+            "Pending:": self._pending,
+            "Recent failures:": self._failure,
+            "Total Usage:": None,
+            "From request_resources:": self._constraint,
+            "Pending Demands:": self._demand,
+        }
+        reader, seen = None, set()
+        for self._number, line in enumerate(text.splitlines(), 1):
+            self._line = line.strip()
+            if (title := _FORMER.get(self._line, self._line)) in sections:
+                if title in seen:
+                    raise self._error("one status: this section was there already")
+                reader = sections[title]
+                seen.add(title)
+            elif line.startswith("Node: "):
+                self._begin_node()
+                reader = self._of_node
+            elif reader and self._line and not re.fullmatch(r"\(no.*\)", self._line):
+                reader()
+        if missing := [title for title in sections if title not in seen]:
+            raise ManifestError(f"no section {missing[0]!r}", "all of `ray status -v` of autoscaler v2", self.file)
+        if self._listed != self._counted or self._node is not None:
+            found = f"the usage of {self._listed.total() - (self._node is not None)} of {self._counted.total()} nodes"
+            raise ManifestError(found, "every node: the whole text of `ray status -v`, with -v", self.file)
+        self._notices.add_general(
+            "ray status shows no labels or label selectors, and rounds memory: nodes get the labels of their type, "
+            "and demand selects none",
+            self.file,
+        )
+        return Field(self, (), self._parts)
+
+    def _error(self, expected: str) -> ManifestError:
+        return ManifestError(repr(shorten(self._line)), expected, self.file, self._number)
+
+    def _match(self, pattern: str, example: str) -> tuple[str, ...]:
+        if found := re.fullmatch(pattern, self._line):
+            return found.groups("0")
+        raise self._error(f'a line such as "{example}"')
+
+    def _warn(self, text: str) -> None:
+        self._places[()] = Position(self._number, 1)
+        self._notices.add(Field(self, (), None), text, text)
+
+    def _add(self, part: str, **entry: object) -> dict[str, Any]:
+        self._places[part, len(self._parts[part])] = Position(self._number, 1)
+        self._parts[part].append(entry)
+        return entry
+
+    def _type(self, name: str) -> str:
+        if name not in self._types:
+            raise self._error(f"a node type of the cluster ({', '.join(self._types)})")
+        return name
+
+    def _count(self) -> None:
+        count, kind = self._match(rf"{_COUNT} (.+)", "2 cpu")
+        self._counted[self._type(kind)] += int(count)
+
+    def _pending(self) -> None:
+        if found := re.fullmatch(r"(.+), ([0-9]{1,5}) launching", self._line):
+            self._warn("ray status counts launch requests, not their nodes: each is taken for one node")
+            for n in range(int(found[2])):
+                self._add("instances", id=f"{found[1]}-launching-{n}", type=self._type(found[1]), status="REQUESTED")
+        else:
+            name, kind = self._match(r"(\S+): ([^,]+),.*", "cpu, 1 launching")
+            self._add("instances", id=name, type=self._type(kind), status="ALLOCATED")
+
+    def _failure(self) -> None:
+        if ": LaunchFailed" in self._line:
+            self._warn("a failed launch is not held against its node type")
+
+    def _constraint(self) -> None:
+        bundle, count = self._match(
+            rf"({_BUNDLE}): {_COUNT} from request_resources\(\)", "{'CPU': 2.0}: 3 from request_resources()"
+        )
+        self._add("constraints", resources=self._bundle(bundle), count=int(count))
+
+    def _demand(self) -> None:
+        if self._line.endswith("pending placement groups"):
+            self._groups()
+            return
+        bundle, count, grouped = self._match(
+            rf"({_BUNDLE}): {_COUNT}\+ pending tasks/actors(?: \({_COUNT}\+ using placement groups\))?",
+            "{'CPU': 8.0}: 7+ pending tasks/actors",
+        )
+        if int(grouped):
+            self._warn("tasks that wait inside placement groups are left out: no node is launched for them")
+        if left := int(count) - int(grouped):
+            self._add("requests", resources=self._bundle(bundle), count=left)
+
+    def _groups(self) -> None:
+        shapes, strategy, count = self._match(
+            rf"({_SHAPE}(?:, {_SHAPE})*) \((\w+)\): {_COUNT}\+ pending placement groups",
+            "{'GPU': 1.0} * 2 (STRICT_SPREAD): 1+ pending placement groups",
+        )
+        counted = [(self._bundle(each), int(n)) for each, n in re.findall(rf"({_BUNDLE}) \* {_COUNT}", shapes)]
+        if not 0 < int(count) * sum(n for _, n in counted) <= _MOST:
+            raise self._error(f"1 to {_MOST:,} bundles")
+        if int(count) > 1:
+            self._warn("ray status shows the bundles of one placement group for each strategy: all are taken as equal")
+        for _ in range(int(count)):
+            bundles = [each for each, n in counted for _ in range(n)]
+            self._add("gangs", id=f"pg{len(self._parts['gangs'])}", strategy=strategy, bundles=bundles)
+
+    def _bundle(self, text: str) -> dict[str, Decimal]:
+        bundle = {name: Decimal(amount) for name, amount in re.findall(rf"'([^']+)': ({_NUMBER})", text)}
+        if any("node:" in name and not name.startswith(IMPLICIT_PREFIX) for name in bundle):
+            self._warn("ray status hides the node:* resources of nodes, so demand for one is called infeasible")
+        return bundle
+
+    def _begin_node(self) -> None:
+        name, kind = self._match(r"Node: (\S*) \((.+)\)", "Node: i-0a1 (cpu)")
+        self._listed[self._type(kind)] += 1
+        is_head = kind == self._head and self._listed[kind] == 1
+        if kind == self._head and not is_head:
+            self._warn("several nodes have the head's type: the first is taken for the head")
+        name, labels = name or f"node-{self._listed.total()}", dict(self._types[kind].labels)
+        self._node = self._add("instances", id=name, type=kind, head=is_head, labels=labels, total={}, available={})
+
+    def _of_node(self) -> None:
+        if self._node is None or self._line == "Activity:":
+            self._node = None
+        elif self._line.startswith("Idle:"):
+            self._node["idle_ms"] = int(self._match(r"Idle: ([0-9]{1,19}) ms", "Idle: 500 ms")[0])
+        elif not self._line.startswith(("Id:", "Usage:")):
+            used, total, name, inside, reserved = self._match(_USAGE, "2.0/8.0 CPU")
+            # what a placement group has reserved and does not use is shown as unused, but nobody else can have it
+            taken = _amount(used) - _amount(inside) + _amount(reserved)
+            self._node["total"][name] = _amount(total)
+            self._node["available"][name] = max(_amount(total) - max(taken, Decimal(0)), Decimal(0))
+
+
+def _amount(text: str) -> Decimal:
+    """Whole bytes, or ten-thousandths as Ray's core counts: finer digits come from the formatter's subtraction."""
+    for suffix, unit in _UNITS.items():
+        if text.endswith(suffix):
+            return Decimal(round(Decimal(text.removesuffix(suffix)) * unit))
+    return Decimal(round(Decimal(text) * 10_000)) / 10_000
