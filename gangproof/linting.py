@@ -42,6 +42,7 @@ class Rule(enum.Enum):
     STARVE = "leaves-starve-each-other"
     DIFFER = "pods-differ"
     DOMAIN = "domain-too-small"
+    NODE = "pod-too-large"
     MINIMUM = "minimum-over-maximum"
 
 
@@ -51,6 +52,7 @@ SOURCES: Mapping[Rule, str] = {
     Rule.STARVE: "YuniKorn's gang scheduling design, quota on a parent: may live lock (Y11)",
     Rule.DIFFER: "Volcano's task-spec and predicate cache: one key for pods of one role (T4, T5)",
     Rule.DOMAIN: "Kubernetes' PodGroup scheduling: a placement is one domain (K11), minCount in it",
+    Rule.NODE: "Kubernetes' NodeResourcesFit: all requests of a pod have to fit one node",
     Rule.MINIMUM: "Ray's autoscaler: a worker group's minimum, and the maximum of all (R1)",
 }
 
@@ -186,7 +188,24 @@ class _Linter:
                     why = f"gang {app.name!r} asks for {told}, and {queue.name} has at most {show(resource, most)}"
                     yield Finding(Rule.QUOTA, places, why)
         if self._cluster.nodes:
-            yield from (Finding(Rule.DOMAIN, (here,), why) for why in self._domains(app))
+            large = {group.name: self._too_large(app, group) for group in app.task_groups}
+            if _cheapest(app, {name: len(why) for name, why in large.items()}):
+                yield from (Finding(Rule.NODE, (here,), why) for each in large.values() for why in each)
+            else:
+                yield from (Finding(Rule.DOMAIN, (here,), why) for why in self._domains(app))
+
+    def _too_large(self, app: Application, group: TaskGroup) -> list[str]:
+        """Why no node holds one pod of ``group``, even empty, nor any that could be launched."""
+        sizes = [*(node.capacity for node in self._cluster.nodes), *(t.capacity for t in self._cluster.node_types)]
+        ask = {r: n for r, n in group.pod_resource.items() if r != PODS and n > 0}
+        if not group.min_member or any(all(n <= size.amount(r) for r, n in ask.items()) for size in sizes):
+            return []
+        who = f"a pod of {app.name!r} (group {group.name!r}) asks for"
+        for r, n in ask.items():
+            if n > (most := max(size.amount(r) for size in sizes)):
+                return [f"{who} {show(r, n)} of {r}, and no node has more than {show(r, most)}"]
+        told = ", ".join(f"{show(r, n)} of {r}" for r, n in ask.items())
+        return [f"{who} {told}, and no node has all of that"]
 
     def _domains(self, app: Application) -> list[str]:
         """Groups that no domain holds, unless the gang can do without them; else the gang as a whole."""

@@ -57,6 +57,11 @@ def roles(*members: int, needed: int = 0, **more: Any) -> Json:
     return cluster(gang("x", "root.p.a", 0, task_groups=groups, **more))
 
 
+def one_pod(**request: int) -> Json:
+    nodes = [*POOL, {"name": "m", "capacity": {"vcore": 1000, "memory": 8}}]
+    return cluster(gang("x", "root.p.a", 1, group={"min_resource": request})) | {"nodes": nodes}
+
+
 CASES: list[tuple[str, Json, Json]] = [
     (
         "gang-on-fair-queue",
@@ -74,6 +79,8 @@ CASES: list[tuple[str, Json, Json]] = [
         cluster(gang("x", "root.p.a", 5, group=NEAR)),
         cluster(gang("x", "root.p.a", 4, group=NEAR)),
     ),
+    ("pod-too-large", one_pod(vcore=2001), one_pod(vcore=2000)),
+    ("pod-too-large", one_pod(vcore=2000, memory=8), one_pod(vcore=1000, memory=8)),
     ("ask-over-quota", roles(5, 5, needed=2), roles(9, 5, needed=1)),
     (
         "ask-over-quota",
@@ -104,7 +111,7 @@ def test_a_rule_finds_and_passes(
 def test_no_gang_that_is_admitted_is_called_too_large(question: Cluster) -> None:
     for policy in ("kubernetes", "volcano"):
         asked, _ = reduce_to(question, KNOWS[policy], policy)
-        said = [f.why for f in _Linter(asked, {}, "").findings() if f.rule in (Rule.QUOTA, Rule.DOMAIN)]
+        said = [f.why for f in _Linter(asked, {}, "").findings() if f.rule in (Rule.QUOTA, Rule.DOMAIN, Rule.NODE)]
         assert [why for name in schedule(asked, policy).placement.admitted for why in said if repr(name) in why] == []
 
 
