@@ -215,8 +215,8 @@ class Session:
                 return all(votes)
         return False
 
-    def job_enqueueable(self, job: Job) -> bool:
-        return all(p.job_enqueueable(job) for p in self.at(Point.JOB_ENQUEUED))
+    def enqueue_refusal(self, job: Job) -> str:
+        return next(filter(None, (p.enqueue_refusal(job) for p in self.at(Point.JOB_ENQUEUED))), "")
 
     def overused(self, queue: str) -> bool:
         return any(p.overused(self.queues[queue]) for p in self.at(Point.OVERUSED))
@@ -329,7 +329,7 @@ _METHODS = {
     Point.JOB_READY: Plugin.job_ready,
     Point.JOB_PIPELINED: Plugin.job_pipelined,
     Point.JOB_STARVING: Plugin.job_starving,
-    Point.JOB_ENQUEUED: Plugin.job_enqueueable,
+    Point.JOB_ENQUEUED: Plugin.enqueue_refusal,
     Point.TASK_ORDER: Plugin.task_order,
     Point.QUEUE_ORDER: Plugin.queue_order,
     Point.NAMESPACE_ORDER: Plugin.namespace_order,

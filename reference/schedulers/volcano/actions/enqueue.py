@@ -35,8 +35,8 @@ def _try(session: Session, job: Job, started: Counter[str]) -> None:
         if most is not None and started[name] >= most:
             job.reason = f"queue {name} has all the {most} jobs that it may have"
             return
-    if job.spec.min_resources is not None and not session.job_enqueueable(job):
-        job.reason = f"queue {job.queue}, or one above it, cannot take in what the gang needs"
+    if job.spec.min_resources is not None and (refusal := session.enqueue_refusal(job)):
+        job.reason = refusal
         return
     for plugin in session.at(Point.JOB_ENQUEUED):
         plugin.job_enqueued(job)

@@ -111,11 +111,11 @@ class Capacity(Plugin):
                 return True
         return False
 
-    def job_enqueueable(self, job: Job) -> bool:
+    def enqueue_refusal(self, job: Job) -> str:
         queue = self.session.queues[job.queue]
         if not queue.is_open or queue.name in self._parents:
-            return False
-        return all(self.attrs[name].takes_in(job) for name in self.paths[queue.name])
+            return f"queue {queue.name} is {'not a leaf' if queue.is_open else 'closed'}"
+        return next(filter(None, (self.attrs[name].refusal(name, job) for name in self.paths[queue.name])), "")
 
     def job_enqueued(self, job: Job) -> None:
         for name in self.paths[job.queue]:

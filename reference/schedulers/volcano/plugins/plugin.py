@@ -68,9 +68,9 @@ class Plugin:
 
     # --- queues ---
 
-    def job_enqueueable(self, job: Job) -> bool:
-        """Whether its PodGroup may become Inqueue."""
-        return True
+    def enqueue_refusal(self, job: Job) -> str:
+        """Why its PodGroup may not become Inqueue; "" where it may (upstream's JobEnqueueable)."""
+        return ""
 
     def job_enqueued(self, job: Job) -> None:
         """It did."""

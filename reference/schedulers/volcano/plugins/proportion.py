@@ -8,6 +8,7 @@ from fractions import Fraction
 from typing import TYPE_CHECKING
 
 from reference.cluster import PODS, Resources
+from reference.schedulers.amounts import show
 from reference.schedulers.volcano.amounts import Amounts, change, dimensions, dominant_share, within
 from reference.schedulers.volcano.api import Job, PodGroupPhase, Queue, Task, TaskStatus
 from reference.schedulers.volcano.options import Edition
@@ -45,15 +46,16 @@ class QueueAttr:
         beyond = {n: max(a - (least.amount(n) if least else 0), 0) for n, a in job.allocated.items()}
         change(self.elastic, beyond)
 
-    def takes_in(self, job: Job) -> bool:
-        """Whether the minimum of one more job stays within the real capability."""
-        least = job.spec.min_resources
-        if least is None:
-            return True
-        wanted = {
-            n: least[n] + self.allocated.get(n, 0) + self.inqueue.get(n, 0) - self.elastic.get(n, 0) for n in least
-        }
-        return all(wanted[n] <= self.real_capability[n] for n in dimensions(least) if n in self.real_capability)
+    def refusal(self, queue: str, job: Job) -> str:
+        """How the minimum of one more job exceeds the real capability; "" where it stays within."""
+        least = job.spec.min_resources or Resources()
+        for n in dimensions(least):
+            taken = self.allocated.get(n, 0) + self.inqueue.get(n, 0) - self.elastic.get(n, 0)
+            if n in self.real_capability and least[n] + taken > self.real_capability[n]:
+                held = f", of which {show(n, taken)} is allocated or promised" if taken else ""
+                most = show(n, self.real_capability[n])
+                return f"the gang needs {n} {show(n, least[n])}; queue {queue} may have {most}{held}"
+        return ""
 
 
 def real_capability(above: dict[str, int], guarantees: Amounts, queue: Queue) -> dict[str, int]:
@@ -107,8 +109,10 @@ class Proportion(Plugin):
     def preemptive(self, queue: Queue, task: Task) -> bool:
         return self._has_room(queue, task)
 
-    def job_enqueueable(self, job: Job) -> bool:
-        return self.session.queues[job.queue].is_open and self.attrs[job.queue].takes_in(job)
+    def enqueue_refusal(self, job: Job) -> str:
+        if not self.session.queues[job.queue].is_open:
+            return f"queue {job.queue} is closed"
+        return self.attrs[job.queue].refusal(job.queue, job)
 
     def job_enqueued(self, job: Job) -> None:
         change(self.attrs[job.queue].inqueue, job.spec.min_resources or {})
