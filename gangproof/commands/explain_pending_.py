@@ -43,7 +43,7 @@ def command(
     if policy is not None:
         known_policy(policy, option="--after")
     cluster, warnings = read_cluster(paths, gang_seed, {"explain-pending": KNOWS})
-    waiting_gang(cluster, gang)
+    gang = waiting_gang(cluster, gang).name
     if policy is not None:
         # the scheduler is asked what it can answer; the gang itself stays as it is
         asked, reduced = reduce_to(cluster, known_to(policy)[policy], policy)

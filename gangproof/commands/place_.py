@@ -90,7 +90,8 @@ def command(
     if gangs:
         from solver_placement.explain import waiting_gang
 
-        cluster = replace(cluster, applications=tuple(waiting_gang(cluster, name) for name in dict.fromkeys(gangs)))
+        chosen = {app.name: app for app in (waiting_gang(cluster, name) for name in gangs)}
+        cluster = replace(cluster, applications=tuple(chosen.values()))
     options = {"time_limit": time_limit, "method": method, "seed": seed, "objectives": objectives, "launch": True}
     solution = _solve(cluster, {**options, "gap": gap, "steps": steps})
     refusals = validate(solution.cluster, solution.placement)

@@ -189,7 +189,9 @@ def life_cycles(machine: Machine) -> list[list[Query]]:
         for position in [0] if sort is None else _different(machine, sort):
             found.setdefault((sort, position), []).append(_cell(machine, variable, position))
     if not found:
-        raise QueryError(f"{machine.name} has no enum-valued variable to merge states by; name expressions")
+        raise QueryError(
+            f"{machine.name} has no enum-valued variable to merge states by; name expressions with --project"
+        )
     return list(found.values())
 
 

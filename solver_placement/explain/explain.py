@@ -100,11 +100,17 @@ def explain_pending(
 
 
 def waiting_gang(cluster: Cluster, gang: str) -> Application:
-    """The waiting gang of that name; InputError where there is none."""
+    """The waiting gang of that name, or the only one called so in some namespace; else InputError."""
     names = {app.name: app for app in cluster.applications}
     if gang in names:
         return names[gang]
-    if any(pod.application == gang for pod in cluster.running):
+    running = {pod.application for pod in cluster.running}
+    meant = [gang] if gang in running else sorted(name for name in {*names, *running} if name.endswith(f"/{gang}"))
+    if len(meant) > 1:
+        raise InputError(f"{gang!r} in several namespaces", f"one of {sample(meant)}", where="GANG")
+    if meant and meant[0] in names:
+        return names[meant[0]]
+    if meant:
         raise InputError(f"{gang!r}, which runs", "a gang that waits", where="GANG")
     raise InputError(repr(gang), f"a gang that waits: {sample(sorted(names))}", where="GANG")
 

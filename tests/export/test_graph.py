@@ -181,7 +181,7 @@ def test_what_is_too_large_is_refused_in_words() -> None:
         state_graph(counter(), max_states=5)
     with pytest.raises(GraphTooLarge, match=r"merged by x\[a\] the graph has more than 400 nodes"):
         merged_graphs(counter(), [read_queries(counter(), "x[a]")])
-    with pytest.raises(QueryError, match="no enum-valued variable"):
+    with pytest.raises(QueryError, match=r"no enum-valued variable.*--project"):
         life_cycles(counter())
     (graph,) = merged_graphs(counter(), [read_queries(counter(), "x[a] // 500")])
     assert [n.states for n in graph.nodes] == [500, 500]

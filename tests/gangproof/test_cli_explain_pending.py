@@ -62,3 +62,14 @@ def test_what_is_not_known_is_told(capsys: pytest.CaptureFixture[str], tmp_path:
     _, said, err = answer(capsys, "explain-pending", str(path), "churn-features")
     assert any("node types" in warning for warning in said["warnings"])
     assert "only nodes that are there are used" in err
+
+
+def test_a_namespace_may_be_left_out_where_that_is_clear(capsys: pytest.CaptureFixture[str], tmp_path: Path) -> None:
+    group = {"name": "g", "min_member": 1, "min_resource": {"vcore": 2}}
+    gangs = [{"name": name, "queue": "root.q", "task_groups": [group]} for name in ("ml/fat", "ml/x", "web/x")]
+    cluster = {"gangproof": "cluster/v1", "nodes": [{"name": "n", "capacity": {"vcore": 1}}], "applications": gangs}
+    path = tmp_path / "cluster.json"
+    path.write_text(json.dumps(cluster | {"queues": {"name": "root", "children": [{"name": "root.q"}]}}))
+    assert answer(capsys, "explain-pending", str(path), "fat", "--after", "yunikorn")[1]["gang"] == "ml/fat"
+    assert run(["explain-pending", str(path), "x"]) == 2
+    assert "several namespaces" in capsys.readouterr().err
