@@ -12,7 +12,6 @@ the time to that gap; with ``--to-the-end`` it goes on to the optimum or the tim
 from __future__ import annotations
 
 import argparse
-import importlib
 import json
 import os
 import resource
@@ -125,7 +124,8 @@ def main() -> int:
     if chosen.one:
         print(json.dumps(one(chosen.case[0], seeds[0], chosen.data, chosen.to_the_end, chosen.one)))
         return 0
-    importlib.import_module("solver_placement.methods.phase")  # compiles the kernels, once on a machine
+    # Compiles the kernels, once on a machine. Not in this process: children inherit its peak memory.
+    subprocess.run([sys.executable, "-c", "import solver_placement.methods.phase"], cwd=HERE.parent, check=True)
     rows: list[Json] = []
     failed = False
     for name in chosen.case or CASES:
