@@ -342,6 +342,11 @@ def holds_where_explored(machine: Machine, sizes: range, samples: int) -> int:
             known = explore(build(size), max_states=4_000)
         except OverflowError:
             continue
+        except SpecError as error:
+            # Too many states to explore, at the very start.
+            if "combinations of initial values" not in str(error):
+                raise
+            continue
         assert not set(held) & known.violated.keys()
         violated = [c.verdict for c in proof.claimed if c.verdict.outcome is Outcome.VIOLATED]
         assert all(v.trace is not None for v in violated)
