@@ -39,7 +39,7 @@ WORKERS  ?= 2
 PYTHON ?= $(shell for p in python3.11 python3 python; do \
 	$$p -c 'import sys; sys.exit(sys.version_info[:2] != (3, 11))' >/dev/null 2>&1 && { echo $$p; break; }; done)
 
-.PHONY: help venv review test test-slow test-peers test-page notebooks peer-ray features-ray mutants bench bench-explore bench-prove bench-specs \
+.PHONY: crosswise help venv review test test-slow test-peers test-page notebooks peer-ray features-ray mutants bench bench-explore bench-prove bench-specs \
 	bench-schedule bench-place small-scope lint docs format clean
 .PHONY: test-clusters test-reports drills
 .DELETE_ON_ERROR:
@@ -70,7 +70,7 @@ review: $(READY)
 	$(BIN)/gangproof review examples/spark-gangs -o report.html
 
 test: $(READY)
-	$(BIN)/python -m pytest -q -n $(WORKERS) -m "not slow" --cov --cov-report=term
+	$(BIN)/python -m pytest -q -n $(WORKERS) --dist worksteal -m "not slow" --cov --cov-report=term
 
 test-slow: $(READY)
 	GANGPROOF_PEERS=present HYPOTHESIS_PROFILE=thorough $(BIN)/python -m pytest -q -m slow --timeout=3600
@@ -88,7 +88,6 @@ test-peers: $(READY) $(TLC_JAR)
 crosswise: $(READY) $(TLC_JAR)
 	TLC_JAR=$(TLC_JAR) GANGPROOF_PEERS=required $(BIN)/python -m pytest -q -n $(WORKERS) --timeout=1800 \
 		tests/export/test_crosswise.py tests/export/test_peers.py
-.PHONY: crosswise
 
 test-page: $(READY)
 	GANGPROOF_BROWSER=required $(BIN)/python -m pytest -q tests/review/test_page_in_browser.py
