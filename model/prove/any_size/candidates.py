@@ -8,6 +8,7 @@ for this module to say.
 from __future__ import annotations
 
 import enum
+import functools
 import itertools
 from collections.abc import Iterable, Iterator, Sequence
 from typing import Final
@@ -20,11 +21,13 @@ from model.language.types import BOOL, INT, EnumType
 from model.language.walking import children, free_symbols, walk
 from model.prove.any_size.invariant import Candidate
 from model.prove.any_size.linear import linear
+from model.prove.any_size.sums import Sums
 from model.prove.any_size.terms import (
     TRUE,
     all_of,
     both,
     either,
+    elements,
     key_of,
     minus,
     name_of,
@@ -37,6 +40,7 @@ from model.prove.any_size.terms import (
 
 _MOST_ATOMS = 12
 _MOST_SYMBOLS = 3
+_MOST_SURPLUS = 8
 
 Samples = Sequence[tuple[Machine, Column]]
 """States of some machines: raw values, shape (states, cells)."""
@@ -137,6 +141,32 @@ def candidates(vocabulary: Vocabulary, samples: Samples) -> list[Candidate]:
     for body, symbols in _alone(vocabulary, samples):
         found.setdefault(name_of(body).text, Candidate(symbols, body, None, variables_in(body)))
     return list(found.values())
+
+
+def ordered_sums(vocabulary: Vocabulary, samples: Samples, sums: Sums) -> Iterator[Candidate]:
+    """For two sums of which one is the smaller element by element: that it is, and what their difference counts.
+
+    "No more run than are admitted" is not inductive, since nothing says that a job that is admitted and does not run
+    makes the two differ. "Admitted minus running is the number of such jobs" is, and needs no further law of sums.
+    """
+    for scope, atoms in vocabulary.atoms.items():
+        counters = [a for a in atoms.values() if isinstance(a, Quantified)][:_MOST_ATOMS]
+        for small, large in itertools.permutations(counters, 2):
+            if [s.domain for s in small.symbols] != [s.domain for s in large.symbols]:
+                continue
+            bound = elements(large.symbols)
+            less = replaced(small.body, {s.uid: b for s, b in zip(small.symbols, bound, strict=True)})
+            surplus = minus(large.body, less)
+            seen = values_in(surplus, (*scope, *bound), samples)
+            if seen.min() < 0 or not 0 < seen.max() <= _MOST_SURPLUS:
+                continue
+            most = int(seen.max())
+            each = both(op_of("<=", BOOL, less, large.body), op_of("<=", BOOL, surplus, Const(most)))
+            yield Candidate((*scope, *bound), each, None, variables_in(each))
+            counts = (Quantified("count", bound, op_of(">", BOOL, surplus, Const(k))) for k in range(most))
+            parts: list[Expr] = [small, *counts]
+            whole = sums.normal(same(large, functools.reduce(plus, parts)))
+            yield Candidate(scope, whole, None, variables_in(whole))
 
 
 class _InScope:
@@ -269,4 +299,4 @@ def values_in(expr: Expr, scope: Scope, samples: Samples) -> Column:
     return np.concatenate(parts)
 
 
-__all__ = ["Samples", "Scope", "Vocabulary", "candidates", "values_in", "variables_in"]
+__all__ = ["Samples", "Scope", "Vocabulary", "candidates", "ordered_sums", "values_in", "variables_in"]

@@ -12,7 +12,7 @@ from model.language import Expr, Machine, PropertyKind, Quantified, SpecError
 from model.language.errors import standing_at
 from model.language.properties import BUILT_IN, Property
 from model.proof import AnySize, Blocked, Claimed, Lemma, Method, Proof
-from model.prove.any_size.candidates import Vocabulary, candidates, variables_in
+from model.prove.any_size.candidates import Samples, Vocabulary, candidates, ordered_sums, variables_in
 from model.prove.any_size.effects import Goal, Step, parts_of, range_goals, start_of, staying, step_of, write_goals
 from model.prove.any_size.family import Build, Family, built, family_of, resized
 from model.prove.any_size.invariant import Assumed, Candidate, Keeping, elements_for, houdini
@@ -218,7 +218,13 @@ class _Prover:
         deadlock = _DEADLOCK in self._wanted and _DEADLOCK not in self._answers
         if deadlock or self._open(support, usable):
             vocabulary = Vocabulary(self._words_of(read, usable))
-            support = self._kept(read, [*usable, *self._lemmas(vocabulary)])
+            self._tell("looking for lemmas")
+            samples = self._in_its_words()
+            tried = [*usable, *candidates(vocabulary, samples)]
+            support = self._kept(read, tried)
+            # These bring new counters, which slow down every question: only where the others do not suffice.
+            if self._open(support, usable) and (ordered := list(ordered_sums(vocabulary, samples, read.sums))):
+                support = self._kept(read, [*tried, *ordered])
             self._tell("looking for the lemmas that are needed")
             proved = [name for name in self._provable if support.of(name, usable) is not None]
             others = [name for name in proved if not any(c.claim == name for c in usable)]
@@ -256,17 +262,14 @@ class _Prover:
         exprs = [c.body for c in usable]
         return [*exprs, *(g for step in read.steps for g in step.guards)]
 
-    def _lemmas(self, vocabulary: Vocabulary) -> list[Candidate]:
-        family = self._family
-        assert family is not None
-        self._tell("looking for lemmas")
+    def _in_its_words(self) -> Samples:
+        """The samples, as states of the machine that was read."""
         if self._machine.tables:
-            return candidates(vocabulary, self._samples[:1])
-        alike = [
+            return self._samples[:1]
+        return [
             (resized(self._machine, {s.__name__: d.size for s, d in other.sorts.items()}), states)
             for other, states in self._samples
         ]
-        return candidates(vocabulary, alike)
 
     def _kept(self, read: _Read, tried: Sequence[Candidate]) -> Support:
         """Of ``tried`` what is inductive."""
