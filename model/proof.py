@@ -3,16 +3,22 @@
 from __future__ import annotations
 
 import enum
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any
 
+from model.language.properties import NO_FAULT
 from model.lowering.ground import Node
 from model.trace import NamedState
 from model.verdict import Outcome, PropertyVerdict, property_named, trace_json
 
 if TYPE_CHECKING:
     from model.prove.strengthen.schema import Schema
+
+
+def assumptions(proved: Collection[str]) -> tuple[str, ...]:
+    """The built-in properties that a proof of ``proved`` takes for granted: a run ends at a faulty step."""
+    return tuple(name for name in NO_FAULT if name not in proved)
 
 
 class Method(enum.Enum):
@@ -145,6 +151,11 @@ class Proof:
         return next((o for o in (Outcome.VIOLATED, Outcome.UNKNOWN, Outcome.VACUOUS) if o in found), Outcome.HOLDS)
 
     @property
+    def assumes(self) -> tuple[str, ...]:
+        """See `assumptions`; empty unless only some properties were asked about."""
+        return assumptions([each.name for each in self.properties])
+
+    @property
     def first_violation(self) -> PropertyVerdict | None:
         """The violated property with the shortest trace."""
         violated = [v for v in self.properties if v.outcome is Outcome.VIOLATED and v.trace is not None]
@@ -163,6 +174,7 @@ class Proof:
             "verdict": self.outcome.value,
             "properties": [each.to_json() for each in self.claimed],
             "left_out": list(self.left_out),
+            "assumes": list(self.assumes),
             "length": self.length,
             "seconds": round(self.seconds, 3),
             "any_size": None if self.any_size is None else self.any_size.to_json(),
@@ -170,4 +182,4 @@ class Proof:
         }
 
 
-__all__ = ["AnySize", "Blocked", "Claimed", "Lemma", "Method", "Proof"]
+__all__ = ["AnySize", "Blocked", "Claimed", "Lemma", "Method", "Proof", "assumptions"]

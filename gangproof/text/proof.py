@@ -7,8 +7,7 @@ from collections.abc import Collection, Iterator
 from gangproof.output import paragraph, table
 from gangproof.text.verdict import also_violated, trace_text
 from model.language import Machine, PropertyKind
-from model.language.properties import NO_FAULT
-from model.proof import Claimed, Proof
+from model.proof import Claimed, Proof, assumptions
 from model.trace import in_steps
 from model.verdict import Outcome, typed
 
@@ -38,7 +37,7 @@ def proof_text(machine: Machine, proof: Proof) -> str:
 
 def assumed(claims: Collection[str]) -> list[str]:
     """A warning, where proved ``claims`` leave open whether runs are cut short by a faulty step."""
-    missing = " and ".join(name for name in NO_FAULT if name not in claims)
+    missing = " and ".join(assumptions(claims))
     return [f"this assumes {missing}, not proved here: a run ends at a faulty step"] if missing else []
 
 

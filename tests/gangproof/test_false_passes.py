@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import os
 import py_compile
 from pathlib import Path
@@ -74,6 +75,10 @@ def test_a_proof_of_one_property_says_what_it_assumes(capsys: pytest.CaptureFixt
     ):
         assert run(line.split()) == 0
         assert "assumes values_in_range" in capsys.readouterr().err
+        assert run([*line.split(), "--json"]) == 0
+        assert json.loads(capsys.readouterr().out)["assumes"] == ["values_in_range", "one_write_per_cell"]
+    assert run(["prove", "good/toy.py", "--json"]) == 0
+    assert json.loads(capsys.readouterr().out)["assumes"] == []
 
 
 def test_a_stateful_test_that_can_take_no_step() -> None:

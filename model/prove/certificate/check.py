@@ -19,6 +19,7 @@ from typing import Any, Final
 
 from model.language import Machine
 from model.lowering.lower import Program, lower
+from model.proof import assumptions
 from model.prove.certificate import run_cvc5
 from model.prove.certificate.read import Certified
 from model.prove.certificate.syntax import one_line
@@ -64,6 +65,7 @@ class Checked:
             "verdict": self.answer.value,
             "problem": self.problem,
             "claims": list(self.certified.claims),
+            "assumes": list(assumptions(self.certified.claims)),
             "k": self.certified.k,
             "lemmas": self.lemmas,
             "checks": self.checks,
