@@ -33,7 +33,6 @@ from reference.cluster import (
     TaskGroup,
     TopologyConstraint,
 )
-from reference.validate import validate
 from solver_placement import solve
 from solver_placement.classes.launches import HOSTNAME
 
@@ -143,7 +142,7 @@ def main() -> int:
         print(f"{name}: {answer.seconds:.1f} s, {time.process_time() - began:.1f} CPU s")
         for phase in answer.phases:
             print(f"  {phase.name}: {phase.value:,}, bound {phase.bound:,}", flush=True)
-        for violation in validate(answer.cluster, answer.placement):
+        for violation in answer.refusals:
             refused = True
             print(f"  REFUSED: {violation}")
     return int(refused)

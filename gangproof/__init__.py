@@ -102,7 +102,7 @@ def place(cluster: Cluster, time_limit: float = 60.0) -> Solution:
     """The optimal placement: see `solver_placement.solve`."""
     from solver_placement import solve
 
-    return solve(cluster, time_limit=time_limit)
+    return solve(cluster, time_limit=time_limit).accepted()
 
 
 __all__ = ["check", "load", "machine", "place", "prove", "schedule", "simulate", "sweep"]

@@ -8,6 +8,8 @@ from dataclasses import dataclass
 from fractions import Fraction
 
 from reference.cluster import Cluster, Placement
+from reference.validate import Violation
+from solver_placement.classes.problem import Unsound
 
 
 class Status(enum.Enum):
@@ -54,7 +56,8 @@ class Solution:
     Where other objectives come before, both are of placements that are as good in those.
 
     ``phases`` are the objectives in their order. ``launched`` counts the nodes to launch by type; ``cluster`` is the
-    question with those nodes in it, which is what the placement is for.
+    question with those nodes in it, which is what the placement is for. ``refusals`` are the rules that
+    `reference.validate` finds it to break: none, unless the solver has a fault.
     """
 
     placement: Placement
@@ -67,6 +70,13 @@ class Solution:
     phases: tuple[Phase, ...]
     cluster: Cluster
     launched: Mapping[str, int]
+    refusals: tuple[Violation, ...]
+
+    def accepted(self) -> Solution:
+        """Itself, for a caller that does not show ``refusals``; Unsound if there is one."""
+        if self.refusals:
+            raise Unsound(f"the judge refuses the solver's placement: {self.refusals[0]}")
+        return self
 
     @property
     def gap(self) -> Fraction:

@@ -18,6 +18,7 @@ from types import MappingProxyType
 from reference.cluster import Cluster, Placement
 from reference.cluster.features import Feature, features, reduce_to, refuse
 from reference.errors import InputError
+from reference.validate import validate
 from solver_placement.answer import Objective, Phase, Solution, Status, left_out
 from solver_placement.classes.contradictions import contradictions
 from solver_placement.classes.launches import Offer, offer
@@ -154,6 +155,7 @@ def solve(
 
     A phase ends once its value is within ``gap`` (a fraction) of its bound, or its search has taken ``steps`` steps.
     The same input and seed give the same answer unless the clock or ``watch`` ends a phase, or a part of one.
+    Every answer is judged by `reference.validate`: see `Solution.refusals`.
 
     Raises ValueError for an unknown method, ProblemTooLarge where a method
     or an objective cannot be used here, and InputError for an unknown objective, or
@@ -195,6 +197,7 @@ def solve(
         phases=phases,
         cluster=answered,
         launched=launched,
+        refusals=tuple(validate(answered, placement)),
     )
 
 

@@ -76,7 +76,6 @@ def command(
     placement, 2 bad input.
     """
     from gangproof.text.placement import refusals_text
-    from reference.validate import validate
     from solver_placement import METHODS, OBJECTIVES, Status
 
     if method not in METHODS:
@@ -94,7 +93,7 @@ def command(
         cluster = replace(cluster, applications=tuple(chosen.values()))
     options = {"time_limit": time_limit, "method": method, "seed": seed, "objectives": objectives, "launch": True}
     solution = _solve(cluster, {**options, "gap": gap, "steps": steps})
-    refusals = validate(solution.cluster, solution.placement)
+    refusals = list(solution.refusals)
     if as_json:
         print_json(_json(solution, refusals, warnings))
     else:

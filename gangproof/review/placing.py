@@ -93,7 +93,7 @@ def _launches(request: SchedulingRequest, seconds: float) -> Placed:
             "the maximum of the whole cluster: the solver does not know it. The bound ignores it, and the best "
             "placement shown uses no more nodes of any type than Ray does"
         )
-    refusals += [f"optimal: {v}" for v in validate(best.cluster, best.placement)]
+    refusals += [f"optimal: {v}" for v in best.refusals]
     cautions = [f"Ray terminates {n.instance or n.node_type}: {n.cause.value}" for n in reply.to_terminate if n.cause]
     if not reply.constraint_is_met:
         cautions.append("what request_resources asks for is infeasible")

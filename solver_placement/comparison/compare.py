@@ -109,7 +109,7 @@ def compare(
                 f"{each.name} has weight {each.objective.weight}, which the judge accepts, "
                 f"but the solver's bound is {solution.bound}"
             )
-    refused = tuple(str(violation) for violation in validate(cluster, solution.placement))
+    refused = tuple(str(violation) for violation in solution.refusals)
     witness, note = _witness(cluster, policies, results, solution, max(deadline - time.monotonic(), 0.0), seed)
     return Comparison(results, solution, refused, measure(cluster, solution.placement), witness, note)
 

@@ -85,7 +85,7 @@ class Search:
         weight = weight_of(cluster, placement)
         if weight == sum(app.weight for app in cluster.applications) or validate(cluster, placement):
             return False
-        best = solve(cluster, time_limit=min(PATIENCE, self.left()), fewest_nodes=False, seed=self.seed)
+        best = solve(cluster, time_limit=min(PATIENCE, self.left()), fewest_nodes=False, seed=self.seed).accepted()
         return best.weight_proven and weight < best.objective.weight
 
 
@@ -100,7 +100,7 @@ def find_witness(cluster: Cluster, search: Search, *, proven: bool, cost: float)
         return None
     smallest, minimal = _shrink(start, search)
     placement = search.policy(smallest)
-    solution = solve(smallest, time_limit=PATIENCE, seed=search.seed)
+    solution = solve(smallest, time_limit=PATIENCE, seed=search.seed).accepted()
     return Witness(search.name, smallest, placement, weight_of(smallest, placement), solution, minimal, search.tried)
 
 

@@ -9,6 +9,7 @@ import pytest
 from brute_force import best
 from hypothesis import HealthCheck, assume, given, settings
 
+import gangproof
 from reference.cluster import (
     Application,
     Assignment,
@@ -150,6 +151,18 @@ def test_no_witness_where_greedy_is_optimal() -> None:
     assert found.witness is None
     assert found.witness_note == "every policy reaches the optimum"
     assert found.policies[0].gap == 0
+
+
+def test_the_judge_sees_every_answer_of_the_solver(monkeypatch: pytest.MonkeyPatch) -> None:
+    def roomier(cluster: Cluster) -> Cluster:
+        return replace(cluster, nodes=tuple(replace(n, capacity=n.capacity * 9) for n in cluster.nodes))
+
+    assert gangproof.place(crowded()).refusals == ()
+    monkeypatch.setattr(sys.modules["solver_placement.solve"], "as_resources", roomier)
+    assert solve(crowded()).refusals
+    assert compare(crowded(), {}, time_limit=20).refused
+    with pytest.raises(Unsound, match="the judge refuses the solver's placement"):
+        gangproof.place(crowded())
 
 
 def test_a_good_placement_above_the_bound_is_a_fault_of_the_solver(monkeypatch: pytest.MonkeyPatch) -> None:
