@@ -12,6 +12,7 @@ from gangproof.ci.cases import Case, Place, Status, Suite
 
 if TYPE_CHECKING:
     from gangproof.linting import Linted
+    from gangproof.review.difference import Changes
     from gangproof.sweeps.run import Sweep
     from model.conform import Conformance
     from model.language import Machine
@@ -149,6 +150,36 @@ def of_lint(paths: Sequence[str], linted: Linted) -> Suite:
             if f.rule is rule
         ] or [passed]
     return Suite(" ".join(paths), tuple(cases))
+
+
+_NO_REGRESSION: Final = {
+    "gang": "No gang that was admitted becomes pending.",
+    "property": "No property becomes violated.",
+    "lint": "No lint rule has more findings than before.",
+}
+
+
+def of_changes(changed: Changes) -> Suite:
+    """A case for each regression, one that passes for each kind without any, and one for each side's answer."""
+    cases, subject = [], changed.after.subject
+    for kind, about in _NO_REGRESSION.items():
+        passed = Case(kind, f"{kind}-regression", about, Status.PASSED, "", ())
+        failed = []
+        for each in changed.regressions:
+            if each.kind == kind:
+                otherwise = (subject.gang_places.get(each.name, subject.files[0]),)
+                where = next((f.where for f in subject.findings if f.why == each.why), otherwise)
+                name, places = f"{kind} {each.name}", tuple(map(Place.parse, where))
+                message = f"{name}: {each.before} -> {each.after}" + (f": {each.why}" if each.why else "")
+                failed.append(replace(passed, name=name, status=Status.FAILED, message=message, places=places))
+        cases += failed or [passed]
+    about = "Every check and the optimum are decided, and the judge accepts both placements."
+    for side, review in (("before", changed.before), ("after", changed.after)):
+        refusals = review.placed.refusals
+        status = Status.FAILED if refusals else Status.PASSED if review.decided else Status.UNKNOWN
+        message = "; ".join(refusals) or ("decided" if review.decided else "a check or the optimum is undecided")
+        cases.append(Case(side, "review", about, status, f"{side}: {message}", (Place(review.subject.files[0]),)))
+    return Suite(f"{changed.before.subject.title} {subject.title}", tuple(cases))
 
 
 def of_scenarios(paths: Sequence[str], outcomes: Sequence[Outcome]) -> Suite:

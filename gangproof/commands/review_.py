@@ -7,6 +7,8 @@ from pathlib import Path
 
 import click
 
+from gangproof.ci.options import Reports, with_reports
+from gangproof.ci.suites import of_changes
 from gangproof.files import check_file, write_text
 from gangproof.inputs import cluster_input
 from gangproof.output import paragraph, print_json, warn
@@ -33,6 +35,7 @@ SYSTEMS = ("yunikorn", "volcano", "kueue", "kai", "coscheduling", "kubernetes", 
     help="Seconds a check.",
 )
 @click.option("--json", "as_json", is_flag=True, help="Answer in JSON.")
+@with_reports
 def command(
     paths: tuple[str, ...],
     gang_seed: int,
@@ -44,12 +47,13 @@ def command(
     time_limit: float,
     check_time_limit: float,
     as_json: bool,
+    reports: Reports,
 ) -> int:
     """Review the cluster of INPUT: check its system's design on instances made from it, place its gangs greedily and
     optimally, lint it, and write one HTML page.
 
     Two paths that are each a whole input are BEFORE and AFTER: the answer then says which gangs, properties and
-    findings change.
+    findings change. With --fail-on-regression, --junit and --sarif report each regression.
 
     Exit status: 0 the review was made, whatever it found; 3 it was made, but a check or the optimum is undecided within
     the time limits; 1 the independent judge refuses a placement, or --fail-on-regression finds one; 2 bad input.
@@ -61,6 +65,8 @@ def command(
     from reference.manifests import System
     from reference.manifests.files import SUFFIXES
 
+    if reports and not fail_on_regression:  # such a review passes whatever it finds, and so would its report
+        raise click.UsageError("--junit and --sarif report regressions: give BEFORE, AFTER and --fail-on-regression")
     if output is None and not as_json:
         output = Path("report.html")
     if output is not None:
@@ -88,6 +94,8 @@ def command(
     else:
         click.echo(changes_text(changed) if changed else review_text(reviews[0]))
         click.echo(paragraph(f"The page is in {output}; it lists what was abstracted."))
+    if changed:
+        reports.write(lambda: of_changes(changed))
     refusals = [each for review in reviews for each in review.placed.refusals]
     warn(refusals)
     if refusals or (fail_on_regression and changed and changed.regressions):

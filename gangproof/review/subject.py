@@ -3,14 +3,14 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Sequence
-from dataclasses import dataclass
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field
 from pathlib import Path
 
 from gangproof.linting import Finding, cluster_findings, ray_findings
 from reference.cluster import Cluster
 from reference.errors import InputError
-from reference.manifests import System, load
+from reference.manifests import PlaceOf, System, load
 from reference.manifests.files import find_files, read_text
 from reference.schedulers.ray import SchedulingRequest, load_files
 from reference.schedulers.ray.cluster_files import read_files
@@ -24,7 +24,7 @@ _OTHER_KEY = re.compile(r'"(apiVersion|kind|gangproof|applicationID|partitions)"
 @dataclass(frozen=True, slots=True)
 class Subject:
     """``question`` is a cluster or, for Ray, a question to its autoscaler. ``warnings`` are what reading dropped or
-    assumed, ``findings`` those of lint."""
+    assumed, ``findings`` those of lint. ``files`` were read; ``gang_places`` has ``file:line`` by gang, if known."""
 
     question: Cluster | SchedulingRequest
     title: str
@@ -33,6 +33,8 @@ class Subject:
     warnings: tuple[str, ...] = ()
     findings: tuple[Finding, ...] = ()
     kuberay: bool = False
+    files: tuple[str, ...] = ()
+    gang_places: Mapping[str, str] = field(default_factory=dict)
 
 
 def read(paths: Sequence[str], system: System | None = None, gang_seed: int = 1) -> Subject:
@@ -49,7 +51,11 @@ def read(paths: Sequence[str], system: System | None = None, gang_seed: int = 1)
     if not result.cluster.applications:
         raise InputError("no waiting application", "at least one gang that waits", paths[0])
     warnings = tuple(map(str, result.warnings))
-    return Subject(result.cluster, title, system, tuple(paths), warnings, cluster_findings(result, paths[0]))
+    findings = cluster_findings(result, paths[0])
+    places = {name: str(place) for (of, name), place in result.places.items() if of is PlaceOf.GANG}
+    return Subject(
+        result.cluster, title, system, tuple(paths), warnings, findings, files=result.sources, gang_places=places
+    )
 
 
 def read_one_or_two(paths: Sequence[str], system: System | None = None, gang_seed: int = 1) -> list[Subject]:
@@ -93,4 +99,5 @@ def _ray(paths: Sequence[str], title: str) -> Subject:
     nodes = read_files(paths).cluster
     findings = tuple(ray_findings(nodes)) if nodes else ()
     kuberay = nodes is not None and nodes.source.get("kind") is not None
-    return Subject(request, title, System.RAY, tuple(paths), tuple(map(str, warnings)), findings, kuberay)
+    files = tuple(str(path) for path, _ in find_files(paths))
+    return Subject(request, title, System.RAY, tuple(paths), tuple(map(str, warnings)), findings, kuberay, files)

@@ -106,6 +106,18 @@ def test_what_does_not_pass_is_at_its_line(line: str, status: int, rule: str, th
     assert there in text_at(next(r for r in told if r["ruleId"] == rule)["locations"][0])
 
 
+@pytest.mark.no_cover
+def test_the_regressions_of_a_change() -> None:
+    before, after = "examples/volcano-weights/before", "examples/volcano-weights/after"
+    assert run(["review", before, after, "--junit=out.xml"]) == 2
+    assert reported(f"review {after} {before} --fail-on-regression") == (0, [])
+    status, told = reported(f"review {before} {after} --fail-on-regression")
+    assert (status, [r["ruleId"] for r in told]) == (1, ["gang-regression", *["property-regression"] * 2])
+    assert told[0]["message"]["text"].startswith("gang ml/pretrain: admitted -> pending: queue root.training")
+    assert "kind: Job" in text_at(told[0]["locations"][0])
+    assert told[0]["locations"][0]["physicalLocation"]["region"] == {"startLine": 11}
+
+
 def test_a_run_without_an_answer_leaves_no_earlier_pass() -> None:
     assert reported("check toy.py") == (0, [])
     Path("toy.py").write_text("(")
