@@ -64,6 +64,7 @@ $(READY): pyproject.toml requirements.lock
 	@$(BIN)/python -m pip install $(PIP_OPTS) --requirement requirements.lock
 	@$(BIN)/python -m pip install $(PIP_OPTS) --no-deps --no-build-isolation --editable .
 	@$(BIN)/python -m pip check --disable-pip-version-check
+	@$(BIN)/python -c 'import solver_placement.methods.phase'  # compiles the solver's kernels, once
 	@touch $@
 
 review: $(READY)

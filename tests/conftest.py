@@ -10,6 +10,7 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
+import coverage
 import pytest
 from hypothesis import HealthCheck, settings
 
@@ -24,6 +25,13 @@ settings.register_profile("thorough", settings.get_profile("default"), derandomi
 # What is compiled is compiled here, whatever earlier runs have left; tests of the cache name a directory of their own.
 os.environ["GANGPROOF_CACHE"] = ""
 settings.load_profile(os.environ.get("HYPOTHESIS_PROFILE", "default"))
+
+
+def pytest_configure(config: pytest.Config) -> None:
+    """In a worker of xdist, pytest-cov 7.1 starts one tracer early and a second one later, and reports only the second.
+    ``no_cover`` pauses the second, which resumes the first: the test would be as slow, and count for nothing."""
+    if hasattr(config, "workerinput") and (early := coverage.Coverage.current()) and config.getoption("cov_source"):
+        early.stop()
 
 
 def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:

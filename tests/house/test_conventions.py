@@ -9,6 +9,7 @@ import stat
 from collections.abc import Callable, Iterator
 from pathlib import Path
 
+import coverage
 import pytest
 from sources import PACKAGES, ROOT, modules
 
@@ -199,6 +200,11 @@ def test_ci_runs_lint_and_tests() -> None:
     assert "set -euo pipefail" in lines
     assert [line for line in lines if line.startswith("make ")] == ["make lint", "make test"]
     assert script.stat().st_mode & stat.S_IXUSR
+
+
+@pytest.mark.no_cover
+def test_no_cover_stops_the_tracer() -> None:
+    assert coverage.Coverage.current() is None
 
 
 def test_every_target_brings_its_environment() -> None:
