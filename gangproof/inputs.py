@@ -50,14 +50,20 @@ def read_cluster(
 
 
 def read_for_policies(
-    paths: tuple[str, ...], gang_seed: int, policies: tuple[str, ...], others: Mapping[str, frozenset[Feature]]
+    paths: tuple[str, ...],
+    gang_seed: int,
+    policies: tuple[str, ...],
+    others: Mapping[str, frozenset[Feature]],
+    options: Mapping[str, object] | None = None,
 ) -> tuple[Cluster, list[str], tuple[str, ...]]:
     """As ``read_cluster`` for ``policies`` and the engines ``others``, and the policies to run.
 
     Without ``policies`` that is the scheduler whose objects the files have, or YuniKorn's where they name none.
+    ``options`` are those that the policy will be given: what it knows may depend on them.
     """
     from reference.manifests import load
     from reference.schedulers import kueue
+    from reference.schedulers.volcano import batch as volcano
 
     result = load(paths, gang_seed=gang_seed)
     notes = []
@@ -69,7 +75,10 @@ def read_for_policies(
         policies = ("kubernetes" if system == "ray" else STAND_INS.get(system, system),)
     if KUEUE in policies:
         notes += kueue.LEFT_OUT
-    return *_reduced(result, {**known_to(*policies), **others}, notes), policies
+    engines = {**known_to(*policies), **others}
+    if options and "volcano" in policies:
+        engines["volcano"] = volcano.knows(options)
+    return *_reduced(result, engines, notes), policies
 
 
 def _reduced(
@@ -95,4 +104,4 @@ def solver(*, launches: bool = False, objectives: Iterable[str] = ()) -> dict[st
     from solver_placement.solve import KNOWS, KNOWS_LAUNCHES, READS
 
     known = KNOWS_LAUNCHES if launches else KNOWS
-    return {"the solver": known | {READS[name] for name in objectives if name in READS}}
+    return {"the solver": known | {feature for name in objectives for feature in READS.get(name, ())}}

@@ -60,8 +60,12 @@ KNOWS = frozenset(
 KNOWS_LAUNCHES = KNOWS | {Feature.NODE_TYPES}
 """The same where nodes may be launched."""
 
-READS: Mapping[str, Feature] = MappingProxyType(
-    {"priority": Feature.PRIORITY, "fairness": Feature.SHARES, "topology": Feature.PREFERRED_TOPOLOGY}
+READS: Mapping[str, frozenset[Feature]] = MappingProxyType(
+    {
+        "priority": frozenset({Feature.PRIORITY}),
+        "fairness": frozenset({Feature.SHARES, Feature.NAMESPACE_WEIGHTS}),
+        "topology": frozenset({Feature.PREFERRED_TOPOLOGY}),
+    }
 )
 """What only steers, and the objective that reads it."""
 

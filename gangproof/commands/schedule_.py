@@ -26,7 +26,8 @@ RAY = "ray"
     "given",
     multiple=True,
     metavar="NAME=VALUE",
-    help="An option of the policy, such as scoring_strategy=MostAllocated. Repeat for more.",
+    help="An option of the policy, such as edition=seed, scoring_strategy=MostAllocated or "
+    "weights.NodeResourcesFit=5. Repeat for more.",
 )
 @click.option("--json", "as_json", is_flag=True, help="Answer in JSON.")
 def command(paths: tuple[str, ...], gang_seed: int, policy: str | None, given: tuple[str, ...], as_json: bool) -> int:
@@ -40,6 +41,7 @@ def command(paths: tuple[str, ...], gang_seed: int, policy: str | None, given: t
     """
     from gangproof.answers import placement_json, refusals_json
     from gangproof.names import known_policy
+    from gangproof.namespace_usage import usage, usage_json, usage_text
     from gangproof.text.placement import placement_text, refusals_text
     from reference.schedulers import POLICIES, kueue
     from reference.validate import validate
@@ -54,17 +56,19 @@ def command(paths: tuple[str, ...], gang_seed: int, policy: str | None, given: t
             raise click.BadParameter(f"--option {given[0]}: the policy ray has no options")
         decide(paths, as_json)
         return 0
-    cluster, warnings, (policy,) = read_for_policies(paths, gang_seed, (policy,) if policy else (), {})
+    cluster, warnings, (policy,) = read_for_policies(paths, gang_seed, (policy,) if policy else (), {}, options)
     if policy == KUEUE and options:
         raise click.BadParameter(f"--option {given[0]}: the policy kueue has no options")
     started = time.monotonic()
     placement = kueue.place(cluster) if policy == KUEUE else POLICIES[policy](cluster, **options).placement
     seconds = time.monotonic() - started
     refusals = validate(cluster, placement)
+    shares = usage(cluster, placement)
     if as_json:
         answer = {
             "policy": policy,
             **placement_json(placement),
+            "usage": usage_json(shares),
             "refusals": refusals_json(refusals),
             "seconds": round(seconds, 3),
             "warnings": warnings,
@@ -72,8 +76,12 @@ def command(paths: tuple[str, ...], gang_seed: int, policy: str | None, given: t
         print_json(answer)
     else:
         admitted = f"{len(placement.admitted)} of {len(cluster.applications)} gangs admitted"
-        head = f"{policy}: {admitted} on {placement.nodes_used()} nodes ({seconds:.2f} s)"
+        edition = f", edition {options['edition']}" if "edition" in options else ""
+        head = f"{policy}{edition}: {admitted} on {placement.nodes_used()} nodes ({seconds:.2f} s)"
         click.echo(paragraph(head) + "\n\n" + placement_text(cluster, placement))
+        is_shared = len({row.queue for row in shares}) < len(shares)
+        if policy == "volcano" and (is_shared or cluster.namespace_weights):
+            click.echo("\n" + usage_text(shares))
     if refusals:
         warn([refusals_text(refusals)])
         return 1

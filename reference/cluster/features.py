@@ -35,6 +35,7 @@ class Feature(enum.Enum):
     PREFERRED_TOPOLOGY = "preferred topology"
     PRIORITY = "priorities of gangs"
     SHARES = "weights, priorities and deserved amounts of queues"
+    NAMESPACE_WEIGHTS = "weights of namespaces"
 
 
 RULES = frozenset(
@@ -63,6 +64,8 @@ def features(cluster: Cluster) -> frozenset[Feature]:
             found.add(Feature.SHARES)
     if any(pod.neighbours.anti_affinity for pod in cluster.running):
         found.add(Feature.POD_AFFINITY)
+    if any(weight != 1 for _, weight in cluster.namespace_weights):
+        found.add(Feature.NAMESPACE_WEIGHTS)
     if cluster.node_types:
         found.add(Feature.NODE_TYPES)
     if any(node.devices for node in cluster.nodes):
@@ -138,6 +141,9 @@ _MADE = {
     Feature.PREFERRED_TOPOLOGY: "not looked at",
     Feature.PRIORITY: "not looked at",
     Feature.SHARES: "not looked at",
+    Feature.NAMESPACE_WEIGHTS: (
+        "not looked at (Volcano removed them in 2023; schedule --policy volcano --option edition=seed obeys them)"
+    ),
 }
 
 

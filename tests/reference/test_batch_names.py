@@ -28,7 +28,7 @@ def gang(name: str, group: str) -> Application:
         ([("a|b", "c"), ("a", "b|c")], []),
         ([("a", "b~1c"), ("a/b", "c"), ("a|b", "c")], []),
         ([("running", "p")], ["p|0", "p"]),
-        ([("pods that run in root.q", "g"), ("pods that run in root.q.", "g")], ["p"]),
+        ([("pods of default that run in root.q", "g"), ("pods of default that run in root.q.", "g")], ["p"]),
     ],
 )
 def test_names_that_look_alike(policy: str, gangs: list[tuple[str, str]], running: list[str]) -> None:

@@ -82,21 +82,25 @@ class Options:
 
     @classmethod
     def parse(cls, **given: object) -> Self:
-        """Options from keywords; enumerations may be given by value, weights by the names of plugins.
+        """Options from keywords; enumerations may be given by value, weights by the names of plugins: as a mapping
+        ``weights``, or one by one as ``weights.PLUGIN``.
 
         Raises InputError that names the option, what was found and what is expected.
         """
         known = [field.name for field in fields(cls)]
         kinds: dict[str, type[enum.Enum]] = {"edition": Edition, "scoring_strategy": ScoringStrategy}
         parsed: dict[str, object] = {}
+        weights = dict(DEFAULT_WEIGHTS)
         for name, value in given.items():
             where = f"option {name}"
+            option, dot, plugin = name.partition(".")
+            if option == "weights":
+                weights |= _weights({plugin: value} if dot else value, "option weights")
+                continue
             if name not in known:
                 raise InputError(f"option {name!r}", f"one of {', '.join(sorted(known))}", where="options")
             if name in kinds:
                 parsed[name] = _one_of(kinds[name], value, where)
-            elif name == "weights":
-                parsed[name] = _weights(value, where)
             elif name == "indexed":
                 if not isinstance(value, bool):
                     raise InputError(repr(value), "true or false", where=where)
@@ -107,6 +111,7 @@ class Options:
                 raise InputError(repr(value), "an integer of at least 0", where=where)
             else:
                 parsed[name] = value
+        parsed["weights"] = MappingProxyType(weights)
         return cls(**parsed)  # type: ignore[arg-type]  # each value was checked against its field above
 
 
@@ -121,14 +126,14 @@ def _one_of(kind: type[enum.Enum], value: object, where: str) -> enum.Enum:
 
 
 def _weights(value: object, where: str) -> Mapping[Plugin, int]:
-    """Plugins that are not named keep their weight; 0 disables one, as a weight that is not used."""
+    """The weights of the plugins that are named; 0 disables one."""
     if not isinstance(value, Mapping):
-        raise InputError(repr(value), "weights by plugin", where=where)
-    weights = dict(DEFAULT_WEIGHTS)
+        raise InputError(repr(value), "weights by plugin, such as weights.NodeResourcesFit=5", where=where)
+    weights: dict[Plugin, int] = {}
     for name, weight in value.items():
         plugin = _one_of(Plugin, name, where)
         if type(weight) is not int or not 0 <= weight <= 100:
             raise InputError(repr(weight), "a weight of 0 to 100", where=f"{where}.{name}")
         assert isinstance(plugin, Plugin)
         weights[plugin] = weight
-    return MappingProxyType(weights)
+    return weights

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Collection, Iterable, Iterator
+from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import replace
 from typing import Final
 
@@ -17,7 +17,7 @@ from reference.schedulers.neighbourhood import with_lasting_company
 from reference.schedulers.result import ScheduleResult
 from reference.schedulers.volcano.api import ROOT, Job, JobSpec, PodGroupPhase, Queue, TaskSpec, TaskStatus
 from reference.schedulers.volcano.gangs import job_of, network_of, why_inexpressible
-from reference.schedulers.volcano.options import Options
+from reference.schedulers.volcano.options import Edition, Options
 from reference.schedulers.volcano.scheduler import Record, Scheduler
 from reference.schedulers.volcano.statement import Step, StepKind
 
@@ -33,9 +33,14 @@ KNOWS: Final = frozenset(
         Feature.SPREAD,
     }
 )
-"""What of a cluster is read beyond plain gangs."""
+"""What of a cluster is read beyond plain gangs, in every edition."""
 
 _TOLD = frozenset({StepKind.COMMIT, StepKind.DISCARD, StepKind.ENQUEUE})
+
+
+def knows(options: Mapping[str, object]) -> frozenset[Feature]:
+    """``KNOWS``, and in the editions of 2019 the weights of namespaces. Raises InputError for a bad option."""
+    return KNOWS if Options.parse(options).edition is Edition.CURRENT else KNOWS | {Feature.NAMESPACE_WEIGHTS}
 
 
 def schedule(cluster: Cluster, **options: object) -> ScheduleResult:
@@ -43,8 +48,8 @@ def schedule(cluster: Cluster, **options: object) -> ScheduleResult:
 
     A gang is a job, a task group a role with its minMember (``gangs``); one of which Volcano cannot say what it needs
     is pending, and why. Queues are Volcano's: maximum is capability, guaranteed is guarantee, deserved or else
-    guaranteed is what a queue deserves. Weights count where the plugin ``proportion`` is taken: where queues have
-    some, and nothing that only ``capacity`` knows. Sessions are enqueue, allocate, backfill; nothing ends in between.
+    guaranteed is what a queue deserves. Weights count where the plugin ``proportion`` is taken (``plugin_for``);
+    those of namespaces in the editions of 2019. Sessions are enqueue, allocate, backfill; nothing ends in between.
     Raises InputError for a bad option, for queues that a plugin cannot express, and for too many pods
     (``reference.schedulers.limits``).
     """
@@ -54,7 +59,7 @@ def schedule(cluster: Cluster, **options: object) -> ScheduleResult:
 
 
 def _run(cluster: Cluster, chosen: Options) -> tuple[ScheduleResult, dict[str, str]]:
-    plugin = chosen.queues or plugin_for(cluster.queues)
+    plugin = plugin_for(cluster.queues, chosen)
     queues = queues_of(cluster.queues, plugin)
     log: list[Step] = []
     names = {queue.name for queue in queues}
@@ -62,22 +67,25 @@ def _run(cluster: Cluster, chosen: Options) -> tuple[ScheduleResult, dict[str, s
     def queue_of(name: str) -> str:
         return ROOT if name == cluster.queues.root.name and ROOT in names else name
 
-    gangs = {app.name for app in cluster.applications}
-    running = {
-        _free(f"pods that run in {name}", gangs): name
-        for name in sorted({queue_of(p.queue) for p in cluster.running} & names)
-    }
-    queues = [_with_more_jobs(queue, running.values(), cluster) for queue in queues]
+    running: dict[tuple[str, str], list[RunningPod]] = {}
+    for pod in cluster.running:
+        if queue_of(pod.queue) in names:
+            running.setdefault((queue_of(pod.queue), pod.namespace or "default"), []).append(pod)
+    queues = [_with_more_jobs(queue, (name for name, _ in running), cluster) for queue in queues]
     beside = [pod for pod in cluster.running if queue_of(pod.queue) not in names]
     network = network_of(cluster)
     scheduler = Scheduler(chosen.configuration(plugin), cluster.nodes, queues, network.hyper_nodes, beside)
-    for name, queue in running.items():
-        pods_there = [pod for pod in cluster.running if queue_of(pod.queue) == queue]
+    for namespace, weight in cluster.namespace_weights:
+        scheduler.set_quota(namespace, "weight", weight)
+    taken = {app.name for app in cluster.applications}
+    for (queue, namespace), pods_there in sorted(running.items()):
+        name = _free(f"pods of {namespace} that run in {queue}", taken)
+        taken.add(name)
         tasks = tuple(
             TaskSpec(_running_name(pod), pod.resources, preemptable=False, neighbours=pod.neighbours)
             for pod in pods_there
         )
-        spec = JobSpec(name, queue, 0, tasks, phase=PodGroupPhase.RUNNING)
+        spec = JobSpec(name, queue, 0, tasks, namespace, phase=PodGroupPhase.RUNNING)
         _taken(scheduler.add_job(spec, {_running_name(pod): pod.node for pod in pods_there}))
     refused: dict[str, str] = {}
     for app in sorted(cluster.applications, key=lambda app: (app.submitted, app.name)):
@@ -135,7 +143,7 @@ def _tree(queue: ClusterQueue, name: str, parent: str = ROOT) -> Iterator[Queue]
 
 
 def _with_more_jobs(queue: Queue, running: Iterable[str], cluster: Cluster) -> Queue:
-    """The pods that run in a queue are one job of this run; for maxapplications they are the applications they name."""
+    """Running pods are one job for each queue and namespace; maxapplications counts the applications they name."""
     if queue.max_jobs is None:
         return queue
     more = sum(name == queue.name or queue.name == ROOT or name.startswith(queue.name + ".") for name in running)
@@ -148,15 +156,17 @@ def queues_of(tree: QueueTree, plugin: str) -> list[Queue]:
     return list(_tree(tree.root, ROOT) if plugin == "capacity" else _leaves(tree))
 
 
-def plugin_for(tree: QueueTree) -> str:
-    """``proportion`` for queues that have weights and nothing that it does not know; else ``capacity``, which does not
-    look at weights."""
-    has_weights = any(queue.weight != 1 for queue in tree)
+def plugin_for(tree: QueueTree, chosen: Options) -> str:
+    """The plugin that was chosen. Else ``proportion``, if it knows all that the queues have, and they have weights or
+    the edition is of 2019, when there was no other; else ``capacity``, which does not look at weights."""
+    if chosen.queues:
+        return chosen.queues
+    by_weight = chosen.edition is not Edition.CURRENT or any(queue.weight != 1 for queue in tree)
     parents = [queue for queue in tree if not queue.is_leaf]
     only_capacity = any(queue.deserved or PODS in queue.maximum for queue in tree) or any(
         queue.maximum or queue.guaranteed or queue.max_applications is not None for queue in parents
     )
-    return "proportion" if has_weights and not only_capacity else "capacity"
+    return "proportion" if by_weight and not only_capacity else "capacity"
 
 
 def _leaves(tree: QueueTree) -> Iterator[Queue]:

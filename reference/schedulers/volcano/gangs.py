@@ -73,15 +73,20 @@ def why_inexpressible(app: Application, network: Network) -> str | None:
     return None
 
 
+def namespace_of(app: Application) -> str:
+    """The gang's namespace; without one, what its name has before a slash, or ``default``."""
+    namespace, slash, _ = app.name.partition("/")
+    return app.namespace or (namespace if slash else "default")
+
+
 def job_of(app: Application, queue: str, network: Network) -> JobSpec:
     """The job: minAvailable and minResources for what has to start, a role for each task group."""
-    namespace, slash, _ = app.name.partition("/")
     return JobSpec(
         app.name,
         queue,
         max(app.members, app.min_members or 0),
         tuple(_tasks(app)),
-        app.namespace or (namespace if slash else "default"),
+        namespace_of(app),
         {group.name: group.min_member for group in app.task_groups},
         priority=app.priority,
         min_resources=app.placeholder_ask,

@@ -27,9 +27,11 @@ class VolcanoScheduler:
     def __init__(self, cluster: Cluster, **options: object) -> None:
         chosen = Options.parse(options)
         tree = left_by_pods(cluster)
-        plugin = chosen.queues or plugin_for(tree)
+        plugin = plugin_for(tree, chosen)
         queues = queues_of(tree, plugin)
         self.scheduler = Scheduler(chosen.configuration(plugin), queues=queues)
+        for namespace, weight in cluster.namespace_weights:
+            self.scheduler.set_quota(namespace, "weight", weight)
         is_root_renamed = any(queue.name == ROOT for queue in queues)
         self._renamed = {tree.root.name: ROOT} if is_root_renamed else {}
         self._own = OwnNodes(cluster)
