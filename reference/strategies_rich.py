@@ -18,11 +18,13 @@ from hypothesis import strategies as st
 
 from reference.cluster import (
     ALONE,
+    NOBODY,
     PODS,
     VCORE,
     Application,
     Cluster,
     CompositeGroup,
+    Limit,
     Neighbours,
     Node,
     NodeType,
@@ -37,6 +39,7 @@ from reference.cluster import (
     TaskGroup,
     Topology,
     TopologyConstraint,
+    User,
 )
 from reference.cluster.features import Feature
 from reference.cluster.node import DEVICE
@@ -64,6 +67,16 @@ _SELECTORS = st.sampled_from(
     )
 )
 _KEYS = st.sampled_from((("rack",), ("zone",), LEVELS))
+_USERS = st.sampled_from((User("ann", ("ml", "ops")), User("bob", ("ops",)), User("eve"), NOBODY))
+_LIMITED = st.sampled_from(
+    (
+        (),
+        (Limit(users=("*",)),),
+        (Limit(users=("ann",)), Limit(users=("*",))),
+        (Limit(groups=("ops", "ml")),),
+        (Limit(users=("bob",), groups=("ml",)), Limit(groups=("*",))),
+    )
+)
 
 
 @st.composite
@@ -81,6 +94,8 @@ def rich_clusters(draw: st.DrawFn, features: frozenset[Feature], *, max_nodes: i
     if Feature.DEVICES in features and draw(_YES):
         made, nodes = _by_device(draw, made, nodes)
     running = made.running
+    if Feature.USER_LIMITS in features:
+        running = tuple(replace(pod, user=draw(_USERS)) for pod in running)
     if minds:
         running = tuple(replace(pod, neighbours=_neighbours(draw, features - {Feature.SPREAD})) for pod in running)
     return replace(
@@ -125,7 +140,15 @@ def _queue(draw: st.DrawFn, queue: Queue, features: frozenset[Feature]) -> Queue
         queue,
         reserved=Resources({VCORE: draw(_FEW)}) if Feature.RESERVED in features else queue.reserved,
         weight=1 + draw(_FEW) if Feature.SHARES in features else queue.weight,
+        limits=_limits(draw) if Feature.USER_LIMITS in features else queue.limits,
         children=tuple(_queue(draw, child, features) for child in queue.children),
+    )
+
+
+def _limits(draw: st.DrawFn) -> tuple[Limit, ...]:
+    return tuple(
+        replace(limit, resources=Resources({VCORE: draw(_UP_TO_NINE)}), applications=draw(_FEW))
+        for limit in draw(_LIMITED)
     )
 
 
@@ -152,6 +175,7 @@ def _application(draw: st.DrawFn, app: Application, features: frozenset[Feature]
         composites=composites,
         topology=_near(draw, features),
         priority=draw(_FEW) if Feature.PRIORITY in features else 0,
+        user=draw(_USERS) if Feature.USER_LIMITS in features else app.user,
     )
 
 

@@ -4,8 +4,8 @@ It shares no code with a scheduler or the solver. From ``reference.cluster`` it 
 walks the queues and matches labels, taints and affinity itself, so that a fault in a helper that scheduler and solver
 both use does not hide here too. The rules are those of the Kubernetes filters NodeResourcesFit, NodeUnschedulable,
 TaintToleration, NodeAffinity, InterPodAffinity and PodTopologySpread, and of YuniKorn's queues (maximum and
-maxapplications at every level); those of elastic and composite gangs, topology domains and reserved amounts are in the
-docstrings of ``reference.cluster``.
+maxapplications at every level); those of elastic and composite gangs, topology domains, reserved amounts and limits of
+users are in the docstrings of ``reference.cluster``.
 
 A limit that running pods alone already break is held against a placement only where the placement adds to it. What only
 steers (guaranteed and deserved amounts, weights, priorities, wishes) is no rule.
@@ -34,6 +34,7 @@ from reference.validate_gangs import apart, groups_below, no_pod, shares_fit, wh
 from reference.validate_matching import why_not
 from reference.validate_moves import as_placed
 from reference.validate_neighbours import Pods, neighbours_broken
+from reference.validate_users import limits_broken
 
 
 class Rule(enum.Enum):
@@ -52,6 +53,7 @@ class Rule(enum.Enum):
     QUEUE_MAXIMUM = "queue maximum"
     QUEUE_RESERVED = "queue reserved"
     MAX_APPLICATIONS = "queue maxapplications"
+    USER_LIMIT = "limit of a user or group"
     PENDING = "pending"
     MOVE = "move"
 
@@ -87,6 +89,7 @@ def validate(cluster: Cluster, placement: Placement) -> list[Violation]:
         *moved.neighbours(),
         *judge.queues(),
         *judge.reserved(),
+        *judge.users(),
         *judge.pending(),
     ]
 
@@ -274,6 +277,13 @@ class _Judge:
                         f"{name}: {used.get(name, 0)} used, {new[name]} with what queues below have reserved, "
                         f"maximum {limit}",
                     )
+
+    def users(self) -> Iterator[Violation]:
+        """No user and no group has more in a queue than its limit there."""
+        pods = ((a, _pod(self.groups[a.application, a.task_group])) for a in self.known)
+        placed = ((self.apps[a.application], {name: n * a.count for name, n in pod.items()}) for a, pod in pods)
+        for where, message in limits_broken(_walk(self.cluster.queues.root), self.cluster.running, placed):
+            yield Violation(Rule.USER_LIMIT, where, message)
 
     def pending(self) -> Iterator[Violation]:
         """``pending`` names every gang that is not admitted, no other, each with a reason of one line."""

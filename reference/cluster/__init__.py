@@ -1,7 +1,7 @@
 """Nodes, queues, gangs and placements: the vocabulary that schedulers, solver and judge share."""
 
 from reference.cluster.cluster import Cluster, RunningPod
-from reference.cluster.gang import Application, CompositeGroup, GangStyle, TaskGroup
+from reference.cluster.gang import NOBODY, Application, CompositeGroup, GangStyle, TaskGroup, User
 from reference.cluster.neighbours import ALONE, Neighbours, PodAffinityTerm, SpreadConstraint
 from reference.cluster.node import (
     ANYWHERE,
@@ -15,7 +15,7 @@ from reference.cluster.node import (
 )
 from reference.cluster.node_type import NodeType
 from reference.cluster.placement import Assignment, Move, Placement
-from reference.cluster.queue import Queue, QueueTree, SortPolicy
+from reference.cluster.queue import Limit, Queue, QueueTree, SortPolicy
 from reference.cluster.resources import MEMORY, NOTHING, PODS, VCORE, Resources, total
 from reference.cluster.topology import Topology, TopologyConstraint
 
@@ -33,6 +33,9 @@ __all__ = [
     "Constraints",
     "GangStyle",
     "Move",
+    "Limit",
+    "User",
+    "NOBODY",
     "Neighbours",
     "Node",
     "NodeType",

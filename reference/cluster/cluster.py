@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from typing import Final
 
-from reference.cluster.gang import Application, TaskGroup
+from reference.cluster.gang import NOBODY, Application, TaskGroup, User
 from reference.cluster.neighbours import ALONE, Neighbours
 from reference.cluster.node import ANYWHERE, DEVICE, Constraints, Node
 from reference.cluster.node_type import NodeType
@@ -24,7 +24,7 @@ class RunningPod:
     """A pod that is bound already: it holds ``resources`` (``pods`` included) of its node and of its queue's path.
 
     ``application`` and ``task_group`` say whose it is, "" where that is not known; that gang is not among the waiting
-    ones. ``priority`` and ``namespace`` as in ``Application``. ``constraints`` say where it may be moved to.
+    ones. ``priority``, ``namespace``, ``user`` as in ``Application``. ``constraints`` say where it may be moved to.
     """
 
     name: str
@@ -37,6 +37,7 @@ class RunningPod:
     neighbours: Neighbours = ALONE
     namespace: str = ""
     constraints: Constraints = ANYWHERE
+    user: User = NOBODY
 
 
 @dataclass(frozen=True, slots=True)
@@ -96,6 +97,10 @@ class Cluster:
             ("topologies", [t.name for t in self.topologies]),
         ):
             found += [f"two {kind} are named {name!r}" for name in _repeated(names)]
+        for queue in self.queues:
+            limited = [f"user {name!r}" for limit in queue.limits for name in limit.users]
+            limited += [f"group {name!r}" for limit in queue.limits for name in limit.groups]
+            found += [f"queue {queue.name!r} limits {who} twice" for who in _repeated(limited)]
         leaves = {q.name for q in self.queues.leaves()}
         found += [
             f"application {a.name!r}: {a.queue!r} is not a leaf queue"

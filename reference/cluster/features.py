@@ -28,6 +28,7 @@ class Feature(enum.Enum):
     MIN_MEMBERS = "a minimum of the whole gang above those of its groups"
     COMPOSITE = "composite groups"
     RESERVED = "amounts reserved for a queue"
+    USER_LIMITS = "limits of users and groups"
     NODE_TYPES = "node types that may be launched"
     DEVICES = "shares of single devices"
     POD_AFFINITY = "affinity and anti-affinity between pods"
@@ -45,6 +46,7 @@ RULES = frozenset(
         Feature.MIN_MEMBERS,
         Feature.COMPOSITE,
         Feature.RESERVED,
+        Feature.USER_LIMITS,
         Feature.NODE_TYPES,
         Feature.DEVICES,
         Feature.POD_AFFINITY,
@@ -60,6 +62,8 @@ def features(cluster: Cluster) -> frozenset[Feature]:
     for queue in cluster.queues:
         if not queue.reserved.is_zero():
             found.add(Feature.RESERVED)
+        if queue.limits:
+            found.add(Feature.USER_LIMITS)
         if queue.weight != 1 or queue.priority or not queue.deserved.is_zero():
             found.add(Feature.SHARES)
     if any(pod.neighbours.anti_affinity for pod in cluster.running):
@@ -100,10 +104,10 @@ def refuse(cluster: Cluster, known: frozenset[Feature], who: str) -> None:
 def reduce_to(cluster: Cluster, known: frozenset[Feature], who: str) -> tuple[Cluster, tuple[str, ...]]:
     """``cluster`` without the rules that are not in ``known``, and what was made of each, one line each.
 
-    Topology, reserved amounts, node types, devices, and what pods demand of other pods are dropped. For the rest the
-    gang is made stricter, so that what is good for it is good for the gang as it was: of an elastic group the minimum,
-    of a composite group the first children that are enough, and where the whole gang has a minimum of its own, the
-    minima of its groups are raised to it in their order.
+    Topology, reserved amounts, limits of users, node types, devices, and what pods demand of other pods are dropped.
+    For the rest the gang is made stricter, so that what is good for it is good for the gang as it was: of an elastic
+    group the minimum, of a composite group the first children that are enough, and where the whole gang has a minimum
+    of its own, the minima of its groups are raised to it in their order.
     """
     lost = features(cluster) - known
     # a gang of fixed groups has no room for a minimum of its own, nor one whose children may be left out
@@ -115,7 +119,7 @@ def reduce_to(cluster: Cluster, known: frozenset[Feature], who: str) -> tuple[Cl
         cluster = replace(
             cluster,
             applications=tuple(_plain_gang(app, lost) for app in cluster.applications),
-            queues=QueueTree(_without_reserved(cluster.queues.root)) if Feature.RESERVED in lost else cluster.queues,
+            queues=QueueTree(_plain_queue(cluster.queues.root, lost)),
         )
         if Feature.POD_AFFINITY in lost:
             pods = (replace(pod, neighbours=_fewer(pod.neighbours, lost)) for pod in cluster.running)
@@ -134,6 +138,7 @@ _MADE = {
     Feature.MIN_MEMBERS: "the minima of its groups are raised to it, in their order",
     Feature.COMPOSITE: "the first groups that are enough are taken as required, their topology for the whole gang",
     Feature.RESERVED: "dropped, other queues may use them",
+    Feature.USER_LIMITS: "dropped, they may be exceeded (schedule and simulate obey them under yunikorn-current)",
     Feature.NODE_TYPES: "dropped, only nodes that are there are used",
     Feature.DEVICES: "dropped, shares may add up across the devices of a node",
     Feature.POD_AFFINITY: "dropped, pods may be placed beside any others",
@@ -147,8 +152,13 @@ _MADE = {
 }
 
 
-def _without_reserved(queue: Queue) -> Queue:
-    return replace(queue, reserved=NOTHING, children=tuple(_without_reserved(child) for child in queue.children))
+def _plain_queue(queue: Queue, lost: frozenset[Feature]) -> Queue:
+    return replace(
+        queue,
+        reserved=NOTHING if Feature.RESERVED in lost else queue.reserved,
+        limits=() if Feature.USER_LIMITS in lost else queue.limits,
+        children=tuple(_plain_queue(child, lost) for child in queue.children),
+    )
 
 
 def _plain_gang(app: Application, lost: frozenset[Feature]) -> Application:

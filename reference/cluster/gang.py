@@ -11,6 +11,7 @@ from __future__ import annotations
 import enum
 import functools
 from dataclasses import dataclass
+from typing import Final
 
 from reference.cluster.neighbours import ALONE, Neighbours
 from reference.cluster.node import ANYWHERE, Constraints
@@ -23,6 +24,18 @@ class GangStyle(enum.Enum):
 
     SOFT = "Soft"
     HARD = "Hard"
+
+
+@dataclass(frozen=True, slots=True)
+class User:
+    """Who submitted an application, and the groups that this user is in: what the limits of queues speak of."""
+
+    name: str
+    groups: tuple[str, ...] = ()
+
+
+NOBODY: Final = User("nobody", ("nobody",))
+"""YuniKorn's user for pods that name none."""
 
 
 @functools.lru_cache(maxsize=4096)  # asked for again and again, of few different requests
@@ -106,6 +119,7 @@ class Application:
     composites: tuple[CompositeGroup, ...] = ()
     priority: int = 0
     namespace: str = ""
+    user: User = NOBODY
 
     def __post_init__(self) -> None:
         most = sum(group.most for group in self.task_groups)

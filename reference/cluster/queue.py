@@ -10,8 +10,11 @@ from __future__ import annotations
 import enum
 from collections.abc import Iterator
 from dataclasses import dataclass
+from typing import Final
 
 from reference.cluster.resources import NOTHING, Resources
+
+WILDCARD: Final = "*"
 
 
 class SortPolicy(enum.Enum):
@@ -20,6 +23,21 @@ class SortPolicy(enum.Enum):
     FIFO = "fifo"
     STATE_AWARE = "stateaware"
     FAIR = "fair"
+
+
+@dataclass(frozen=True, slots=True)
+class Limit:
+    """What each of these users, and each of these groups, may have in a queue and below it (queues.yaml: ``limits``).
+
+    ``resources`` zero, ``applications`` 0: no limit. The user ``*`` is each one whom no limit of the queue names. An
+    application counts for one group only: from its leaf upwards, the first that a limit names and its user is in, or
+    the group ``*`` of that queue, which all who come to it share.
+    """
+
+    users: tuple[str, ...] = ()
+    groups: tuple[str, ...] = ()
+    resources: Resources = NOTHING
+    applications: int = 0
 
 
 @dataclass(frozen=True, slots=True)
@@ -46,6 +64,8 @@ class Queue:
     reserved: Resources = NOTHING
     priority: int = 0
     reclaimable: bool = True
+    limits: tuple[Limit, ...] = ()
+    """YuniKorn's limits of users and groups; each name is in one of them at most."""
 
     def __post_init__(self) -> None:
         if self.weight < 0:

@@ -14,7 +14,7 @@ from dataclasses import dataclass, field, replace
 from typing import Final
 
 from reference.cluster.cluster import RunningPod
-from reference.cluster.gang import Application, TaskGroup
+from reference.cluster.gang import Application, TaskGroup, User
 from reference.cluster.queue import QueueTree
 from reference.cluster.resources import PODS, Resources
 from reference.errors import sample
@@ -26,6 +26,7 @@ from reference.manifests.pods import Pod
 from reference.manifests.priorities import Priorities
 from reference.manifests.queues import DEFAULT_QUEUE, ROOT
 from reference.manifests.taskgroups import read_policy, read_task_groups
+from reference.manifests.users import user_of
 
 MAX_WEIGHT: Final = 10**9
 
@@ -125,14 +126,14 @@ class _Assembly:
     def _bind_unowned(self, pod: Pod) -> None:
         assert pod.node is not None
         if pod.queue is not None and not pod.is_foreign:
-            self._bind(pod, self._leaf(pod.queue))
+            self._bind(pod, self._leaf(pod.queue), user_of(pod, self._notices))
         elif pod.node.string() in self._nodes:
             node = pod.node.string()
             self._result.occupied[node] = self._result.occupied.get(node, Resources()) + pod.request()
         else:
             self._notices.add(pod.node, "a pod on a node that is not given is passed over", "unknown node")
 
-    def _bind(self, pod: Pod, queue: str, application: str = "") -> None:
+    def _bind(self, pod: Pod, queue: str, user: User, application: str = "") -> None:
         assert pod.node is not None
         if pod.node.string() not in self._nodes:
             raise pod.node.error("the name of one of the nodes given", f"the unknown node {pod.node.string()!r}")
@@ -148,6 +149,7 @@ class _Assembly:
                 neighbours=neighbours_of(pod, self._notices),
                 namespace=pod.namespace,
                 constraints=read_constraints(pod.source.need("spec", "the pod's spec"), self._notices),
+                user=user,
             )
         )
 
@@ -164,20 +166,23 @@ class _Assembly:
             self._notices.add(live[0].source, text, "template")
             return
         queue = self._queue(pods)
+        # the first pod makes the application: Spark's executors, created by a service account, count for its user
+        first = min(pods, key=lambda p: (p.is_template, p.is_placeholder, p.created is None, p.created or 0))
+        user = user_of(first, self._notices)
         # of a gang that waits nothing is said to run: pods outside its groups, whose application is left open
         waits = bool(gang) and not self._has_started(name, gang, pods)
         for pod in live:
             if pod.is_bound:
-                self._bind(pod, queue, "" if waits else name)
+                self._bind(pod, queue, user, "" if waits else name)
         waiting = [pod for pod in live if not pod.is_bound and not pod.is_template]
         if not gang:
             for pod in waiting:
-                self._single(name, pod, queue)
+                self._single(name, pod, queue, user)
         elif waits:
-            self._whole(name, gang, pods, queue)
+            self._whole(name, gang, pods, queue, user)
             self._remark_extras(gang, waiting)
 
-    def _whole(self, name: str, gang: tuple[TaskGroup, ...], pods: list[Pod], queue: str) -> None:
+    def _whole(self, name: str, gang: tuple[TaskGroup, ...], pods: list[Pod], queue: str, user: User) -> None:
         policy = next((p.policy for p in sorted(pods, key=lambda p: p.task_groups is None) if p.policy), None)
         style, timeout = read_policy(policy, self._notices)
         created = min((p.created for p in pods if p.created is not None), default=None)
@@ -192,6 +197,7 @@ class _Assembly:
             placeholder_timeout_seconds=timeout,
             priority=self._priority(originator),  # placeholders are given its class
             namespace=pods[0].namespace,
+            user=user,
         )
         self._result.waiting.append(Waiting(created, pods[0].number, application))
 
@@ -199,7 +205,7 @@ class _Assembly:
         stated = None if pod.spec is None else self._priorities.of(pod.spec)
         return self._priorities.default if stated is None else stated
 
-    def _single(self, name: str, pod: Pod, queue: str) -> None:
+    def _single(self, name: str, pod: Pod, queue: str, user: User) -> None:
         spec = pod.source.need("spec", "the pod's spec")
         request = Resources({k: v for k, v in pod.request().items() if k != PODS})
         group = TaskGroup(
@@ -212,6 +218,7 @@ class _Assembly:
             weight=weight_of([pod.weight]),
             priority=self._priority(pod),
             namespace=pod.namespace,
+            user=user,
         )
         text = "a waiting pod of an application without task groups is taken as an application, a gang of one"
         self._notices.add(pod.source, text, "single")

@@ -12,10 +12,11 @@ reads it back to an equal cluster. ::
      "queues": {"name": "root", "is_parent": true, "children": [
                 {"name": "root.batch", "maximum": {"vcore": 6000}, "guaranteed": {}, "sort_policy": "fifo",
                  "max_applications": 5, "is_parent": false, "weight": 1, "deserved": {}, "reserved": {},
-                 "priority": 0, "reclaimable": true, "children": []}]},
+                 "priority": 0, "reclaimable": true, "children": [],
+                 "limits": [{"users": ["*"], "groups": [], "resources": {"vcore": 4000}, "applications": 2}]}]},
      "applications": [{"name": "job-1", "queue": "root.batch", "submitted": 0, "weight": 1, "style": "Soft",
                        "placeholder_timeout_seconds": 900, "min_members": 5, "priority": 0, "namespace": "ml",
-                       "topology": [{"keys": ["zone"], "required": true}],
+                       "topology": [{"keys": ["zone"], "required": true}], "user": {"name": "ann", "groups": ["ml"]},
                        "composites": [{"name": "all", "children": ["workers"], "min_children": 1, "topology": []}],
                        "task_groups": [{"name": "workers", "min_member": 4, "min_resource": {"vcore": 1000},
                                         "size": 6, "topology": [{"keys": ["zone", "rack"], "required": false}],
@@ -26,7 +27,7 @@ reads it back to an equal cluster. ::
                                                                              "values": ["a"]}]]}}]}],
      "running": [{"name": "p", "node": "n1", "queue": "root.batch", "resources": {"vcore": 500, "pods": 1},
                   "application": "job-0", "task_group": "workers", "priority": 0, "namespace": "ml",
-                  "constraints": {}}],
+                  "constraints": {}, "user": {"name": "nobody", "groups": ["nobody"]}}],
      "namespace_weights": {"ml": 2}}
 
 Task groups and running pods may also have ``neighbours`` (``native_neighbours``).
@@ -39,11 +40,13 @@ from typing import Final
 
 from reference.cluster import (
     ALONE,
+    NOBODY,
     Application,
     Cluster,
     CompositeGroup,
     Constraints,
     GangStyle,
+    Limit,
     Node,
     NodeType,
     Queue,
@@ -57,6 +60,7 @@ from reference.cluster import (
     Toleration,
     Topology,
     TopologyConstraint,
+    User,
 )
 from reference.manifests.document import Field
 from reference.manifests.native_neighbours import read_native_neighbours, read_native_requirement
@@ -189,7 +193,7 @@ def note_places(root: Field, notices: Notices) -> None:
 def _queue(field: Field, above: str, depth: int) -> Queue:
     only_keys(
         field, "name", "maximum", "guaranteed", "sort_policy", "max_applications", "is_parent", "children", "weight",
-        "deserved", "reserved", "priority", "reclaimable",
+        "deserved", "reserved", "priority", "reclaimable", "limits",
     )  # fmt: skip
     if depth > _MAX_DEPTH:
         raise field.error(f"at most {_MAX_DEPTH} levels of queues", "a deeper one")
@@ -211,13 +215,29 @@ def _queue(field: Field, above: str, depth: int) -> Queue:
         reserved=field.optional("reserved", _resources, Resources()),
         priority=field.optional("priority", _signed, 0),
         reclaimable=field.optional("reclaimable", Field.boolean, True),
+        limits=tuple(_limit(each) for each in field.list_of("limits")),
     )
+
+
+def _limit(field: Field) -> Limit:
+    only_keys(field, "users", "groups", "resources", "applications")
+    return Limit(
+        users=tuple(each.name() for each in field.list_of("users")),
+        groups=tuple(each.name() for each in field.list_of("groups")),
+        resources=field.optional("resources", _resources, Resources()),
+        applications=field.optional("applications", _count, 0),
+    )
+
+
+def _user(field: Field) -> User:
+    only_keys(field, "name", "groups")
+    return User(field.need("name", "a name").string(), tuple(each.string() for each in field.list_of("groups")))
 
 
 def _application(field: Field) -> Application:
     only_keys(
         field, "name", "queue", "task_groups", "submitted", "weight", "style", "placeholder_timeout_seconds",
-        "min_members", "topology", "composites", "priority", "namespace",
+        "min_members", "topology", "composites", "priority", "namespace", "user",
     )  # fmt: skip
     groups = tuple(_task_group(group) for group in field.need("task_groups", "task groups").elements())
     most = sum(group.most for group in groups)
@@ -235,6 +255,7 @@ def _application(field: Field) -> Application:
         composites=tuple(_composite(each) for each in field.list_of("composites")),
         priority=field.optional("priority", _signed, 0),
         namespace=field.optional("namespace", Field.string, ""),
+        user=field.optional("user", _user, NOBODY),
     )
 
 
@@ -304,7 +325,7 @@ def _toleration(field: Field) -> Toleration:
 def _running(field: Field) -> RunningPod:
     only_keys(
         field, "name", "node", "queue", "resources", "application", "task_group", "priority", "neighbours",
-        "namespace", "constraints",
+        "namespace", "constraints", "user",
     )  # fmt: skip
     return RunningPod(
         name=_name(field),
@@ -317,6 +338,7 @@ def _running(field: Field) -> RunningPod:
         neighbours=field.optional("neighbours", read_native_neighbours, ALONE),
         namespace=field.optional("namespace", Field.string, ""),
         constraints=field.optional("constraints", _constraints, Constraints()),
+        user=field.optional("user", _user, NOBODY),
     )
 
 

@@ -14,6 +14,7 @@ from reference.cluster import (
     Taint,
     TaskGroup,
     TopologyConstraint,
+    User,
 )
 from reference.manifests.native import FORMAT, MARK
 from reference.manifests.native_neighbours import neighbours_json, requirement_json
@@ -38,6 +39,7 @@ def to_native(cluster: Cluster) -> dict[str, Any]:
                 "neighbours": neighbours_json(pod.neighbours),
                 "namespace": pod.namespace,
                 "constraints": _constraints_json(pod.constraints),
+                "user": _user_json(pod.user),
             }
             for pod in cluster.running
         ],
@@ -95,8 +97,21 @@ def _queue_json(queue: Queue) -> dict[str, Any]:
         "reserved": dict(queue.reserved),
         "priority": queue.priority,
         "reclaimable": queue.reclaimable,
+        "limits": [
+            {
+                "users": list(each.users),
+                "groups": list(each.groups),
+                "resources": dict(each.resources),
+                "applications": each.applications,
+            }
+            for each in queue.limits
+        ],
         "children": [_queue_json(child) for child in queue.children],
     }
+
+
+def _user_json(user: User) -> dict[str, Any]:
+    return {"name": user.name, "groups": list(user.groups)}
 
 
 def _application_json(application: Application) -> dict[str, Any]:
@@ -120,6 +135,7 @@ def _application_json(application: Application) -> dict[str, Any]:
         ],
         "priority": application.priority,
         "namespace": application.namespace,
+        "user": _user_json(application.user),
         "task_groups": [_task_group_json(group) for group in application.task_groups],
     }
 

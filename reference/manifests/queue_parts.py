@@ -1,5 +1,5 @@
-"""Parts of queues.yaml that are checked as YuniKorn checks them but have no place in ``Cluster``: limits, placement
-rules, access control, child templates, and properties other than the sort policy.
+"""Parts of queues.yaml that are checked as YuniKorn checks them but have no place in ``Cluster``: placement rules,
+access control, child templates, and properties other than the sort policy.
 
 Source: core's configs package (config.go for the keys, configvalidator.go for the rules).
 """
@@ -9,7 +9,7 @@ from __future__ import annotations
 import re
 from typing import Final
 
-from reference.cluster.resources import NOTHING, Resources
+from reference.cluster.resources import Resources
 from reference.manifests.document import Field
 from reference.manifests.notices import Notices
 from reference.manifests.quantity import INT64_MAX, QuantityError, yunikorn_amount
@@ -31,8 +31,6 @@ _CHOICES: Final[dict[str, tuple[str, ...]]] = {
 }
 _DURATION: Final = re.compile(r"[-+]?(0|([0-9]+(\.[0-9]*)?|\.[0-9]+)(ns|us|µs|ms|s|m|h))+")
 _INTEGER: Final = re.compile(r"[-+]?[0-9]{1,10}")
-_USER: Final = re.compile(r"[_a-zA-Z][a-zA-Z0-9:_.@-]*\$?")
-_GROUP: Final = re.compile(r"[_a-zA-Z][a-zA-Z0-9:_.-]*")
 _RULE: Final = re.compile(r"[_a-zA-Z][a-zA-Z0-9_]*")
 
 
@@ -97,43 +95,6 @@ def _check_property(name: str, text: str, value: Field) -> None:
         raise value.error("a duration such as 30s")
     if name in ("priority.offset", "application.unschedasks.backoff") and not _INTEGER.fullmatch(text):
         raise value.error("a whole number")
-
-
-def check_limits(
-    limits: Field | None, notices: Notices, queue_max: Resources = NOTHING, queue_applications: int = 0
-) -> None:
-    """Limits of users and groups in a queue: checked against the queue, then dropped with a warning."""
-    seen: dict[str, set[str]] = {"users": set(), "groups": set()}
-    for limit in limits.elements() if limits else []:
-        only_keys(limit, "limit", "users", "groups", "maxresources", "maxapplications")
-        for kind, pattern in (("users", _USER), ("groups", _GROUP)):
-            for each in limit.list_of(kind):
-                _check_member(each, each.string(), kind, pattern, seen[kind])
-        if not limit.list_of("users") and not limit.list_of("groups"):
-            raise limit.error("at least one user or group", "a limit for nobody")
-        if seen["groups"] == {"*"}:
-            raise limit.error("a named group beside the wildcard", "only the wildcard group")
-        resources, applications = limit.get("maxresources"), limit.get("maxapplications")
-        amounts = queue_resources(resources, notices)
-        if resources and amounts and amounts.is_zero():
-            raise resources.error("an amount above 0", "only zeros")
-        if amounts.is_zero() and count_of(applications) == 0:
-            raise limit.error("maxresources or maxapplications above 0", "a limit of nothing")
-        if resources and not amounts.fits_in_limit(queue_max):
-            raise resources.error("no more than the queue's max", "a limit above the queue's max")
-        if applications and queue_applications and count_of(applications) > queue_applications:
-            raise applications.error(f"at most {queue_applications}, the queue's maxapplications")
-        notices.add(limit, "limits of users and groups are not modelled: dropped", "limits")
-
-
-def _check_member(field: Field, name: str, kind: str, pattern: re.Pattern[str], seen: set[str]) -> None:
-    if name != "*" and not pattern.fullmatch(name):
-        raise field.error(f"a name of {kind} or *")
-    if name in seen:
-        raise field.error("each name once", f"{name!r} a second time")
-    if "*" in seen:
-        raise field.error("the wildcard last", f"{name!r} after the wildcard *")
-    seen.add(name)
 
 
 def check_placement_rules(rules: Field | None, notices: Notices) -> None:

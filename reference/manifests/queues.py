@@ -20,7 +20,6 @@ from reference.manifests.queue_parts import (
     SORT_POLICY,
     check_access,
     check_child_template,
-    check_limits,
     check_placement_rules,
     count_of,
     flag,
@@ -28,6 +27,7 @@ from reference.manifests.queue_parts import (
     queue_resources,
     read_properties,
 )
+from reference.manifests.users import Inherited, Stated, check_nesting, read_limits
 
 ROOT: Final = "root"
 DEFAULT_QUEUE: Final = "root.default"
@@ -56,6 +56,7 @@ class _Declared:
     max_applications: int = 0
     sort_policy: str | None = None
     children: list[_Declared] = field(default_factory=list)
+    limits: Stated = field(default_factory=dict)
 
     def place(self, *path: str) -> Field:
         """The innermost member of ``path`` that is there, to point at."""
@@ -80,13 +81,20 @@ def read_queue_config(config: Field, notices: Notices) -> QueueConfig:
     root = _root(partition, notices)
     _check_resources(root, NOTHING)
     _check_applications(root)
-    check_limits(partition.get("limits"), notices, queue_applications=root.max_applications)
+    limits = read_limits(partition.get("limits"), notices, queue_applications=root.max_applications)
+    if limits and root.limits and list(limits) != list(root.limits):
+        raise root.place("limits").error("the limits of the partition, or none", "other limits on the root queue")
+    root.limits = root.limits or limits
+    _check_limits(root, {})
     check_placement_rules(partition.get("placementrules"), notices)
     _check_preemption(partition.get("preemption"), notices)
+    tree = QueueTree(_build(root, "", "fifo", notices))
     resolver = partition.get("usergroupresolver")
     if resolver:
         only_keys(resolver, "type")
-    return QueueConfig(QueueTree(_build(root, "", "fifo", notices)), _node_sort_policy(partition, notices))
+        if resolver.optional("type", Field.string, "") and any(each.groups for q in tree for each in q.limits):
+            notices.add(resolver, "usergroupresolver is not asked: users are in the groups that their pods name")
+    return QueueConfig(tree, _node_sort_policy(partition, notices))
 
 
 def _default_partition(partitions: Field, notices: Notices) -> Field:
@@ -153,7 +161,7 @@ def _declare(queue: Field, notices: Notices, depth: int) -> _Declared:
     _refuse_repeats(result.children)
     check_access(queue, notices)
     check_child_template(queue.get("childtemplate"), notices)
-    check_limits(queue.get("limits"), notices, result.maximum, result.max_applications)
+    result.limits = read_limits(queue.get("limits"), notices, result.maximum, result.max_applications)
     return result
 
 
@@ -200,6 +208,12 @@ def _check_applications(queue: _Declared) -> None:
         _check_applications(child)
 
 
+def _check_limits(queue: _Declared, above: Inherited) -> None:
+    below = check_nesting(queue.limits, above)
+    for child in queue.children:
+        _check_limits(child, below)
+
+
 def _build(queue: _Declared, above: str, policy: str, notices: Notices) -> Queue:
     name = f"{above}.{queue.name}" if above else queue.name
     policy = queue.sort_policy or policy
@@ -216,6 +230,7 @@ def _build(queue: _Declared, above: str, policy: str, notices: Notices) -> Queue
         max_applications=queue.max_applications or None,
         children=tuple(_build(child, name, policy, notices) for child in queue.children),
         is_parent=queue.is_parent,
+        limits=tuple(queue.limits),
     )
 
 

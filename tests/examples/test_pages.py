@@ -16,7 +16,7 @@ from console_blocks import ROOT, Command, blocks, run, steady
         ("lint.md", 1),
         ("reviewing.md", 5),
         ("ci.md", 3),
-        ("schedulers.md", 3),
+        ("schedulers.md", 4),
         pytest.param("sweep.md", 3, marks=pytest.mark.slow),
         pytest.param("logs.md", 8, marks=pytest.mark.slow),
         pytest.param("comparing-how-to.md", 5, marks=pytest.mark.slow),

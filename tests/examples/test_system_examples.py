@@ -39,7 +39,7 @@ def test_what_it_uses_and_what_is_not_looked_at(name: str) -> None:
     assert [warning.text for warning in result.warnings] == warnings
 
 
-@pytest.mark.parametrize("name", [*USED, "raycluster"])
+@pytest.mark.parametrize("name", [*USED, "raycluster", "user-limits", "volcano-namespaces"])
 def test_the_commands_of_the_readme_run(
     name: str, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:

@@ -133,8 +133,6 @@ def test_node_sort_policy(load_objects: Load) -> None:
 
 
 DROPPED = [
-    ("[{name: a, limits: [{limit: x, users: ['*'], maxapplications: 2}]}]", "limits of users and groups"),
-    ("[{name: a, limits: [{users: [ann], groups: [ml, '*'], maxresources: {vcore: 5}}]}]", "limits of users"),
     ("[{name: a, submitacl: 'ann ml,dev'}]", "submitacl is not modelled"),
     ("[{name: a, adminacl: ann}]", "adminacl is not modelled"),
     ("[{name: a, parent: true, childtemplate: {maxapplications: 1, resources: {max: {vcore: 1}}}}]", "childtemplate"),
@@ -156,13 +154,13 @@ def test_what_is_not_modelled_is_said_once(queues: str, says: str, load_objects:
 def test_partition_settings_that_are_not_modelled(load_objects: Load) -> None:
     more = (
         "  placementrules: [{name: tag, value: namespace, create: true, parent: {name: fixed, value: users}}]\n"
-        "  limits: [{users: [ann], maxapplications: 1}]\n"
+        "  limits: [{groups: [ml], maxapplications: 1}]\n"
         "  preemption: {enabled: true}\n  usergroupresolver: {type: os}\n"
     )
     texts = [w.text for w in read(load_objects, partition("[{name: a}]", more)).warnings]
     assert len(texts) == 3
     assert any("placement rules" in t for t in texts)
-    assert any("limits" in t for t in texts)
+    assert any("usergroupresolver" in t for t in texts)
     assert any("preemption" in t for t in texts)
 
 

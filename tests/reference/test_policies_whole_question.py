@@ -17,6 +17,7 @@ from reference.cluster import (
     Application,
     Cluster,
     CompositeGroup,
+    Limit,
     Neighbours,
     Node,
     Operator,
@@ -107,6 +108,11 @@ def one_queue_weighs_three() -> Cluster:
     return cluster([4], tree(leaf("root.a"), heavy), *apps)
 
 
+def one_gang_for_each_user() -> Cluster:
+    queue = replace(leaf("root.a"), limits=(Limit(users=("*",), applications=1),))
+    return cluster([2], tree(queue), gang("a", "root.a", 1), gang("b", "root.a", 1))
+
+
 def _elastic(name: str, least: int, most: int) -> Application:
     app = gang(name, "root.a", least)
     (group,) = app.task_groups
@@ -139,6 +145,7 @@ SHOWN: dict[Feature, Callable[[], Cluster]] = {
     Feature.POD_AFFINITY: apart_from_each_other,
     Feature.SPREAD: spread_over_zones,
     Feature.PRIORITY: the_later_is_dearer,
+    Feature.USER_LIMITS: one_gang_for_each_user,
     Feature.SHARES: one_queue_weighs_three,
 }
 KNOWN = [(policy, feature) for policy in POLICIES for feature in sorted(KNOWS[policy], key=lambda f: f.name)]

@@ -4,6 +4,7 @@ Start reading at ``partition.py`` (events), then ``cycle.py`` (who is next) and 
 ``gangs.py`` drives a cluster's gangs through it, for ``batch.py`` and the simulation.
 """
 
+from reference.cluster import Limit
 from reference.schedulers.yunikorn.current.application import Application, PlaceholderData, Request
 from reference.schedulers.yunikorn.current.books import PartitionOptions, Predicates
 from reference.schedulers.yunikorn.current.messages import (
@@ -23,7 +24,6 @@ from reference.schedulers.yunikorn.current.queue import QueueConfig
 from reference.schedulers.yunikorn.current.releases import Removed
 from reference.schedulers.yunikorn.current.result import Result, ResultType
 from reference.schedulers.yunikorn.current.states import ApplicationEvent, ApplicationState
-from reference.schedulers.yunikorn.current.users import Limit
 
 __all__ = [
     "AcceptedApplication",

@@ -21,7 +21,7 @@ from reference.schedulers.yunikorn.current.reasons import why_waiting
 from reference.schedulers.yunikorn.options import NodeOrder, Options
 
 NAME: Final = "yunikorn-current"
-KNOWS: Final = frozenset({Feature.POD_AFFINITY, Feature.SPREAD, Feature.PRIORITY})
+KNOWS: Final = frozenset({Feature.POD_AFFINITY, Feature.SPREAD, Feature.PRIORITY, Feature.USER_LIMITS})
 """What of a cluster is read beyond plain gangs."""
 
 

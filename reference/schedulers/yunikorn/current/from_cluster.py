@@ -33,6 +33,9 @@ class ClusterPartition(Partition):
             state = self.queues[name]
             state.allocated = cluster.queue_usage(queue.name)
             state.running = len(cluster.running_applications(queue.name)) + (queue.max_applications == 0)
+        for pod in cluster.running if self.users.has_limits else ():
+            path = [name for queue, name in reversed(named) if f"{pod.queue}.".startswith(f"{queue.name}.")]
+            self.users.add_lasting(path, pod.application, pod.user.name, pod.user.groups, pod.resources)
         self._own_maximum, self._size = root.maximum, NOTHING
         self._without_pod_limit = 0
         self._first = {node.name: node for node in cluster.nodes}
@@ -80,4 +83,6 @@ def _named(queue: Queue, name: str) -> Iterator[tuple[Queue, str]]:
 def _config(queue: Queue, name: str) -> QueueConfig:
     """To YuniKorn maxapplications 0 is no limit: a queue that takes none has one place, which is taken."""
     most = 0 if queue.max_applications is None else max(queue.max_applications, 1)
-    return QueueConfig(name, queue.maximum or None, queue.guaranteed, queue.sort_policy, max_applications=most)
+    return QueueConfig(
+        name, queue.maximum or None, queue.guaranteed, queue.sort_policy, max_applications=most, limits=queue.limits
+    )

@@ -87,7 +87,8 @@ class Gangs:
         self.gangs[app.name] = Gang(app)
         self.steps.append(Step(StepKind.SUBMIT, app.name))
         queue, timeout = self.partition.queue_names.get(app.queue, app.queue), app.placeholder_timeout_seconds * 1000
-        if self.partition.add_application(AddApplication(app.name, queue, app.placeholder_ask, app.style, timeout)):
+        added = AddApplication(app.name, queue, app.placeholder_ask, app.style, timeout, app.user.name, app.user.groups)
+        if self.partition.add_application(added):
             self._ask(app, placeholder=True)
         self.listen()
 

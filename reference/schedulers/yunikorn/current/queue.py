@@ -13,8 +13,7 @@ from dataclasses import dataclass, field
 from fractions import Fraction
 from typing import TYPE_CHECKING, Final
 
-from reference.cluster import NOTHING, Resources, SortPolicy
-from reference.schedulers.yunikorn.current.users import Limit
+from reference.cluster import NOTHING, Limit, Resources, SortPolicy
 
 if TYPE_CHECKING:
     from reference.schedulers.yunikorn.current.application import Application

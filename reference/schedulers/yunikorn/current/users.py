@@ -10,23 +10,11 @@ never taken off the group. Here the group is kept as long as the application hol
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
-from typing import Final
 
-from reference.cluster import NOTHING, Resources
-
-WILDCARD: Final = "*"
-
-
-@dataclass(frozen=True, slots=True)
-class Limit:
-    """A limit of a queue: for each of these users and groups. ``resources`` zero, ``applications`` 0: no limit."""
-
-    users: tuple[str, ...] = ()
-    groups: tuple[str, ...] = ()
-    resources: Resources = NOTHING
-    applications: int = 0
+from reference.cluster import NOTHING, Limit, Resources
+from reference.cluster.queue import WILDCARD
 
 
 @dataclass(slots=True)
@@ -91,6 +79,26 @@ class UserGroupManager:
         return _can_run(self._user(user), path, application, self._limits_of_user(user, path)) and (
             not group or _can_run(self._group(group), path, application, self._limits_of_group(group, path))
         )
+
+    def limits_on(
+        self, path: Sequence[str], application: str, user: str, groups: Sequence[str]
+    ) -> Iterator[tuple[str, str, Limit, Tracker]]:
+        """Each limit that binds the application: whose it is (``user ann``), its queue, itself, and what is used."""
+        for queue, limit in self._limits_of_user(user, path).items():
+            yield f"user {user}", queue, limit, self._user(user)
+        group = self._group_of.get(application, self._resolve(path, groups))
+        for queue, limit in self._limits_of_group(group, path).items():
+            yield f"group {group}", queue, limit, self._group(group)
+
+    def add_lasting(
+        self, path: Sequence[str], application: str, user: str, groups: Sequence[str], resources: Resources
+    ) -> None:
+        """A pod that is no allocation of the core holds ``resources`` for good; ``application`` is "" if unknown."""
+        group = self._resolve(path, groups)
+        for tracker in (self._user(user), self._group(group)) if group else (self._user(user),):
+            tracker.increase(path, application, resources)
+            if not application:
+                tracker.decrease(path, application, NOTHING, ended=True)
 
     def increase(
         self, path: Sequence[str], application: str, user: str, groups: Sequence[str], resources: Resources

@@ -1,0 +1,62 @@
+"""The judge's rule on limits of users and groups, as ``reference.cluster.Limit`` states it."""
+
+from __future__ import annotations
+
+from collections import Counter, defaultdict
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, field
+
+from reference.cluster import Application, Limit, Queue, RunningPod, User
+
+
+@dataclass(slots=True)
+class _Account:
+    """What counts against one limit for one user or group."""
+
+    held: Counter[str] = field(default_factory=Counter)
+    placed: Counter[str] = field(default_factory=Counter)
+    running: set[str] = field(default_factory=set)
+    started: set[str] = field(default_factory=set)
+
+
+def limits_broken(
+    queues: Iterable[Queue], running: Iterable[RunningPod], placed: Iterable[tuple[Application, Mapping[str, int]]]
+) -> Iterator[tuple[str, str]]:
+    """Where and how a limit is exceeded by ``placed``: gangs with amounts that they are given, a gang any number of
+    times. What ``running`` pods exceed alone is no fault of the placement."""
+    limited = sorted((queue for queue in queues if queue.limits), key=lambda queue: -len(queue.name))
+    if not limited:
+        return
+    accounts: defaultdict[tuple[str, Limit], _Account] = defaultdict(_Account)
+    for pod in running:
+        for key in _binding(limited, pod.queue, pod.user):
+            accounts[key].held.update(pod.resources)
+            accounts[key].running |= {pod.application} - {""}
+    for app, amounts in placed:
+        for key in _binding(limited, app.queue, app.user):
+            accounts[key].placed.update(amounts)
+            accounts[key].started.add(app.name)
+    for (where, limit), account in sorted(accounts.items(), key=lambda item: item[0][0]):
+        for name, most in limit.resources.items() if any(limit.resources.values()) else ():
+            used = account.held[name] + account.placed[name]
+            if account.placed[name] > 0 and used > most:
+                yield where, f"{name}: {used} used ({account.placed[name]} placed), maxresources {most}"
+        new, old = len(account.started - account.running), len(account.running)
+        if new and 0 < limit.applications < new + old:
+            yield where, f"{new + old} applications ({new} placed), maxapplications {limit.applications}"
+
+
+def _binding(limited: Sequence[Queue], leaf: str, user: User) -> Iterator[tuple[str, Limit]]:
+    """The limits on pods of ``user`` in ``leaf``, each with whose it is and where; ``limited`` is deepest first."""
+    group = None
+    for queue in limited:
+        if leaf != queue.name and not leaf.startswith(queue.name + "."):
+            continue
+        of_user = {name: limit for limit in queue.limits for name in limit.users}
+        if own := of_user.get(user.name) or of_user.get("*"):
+            yield f"user {user.name} in {queue.name}", own
+        of_group = {name: limit for limit in queue.limits for name in limit.groups}
+        if group is None and user.groups:
+            group = next((name for name in of_group if name in user.groups), "*" if "*" in of_group else None)
+        if group is not None and group in of_group:
+            yield f"group {group} in {queue.name}", of_group[group]
