@@ -19,6 +19,7 @@ from reference.simulation import Metrics, Run, Settings, Workload, make, simulat
 from reference.simulation.log import lines
 from reference.simulation.metrics import Times
 from reference.simulation.ray_autoscaler import RayAutoscaler
+from reference.simulation.schedulers import KNOWS
 from reference.simulation.settings_file import read_settings
 from reference.simulation.traces import generate, read_trace
 
@@ -41,7 +42,7 @@ def run_trace(
     """Reads cluster, trace and settings, runs, prints; the exit status. Raises InputError."""
     settings_file = read_settings(settings_path, seed)
     loaded = load(list(paths), require_applications=False)
-    cluster, reduced = reduce_to(loaded.cluster, frozenset(), "the simulation")
+    cluster, reduced = reduce_to(loaded.cluster, KNOWS.get(policy, frozenset()), f"the simulation of {policy}")
     warnings = [*map(str, loaded.warnings), *reduced]
     if trace is None:
         workload = generate(cluster, settings_file.generator, seed)
@@ -51,6 +52,8 @@ def run_trace(
         warnings += [str(each) for each in found.warnings]
     settings = settings_file.settings
     warnings += _missing_resources(cluster, workload, settings)
+    if settings.autoscaler and any(near.required for job in workload.jobs for near in job.application.all_topology):
+        warnings.append("the autoscaler does not know required topology: a gang may wait for nodes of one domain")
     scheduler = make(policy, cluster, order, strict=strict, release_ms=settings_file.release_ms)
     autoscaler = RayAutoscaler(settings.autoscaler) if settings.autoscaler else None
     started = time.monotonic()

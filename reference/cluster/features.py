@@ -58,7 +58,7 @@ RULES = frozenset(
 
 def features(cluster: Cluster) -> frozenset[Feature]:
     """Everything of the kind that ``cluster`` uses."""
-    found = {feature for app in cluster.applications for feature in _of_gang(app)}
+    found = {feature for app in cluster.applications for feature in gang_features(app)}
     for queue in cluster.queues:
         if not queue.reserved.is_zero():
             found.add(Feature.RESERVED)
@@ -77,7 +77,8 @@ def features(cluster: Cluster) -> frozenset[Feature]:
     return frozenset(found)
 
 
-def _of_gang(app: Application) -> Iterator[Feature]:
+def gang_features(app: Application) -> Iterator[Feature]:
+    """Those that one gang uses, some perhaps more than once."""
     for near in app.all_topology:
         yield Feature.TOPOLOGY if near.required else Feature.PREFERRED_TOPOLOGY
     if any(group.neighbours.affinity or group.neighbours.anti_affinity for group in app.task_groups):

@@ -10,7 +10,7 @@ from __future__ import annotations
 from dataclasses import dataclass, replace
 
 from reference.cluster import Cluster, Node
-from reference.cluster.features import refuse
+from reference.cluster.features import RULES, Feature, gang_features, refuse
 from reference.errors import InputError
 from reference.simulation.autoscaler import Autoscaler
 from reference.simulation.clock import Happening, Rank
@@ -18,7 +18,7 @@ from reference.simulation.gangs import Gangs, OfAttempt
 from reference.simulation.jobs import JobState, TrackedJob
 from reference.simulation.log import Entry
 from reference.simulation.metrics import Metrics
-from reference.simulation.scheduler import OnlineScheduler, SchedulerError
+from reference.simulation.scheduler import KnowsFeatures, OnlineScheduler, SchedulerError
 from reference.simulation.settings import Settings
 from reference.simulation.summary import summarise
 from reference.simulation.workload import NodeChange, Workload
@@ -48,28 +48,24 @@ def simulate(
 
     The cluster's own applications are not submitted; its running pods hold their room all along. ``scheduler`` is new,
     and knows neither nodes nor gangs yet. Raises InputError for a workload that does not fit the cluster
-    or has rules beyond plain gangs, and SchedulerError for a scheduler that breaks the protocol.
+    or has rules that the scheduler does not know, and SchedulerError for a scheduler that breaks the protocol.
     """
-    _refuse_features(cluster, workload)
+    _refuse_features(cluster, workload, scheduler)
     for problem in workload.problems(cluster):
         raise InputError(problem.text, problem.EXPECTED, where=f"trace: {problem.where}")
     return _Simulation(cluster, workload, scheduler, settings or Settings(), autoscaler).run()
 
 
-def _refuse_features(cluster: Cluster, workload: Workload) -> None:
-    """Raises InputError for rules beyond plain gangs, which names the first job that has some."""
-    jobs = tuple(job.application for job in workload.jobs)
-    try:
-        refuse(replace(cluster, applications=jobs), frozenset(), "the simulation")
-    except InputError:
-        refuse(replace(cluster, applications=()), frozenset(), "the simulation")
-        for number, job in enumerate(jobs):
-            try:
-                refuse(replace(cluster, applications=(job,)), frozenset(), "the simulation")
-            except InputError as error:
-                where = f"trace: jobs[{number}].application"
-                raise InputError(error.found, error.expected, where=where) from None
-        raise
+def _refuse_features(cluster: Cluster, workload: Workload, scheduler: OnlineScheduler) -> None:
+    """Raises InputError for rules that the scheduler does not know, which names the first job that has some."""
+    # whatever the scheduler knows, a run cannot tell when a gang of composite groups is whole
+    known = scheduler.knows - {Feature.COMPOSITE} if isinstance(scheduler, KnowsFeatures) else frozenset()
+    who = f"the simulation of {scheduler.name}"
+    refuse(replace(cluster, applications=()), known, who)
+    for number, job in enumerate(workload.jobs):
+        if unknown := sorted(f.value for f in set(gang_features(job.application)) & (RULES - known)):
+            expected = f"what {who} knows; see docs/simulation.md"
+            raise InputError(", ".join(unknown), expected, where=f"trace: jobs[{number}].application")
 
 
 class _Simulation(Gangs):

@@ -34,6 +34,15 @@ class Faults:
                     found.append((now + after, pod.number))
         return min(found, default=None)
 
+    def late_failure(self, job: TrackedJob, group: str, now: int) -> int | None:
+        """When the pod fails that has just joined a running ``group``; None where the group ends before."""
+        mean = self._settings.pod_mtbf_ms
+        if mean is None:
+            return None
+        draw = stream(self._settings.seed, "late pods", job.name, job.attempt, group, job.bound[group])
+        time = now + exponential_ms(draw, mean)
+        return time if time < job.ends[group] else None
+
     def node_breaks(self, node: str, now: int) -> int | None:
         """When a node that is there from now on breaks; None for never."""
         mean = self._settings.node_mtbf_ms

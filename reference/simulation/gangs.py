@@ -20,6 +20,7 @@ from reference.simulation.scheduler import (
     Change,
     Closed,
     Ending,
+    HearsGroupEnds,
     OnlineScheduler,
     Released,
     Said,
@@ -51,6 +52,7 @@ class Gangs:
         autoscaler: Autoscaler | None,
     ) -> None:
         self.cluster, self.scheduler, self.settings = cluster, scheduler, settings
+        self._hears_group_ends = scheduler if isinstance(scheduler, HearsGroupEnds) else None
         self.jobs = {job.name: TrackedJob(job) for job in workload.jobs}
         self.start = min((job.arrival for job in workload.jobs), default=0)
         self.now = 0
@@ -93,7 +95,9 @@ class Gangs:
     def _bind(self, bound: Bound) -> None:
         job = self.jobs[bound.application]
         group = next((g for g in job.application.task_groups if g.name == bound.task_group), None)
-        if job.state is not JobState.PENDING or group is None or bound.pod in job.pods or bound.node not in self.nodes:
+        joins = job.state is JobState.RUNNING and bound.task_group in job.open_groups and not bound.placeholder
+        is_wanted = joins or job.state is JobState.PENDING
+        if not is_wanted or group is None or bound.pod in job.pods or bound.node not in self.nodes:
             raise SchedulerError(f"{self.scheduler.name} binds what it may not at {self.now} ms: {bound}")
         pod = Pod(bound.pod, group.name, bound.node, group.pod_resource, bound.placeholder)
         try:
@@ -114,9 +118,11 @@ class Gangs:
         )
         if not pod.placeholder:
             job.bound[group.name] += 1
-            if job.bound[group.name] > group.min_member:
+            if job.bound[group.name] > group.most:
                 raise SchedulerError(f"{self.scheduler.name} binds more than the gang has at {self.now} ms: {bound}")
-            if job.is_whole:
+            if joins:
+                self._join(job, pod)
+            elif job.is_whole:
                 self._start(job)
 
     def _release(self, job: TrackedJob, number: int, reason: str) -> None:
@@ -151,14 +157,15 @@ class Gangs:
         self.scheduler.submit(job.application, self.now)
 
     def _start(self, job: TrackedJob) -> None:
-        """The last member of the gang is bound: all of them work from now on."""
+        """The gang's minimum is bound: all of its pods work from now on."""
         job.state = JobState.RUNNING
         job.started = self.now if job.started is None else job.started
         self._say("start", application=job.name, attempt=job.attempt)
         groups = zip(job.application.task_groups, job.job.durations, strict=True)
         for duration, name in sorted((duration, group.name) for group, duration in groups):
+            job.ends[name] = self.now + duration
             ends = OfAttempt(job.attempt, group=name)
-            self.queue.put(Happening(self.now + duration, Rank.GROUP_ENDS, job.name, ends))
+            self.queue.put(Happening(job.ends[name], Rank.GROUP_ENDS, job.name, ends))
         members = [pod for pod in job.pods.values() if not pod.placeholder]
         for pod in members:
             self.meter.run(pod.resources, 1, self.now)
@@ -167,11 +174,20 @@ class Gangs:
             time, number = failure
             self.queue.put(Happening(time, Rank.POD_FAILS, job.name, OfAttempt(job.attempt, pod=number)))
 
+    def _join(self, job: TrackedJob, pod: Pod) -> None:
+        """A pod beyond the minimum works from now until its task group ends."""
+        self.meter.run(pod.resources, 1, self.now)
+        time = self.faults.late_failure(job, pod.task_group, self.now)
+        if time is not None:
+            self.queue.put(Happening(time, Rank.POD_FAILS, job.name, OfAttempt(job.attempt, pod=pod.number)))
+
     def _end_group(self, job: TrackedJob, group: str) -> None:
         for pod in [p for p in job.pods.values() if p.task_group == group and not p.placeholder]:
             self._drop(job, pod)
             self._say("finish_pod", application=job.name, pod=pod.number)
             self.scheduler.pod_ended(job.name, pod.number, self.now)
+        if self._hears_group_ends:
+            self._hears_group_ends.group_ended(job.name, group, self.now)
         job.open_groups.discard(group)
         self.progress = self.now
         if not job.open_groups:
@@ -238,6 +254,7 @@ def _described(job: Job) -> dict[str, Any]:
         "weight": application.weight,
         "task_groups": [
             {"name": g.name, "min_member": g.min_member, "pod": dict(g.pod_resource), "duration_ms": duration}
+            | ({"size": g.most} if g.most > g.min_member else {})
             for g, duration in groups
         ],
     }

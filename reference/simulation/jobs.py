@@ -49,6 +49,8 @@ class TrackedJob:
     pods: dict[int, Pod] = field(default_factory=dict)
     bound: Counter[str] = field(default_factory=Counter)
     open_groups: set[str] = field(default_factory=set)
+    ends: dict[str, int] = field(default_factory=dict)
+    """When the work of each task group is done (ms), in the attempt that started last."""
     started: int | None = None
     ended: int | None = None
     reason: str = ""
@@ -70,13 +72,17 @@ class TrackedJob:
 
     @property
     def is_whole(self) -> bool:
-        """Whether every member of the gang has been bound in this attempt."""
-        return all(self.bound[group.name] == group.min_member for group in self.application.task_groups)
+        """Whether the minimum of every group, and that of the gang, has been bound in this attempt."""
+        groups = all(self.bound[group.name] >= group.min_member for group in self.application.task_groups)
+        return groups and self.bound.total() >= (self.application.min_members or 0)
 
     def missing(self) -> dict[str, int]:
         """Members by task group that hold no room yet, placeholders counted as members."""
         held = Counter(pod.task_group for pod in self.pods.values() if pod.placeholder)
-        return {
-            group.name: max(group.min_member - self.bound[group.name] - held[group.name], 0)
-            for group in self.application.task_groups
-        }
+        groups = self.application.task_groups
+        have = self.bound + held
+        wanted = {group.name: max(group.min_member, have[group.name]) for group in groups}
+        for group in groups:  # a minimum of the whole gang is made up from the first groups
+            short = max((self.application.min_members or 0) - sum(wanted.values()), 0)
+            wanted[group.name] = min(wanted[group.name] + short, group.most)
+        return {name: max(count - have[name], 0) for name, count in wanted.items()}

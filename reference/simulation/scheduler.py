@@ -13,9 +13,10 @@ from __future__ import annotations
 import enum
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
-from typing import Protocol
+from typing import Protocol, runtime_checkable
 
 from reference.cluster import Application, Node
+from reference.cluster.features import Feature
 
 
 @dataclass(frozen=True, slots=True)
@@ -102,6 +103,25 @@ class OnlineScheduler(Protocol):
 
     def next_timer(self) -> int | None:
         """The time (ms) at which ``cycle`` has something to do even if nothing happens before; None where none."""
+        ...
+
+
+@runtime_checkable
+class KnowsFeatures(Protocol):
+    """What a scheduler has in addition if it takes more than plain gangs."""
+
+    @property
+    def knows(self) -> frozenset[Feature]:
+        """What it reads of cluster and jobs; a run with any other rule is refused."""
+        ...
+
+
+@runtime_checkable
+class HearsGroupEnds(Protocol):
+    """What a scheduler has in addition if it takes task groups larger than their minimum."""
+
+    def group_ended(self, application: str, task_group: str, now: int) -> None:
+        """The group's work is done, and ``pod_ended`` was told of its bound pods: those that still wait are deleted."""
         ...
 
 

@@ -14,7 +14,7 @@ class Job:
     """A gang that comes at ``arrival`` (ms) and has work for ``durations`` (ms, at least 1, one for each task group).
 
     Work begins for all pods at once, when the last member of the gang runs: that is what a gang is for. A pod ends
-    when its task group's duration has passed.
+    when its task group's duration has passed. Pods beyond a group's minimum may join later, and end with the others.
     """
 
     application: Application
@@ -113,6 +113,8 @@ def _job_problems(job: Job, leaves: Collection[str], again: bool) -> Iterator[tu
         yield ("application", "queue"), f"job {job.name!r}: {app.queue!r} is not a leaf queue of the cluster"
     if not app.task_groups:
         yield ("application", "task_groups"), f"job {job.name!r} has no task group"
+    elif not app.members and not app.min_members:
+        yield ("application", "task_groups"), f"job {job.name!r} needs no pod: every task group has the minimum 0"
     if len({group.name for group in app.task_groups}) != len(app.task_groups):
         yield ("application", "task_groups"), f"job {job.name!r}: two task groups of one name"
     if len(job.durations) != len(app.task_groups) or min(job.durations, default=1) < 1:

@@ -70,8 +70,9 @@ class World:
                 job.running_since = now
                 job.started = now if job.started is None else job.started
                 mine = [p for p in self.pods.values() if p.application == line["application"] and not p.placeholder]
-                wanted = sum(group["min_member"] for group in job.groups.values())
-                assert len(mine) == wanted, "a gang starts whole"
+                for name, group in job.groups.items():
+                    least, bound = group["min_member"], sum(p.task_group == name for p in mine)
+                    assert least <= bound <= group.get("size", least), "a gang starts whole"
             case "finish_pod":
                 pod = self._leave(line)
                 job = self.jobs[pod.application]
@@ -93,7 +94,7 @@ class World:
         assert pod.application == line["application"]
         since = self.jobs[pod.application].running_since
         if since is not None and not pod.placeholder:
-            self.worked += line["time"] - since
+            self.worked += line["time"] - max(since, pod.began)
         return pod
 
     def left(self, node: str) -> dict[str, int]:

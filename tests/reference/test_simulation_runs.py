@@ -35,7 +35,7 @@ def placed(case: Case, world: World) -> tuple[Cluster, Placement]:
             if held[job.name, group.name]
         )
         if groups:
-            apps.append(replace(job.application, task_groups=groups))
+            apps.append(replace(job.application, task_groups=groups, min_members=None))
     nodes = tuple({**known, **launched}[name] for name in world.nodes)
     cluster = replace(case.cluster, nodes=nodes, applications=tuple(apps))
     assignments = tuple(Assignment(*cell, count) for cell, count in sorted(counts.items()))

@@ -10,7 +10,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from typing import Final
 
-from reference.cluster import Application, Cluster, Node, TopologyConstraint
+from reference.cluster import Application, Cluster, Node
 from reference.schedulers.domains import Keys, together
 from reference.schedulers.names import pod_name
 from reference.schedulers.volcano.api import HyperNode, JobSpec, NetworkTopology, TaskSpec, TopologyMode
@@ -67,7 +67,7 @@ def why_inexpressible(app: Application, network: Network) -> str | None:
     """What of the gang Volcano's jobs cannot say, or None."""
     if len(app.task_groups) > 1 and any(together(group.topology) for group in app.task_groups):
         return "a domain for a task group of its own, which a job's networkTopology does not have"
-    keys = together(_of_all(app))
+    keys = required_keys(app)
     if keys and keys not in network.tiers:
         return f"domains of {', '.join(keys)} are no tier of one tree of HyperNodes"
     return None
@@ -90,23 +90,23 @@ def job_of(app: Application, queue: str, network: Network) -> JobSpec:
         {group.name: group.min_member for group in app.task_groups},
         priority=app.priority,
         min_resources=app.placeholder_ask,
-        network_topology=_topology(app, network),
+        network_topology=topology_of(app, network),
     )
 
 
-def _topology(app: Application, network: Network) -> NetworkTopology | None:
+def topology_of(app: Application, network: Network) -> NetworkTopology | None:
     """Hard where something is required; a job has one mode, and in that one, too, lower tiers are tried first. A wish
-    for one task group is one for the job."""
-    keys = together(_of_all(app))
+    for one task group is one for the job. Labels without a tier allow no HyperNode."""
+    keys = required_keys(app)
     if keys:
-        return NetworkTopology(TopologyMode.HARD, network.tiers[keys])
+        return NetworkTopology(TopologyMode.HARD, network.tiers.get(keys, 0))
     wishes = [each for near in (app.topology, *(g.topology for g in app.task_groups)) for each in near]
     return NetworkTopology(TopologyMode.SOFT) if wishes and network.hyper_nodes else None
 
 
-def _of_all(app: Application) -> tuple[TopologyConstraint, ...]:
-    """What is required of all pods together: of a gang of one task group, what that one says, too."""
-    return (*app.topology, *(app.task_groups[0].topology if len(app.task_groups) == 1 else ()))
+def required_keys(app: Application) -> Keys:
+    """The labels that all pods have to agree on: of a gang of one task group, what that one says, too."""
+    return together((*app.topology, *(app.task_groups[0].topology if len(app.task_groups) == 1 else ())))
 
 
 def _tasks(app: Application) -> Iterator[TaskSpec]:
@@ -122,7 +122,7 @@ def _tasks(app: Application) -> Iterator[TaskSpec]:
 def _named(cluster: Cluster) -> Iterator[Keys]:
     apps = sorted(cluster.applications, key=lambda app: (app.submitted, app.name))
     for app in apps:
-        yield together(_of_all(app))
+        yield required_keys(app)
     for topology in cluster.topologies:
         for level in topology.levels:
             yield topology.down_to(level)

@@ -18,7 +18,7 @@ from reference.schedulers.neighbourhood import Neighbourhood
 from reference.schedulers.volcano.actions import ACTIONS
 from reference.schedulers.volcano.amounts import Amounts, change
 from reference.schedulers.volcano.api import ROOT, HyperNode, Job, JobSpec, Queue, Task, TaskSpec, TaskStatus
-from reference.schedulers.volcano.hypernodes import HyperNodes
+from reference.schedulers.volcano.hypernodes import TOP, HyperNodes
 from reference.schedulers.volcano.index import NodeIndex
 from reference.schedulers.volcano.invariants import broken_invariants
 from reference.schedulers.volcano.nodes import NodeInfo
@@ -38,6 +38,8 @@ class EventName(enum.Enum):
     ADD_QUEUE = "add_queue"
     ADD_JOB = "add_job"
     UPDATE_JOB = "update_job"
+    DELETE_TASK = "delete_task"
+    SET_HYPER_NODES = "set_hyper_nodes"
     DELETE_JOB = "delete_job"
     ADD_TASK = "add_task"
     TASK_ENDED = "task_ended"
@@ -148,6 +150,16 @@ class Scheduler:
         self._set_nodes(self.nodes)
         return Record(EventName.UNCORDON_NODE, name)
 
+    def set_hyper_nodes(self, hyper_nodes: Iterable[HyperNode]) -> Record:
+        """These are the HyperNodes from now on. A job with a topology is in the lowest that holds its running pods."""
+        self._given_hyper_nodes = tuple(sorted(hyper_nodes, key=lambda each: (each.tier, each.name)))
+        self._set_nodes(self.nodes)
+        held = {h.name: {node.name for node in self.hyper_nodes.nodes(h.name)} for h in self._given_hyper_nodes}
+        for job in self.jobs.values():
+            used = {task.node for task in job.in_status(TaskStatus.RUNNING)} if job.spec.network_topology else None
+            job.allocated_hyper_node = next((name for name in held if used <= held[name]), TOP) if used else ""
+        return Record(EventName.SET_HYPER_NODES, "")
+
     # --- queues, jobs, pods ---
 
     def add_queue(self, queue: Queue) -> Record:
@@ -219,15 +231,22 @@ class Scheduler:
             task.job.set_status(task, TaskStatus.SUCCEEDED)
         return Record(EventName.TASK_ENDED, name)
 
+    def delete_task(self, name: str) -> Record:
+        """A pod is deleted, and not made anew."""
+        task = self.tasks.pop(name, None)
+        if task is None:
+            return Record(EventName.DELETE_TASK, name, "no such pod is there")
+        self._leave(task)
+        task.job.remove(task)
+        return Record(EventName.DELETE_TASK, name)
+
     def delete_job(self, name: str) -> Record:
         """A job is deleted, with all its pods, wherever they are."""
         job = self.jobs.get(name)
         if job is None:
             return Record(EventName.DELETE_JOB, name, "no job has that name")
-        for task in list(job.tasks.values()):
-            self._leave(task)
-            job.remove(task)
-            del self.tasks[task.name]
+        for task in list(job.tasks):
+            self.delete_task(task)
         del self.jobs[name]
         return Record(EventName.DELETE_JOB, name)
 

@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from types import MappingProxyType
 from typing import Final
 
 from reference.cluster import Cluster
+from reference.cluster.features import Feature
 from reference.errors import InputError
 from reference.simulation.scheduler import OnlineScheduler
 from reference.simulation.schedulers.heuristic import HeuristicScheduler, Order
@@ -60,6 +61,15 @@ POLICIES: Final = MappingProxyType(
 )
 """By name, what makes a scheduler of (cluster, order of gangs, whether a gang that waits holds up those behind it, time
 in ms that a placeholder takes to go)."""
+
+KNOWS: Final[Mapping[str, frozenset[Feature]]] = MappingProxyType(
+    {
+        CurrentYuniKornScheduler.name: CurrentYuniKornScheduler.knows,
+        VolcanoScheduler.name: VolcanoScheduler.knows,
+        KubernetesScheduler.name: KubernetesScheduler.knows,
+    }
+)
+"""What policies know on the clock beyond plain gangs; the others know nothing more."""
 
 
 def make(

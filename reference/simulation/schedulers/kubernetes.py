@@ -3,6 +3,7 @@
 A gang's controller creates its pods as soon as the ResourceQuotas of its queue let it, asking again in the order in
 which gangs came whenever a quota has room. Pods that a preemption evicts are gone at once. A group that waits for an
 event is not tried again for the time alone (kube-scheduler does so after five minutes): nothing would have changed.
+Pods beyond the minimum are created one by one while the quotas have room, and hold quota while they wait.
 """
 
 from __future__ import annotations
@@ -12,9 +13,12 @@ from collections import Counter
 from collections.abc import Sequence
 from dataclasses import dataclass, field, replace
 
-from reference.cluster import Application, Cluster, Node, Resources
+from reference.cluster import Application, Cluster, Node, Resources, TaskGroup
+from reference.cluster.features import Feature
+from reference.schedulers.domains import Keys, labelled
 from reference.schedulers.kubernetes import Options, Outcome, Record, Scheduler
-from reference.schedulers.kubernetes.plan import Plan, plan_of
+from reference.schedulers.kubernetes.api import Pod
+from reference.schedulers.kubernetes.plan import Plan, keys_of, plan_of
 from reference.simulation.clock import MS_PER_SECOND
 from reference.simulation.scheduler import Bound, Change, Released, Said
 from reference.simulation.schedulers.own import OwnNodes
@@ -26,6 +30,11 @@ class _Gang:
 
     application: Application
     plan: Plan
+    open_groups: set[str]
+    roots: list[Plan] = field(default_factory=list)
+    """What is created of ``plan``: its root, and once that runs those of the groups without a minimum."""
+    extra: list[tuple[Pod, TaskGroup]] = field(default_factory=list)
+    """Pods beyond the minimum that wait for a quota."""
     group_of: dict[str, str] = field(default_factory=dict)
     numbers: dict[int, str] = field(default_factory=dict)
 
@@ -34,6 +43,7 @@ class KubernetesScheduler:
     """Quotas are those of the queues of ``cluster``; ``options`` as for ``Options``, its times in milliseconds."""
 
     name = "kubernetes"
+    knows = frozenset({Feature.TOPOLOGY, Feature.ELASTIC, Feature.PRIORITY})
 
     def __init__(self, cluster: Cluster, **options: object) -> None:
         chosen = Options.parse(**options)
@@ -54,12 +64,16 @@ class KubernetesScheduler:
         self._of_pod: dict[str, _Gang] = {}
         self._waiting: list[_Gang] = []
         """For a quota, first come first."""
+        self._growing: dict[str, _Gang] = {}
+        """Those that have ``extra`` pods."""
+        self._keys: set[Keys] = set()
+        """Sets of several labels that gangs have asked for: a PodGroup has one key, so nodes get a label for each."""
         self._changes: list[Change] = []
 
     def add_node(self, node: Node, now: int) -> None:
         """The node takes pods."""
         self._advance(now)
-        self.scheduler.add_node(self._own.with_pods(node))
+        self.scheduler.add_node(labelled(self._own.with_pods(node), sorted(self._keys)))
 
     def remove_node(self, node: str, now: int) -> None:
         """The node and its pods are deleted."""
@@ -71,7 +85,12 @@ class KubernetesScheduler:
     def submit(self, application: Application, now: int) -> None:
         """The gang's controller is to create its PodGroup and pods."""
         self._advance(now)
-        gang = self._gangs[application.name] = _Gang(application, plan_of(application))
+        if new := {keys for keys in keys_of(application) if len(keys) > 1} - self._keys:
+            self._keys |= new
+            for info in list(self.scheduler.cache.infos.values()):
+                self.scheduler.update_node(labelled(info.node, sorted(new)))
+        groups = {group.name for group in application.task_groups}
+        gang = self._gangs[application.name] = _Gang(application, plan_of(application), groups)
         self._waiting.append(gang)
 
     def withdraw(self, application: str, now: int) -> None:
@@ -89,7 +108,16 @@ class KubernetesScheduler:
         self._advance(now)
         gang = self._gangs[application]
         self._delete(gang, gang.numbers.pop(pod))
-        if not gang.group_of:
+
+    def group_ended(self, application: str, task_group: str, now: int) -> None:
+        """Its pods that have no node are deleted, and with the last group the gang is."""
+        self._advance(now)
+        gang = self._gangs[application]
+        gang.extra = [(pod, group) for pod, group in gang.extra if group.name != task_group]
+        for name in [name for name, group in gang.group_of.items() if group == task_group]:
+            self._delete(gang, name)
+        gang.open_groups.remove(task_group)
+        if not gang.open_groups:
             self._end(gang)
 
     def next_timer(self) -> int | None:
@@ -102,6 +130,8 @@ class KubernetesScheduler:
         self._advance(now)
         if not self._changes:
             self._waiting = [gang for gang in self._waiting if not self._create(gang)]
+            for gang in list(self._growing.values()):
+                self._grow(gang)
             while not self._changes and (record := self.scheduler.cycle()) is not None:
                 self._note(record)
         changes, self._changes = self._changes, []
@@ -111,13 +141,16 @@ class KubernetesScheduler:
         self.scheduler.advance(now - self.scheduler.queue.now)
 
     def _note(self, record: Record) -> None:
-        if record.outcome is Outcome.SCHEDULED:
-            self._changes.append(Said(record.event.value, {"application": record.name}))
+        if record.outcome is Outcome.SCHEDULED and record.assumed:
+            gang = self._of_pod[record.assumed[0][0].name]
+            self._changes.append(Said(record.event.value, {"application": gang.application.name}))
             for pod, node in record.assumed:
                 self.scheduler.bind_succeeded(pod.name)
-                gang, number = self._of_pod[pod.name], next(self._numbers)
+                number = next(self._numbers)
                 gang.numbers[number] = pod.name
                 self._changes.append(Bound(gang.application.name, gang.group_of[pod.name], number, node))
+            for later in gang.plan.later if len(gang.roots) == 1 else ():
+                self._create_root(gang, later)
         elif record.outcome is Outcome.PREEMPTING:
             self._changes.append(Said("preempt", {"application": record.name, "evicted": list(record.evicted)}))
             self._lose(record.evicted, f"preempted for {record.name}")
@@ -131,24 +164,51 @@ class KubernetesScheduler:
             self._changes.append(Released(gang.application.name, number, reason))
 
     def _create(self, gang: _Gang) -> bool:
-        """Creates the gang's objects, if the quotas on its path have room for all of them."""
+        """Creates the gang's objects, if the quotas on its path have room for its minimum."""
         app, ask = gang.application, gang.application.placeholder_ask
         path = self._queues.path(app.queue)
         if any(q.max_applications is not None and self._groups[q.name] >= q.max_applications for q in path):
             return False
-        for queue in path:
-            used = self._used[queue.name]
-            if any(ask.amount(n) > 0 and used.amount(n) + ask.amount(n) > most for n, most in queue.maximum.items()):
-                return False
-        for group in gang.plan.groups:
-            self.scheduler.create_pod_group(group)
-        for pod, task_group in gang.plan.least:
-            gang.group_of[pod.name] = task_group.name
-            self._of_pod[pod.name] = gang
-            self.scheduler.create_pod(pod)
-        self._charge(app, ask, 1)
+        if not self._has_quota(app, ask):
+            return False
+        self._create_root(gang, gang.plan)
         self._groups.update(queue.name for queue in path)
         return True
+
+    def _has_quota(self, app: Application, ask: Resources) -> bool:
+        return not any(
+            ask.amount(name) > 0 and self._used[queue.name].amount(name) + ask.amount(name) > most
+            for queue in self._queues.path(app.queue)
+            for name, most in queue.maximum.items()
+        )
+
+    def _create_root(self, gang: _Gang, root: Plan) -> None:
+        gang.roots.append(root)
+        for group in root.groups:
+            self.scheduler.create_pod_group(group)
+        for pod, task_group in root.least:
+            self._create_pod(gang, pod, task_group)
+        gang.extra += root.extra
+        self._grow(gang)
+
+    def _grow(self, gang: _Gang) -> None:
+        """Creates the pods beyond the minimum for which the quotas have room."""
+        wanted, gang.extra = gang.extra, []
+        for pod, task_group in wanted:
+            if self._has_quota(gang.application, task_group.pod_resource):
+                self._create_pod(gang, pod, task_group)
+            else:
+                gang.extra.append((pod, task_group))
+        if gang.extra:
+            self._growing[gang.application.name] = gang
+        else:
+            self._growing.pop(gang.application.name, None)
+
+    def _create_pod(self, gang: _Gang, pod: Pod, task_group: TaskGroup) -> None:
+        gang.group_of[pod.name] = task_group.name
+        self._of_pod[pod.name] = gang
+        self.scheduler.create_pod(pod)
+        self._charge(gang.application, task_group.pod_resource, 1)
 
     def _delete(self, gang: _Gang, pod: str) -> None:
         name = gang.group_of.pop(pod)
@@ -164,7 +224,8 @@ class KubernetesScheduler:
         if gang in self._waiting:
             self._waiting.remove(gang)
             return
-        for group in reversed(gang.plan.groups):
+        self._growing.pop(app.name, None)
+        for group in reversed([group for root in gang.roots for group in root.groups]):
             self.scheduler.delete_pod_group(group.name)
         self._groups.subtract(queue.name for queue in self._queues.path(app.queue))
 

@@ -10,11 +10,13 @@ import itertools
 from collections.abc import Sequence
 
 from reference.cluster import Application, Cluster, Node
+from reference.cluster.features import Feature
 from reference.schedulers.volcano import ROOT, Options, Scheduler, Step, StepKind, TaskStatus
-from reference.schedulers.volcano.batch import plugin_for, queues_of
+from reference.schedulers.volcano.batch import KNOWS, plugin_for, queues_of
 from reference.schedulers.volcano.gangs import NO_NETWORK, job_of
-from reference.simulation.scheduler import Bound, Change, Released, Said
+from reference.simulation.scheduler import Bound, Change, Closed, Ending, Released, Said
 from reference.simulation.schedulers.own import OwnNodes, left_by_pods
+from reference.simulation.schedulers.volcano_network import LiveNetwork
 
 _TOLD = frozenset({StepKind.ENQUEUE, StepKind.COMMIT, StepKind.DISCARD, StepKind.BACKFILL})
 
@@ -23,6 +25,7 @@ class VolcanoScheduler:
     """Queues are those of ``cluster``, by the plugin that knows what they have; ``options`` as for ``Options``."""
 
     name = "volcano"
+    knows = KNOWS - {Feature.POD_AFFINITY, Feature.SPREAD}
 
     def __init__(self, cluster: Cluster, **options: object) -> None:
         chosen = Options.parse(options)
@@ -35,6 +38,8 @@ class VolcanoScheduler:
         is_root_renamed = any(queue.name == ROOT for queue in queues)
         self._renamed = {tree.root.name: ROOT} if is_root_renamed else {}
         self._own = OwnNodes(cluster)
+        self._network = LiveNetwork(cluster, self.scheduler)
+        self._open_groups: dict[str, set[str]] = {}
         self._numbers = itertools.count(1)
         self._pods: dict[int, str] = {}
         self._number_of: dict[str, int] = {}
@@ -47,11 +52,13 @@ class VolcanoScheduler:
     def add_node(self, node: Node, now: int) -> None:
         """The node takes pods."""
         self._is_settled = False
+        self._network.nodes_changed()
         self.scheduler.add_node(self._own.with_pods(node))
 
     def remove_node(self, node: str, now: int) -> None:
         """Its pods are lost; what their controllers make anew goes with the job, which has failed."""
         self._is_settled = False
+        self._network.nodes_changed()
         lost = self.scheduler.remove_node(node).evicted
         self._pending += len(lost)
         for task in lost:
@@ -62,11 +69,14 @@ class VolcanoScheduler:
         self._is_settled = False
         queue = self._renamed.get(application.queue, application.queue)
         self.scheduler.add_job(job_of(application, queue, NO_NETWORK))
-        self._pending += application.members
+        self._network.submitted(application)
+        self._open_groups[application.name] = {group.name for group in application.task_groups}
+        self._pending += sum(group.most for group in application.task_groups)
 
     def withdraw(self, application: str, now: int) -> None:
         """The job is deleted with all of its pods."""
         self._is_settled = False
+        self._open_groups.pop(application, None)
         job = self.scheduler.jobs.get(application)
         self._pending -= job.counts[TaskStatus.PENDING] if job else 0
         for task in job.tasks if job else ():
@@ -76,13 +86,22 @@ class VolcanoScheduler:
         self._changes = [c for c in self._changes if isinstance(c, Said) or c.application != application]
 
     def pod_ended(self, application: str, pod: int, now: int) -> None:
-        """A pod has succeeded; the job is deleted with the last one."""
+        """A pod has succeeded."""
         self._is_settled = False
         task = self._pods[pod]
         self._forget(task)
         self.scheduler.task_ended(task)
-        job = self.scheduler.jobs[application]
-        if not any(name in self._number_of for name in job.tasks):
+
+    def group_ended(self, application: str, task_group: str, now: int) -> None:
+        """Its pods that have no node are deleted, and with the last group the job is."""
+        self._is_settled = False
+        for task in list(self.scheduler.jobs[application].in_status(TaskStatus.PENDING)):
+            if task.role == task_group:
+                self.scheduler.delete_task(task.name)
+                self._pending -= 1
+        self._open_groups[application].remove(task_group)
+        if not self._open_groups[application]:
+            del self._open_groups[application]
             self.scheduler.delete_job(application)
 
     def next_timer(self) -> int | None:
@@ -92,6 +111,9 @@ class VolcanoScheduler:
     def cycle(self, now: int) -> Sequence[Change]:
         """What is lost is told first, so that no session sees the pods of a job that has failed."""
         if not self._changes and not self._is_settled and self._pending:
+            for name, reason in self._network.update().items():
+                self.withdraw(name, now)
+                self._changes.append(Closed(name, Ending.REJECTED, reason))
             record = self.scheduler.run_session()
             self._is_settled = not record.bound
             if record.bound:

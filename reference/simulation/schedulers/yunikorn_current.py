@@ -6,6 +6,7 @@ from collections import deque
 from collections.abc import Iterator, Sequence
 
 from reference.cluster import Application, Cluster, Node
+from reference.cluster.features import Feature
 from reference.schedulers.yunikorn import NodeOrder
 from reference.schedulers.yunikorn.current.batch import NAME
 from reference.schedulers.yunikorn.current.gangs import Gangs, Step, StepKind
@@ -17,6 +18,7 @@ class CurrentYuniKornScheduler:
     """Queues and node sort policy are those of ``cluster``; a placeholder takes ``release_ms`` to go."""
 
     name = NAME
+    knows = frozenset({Feature.PRIORITY, Feature.USER_LIMITS})
 
     def __init__(self, cluster: Cluster, *, release_ms: int = 0) -> None:
         self.run = Gangs(cluster, NodeOrder(cluster.node_sort_policy), release_ms)

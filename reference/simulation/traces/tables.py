@@ -4,15 +4,15 @@ openb: each pod is a gang of one that comes when the pod was created and has wor
 one that never was, until its deletion. Times are in seconds.
 
 Our own: a line for each job, with the columns ``name, arrival_ms, duration_ms`` and, optional, ``members`` (1),
-``queue``, ``weight`` (1). Every other column is a resource that a member asks for, in its base unit;
-``cpu`` is another name for ``vcore``.
+``min_members`` (all), ``topology`` (node labels that all pods agree on, between blanks), ``queue``, ``weight`` (1).
+Every other column is a resource that a member asks for, in its base unit; ``cpu`` is another name for ``vcore``.
 """
 
 from __future__ import annotations
 
 from collections.abc import Iterator
 
-from reference.cluster import MEMORY, VCORE, Application, Cluster, Resources, TaskGroup
+from reference.cluster import MEMORY, VCORE, Application, Cluster, Resources, TaskGroup, TopologyConstraint
 from reference.errors import InputWarning
 from reference.manifests import tables
 from reference.manifests.document import Field, ManifestError
@@ -23,7 +23,7 @@ from reference.simulation.traces.queues import dealt
 from reference.simulation.workload import Job, Workload
 
 NEEDED = ("name", "arrival_ms", "duration_ms")
-OPTIONAL = ("members", "queue", "weight")
+OPTIONAL = ("members", "min_members", "topology", "queue", "weight")
 
 
 def read_openb(table: Table, cluster: Cluster) -> tuple[Workload, tuple[InputWarning, ...]]:
@@ -56,7 +56,13 @@ def read_table(file: str, text: str, cluster: Cluster) -> tuple[Workload, tuple[
     for number, row in enumerate(rows):
         cells = row.string_map()
         asked = {base_name(name): _whole(row, name, 0) for name in cells if name not in (*NEEDED, *OPTIONAL)}
-        group = TaskGroup("members", _whole(row, "members", 1, 1), Resources(asked))
+        size = _whole(row, "members", 1, 1)
+        least = _whole(row, "min_members", 1, size)
+        if least > size:
+            raise row.need("min_members", "a number").error(f"1 to {size}, the members")
+        keys = tuple(dict.fromkeys(cells.get("topology", "").split()))
+        near = (TopologyConstraint(keys),) if keys else ()
+        group = TaskGroup("members", least, Resources(asked), size=size if least < size else None, topology=near)
         queue = cells.get("queue") or next(queues)
         name = row.need("name", "a name").name("the job's name")
         application = Application(name, queue, (group,), submitted=number, weight=_whole(row, "weight", 0, 1))
