@@ -190,6 +190,23 @@ def test_the_judge_accepts_whatever_is_answered(policy: str, question: Cluster) 
 
 
 @pytest.mark.parametrize("policy", BOTH)
+def test_a_rack_in_no_zone_is_no_place_for_a_gang_that_needs_one_zone(policy: str) -> None:
+    nodes = (*racks(1, 1, size=1), Node("stray", units(9), {"rack": "stray"}))
+    apps = (
+        replace(gang(key, "root.a", 2, submitted=i), topology=(TopologyConstraint((key,)),))
+        for i, key in enumerate(("zone", "rack"))
+    )
+    assert asked(policy, Cluster(nodes, QUEUE, tuple(apps))).admitted == ("rack", "zone")
+
+
+@pytest.mark.parametrize("policy", BOTH)
+def test_pods_that_request_nothing_are_not_placed_apart(policy: str) -> None:
+    nodes = tuple(Node(name, Resources(vcore=1, pods=1), {"rack": name}) for name in "ab")
+    app = replace(gang("app", "root.a", 2, unit=0), topology=(TopologyConstraint(("rack",)),))
+    assert not asked(policy, Cluster(nodes, QUEUE, (app,))).admitted
+
+
+@pytest.mark.parametrize("policy", BOTH)
 def test_one_domain_may_be_that_of_several_labels(policy: str) -> None:
     """Racks are called alike in two zones: r0 of both together has room for two, one alone does not."""
     nodes = tuple(Node(f"n{i}", units(1), {"zone": f"z{i}", "rack": "r0"}) for i in range(2))

@@ -7,10 +7,10 @@ one tree, so a set of labels whose domains cut across those of another has no ti
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Final
 
-from reference.cluster import Application, Cluster, Node
+from reference.cluster import Application, Cluster, Constraints, Node, Operator, Requirement
 from reference.schedulers.domains import Keys, together
 from reference.schedulers.names import pod_name
 from reference.schedulers.volcano.api import HyperNode, JobSpec, NetworkTopology, TaskSpec, TopologyMode
@@ -68,6 +68,9 @@ def why_inexpressible(app: Application, network: Network) -> str | None:
     if len(app.task_groups) > 1 and any(together(group.topology) for group in app.task_groups):
         return "a domain for a task group of its own, which a job's networkTopology does not have"
     keys = required_keys(app)
+    is_alone = sum(group.most for group in app.task_groups) == 1
+    if keys and not is_alone and any(group.min_resource.is_zero() for group in app.task_groups):
+        return "a domain for pods that request nothing, which backfill places anywhere"
     if keys and keys not in network.tiers:
         return f"domains of {', '.join(keys)} are no tier of one tree of HyperNodes"
     return None
@@ -114,9 +117,19 @@ def _tasks(app: Application) -> Iterator[TaskSpec]:
     said nowhere, and what is tried first can take the room of a role."""
     least = [(group, i) for group in app.task_groups for i in range(group.min_member)]
     more = [(group, i) for group in app.task_groups for i in range(group.min_member, group.most)]
+    where = {group.name: _with_labels(group.constraints, required_keys(app)) for group in app.task_groups}
     for group, i in (*least, *more):
         name = pod_name(app.name, group.name, i)
-        yield TaskSpec(name, group.min_resource, group.name, group.constraints, neighbours=group.neighbours)
+        yield TaskSpec(name, group.min_resource, group.name, where[group.name], neighbours=group.neighbours)
+
+
+def _with_labels(constraints: Constraints, keys: Keys) -> Constraints:
+    """Only nodes that have ``keys``: a job may use any lower tier, also a rack that is in no zone."""
+    if not keys:
+        return constraints
+    present = tuple(Requirement(key, Operator.EXISTS) for key in keys)
+    terms = tuple((*term, *present) if term else term for term in constraints.affinity_terms)  # () matches no node
+    return replace(constraints, affinity_terms=terms or (present,))
 
 
 def _named(cluster: Cluster) -> Iterator[Keys]:
