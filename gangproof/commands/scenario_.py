@@ -23,7 +23,7 @@ def command(files: tuple[str, ...], as_json: bool, reports: Reports) -> int:
     """Run the scenarios in each FILE (JSON, or a directory of such files) on the reference scheduler of their system.
 
     A scenario is a list of steps: what happens, and what is expected then. Each is told in a line: passed, or failed
-    with the difference.
+    with the difference. The format is in docs/scenarios.md.
 
     Exit status: 0 all pass, 1 one fails, 2 bad input.
     """

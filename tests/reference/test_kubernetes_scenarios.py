@@ -52,7 +52,7 @@ def test_a_difference_is_told_with_its_place() -> None:
 @pytest.mark.parametrize(
     ("edit", "message"),
     [
-        ({"op": "dance"}, r"steps\[0\].op: found 'dance', expected an operation"),
+        ({"op": "dance"}, r"steps\[0\].op: found 'dance', expected one of create_pod_group"),
         ({"op": "create_pods", "names": "p1"}, r"steps\[0\].names: found 'p1', expected a list of names"),
         ({"op": "create_pods", "names": ["p"], "requests": {"cpu": "much"}}, r"steps\[0\].requests.cpu: found"),
         ({"op": "expect", "bound": []}, r"steps\[0\]: found the unknown key 'bound'|steps\[0\].bound: found"),

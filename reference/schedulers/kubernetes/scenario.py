@@ -34,6 +34,10 @@ from reference.schedulers.kubernetes.options import Edition, Options
 from reference.schedulers.kubernetes.read import MOST, POD_KEYS, read_composite, read_group, read_node, read_pod
 from reference.schedulers.kubernetes.scheduler import Scheduler
 
+_OPERATIONS = (
+    *("create_pod_group", "create_composite_pod_group", "update_pod_group", "delete_pod_group", "create_pods"),
+    *("delete_pods", "add_node", "update_node", "remove_node", "cycle", "bind", "advance", "run", "expect"),
+)
 RUN_SECONDS = 60
 """How long ``run`` waits for backoffs: less than it takes until those that wait for an event are tried without."""
 
@@ -72,7 +76,7 @@ class _Player:
         given = chosen.mapping() if chosen else {}
         edition = root.optional("edition", lambda field: field.choice(Edition), Edition.CURRENT)
         try:
-            options = Options.parse(edition=edition, **given)
+            options = Options.parse(**{"edition": edition, **given})
         except InputError as error:
             raise cluster.child("options", None).error(error.expected, f"{error.where}: {error.found}") from None
         self.scheduler = Scheduler(options)
@@ -144,7 +148,7 @@ class _Player:
                 only_keys(step, "op", "seconds")
                 self._run(step.optional("seconds", lambda field: field.integer(0, MOST), RUN_SECONDS))
             case _:
-                raise step.need("op", "").error("an operation that scenarios of kubernetes have")
+                raise step.need("op", "").error(f"one of {', '.join(_OPERATIONS)}")
 
     def _hear(self, step: Field, record: Record) -> None:
         self.last = record

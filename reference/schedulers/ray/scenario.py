@@ -29,7 +29,7 @@ from reference.schedulers.ray.node import Need, NodeStatus, Rules, SchedulingNod
 from reference.schedulers.ray.read import Reader
 from reference.schedulers.ray.reply import reply_json
 from reference.schedulers.ray.scheduler import schedule
-from reference.schedulers.ray.script import World
+from reference.schedulers.ray.script import OPERATIONS, World
 
 Json = dict[str, Any]
 _SHARED: Final = ("node_types", "max_num_nodes", "idle_timeout_s", "pending_idle_timeout_s")
@@ -77,6 +77,8 @@ class _Player:
                 self._found = self._decision(step)
             case "score":
                 self._found = _score(step, self._edition)
+            case _ if operation not in OPERATIONS:
+                raise step.need("op", "").error(f"one of {', '.join(OPERATIONS)}, schedule, score, expect")
             case _:
                 self._world.do(step)
                 if operation == "loop":
