@@ -79,7 +79,7 @@ def pod_classes(groups: Iterable[TaskGroup]) -> tuple[PodClass, ...]:
     """The classes of the members of ``groups``, in order of first appearance."""
     counts: Counter[tuple[Resources, Constraints]] = Counter()
     for group in groups:
-        counts[group.pod_resource, group.constraints] += group.most
+        counts[group.pod_resource, group.constraints] += group.min_member
     return tuple(PodClass(request, constraints, count) for (request, constraints), count in counts.items())
 
 
