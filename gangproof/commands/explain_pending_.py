@@ -43,6 +43,7 @@ def command(
     if policy is not None:
         known_policy(policy, option="--after")
     cluster, warnings = read_cluster(paths, gang_seed, {"explain-pending": KNOWS})
+    was_warned = bool(warnings)
     gang = waiting_gang(cluster, gang).name
     if policy is not None:
         # the scheduler is asked what it can answer; the gang itself stays as it is
@@ -50,7 +51,10 @@ def command(
         warnings += [f"{each} (for the other gangs)" for each in reduced]
         placement = schedule(asked, policy=policy).placement
         if gang in placement.admitted:
-            raise InputError(f"{gang!r}, which {policy} admits", f"a gang that {policy} leaves pending", where="GANG")
+            caveat = " without what the warnings name" if was_warned else ""
+            raise InputError(
+                f"{gang!r}, which {policy} admits{caveat}", f"a gang that {policy} leaves pending", where="GANG"
+            )
         cluster = settled(cluster, placement, gang)
     found = explain_pending(cluster, gang, time_limit=time_limit)
     if as_json:

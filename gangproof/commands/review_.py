@@ -62,6 +62,7 @@ def command(
     from gangproof.review.build import build
     from gangproof.review.subject import read, read_one_or_two
     from gangproof.review.summary import changes_json, changes_text, review_json, review_text
+    from reference.cluster.features import Feature
     from reference.manifests import System
     from reference.manifests.files import SUFFIXES
 
@@ -86,6 +87,9 @@ def command(
     budget = Budget(check_seconds=check_time_limit, place_seconds=time_limit)
     reviews = [build(subjects[0], policy, budget)]
     reviews += [build(after, policy, budget, reviews[0].checks) for after in subjects[1:]]
+    # without them the table would show gangs as admitted that the cluster keeps waiting
+    dropped = (line for review in reviews for line in review.placed.dropped if Feature.USER_LIMITS.value in line)
+    warn(list(dict.fromkeys(dropped)))
     changed = changes(*reviews) if len(reviews) == 2 else None
     if output is not None:
         write_text(output, render(reviews[-1], changed))

@@ -90,3 +90,12 @@ def test_pod_groups_as_the_readme_says() -> None:
     cluster = load(ROOT / "examples" / "podgroup-topology").cluster
     assert judged(cluster, "ns/serve", ("serve-0", "r1-a", 2), ("serve-0", "r1-b", 1)) == []
     assert judged(cluster, "ns/serve", ("serve-0", "r1-a", 2), ("serve-0", "r2-a", 1)) == [Rule.TOPOLOGY]
+
+
+@pytest.mark.parametrize(
+    "command",
+    ["schedule", "place", "compare", pytest.param("review", marks=pytest.mark.slow), "simulate --policy volcano"],
+)
+def test_who_leaves_out_limits_of_users_says_so(command: str, capsys: pytest.CaptureFixture[str]) -> None:
+    run([*command.split(), str(ROOT / "examples" / "user-limits"), "--json"])
+    assert "does not know limits of users and groups" in capsys.readouterr().err
