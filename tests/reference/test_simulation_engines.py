@@ -11,11 +11,11 @@ from simulation_log import instants, parse
 from simulation_runs import Case, cases, crowded
 from test_simulation_runs import compare, placed
 from tiny_clusters import cluster as tiny
-from tiny_clusters import gang, leaf, tree
+from tiny_clusters import gang, leaf, tree, units
 
-from reference.cluster import Application, Cluster
+from reference.cluster import Application, Cluster, RunningPod
 from reference.schedulers import schedule
-from reference.simulation import Job, NodeChange, PodFailure, Run, Settings, Workload, make, simulate
+from reference.simulation import POLICIES, Job, NodeChange, PodFailure, Run, Settings, Workload, make, simulate
 from reference.strategies import clusters
 from reference.validate import validate
 
@@ -112,6 +112,15 @@ def test_a_queue_keeps_its_maximum_beside_the_pods_that_run(policy: str) -> None
     where = tiny([9], tree(leaf("root.a", 4), leaf("root.b")), gang("x", "root.b", 1))
     jobs = [job(gang(name, "root.a", 2), 0, 1000) for name in "abc"]
     assert sorted(started(run(policy, where, *jobs)).values(), key=str) == [0, 0, 1000]
+
+
+@pytest.mark.parametrize("policy", POLICIES)
+def test_an_application_that_runs_counts_against_maxapplications(policy: str) -> None:
+    old = RunningPod("p", "n0", "root.a", units(1), "old")
+    where = replace(tiny([9], tree(leaf("root.a"), most=2)), running=(old,))
+    times = started(run(policy, where, *(job(gang(name, "root.a", 1), 0, 1000) for name in "ab")))
+    assert times["a"] == 0
+    assert (times["b"] or 0) >= 1000
 
 
 def test_kubernetes_preempts_for_a_gang_of_higher_priority() -> None:

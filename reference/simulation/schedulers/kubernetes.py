@@ -57,7 +57,7 @@ class KubernetesScheduler:
         )
         self._queues = cluster.queues
         self._used = {queue.name: cluster.queue_usage(queue.name) for queue in cluster.queues}
-        self._groups: Counter[str] = Counter()
+        self._groups = Counter({queue.name: len(cluster.running_applications(queue.name)) for queue in cluster.queues})
         self._own = OwnNodes(cluster)
         self._numbers = itertools.count(1)
         self._gangs: dict[str, _Gang] = {}

@@ -31,8 +31,10 @@ def left_by_pods(cluster: Cluster) -> QueueTree:
 
     def of(queue: ClusterQueue) -> ClusterQueue:
         used = cluster.queue_usage(queue.name)
+        most, running = queue.max_applications, len(cluster.running_applications(queue.name))
         return replace(
             queue,
+            max_applications=None if most is None else max(most - running, 0),
             maximum=left(queue.maximum, used),
             guaranteed=left(queue.guaranteed, used),
             deserved=left(queue.deserved, used),
