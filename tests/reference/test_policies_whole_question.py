@@ -189,6 +189,13 @@ def test_the_judge_accepts_whatever_is_answered(policy: str, question: Cluster) 
 # ---- single rules
 
 
+def test_spread_counts_a_zone_without_racks_for_a_gang_that_needs_one_rack() -> None:
+    (app,) = spread_over_zones().applications
+    nodes = (*racks(9), Node("other", units(9), {"zone": "other"}))
+    near = replace(app, topology=(TopologyConstraint(("rack",)),))
+    assert not asked("volcano", Cluster(nodes, QUEUE, (near,))).admitted
+
+
 @pytest.mark.parametrize("policy", BOTH)
 def test_a_rack_in_no_zone_is_no_place_for_a_gang_that_needs_one_zone(policy: str) -> None:
     nodes = (*racks(1, 1, size=1), Node("stray", units(9), {"rack": "stray"}))

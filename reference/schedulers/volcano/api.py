@@ -54,6 +54,9 @@ class NetworkTopology:
 
     mode: TopologyMode
     highest_tier_allowed: int | None = None
+    labels: tuple[str, ...] = ()
+    """Not upstream's: labels that all nodes of the HyperNode must have. Where HyperNodes are made from labels, a job
+    that needs one zone could otherwise take a rack that is in no zone, as that is of a lower tier."""
 
 
 @dataclass(frozen=True, slots=True)

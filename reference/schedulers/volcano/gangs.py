@@ -7,10 +7,10 @@ one tree, so a set of labels whose domains cut across those of another has no ti
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 from typing import Final
 
-from reference.cluster import Application, Cluster, Constraints, Node, Operator, Requirement
+from reference.cluster import Application, Cluster, Node
 from reference.schedulers.domains import Keys, together
 from reference.schedulers.names import pod_name
 from reference.schedulers.volcano.api import HyperNode, JobSpec, NetworkTopology, TaskSpec, TopologyMode
@@ -102,7 +102,7 @@ def topology_of(app: Application, network: Network) -> NetworkTopology | None:
     for one task group is one for the job. Labels without a tier allow no HyperNode."""
     keys = required_keys(app)
     if keys:
-        return NetworkTopology(TopologyMode.HARD, network.tiers.get(keys, 0))
+        return NetworkTopology(TopologyMode.HARD, network.tiers.get(keys, 0), keys)
     wishes = [each for near in (app.topology, *(g.topology for g in app.task_groups)) for each in near]
     return NetworkTopology(TopologyMode.SOFT) if wishes and network.hyper_nodes else None
 
@@ -117,19 +117,9 @@ def _tasks(app: Application) -> Iterator[TaskSpec]:
     said nowhere, and what is tried first can take the room of a role."""
     least = [(group, i) for group in app.task_groups for i in range(group.min_member)]
     more = [(group, i) for group in app.task_groups for i in range(group.min_member, group.most)]
-    where = {group.name: _with_labels(group.constraints, required_keys(app)) for group in app.task_groups}
     for group, i in (*least, *more):
         name = pod_name(app.name, group.name, i)
-        yield TaskSpec(name, group.min_resource, group.name, where[group.name], neighbours=group.neighbours)
-
-
-def _with_labels(constraints: Constraints, keys: Keys) -> Constraints:
-    """Only nodes that have ``keys``: a job may use any lower tier, also a rack that is in no zone."""
-    if not keys:
-        return constraints
-    present = tuple(Requirement(key, Operator.EXISTS) for key in keys)
-    terms = tuple((*term, *present) if term else term for term in constraints.affinity_terms)  # () matches no node
-    return replace(constraints, affinity_terms=terms or (present,))
+        yield TaskSpec(name, group.min_resource, group.name, group.constraints, neighbours=group.neighbours)
 
 
 def _named(cluster: Cluster) -> Iterator[Keys]:

@@ -32,10 +32,14 @@ class NetworkTopologyAware(Plugin):
         if topology is None or topology.mode is TopologyMode.SOFT or topology.highest_tier_allowed is None:
             return [[TOP]]
         found = self.session.hyper_nodes.gradients(TOP, topology.highest_tier_allowed, job.allocated_hyper_node)
+        found = [[name for name in names if self._has_labels(name, topology.labels)] for names in found]
         if job.allocated_hyper_node:
             return found
         kept = [[name for name in names if self._may_hold(name, job)] for names in found]
         return [names for names in kept if names]
+
+    def _has_labels(self, name: str, labels: tuple[str, ...]) -> bool:
+        return all(label in info.node.labels for label in labels for info in self.session.hyper_nodes.nodes(name))
 
     def _may_hold(self, name: str, job: Job) -> bool:
         asked: Mapping[str, int] = job.spec.min_resources or {}
