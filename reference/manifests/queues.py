@@ -33,7 +33,7 @@ ROOT: Final = "root"
 DEFAULT_QUEUE: Final = "root.default"
 _DEFAULT_PARTITION: Final = "default"
 _MAX_DEPTH: Final = 50
-_NAME: Final = re.compile(r"[a-zA-Z0-9_-]{1,64}")
+_NAME: Final = re.compile(r"[a-zA-Z0-9_:#/@-]{1,64}")
 
 
 @dataclass(frozen=True, slots=True)
@@ -143,7 +143,7 @@ def _declare(queue: Field, notices: Notices, depth: int) -> _Declared:
     if "." in text:
         raise name.error("one name without dots, listed below its parent queue", f"the path {text!r}")
     if not _NAME.fullmatch(text):
-        raise name.error("1 to 64 letters, digits, - and _")
+        raise name.error("1 to 64 letters, digits and any of - _ : # / @")
     properties = read_properties(queue.get("properties"), notices)
     result = _Declared(
         queue,

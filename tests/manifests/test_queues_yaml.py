@@ -37,6 +37,10 @@ def tree(load_objects: Load, text: str) -> QueueTree:
     return read(load_objects, text).cluster.queues
 
 
+def test_a_queue_may_be_named_like_a_user(load_objects: Load) -> None:
+    assert [queue.name for queue in tree(load_objects, root("[{name: 'a:b#c/d@e'}]")).leaves()] == ["root.a:b#c/d@e"]
+
+
 def test_every_setting(load_objects: Load) -> None:
     text = root(
         "[{name: Batch, parent: true, maxapplications: 20, resources: {max: {memory: 40G, vcore: 40, "
