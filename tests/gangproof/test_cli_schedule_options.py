@@ -34,6 +34,7 @@ def written(directory: Path, cluster: Cluster) -> str:
     ("case", "edition", "table"),
     [
         ("equal", "seed", [4, 4, 6, 2]),
+        ("equal", "current", [4, 4, 6, 2]),
         ("weighted", "seed", [3, 1, 10, 2]),
         ("two-queues", "seed", [4, 3, 9]),
         ("weighted", "shipped", [3, 1, 10, 2]),

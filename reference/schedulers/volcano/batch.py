@@ -157,11 +157,13 @@ def queues_of(tree: QueueTree, plugin: str) -> list[Queue]:
 
 
 def plugin_for(tree: QueueTree, chosen: Options) -> str:
-    """The plugin that was chosen. Else ``proportion``, if it knows all that the queues have, and they have weights or
-    the edition is of 2019, when there was no other; else ``capacity``, which does not look at weights."""
+    """The plugin that was chosen. Else ``proportion``, Volcano's default, if it knows all that the queues have and they
+    share by weight; else ``capacity``. They do where weights are given, where several have no guarantee to go by, and
+    in the editions of 2019, which had no other plugin."""
     if chosen.queues:
         return chosen.queues
-    by_weight = chosen.edition is not Edition.CURRENT or any(queue.weight != 1 for queue in tree)
+    equals = sum(queue.is_leaf for queue in tree) > 1 and not any(queue.guaranteed for queue in tree)
+    by_weight = equals or chosen.edition is not Edition.CURRENT or any(queue.weight != 1 for queue in tree)
     parents = [queue for queue in tree if not queue.is_leaf]
     only_capacity = any(queue.deserved or PODS in queue.maximum for queue in tree) or any(
         queue.maximum or queue.guaranteed or queue.max_applications is not None for queue in parents
