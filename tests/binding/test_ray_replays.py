@@ -111,6 +111,7 @@ def _nothing(*_: object) -> list[object]:
         (subscribers.CloudInstanceUpdater, "notify", _nothing, 9, r"order\[instance1\]: spec ASKED, Ray NONE"),
     ],
 )
+@pytest.mark.no_cover
 def test_a_mutant_of_the_reference_is_caught(
     where: object, name: str, value: object, depth: int, told: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -55,6 +55,7 @@ def replayed(given: Parameters, depth: int = DEPTH) -> Replayed:
 
 
 @pytest.mark.parametrize("given", SMALL, ids=str)
+@pytest.mark.no_cover
 def test_every_run_of_eight_steps_is_one_of_the_reference(given: Parameters) -> None:
     assert sum(replayed(given).made.values()) > 20
 

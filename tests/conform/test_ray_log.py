@@ -53,6 +53,7 @@ def run(name: str, lines: list[str]) -> Conformance:
 
 
 @pytest.mark.parametrize(("name", "seeds"), [("current", 3), ("seed", 1), ("kuberay", 1)])
+@pytest.mark.no_cover
 def test_runs_of_the_reference_conform(name: str, seeds: int) -> None:
     for seed in range(seeds):
         lines = lines_of(machine_for(name), random.Random(seed), 40)
@@ -96,6 +97,7 @@ def test_the_status_that_a_line_leaves_is_checked() -> None:
     assert run("current", lines).ending is Ending.DIVERGES
 
 
+@pytest.mark.no_cover
 def test_a_loop_that_failed_is_a_gap() -> None:
     """Its lines may have taken effect or not; what follows is judged with both."""
     lines = [told(45, "New instance QUEUED"), "2001 ERROR Invalid status transition from QUEUED to QUEUED"]

@@ -107,6 +107,7 @@ def played(machine: Machine, ask_ray: Callable[..., list[Json]], runs: int) -> l
 
 
 @pytest.mark.parametrize("edition", list(Edition), ids=lambda edition: edition.value)
+@pytest.mark.no_cover
 def test_what_ray_logs_is_a_run_of_the_spec(edition: Edition, ask_ray: Callable[..., list[Json]]) -> None:
     machine = build_spec("ray", SCOPES[edition])
     told = 0

@@ -87,6 +87,7 @@ def test_no_smaller_world_of_a_sample_is_missed() -> None:
 
 
 @pytest.mark.parametrize("name", [*QUICK, *(pytest.param(n, marks=pytest.mark.slow) for n in SCOPES if n not in QUICK)])
+@pytest.mark.no_cover
 def test_a_scope_counted_again_is_the_row_of_the_data(name: str) -> None:
     assert json.loads(json.dumps(count(SCOPES[name]).to_json())) == row(name)
 

@@ -26,6 +26,7 @@ def bench() -> ModuleType:
 
 
 @pytest.mark.parametrize("spec", SHIPPED)
+@pytest.mark.no_cover
 def test_scopes_make_sense_and_name_every_edition(spec: str, bench: ModuleType) -> None:
     function, scopes = spec_function(spec), ("", *bench.SCOPES.get(spec, ()), *bench.LARGE[spec])
     for scope in scopes:
