@@ -262,11 +262,13 @@ class SpecReplayer:
         return Point(base, session, shows) if scheduler.session else Point(scheduler, (), shows)
 
 
-def _call(step: Step) -> Call:
+def _call(step: Step) -> Call | None:
     """What a step of a session ends with in the spec."""
     match step.kind:
         case StepKind.OPEN:
             return "open_session", ()
+        case StepKind.START:
+            return None
         case StepKind.POP:
             return "pop_job", (step.job,)
         case StepKind.ALLOCATE:

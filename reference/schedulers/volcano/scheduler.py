@@ -282,6 +282,7 @@ class Scheduler:
         session.note(StepKind.OPEN)
         for action in self.configuration.actions:
             session.action = action
+            session.note(StepKind.START)
             ACTIONS[action](session)
         session.action = ""
         pipelined = tuple(sorted((task.name, task.node) for task in session.pipelined.values()))

@@ -48,7 +48,7 @@ class Session:
         self.hyper_nodes, self._index = hyper_nodes, index
         self._weights = dict(weights)
         self._failing_binds, self._note = failing_binds, note
-        self._ties, self._around = ties, around
+        self.ties, self._around = ties, around
         self.action = ""
         self.total = total
         self.touched: dict[str, Task] = {}
@@ -150,21 +150,21 @@ class Session:
 
     def job_key(self, job: Job) -> Key:
         """Jobs of a queue: by the plugins, then as ``Ties`` says, like all that follow."""
-        return (*(p.job_order(job) for p in self.at(Point.JOB_ORDER)), *self._ties.job(job))
+        return (*(p.job_order(job) for p in self.at(Point.JOB_ORDER)), *self.ties.job(job))
 
     def task_key(self, task: Task) -> Key:
         """Tasks of a job."""
-        return (*(p.task_order(task) for p in self.at(Point.TASK_ORDER)), *self._ties.task(task))
+        return (*(p.task_order(task) for p in self.at(Point.TASK_ORDER)), *self.ties.task(task))
 
     def queue_key(self, queue: str) -> Key:
         """Queues."""
-        return (*(p.queue_order(self.queues[queue]) for p in self.at(Point.QUEUE_ORDER)), *self._ties.queue(queue))
+        return (*(p.queue_order(self.queues[queue]) for p in self.at(Point.QUEUE_ORDER)), *self.ties.queue(queue))
 
     def namespace_key(self, namespace: str, queue: str | None) -> Key:
         """Namespaces of a queue, of all queues for None, by share and weight."""
         return (
             *(p.namespace_order(namespace, queue) for p in self.at(Point.NAMESPACE_ORDER)),
-            *self._ties.namespace(namespace),
+            *self.ties.namespace(namespace),
         )
 
     def namespace_weight(self, namespace: str) -> int:
@@ -310,7 +310,7 @@ class Session:
             scores = [score + more for score, more in zip(scores, near_scores, strict=True)]
         best = max(scores)
         equal = [node for score, node in zip(scores, candidates, strict=True) if score == best]
-        return min(equal, key=lambda node: self._ties.node(task, node.name))
+        return min(equal, key=lambda node: self.ties.node(task, node.name))
 
     def gradients(self, job: Job) -> list[list[str]] | None:
         """The HyperNodes to try for a job in hard mode; None for all others."""

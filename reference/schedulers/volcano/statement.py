@@ -23,6 +23,7 @@ class StepKind(enum.Enum):
     """What happens in a session, one word for each."""
 
     OPEN = "open session"
+    START = "start action"
     ENQUEUE = "enqueue"
     POP = "pop job"
     ALLOCATE = "allocate"

@@ -28,5 +28,5 @@ class Ties:
         return (namespace,)
 
     def node(self, task: Task, node: str) -> Key:
-        """Of nodes for a task. Asked only where the configuration has no ``index``, which goes by name."""
+        """Of nodes for a task. Allocate asks only where the configuration has no ``index``, which goes by name."""
         return (node,)

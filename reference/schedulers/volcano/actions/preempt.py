@@ -37,7 +37,7 @@ def preempt(session: Session) -> None:
             job = lines[queue].pop()
             session.note(StepKind.POP, job)
             _between_jobs(session, job, tasks[job.name])
-        for job in starving[queue]:
+        for job in sorted(starving[queue], key=session.ties.job):
             _within_job(session, job)
 
 
@@ -64,7 +64,7 @@ def _preempt_for(session: Session, statement: Statement, task: Task, among: Call
     if not task.spec.preempts:
         return False
     nodes = candidate_nodes(session, task)
-    for node in sorted(nodes, key=lambda node: (-session.score(task, node), node.name)):
+    for node in sorted(nodes, key=lambda node: -session.score(task, node)):
         candidates = [t for t in tasks_on(node) if _may_go(t, task) and among(t)]
         victims = session.preemptable(task, candidates)
         if not would_fit(task, node, victims):

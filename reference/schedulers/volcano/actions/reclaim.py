@@ -50,7 +50,9 @@ def _reclaim_for_task(session: Session, statement: Statement, task: Task) -> Non
         reclaimees = [t for t in tasks_on(node) if _is_reclaimee(session, t, task)]
         if not reclaimees:
             continue
-        victims = session.reclaimable(task, reclaimees)
+        # Gang gives the first that it is shown, capacity the first in the order of victims. Upstream shows them in
+        # the random order of a map, so the two agree in some session; in any other fixed order they might never.
+        victims = session.reclaimable(task, session.victims_in_order(reclaimees, task))
         if not would_fit(task, node, victims):
             continue
         on_node = Statement(session)

@@ -37,8 +37,8 @@ def would_fit(task: Task, node: NodeInfo, victims: Sequence[Task]) -> bool:
 
 
 def candidate_nodes(session: Session, task: Task) -> list[NodeInfo]:
-    """Nodes that the task may run on if there is room, in order of their names."""
-    return session.admitting(task, session.nodes.values())
+    """Nodes that the task may run on if there is room, in the order of ``Ties``."""
+    return sorted(session.admitting(task, session.nodes.values()), key=lambda node: session.ties.node(task, node.name))
 
 
 def commit_if_pipelined(session: Session, statement: Statement, job: Job) -> None:

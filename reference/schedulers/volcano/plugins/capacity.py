@@ -77,9 +77,10 @@ class Capacity(Plugin):
 
     def _share(self, name: str) -> Key:
         attr = self.attrs[name]
+        branch = name if self.hierarchy else ""  # keeps a subtree together; flat queues are left to ``Ties``
         if not any(attr.deserved.values()):
-            return (Fraction(1), True, name)  # best effort: after all that have less than they deserve
-        return (dominant_share(attr.allocated, {n: d for n, d in attr.deserved.items() if d}), False, name)
+            return (Fraction(1), True, branch)  # best effort: after all that have less than they deserve
+        return (dominant_share(attr.allocated, {n: d for n, d in attr.deserved.items() if d}), False, branch)
 
     def victim_queue_order(self, queue: Queue, preemptor: Queue) -> Key | None:
         """With hierarchy, near relatives first."""
