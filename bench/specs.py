@@ -54,7 +54,7 @@ SCOPES: Scopes = MappingProxyType(
             "edition=current slow_ends=1",
             "quota_changes=1",
         ),
-        "volcano_reclaim": ("repaired=true", "size=4 nodes=4 minimum=2"),
+        "volcano_reclaim": ("repaired=true", "nodes=4 minimum=2", "preempt=true queues=1 jobs=2"),
         "predicate_cache": (
             "edition=current",
             "annotation=none",

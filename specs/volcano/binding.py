@@ -3,8 +3,8 @@
 ``subject_for`` makes the scheduler that a machine's parameters describe: every task one unit of ``vcore``, gang, drf,
 proportion and allocate, nothing else. ``Follower`` walks the spec along: it hears of each event, and in a session of
 each step, and each must be an enabled action of the spec, after which the two must show the same. ``SpecReplayer`` goes
-the other way: what the spec enables the reference must be able to do. Only this module of `specs.volcano` knows
-`reference`.
+the other way: what the spec enables the reference must be able to do. Preempt and reclaim are bound in
+`specs.volcano.reclaim.binding`.
 
 What is seen differently: the reference takes up a ready job again and again while it has tasks that it did not look at,
 though none of them can be placed; the spec takes it up once, and what follows is no step. A session in which no job

@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
+from reference.schedulers.volcano.plugins.capacity import Capacity
 from reference.schedulers.volcano.plugins.drf import Drf
 from reference.schedulers.volcano.plugins.gang import Gang
+from reference.schedulers.volcano.plugins.priority import Priority
 from reference.schedulers.volcano.plugins.proportion import Proportion
 from reference.schedulers.volcano.session import Session
 
@@ -14,4 +16,10 @@ FAULTS: dict[str, tuple[type, str, object]] = {
     "shares": (Drf, "_change", lambda self, task, sign: None),
     "allocatable": (Proportion, "_has_room", lambda self, queue, task: True),
     "whole": (Session, "bind_fails", lambda self, operation: False),
+    "gang_gives_all": (Gang, "preemptable", lambda self, task, candidates: list(candidates)),
+    "capacity_gives_all": (Capacity, "reclaimable", lambda self, task, candidates: list(candidates)),
+    "priority_gives_all": (Priority, "preemptable", lambda self, task, candidates: list(candidates)),
+    "claims_beyond": (Capacity, "preemptive", lambda self, queue, task: True),
+    "always_starving": (Gang, "job_starving", lambda self, job: True),
+    "always_pipelined": (Gang, "job_pipelined", lambda self, job: True),
 }

@@ -1,6 +1,6 @@
 """Which package may import which, and nothing that is not declared.
 
-model <- specs           specs/<system>/binding.py and replayer.py, or those of an edition, also import reference
+model <- specs           specs/<system>/binding.py and replayer.py, or those of a part of it, also import reference
 reference <- solver_placement
 gangproof imports all; examples, notebooks, bench and tests import any, and no package imports them
 """
@@ -30,7 +30,7 @@ MAY_IMPORT = {
     "solver_placement": {"solver_placement", "reference"},
     "gangproof": set(PACKAGES),
 }
-EDITIONS = {("seed",), ("current",)}
+BOUND_FOLDERS = {("seed",), ("current",), ("reclaim",)}
 NEVER_IMPORTED = {"tests", "examples", "notebooks", "bench"}
 
 
@@ -42,7 +42,7 @@ def allowed(path: Path) -> set[str]:
         path.parts[0] == "specs"
         and len(path.parts) > 2
         and path.name in ("binding.py", "replayer.py")
-        and (not below or below in EDITIONS)
+        and (not below or below in BOUND_FOLDERS)
     ):
         return names | {"reference"}
     return names

@@ -40,7 +40,7 @@ CASES = re.findall(
 
 def test_the_tables_are_read() -> None:
     assert len([spec for spec, _ in ROWS if spec == "volcano"]) == 35
-    assert len([spec for spec, _ in ROWS if spec == "volcano_reclaim"]) == 17
+    assert len([spec for spec, _ in ROWS if spec == "volcano_reclaim"]) == 23
     assert len(CASES) == 10
 
 
@@ -251,6 +251,7 @@ def test_the_design_does_not_violate_it(parameters: str) -> None:
         ("volcano", ["edition=current", "namespace_weight=2,1"], "namespace_weight is 1 with edition=current"),
         ("volcano", ["edition=current", "quota_changes=1"], "quota_changes is 0 with edition=current"),
         ("volcano", ["queues=1", "memory=1", "memory_capacity=4", "slow_ends=1"], "slow_ends is for memory_capacity=0"),
+        ("volcano_reclaim", ["preempt=true"], "jobs is 2 or 3 with preempt=true, .*; found 1"),
         ("volcano_reclaim", ["nodes=9"], "nodes is an integer from 1 to 8"),
         ("volcano_reclaim", ["width=1,2"], "width of queue 2 is an integer from 1 to 1, found 2"),
         (

@@ -5,57 +5,46 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Final
 
-from model.language import Expr, Machine, Op, all_, any_, ite, require, sum_
-from model.language.mutation import disabled, rewritten, with_guard, without_guard
+from model.language import Machine, any_, ite, require
+from model.language.mutation import disabled, rewritten, without_guard
 from specs.mutant import Mutant
-from specs.volcano.reclaim.machine import volcano_reclaim
-from specs.volcano.reclaim.state import Claims, Job, Needs, Node, Queue, State
+from specs.volcano.reclaim.machine import start, volcano_reclaim
+from specs.volcano.reclaim.state import Claims, Job, Line, Needs, Node, Phase, Queue, Stage, State
+from specs.volcano.reclaim.statements import may_pipeline
 
-_FITS: Final = "~any_("
-_GANG: Final = "sum_((running[p, i, n]"
-_STARVING: Final = "< 1)"
+_FITS: Final = "~any_(((("
+_GANG: Final = "for n in Node) > 1)"
 _Evict = Callable[[Queue, Job, Queue, Job, Node], None]
 
 
-def _room_only(guard: Expr) -> Expr:
-    """Of "its queue lacks something, or there is room" the second part."""
-    assert isinstance(guard, Op)
-    return guard.args[1]
+def _room_only(m: Machine) -> Callable[[Queue, Job], None]:
+    s = m.attached(State)
 
+    def enqueue(q: Queue, j: Job) -> None:
+        require(s.stage == Stage.ENQUEUE, s.is_next(q, j), s.is_first(q))
+        s.phase[q, j] = ite(any_(s.idle(n) > 0 for n in Node), Phase.INQUEUE, Phase.PENDING)
+        s.line[q, j] = Line.OUT
 
-def _until_it_has_all(guard: Expr) -> Expr:
-    """From "with one task more it has at most what it deserves" to "it has less than that"."""
-    assert isinstance(guard, Op)
-    product, capacity = guard.args
-    assert isinstance(product, Op)
-    units, queues = product.args
-    return (units - 1) * queues < capacity
-
-
-def _free(s: State, n: Node) -> Expr:
-    """Room that is free now and promised to nobody."""
-    return s.idle(n) - sum_(s.pipelined[p, i, n] + s.piped[p, i, n] for p in Queue for i in Job)
+    return enqueue
 
 
 def _idle_only(m: Machine) -> Callable[[Queue, Job, Node], None]:
     s = m.attached(State)
 
     def pipeline(q: Queue, j: Job, n: Node) -> None:
-        require(s.turn[q, j], s.pending(q, j) > 0, s.fits(q, n))
-        require(s.is_starving(q, j) | all_(s.piped[q, j, k] == 0 for k in Node))
-        require(ite(s.reclaims, s.has_reclaimees(q, n) | s.has_victims(n), _free(s, n) > 0))
+        require(s.turn[q, j], s.goes_on(q, j), s.fits(q, n), may_pipeline(s, q, n), s.stage != Stage.ALLOCATE)
         s.piped[q, j, n] += 1
+        s.clearing[n] = False
 
     return pipeline
 
 
-def _nothing_idle(m: Machine) -> Callable[[Queue, Job], None]:
+def _all_with_pending_tasks(m: Machine) -> Callable[[], None]:
     s = m.attached(State)
 
-    def start_reclaim(q: Queue, j: Job) -> None:
-        require(s.turn[q, j], ~s.reclaims, s.pending(q, j) > 0, s.is_starving(q, j))
-        require(all_(_free(s, n) <= 0 for n in Node))
-        s.reclaims.next = True
+    def start_reclaim() -> None:
+        require(s.is_over(Stage.ALLOCATE))
+        start(s, Stage.RECLAIM, s.wants)
 
     return start_reclaim
 
@@ -64,7 +53,7 @@ def _at_once(m: Machine) -> _Evict:
     s = m.attached(State)
 
     def evict(q: Queue, j: Job, p: Queue, i: Job, n: Node) -> None:
-        require(s.turn[q, j], s.is_starving(q, j), ~s.some_node_fits(q), s.deserves(q, 1))
+        require(s.turn[q, j], s.stage == Stage.RECLAIM, s.is_starving(q, j), ~s.some_node_fits(q), s.deserves(q, 1))
         require(p != q, s.running[p, i, n] > 0, s.ready(p, i) > s.minimum, ~s.deserves(p, 0))
         s.running[p, i, n] -= 1
         s.releasing[p, i, n] += 1
@@ -76,11 +65,10 @@ def _victims_nodes_only(m: Machine) -> Callable[[Queue, Job, Node], None]:
     s = m.attached(State)
 
     def pipeline(q: Queue, j: Job, n: Node) -> None:
-        chosen = sum_(s.evicting[p, i, k] for p in Queue for i in Job for k in Node)
-        require(s.turn[q, j], s.pending(q, j) > 0, s.fits(q, n))
-        require(s.is_starving(q, j) | all_(s.piped[q, j, k] == 0 for k in Node))
-        require((chosen == 0) | any_(s.evicting[p, i, n] > 0 for p in Queue for i in Job))
+        require(s.turn[q, j], s.goes_on(q, j), s.fits(q, n), may_pipeline(s, q, n))
+        require((s.stage == Stage.ALLOCATE) | s.clearing[n])
         s.piped[q, j, n] += 1
+        s.clearing[n] = False
 
     return pipeline
 
@@ -89,7 +77,7 @@ def _one_by_one(m: Machine) -> Callable[[Queue, Job], None]:
     s = m.attached(State)
 
     def bind(q: Queue, j: Job) -> None:
-        require(s.nobody_has_the_turn(), any_((s.pipelined[q, j, n] > 0) & (s.idle(n) > 0) for n in Node))
+        require(s.stage == Stage.CLOSED, any_((s.pipelined[q, j, n] > 0) & (s.idle(n) > 0) for n in Node))
         for n in Node:
             bound = ite(s.pipelined[q, j, n] <= s.idle(n), s.pipelined[q, j, n], 0)
             s.running[q, j, n] += bound
@@ -100,6 +88,7 @@ def _one_by_one(m: Machine) -> Callable[[Queue, Job], None]:
 
 _REPAIRED: Final = {"repaired": True}
 _TWO_OF_TWO: Final = {"size": 4, "nodes": 4, "minimum": 2, "repaired": True}
+_ONE_NODE_FREE: Final = {"nodes": 4, "minimum": 2, "repaired": True}
 _ONE_EACH: Final = {"size": 1, "nodes": 1, "claims": Claims.UNTIL, "repaired": True}
 
 _REPORTS = (
@@ -118,8 +107,8 @@ _REPORTS = (
         "a queue may claim until it has what it deserves or more, so each takes the odd task back from the other",
         "every_job_ends",
         volcano_reclaim,
-        (with_guard("evict", "+ 1) * 2) <= 3", _until_it_has_all),),
-        {"needs": Needs.PENDING},
+        parameters={"needs": Needs.PENDING},
+        changed={"claims": Claims.UNTIL},
         report="volcano#561",
     ),
     Mutant(
@@ -127,9 +116,9 @@ _REPORTS = (
         "reclaim looks at whether a job has pending tasks, not at whether it has fewer than minAvailable",
         "only_starving_jobs_reclaim",
         volcano_reclaim,
-        (without_guard("evict", _STARVING),),
+        (rewritten("start_reclaim", _all_with_pending_tasks, "all jobs with pending tasks line up for reclaim"),),
         {"claims": Claims.UNTIL, "repaired": True},
-        consequences=("evictions_are_needed", "every_job_ends"),
+        consequences=("every_job_ends",),
         report="volcano#3869",
     ),
     Mutant(
@@ -137,7 +126,8 @@ _REPORTS = (
         "enqueue asks for room in the cluster only, and reclaim looks at Inqueue jobs only",
         "a_lacking_queue_is_let_in",
         volcano_reclaim,
-        (with_guard("enqueue", "any_", _room_only),),
+        (rewritten("enqueue", _room_only, "enqueue lets a job in only while a node has idle room"),),
+        consequences=("a_task_is_evicted",),
         report="volcano#569",
     ),
     Mutant(
@@ -147,7 +137,7 @@ _REPORTS = (
         volcano_reclaim,
         (rewritten("evict", _at_once, "evict is carried out at once"),),
         {"queues": 3, "nodes": 5, "size": 4, "minimum": 2, "claims": Claims.UNTIL, "repaired": True},
-        consequences=("evictions_are_needed", "every_job_ends"),
+        consequences=("evictions_are_needed",),
         report="volcano#3673",
     ),
     Mutant(
@@ -157,11 +147,11 @@ _REPORTS = (
         "no_statement_is_discarded_while_a_node_fits",
         volcano_reclaim,
         (
-            rewritten("pipeline", _victims_nodes_only, "pipeline only where a victim was chosen, if any was"),
+            rewritten("pipeline", _victims_nodes_only, "pipeline only where a victim was chosen"),
             without_guard("evict", _FITS),
         ),
-        {"size": 3, "nodes": 4, "minimum": 2, "repaired": True},
-        consequences=("no_eviction_while_a_node_fits",),
+        _ONE_NODE_FREE,
+        consequences=("no_eviction_while_a_node_fits", "a_task_is_evicted"),
         report="volcano#3291",
     ),
     Mutant(
@@ -169,12 +159,9 @@ _REPORTS = (
         "allocate takes back what it pipelines, as pipelined tasks make no job ready; so the task evicts one more",
         "evictions_are_needed",
         volcano_reclaim,
-        (
-            rewritten("pipeline", _idle_only, "allocate places tasks on idle room only"),
-            rewritten("start_reclaim", _nothing_idle, "reclaim begins where nothing is idle"),
-        ),
+        (rewritten("pipeline", _idle_only, "allocate places tasks on idle room only"),),
         report="volcano#540",
-        consequences=("no_eviction_while_a_node_fits", "every_job_ends"),
+        consequences=("no_eviction_while_a_node_fits", "no_statement_is_discarded_while_a_node_fits"),
     ),
 )
 
@@ -185,8 +172,7 @@ _SEEDED = (
         "no_eviction_while_a_node_fits",
         volcano_reclaim,
         (without_guard("evict", _FITS),),
-        _REPAIRED,
-        consequences=("evictions_are_needed",),
+        _ONE_NODE_FREE,
     ),
     Mutant(
         "binds_before_termination",
@@ -203,15 +189,23 @@ _SEEDED = (
         volcano_reclaim,
         (without_guard("pipeline", "evicting[q, j, n]) for q"),),
         _REPAIRED,
-        consequences=("all_jobs_can_end", "every_job_ends", "deadlock_free", "values_in_range"),
+        consequences=("all_jobs_can_end", "every_job_ends", "a_task_is_evicted", "values_in_range"),
     ),
     Mutant(
         "gang_not_asked",
-        "victims are those of proportion alone",
+        "victims are those of capacity alone",
         "victims_are_chosen_by_every_plugin",
         volcano_reclaim,
         (without_guard("evict", _GANG),),
-        _REPAIRED,
+        {"jobs": 2, "size": 2, "nodes": 2},
+    ),
+    Mutant(
+        "priority_not_asked",
+        "victims of preempt are those of gang alone",
+        "victims_are_chosen_by_every_plugin",
+        volcano_reclaim,
+        (without_guard("preempt", "priority[j] > priority[i]"),),
+        {"queues": 1, "jobs": 2, "size": 2, "nodes": 2, "preempt": True},
     ),
     Mutant(
         "partial_bind",

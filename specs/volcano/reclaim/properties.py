@@ -3,30 +3,19 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from dataclasses import dataclass
 from typing import Any
 
-from model.language import Expr, Machine, after, all_, any_, each, implies, strong, sum_, weak
-from specs.volcano.reclaim.state import Job, Needs, Node, Phase, Queue, State
+from model.language import Expr, Machine, after, all_, any_, each, implies, ite, strong, sum_
+from specs.volcano.reclaim.state import Job, Needs, Node, Phase, Queue, Stage, State
 
 
-@dataclass(frozen=True)
-class Life:
-    """The actions that fairness names: what the scheduler and the nodes do, and that a job ends."""
-
-    new_session: Callable[..., Any]
-    steps: list[Callable[..., Any]]
-    finish: Callable[..., Any]
-
-
-def declare(
-    m: Machine, s: State, needs: Needs, gang: bool, repaired: bool, enqueue: Callable[..., Any], life: Life
-) -> None:
-    """All properties."""
+def declare(m: Machine, s: State, fair: list[Callable[..., Any]]) -> None:
+    """All properties. ``fair``: the actions between sessions that are not put off forever."""
     _declare_safety(m, s)
-    _declare_evictions(m, s, needs, gang, is_ever_too_little=repaired or s.minimum > 1 or s.widths is not None)
-    _declare_enqueue(m, s, enqueue)
-    _declare_progress(m, s, life)
+    _declare_evictions(m, s)
+    if s.queues > 1:
+        _declare_enqueue(m, s)
+    _declare_progress(m, s, fair)
 
 
 def _declare_safety(m: Machine, s: State) -> None:
@@ -50,28 +39,34 @@ def _declare_safety(m: Machine, s: State) -> None:
     def no_partial_gang_runs() -> Expr:
         """Of every job nothing runs, or at least minAvailable tasks do: rounds bind so many, and victims leave so many,
         as gang is one of those that choose (V4, V9)."""
-        return all_((s.ready(q, j) == 0) | (s.ready(q, j) >= s.minimum) for q in Queue for j in Job)
+        return all_((s.bound(q, j) == 0) | (s.bound(q, j) >= s.minimum) for q in Queue for j in Job)
 
 
-def _declare_evictions(m: Machine, s: State, needs: Needs, gang: bool, *, is_ever_too_little: bool) -> None:
+def _declare_evictions(m: Machine, s: State) -> None:
     def is_chosen(p: Queue, i: Job, n: Node) -> Expr:
         return after(s.evicting[p, i, n]) > s.evicting[p, i, n]
 
     def goes(p: Queue, i: Job, n: Node) -> Expr:
         return after(s.releasing[p, i, n]) > s.releasing[p, i, n]
 
+    def gives_way(p: Queue, i: Job) -> Expr:
+        if not s.rules.preempt:
+            return ~s.deserves(p, 0)
+        is_lower = any_(s.turn[p, j] & s.comes_before(p, j, i) for j in Job)
+        return ite(s.stage == Stage.PREEMPT, is_lower, ~s.deserves(p, 0))
+
     @m.step
     def victims_are_chosen_by_every_plugin() -> Expr:
-        """A victim's job keeps minAvailable tasks, and its queue had more than it deserves: the intersection of what
-        the plugins that are asked choose (V9)."""
+        """A victim's job keeps minAvailable tasks, and its queue had more than it deserves, or in preempt its job has a
+        lower priority in the same queue: the intersection of what the plugins that are asked choose (V9)."""
         return all_(
-            implies(is_chosen(p, i, n), (s.ready(p, i) > s.minimum if gang else True) & ~s.deserves(p, 0))
+            implies(is_chosen(p, i, n), (s.ready(p, i) > s.minimum if s.rules.gang else True) & gives_way(p, i))
             for p in Queue
             for i in Job
             for n in Node
         )
 
-    if needs is Needs.STARVING:
+    if s.rules.needs is Needs.STARVING:
 
         @m.step
         def only_starving_jobs_reclaim() -> Expr:
@@ -97,27 +92,25 @@ def _declare_evictions(m: Machine, s: State, needs: Needs, gang: bool, *, is_eve
 
     @m.step
     def evictions_are_needed() -> Expr:
-        """When tasks are evicted, at least as many tasks wait for room as are to leave (volcano#540)."""
+        """When tasks are evicted, at least as many units are waited for as tasks are to leave (volcano#540)."""
         return implies(
             any_(goes(p, i, n) for p in Queue for i in Job for n in Node),
             sum_(after(s.releasing[q, j, n]) for q in Queue for j in Job for n in Node)
-            <= sum_(after(s.pipelined[q, j, n]) for q in Queue for j in Job for n in Node),
+            <= sum_(s.units(q, after(s.pipelined[q, j, n])) for q in Queue for j in Job for n in Node),
         )
 
-    if is_ever_too_little:
-
-        @m.step
-        def no_statement_is_discarded_while_a_node_fits() -> Expr:
-            """A starving job's turn ends without success only where no node has, or will have, room for one more of its
-            tasks (volcano#3291, volcano#5520)."""
-            return all_(
-                implies(
-                    s.turn[q, j] & ~after(s.turn[q, j]) & s.is_starving(q, j) & (after(s.phase[q, j]) == Phase.INQUEUE),
-                    ~s.some_node_fits(q),
-                )
-                for q in Queue
-                for j in Job
+    @m.step
+    def no_statement_is_discarded_while_a_node_fits() -> Expr:
+        """A starving job's turn ends without success only where no node has, or will have, room for one more of its
+        tasks, or where its queue may reclaim no more (volcano#3291, volcano#5520)."""
+        return all_(
+            implies(
+                s.turn[q, j] & ~after(s.turn[q, j]) & s.is_starving(q, j),
+                ~s.some_node_fits(q) | ((s.stage == Stage.RECLAIM) & ~s.may_claim(q)),
             )
+            for q in Queue
+            for j in Job
+        )
 
     @m.sometimes
     def a_task_is_evicted() -> Expr:
@@ -126,25 +119,24 @@ def _declare_evictions(m: Machine, s: State, needs: Needs, gang: bool, *, is_eve
         return any_(s.releasing[q, j, n] > 0 for q in Queue for j in Job for n in Node)
 
 
-def _declare_enqueue(m: Machine, s: State, enqueue: Callable[..., Any]) -> None:
+def _declare_enqueue(m: Machine, s: State) -> None:
     @m.always
     def a_lacking_queue_is_let_in() -> Expr:
         """No PodGroup is kept Pending while its queue has less than it deserves: reclaim looks at Inqueue ones only
         (volcano#569)."""
         return all_(
-            implies((s.phase[q, j] == Phase.PENDING) & s.lacks(q), m.enabled(enqueue, q, j)) for q in Queue for j in Job
+            implies((s.stage == Stage.RECLAIM) & s.lacks(q), s.phase[q, j] != Phase.PENDING) for q in Queue for j in Job
         )
 
 
-def _declare_progress(m: Machine, s: State, life: Life) -> None:
+def _declare_progress(m: Machine, s: State, fair: list[Callable[..., Any]]) -> None:
     @m.possible
     def all_jobs_can_end() -> Expr:
         """From every reachable state all jobs can still end (volcano#377)."""
         return all_(s.phase[q, j] == Phase.DONE for q in Queue for j in Job)
 
-    # a statement that is open leaves nothing else to do for long, so progress ends it
-    each_in_turn = [strong(each(step)) for step in life.steps]
-    fairness = [m.progress(), strong(life.new_session), *each_in_turn, weak(each(life.finish))]
+    # Progress ends a session. Each session disables what happens between two, so that needs strong fairness.
+    fairness = [m.progress(), *(strong(each(step)) for step in fair)]
 
     @m.leads_to(fairness=fairness)
     def every_job_ends(q: Queue, j: Job) -> tuple[Expr, Expr]:

@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 import enum
-from collections.abc import Sequence
+from dataclasses import dataclass
 from typing import Any
 
-from model.language import Expr, Machine, Sort, Table, all_, any_, implies, sum_
+from model.language import Expr, Machine, Sort, Table, all_, any_, implies, ite, sum_
 
 
 class Queue(Sort):
@@ -30,6 +30,26 @@ class Phase(enum.Enum):
     DONE = 3
 
 
+class Stage(enum.Enum):
+    """The action that the session runs, in their order."""
+
+    CLOSED = 0
+    ENQUEUE = 1
+    ALLOCATE = 2
+    PREEMPT = 3
+    RECLAIM = 4
+
+
+class Line(enum.Enum):
+    """Whether the action that runs has more to do for a job."""
+
+    OUT = 0
+    WAITS = 1
+    AGAIN = 2
+    """It had its turn in preempt, whose second pass will come back to it."""
+    SECOND_PASS = 3
+
+
 class Claims(enum.Enum):
     """How far a queue may reclaim."""
 
@@ -48,38 +68,58 @@ class Needs(enum.Enum):
     """For any job with pending tasks, as it was until 2024."""
 
 
+@dataclass(frozen=True, slots=True)
+class Rules:
+    """The parameters that are no sizes, as `volcano_reclaim` describes them."""
+
+    gang: bool
+    claims: Claims
+    needs: Needs
+    preempt: bool
+    repaired: bool
+
+
 class State:
     """The variables.
 
-    ``running``, ``releasing`` (evicted, but not gone yet) and ``pipelined`` (waiting for room on that node) are a job's
-    tasks on a node; the others are pending. ``evicting`` and ``piped`` are what the open statement does: victims and
-    tasks that it would pipeline. ``turn``: the job of that statement; ``tried``: it had its turn in this session.
-    ``reclaims``: the statement is that of the reclaim action, which comes after the one of allocate.
+    A job's tasks on a node are ``running``, ``binding`` (bound in this session, and so no victims yet), ``tentative``
+    (allocated, but not bound), ``releasing`` (evicted, but not gone yet) or ``pipelined`` (waiting for room there); the
+    others are pending. ``evicting`` and ``piped`` are what the open statement does: victims and tasks that it would
+    pipeline. ``turn``: the job of that statement. ``serving``: the queue whose jobs preempt or reclaim goes through.
+    ``clearing``: the node on which room is being made for the next task. ``calm``: the job ran through the last
+    session, and none of its tasks was placed or on its way out.
     """
 
     def __init__(
         self,
         m: Machine,
-        queues: int,
         jobs: int,
         size: int,
         minimum: int,
         nodes: int,
         room: int,
-        width: Sequence[int],
+        width: tuple[int, ...],
+        rules: Rules,
     ) -> None:
-        m.sort(Queue, queues, symmetric=len(set(width)) == 1)
-        m.sort(Job, jobs, symmetric=True)
+        self.is_uniform = len(set(width)) == 1
+        m.sort(Queue, len(width), symmetric=self.is_uniform)
+        m.sort(Job, jobs, symmetric=not rules.preempt)
         m.sort(Node, nodes, symmetric=True)
-        self.size, self.minimum, self.room = size, minimum, room
-        self.capacity, self.queues = nodes * room, queues
+        self.jobs, self.size, self.minimum, self.room, self.rules = jobs, size, minimum, room, rules
+        self.capacity, self.queues = nodes * room, len(width)
         self.widths: Table[Any] | None = None if set(width) == {1} else m.constant("width", Queue, list(width))
-        self.reclaims = m.scalar("reclaims", bool, init=False)
+        self.priority = m.constant("priority", Job, list(range(jobs))) if rules.preempt else None
+        self.stage = m.scalar("stage", Stage, init=Stage.CLOSED)
         where, count = (Queue, Job, Node), range(min(size, room) + 1)
         self.phase = m.variable("phase", (Queue, Job), Phase, init=Phase.NEW)
+        self.line = m.variable("line", (Queue, Job), Line, init=Line.OUT)
         self.turn = m.variable("turn", (Queue, Job), bool, init=False)
-        self.tried = m.variable("tried", (Queue, Job), bool, init=False)
+        self.calm = m.variable("calm", (Queue, Job), bool, init=False)
+        self.serving = m.variable("serving", Queue, bool, init=False)
+        self.clearing = m.variable("clearing", Node, bool, init=False)
         self.running = m.variable("running", where, count, init=0)
+        self.binding = m.variable("binding", where, count, init=0)
+        self.tentative = m.variable("tentative", where, count, init=0)
         self.releasing = m.variable("releasing", where, count, init=0)
         self.pipelined = m.variable("pipelined", where, count, init=0)
         self.evicting = m.variable("evicting", where, count, init=0)
@@ -87,9 +127,21 @@ class State:
 
     # ---- one job
 
+    def staying(self, q: Queue, j: Job, n: Node) -> Expr:
+        """Tasks that run on a node and that the statement does not evict: the candidates for eviction."""
+        return self.running[q, j, n] - self.evicting[q, j, n]
+
+    def holding(self, q: Queue, j: Job, n: Node) -> Expr:
+        """Tasks that take room of a node now."""
+        return self.running[q, j, n] + self.binding[q, j, n] + self.tentative[q, j, n] + self.releasing[q, j, n]
+
+    def bound(self, q: Queue, j: Job) -> Expr:
+        """Tasks that are bound and that the statement does not evict."""
+        return sum_(self.staying(q, j, n) + self.binding[q, j, n] for n in Node)
+
     def ready(self, q: Queue, j: Job) -> Expr:
-        """Tasks that run and that the statement does not evict."""
-        return sum_(self.running[q, j, n] - self.evicting[q, j, n] for n in Node)
+        """ReadyTaskNum: these, and those that are allocated."""
+        return sum_(self.staying(q, j, n) + self.binding[q, j, n] + self.tentative[q, j, n] for n in Node)
 
     def waiting(self, q: Queue, j: Job) -> Expr:
         """Tasks that are pipelined, by the statement too."""
@@ -97,8 +149,11 @@ class State:
 
     def pending(self, q: Queue, j: Job) -> Expr:
         """Tasks that have no place and none in prospect."""
-        gone = sum_(self.running[q, j, n] + self.releasing[q, j, n] for n in Node)
-        return self.size - gone - self.waiting(q, j)
+        return self.size - sum_(self.holding(q, j, n) for n in Node) - self.waiting(q, j)
+
+    def is_ready(self, q: Queue, j: Job) -> Expr:
+        """JobReady: whether minAvailable tasks are ready."""
+        return self.ready(q, j) >= self.minimum
 
     def is_starving(self, q: Queue, j: Job) -> Expr:
         """Whether fewer than minAvailable tasks run or are pipelined."""
@@ -109,16 +164,37 @@ class State:
         return ~self.is_starving(q, j)
 
     def wants(self, q: Queue, j: Job) -> Expr:
-        """Whether the session has something to do for it."""
-        return (self.phase[q, j] == Phase.INQUEUE) & (self.pending(q, j) > 0)
+        """Whether it is Inqueue, has pending tasks, and is valid: it has minAvailable beside those that go."""
+        is_valid = self.size - sum_(self.releasing[q, j, n] for n in Node) >= self.minimum
+        return (self.phase[q, j] == Phase.INQUEUE) & (self.pending(q, j) > 0) & is_valid
+
+    def has_placed(self, q: Queue, j: Job) -> Expr:
+        """Whether its statement has placed a task."""
+        allocates = self.stage == Stage.ALLOCATE
+        return any_((self.piped[q, j, n] > 0) | (allocates & (self.tentative[q, j, n] > 0)) for n in Node)
+
+    def goes_on(self, q: Queue, j: Job) -> Expr:
+        """Whether its statement tries another task: in allocate until the job is ready, in preempt and reclaim while it
+        starves; at least one."""
+        is_short = ite(self.stage == Stage.ALLOCATE, ~self.is_ready(q, j), self.is_starving(q, j))
+        return (self.pending(q, j) > 0) & (is_short | ~self.has_placed(q, j))
+
+    def is_settled(self, q: Queue, j: Job) -> Expr:
+        """Whether minAvailable tasks run, and none is coming or going."""
+        moving = sum_(self.binding[q, j, n] + self.pipelined[q, j, n] + self.releasing[q, j, n] for n in Node)
+        return (sum_(self.running[q, j, n] for n in Node) >= self.minimum) & (moving == 0)
+
+    def comes_before(self, q: Queue, j: Job, i: Job) -> Expr:
+        """JobOrder: whether ``j`` has a higher priority than ``i``; without priorities, whether only ``i`` is ready."""
+        if self.priority is not None:
+            return self.priority[j] > self.priority[i]
+        return ~self.is_ready(q, j) & self.is_ready(q, i)
 
     # ---- nodes
 
     def idle(self, n: Node) -> Expr:
         """Room that is free now."""
-        return self.room - sum_(
-            self.units(q, self.running[q, j, n] + self.releasing[q, j, n]) for q in Queue for j in Job
-        )
+        return self.room - sum_(self.units(q, self.holding(q, j, n)) for q in Queue for j in Job)
 
     def future_idle(self, n: Node) -> Expr:
         """Room that is free, or will be, and for which nobody waits."""
@@ -141,22 +217,26 @@ class State:
         """Whether a task of a queue finds room on a node without any eviction."""
         return self.future_idle(n) >= self.width(q)
 
+    def fits_now(self, q: Queue, n: Node) -> Expr:
+        """Whether it need not wait for that room."""
+        return self.fits(q, n) & (self.idle(n) >= self.width(q))
+
+    def is_open(self, n: Node) -> Expr:
+        """Whether the next task may go to a node: no victim has been chosen for it on another."""
+        return all_(implies(self.clearing[k], k == n) for k in Node)
+
     def some_node_fits(self, q: Queue) -> Expr:
-        """Whether it does so on some node."""
+        """Whether a task of a queue fits some node."""
         return any_(self.fits(q, n) for n in Node)
 
     def has_reclaimees(self, q: Queue, n: Node) -> Expr:
         """Whether tasks of other queues run on a node that the statement does not evict."""
-        return any_((p != q) & (self.running[p, i, n] - self.evicting[p, i, n] > 0) for p in Queue for i in Job)
-
-    def has_victims(self, n: Node) -> Expr:
-        """Whether the statement evicts tasks of a node."""
-        return any_(self.evicting[p, i, n] > 0 for p in Queue for i in Job)
+        return any_((p != q) & (self.staying(p, i, n) > 0) for p in Queue for i in Job)
 
     # ---- queues
 
     def allocated(self, q: Queue) -> Expr:
-        """What proportion counts for a queue: running and pipelined tasks, without what the statement evicts."""
+        """What capacity counts for a queue: ready and pipelined tasks, without what the statement evicts."""
         return sum_(self.units(q, self.ready(q, j) + self.waiting(q, j)) for j in Job)
 
     def deserves(self, q: Queue, more: int) -> Expr:
@@ -168,14 +248,39 @@ class State:
         """Whether it has less than it deserves."""
         return self.allocated(q) * self.queues < self.capacity
 
+    def may_claim(self, q: Queue) -> Expr:
+        """Preemptive: whether it may reclaim for one more task."""
+        return self.deserves(q, 1) if self.rules.claims is Claims.WITHIN else self.lacks(q)
+
+    # ---- turns
+
+    def has_line(self, q: Queue) -> Expr:
+        """Whether a job of the queue waits for its turn."""
+        return any_(self.line[q, j] == Line.WAITS for j in Job)
+
     def is_first(self, q: Queue) -> Expr:
         """Whether no other queue with a job that waits for its turn has less. All deserve the same, so that a share is
         told by what is allocated."""
-        return all_(
-            implies(any_(self.wants(p, i) & ~self.tried[p, i] for i in Job), self.allocated(q) <= self.allocated(p))
-            for p in Queue
-        )
+        return all_(implies(self.has_line(p), self.allocated(q) <= self.allocated(p)) for p in Queue)
+
+    def is_next(self, q: Queue, j: Job) -> Expr:
+        """Whether the job waits, and none of its queue that waits comes before it."""
+        waits = self.line[q, j] == Line.WAITS
+        if self.jobs == 1:
+            return waits
+        return waits & all_(implies(self.line[q, i] == Line.WAITS, ~self.comes_before(q, i, j)) for i in Job)
+
+    def is_busy(self, q: Queue) -> Expr:
+        """Whether the action has more to do for the queue."""
+        if not self.rules.preempt:
+            return self.has_line(q)
+        is_left = any_((self.line[q, j] != Line.OUT) & (self.pending(q, j) > 0) for j in Job)
+        return self.has_line(q) | (self.serving[q] & is_left & self.some_node_fits(q))
 
     def nobody_has_the_turn(self) -> Expr:
         """Whether no statement is open."""
         return all_(~self.turn[q, j] for q in Queue for j in Job)
+
+    def is_over(self, stage: Stage) -> Expr:
+        """Whether the session is at the end of this action."""
+        return (self.stage == stage) & self.nobody_has_the_turn() & all_(~self.is_busy(q) for q in Queue)

@@ -1,0 +1,152 @@
+"""A job's turn in allocate, preempt or reclaim: its statement places tasks and evicts, and is committed or undone."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import Any
+
+from model.language import Expr, Machine, all_, any_, implies, ite, require, when
+from specs.volcano.reclaim import victims
+from specs.volcano.reclaim.state import Job, Line, Node, Queue, Stage, State
+
+_Action = Callable[..., Any]
+
+
+def declare_statements(m: Machine, s: State) -> None:
+    """The actions of a turn."""
+    allocate, pipeline = _placing(m, s)
+    evict = _reclaiming(m, s) if s.queues > 1 else None
+    preempt = _preempting(m, s) if s.rules.preempt else None
+
+    def has_step(q: Queue, j: Job, n: Node) -> Expr:
+        found = m.enabled(allocate, q, j, n) | m.enabled(pipeline, q, j, n)
+        if evict is not None:
+            found |= any_(
+                m.enabled(evict, q, j, p, i, n) & victims.must_be_given(s, p, i, n) for p in Queue for i in Job
+            )
+        if preempt is not None:
+            found |= any_(m.enabled(preempt, q, j, i, n) for i in Job)
+        return found
+
+    _ending(m, s, has_step)
+
+
+def may_pipeline(s: State, q: Queue, n: Node) -> Expr:
+    """Whether the action that runs would take a node that will have room for the task."""
+    in_reclaim = s.may_claim(q) if s.rules.repaired else s.may_claim(q) & (s.clearing[n] | s.has_reclaimees(q, n))
+    return ite(
+        s.stage == Stage.ALLOCATE,
+        all_(~s.fits_now(q, k) for k in Node),
+        s.is_open(n) & ((s.stage == Stage.PREEMPT) | in_reclaim),
+    )
+
+
+def _placing(m: Machine, s: State) -> tuple[_Action, _Action]:
+    @m.action
+    def allocate(q: Queue, j: Job, n: Node) -> None:
+        """Allocate gives a task idle room, whatever its queue deserves. Until the job is ready; a job that was gets one
+        more (V4)."""
+        require(s.turn[q, j], s.stage == Stage.ALLOCATE, s.goes_on(q, j), s.fits_now(q, n))
+        s.tentative[q, j, n] += 1
+
+    @m.action
+    def pipeline(q: Queue, j: Job, n: Node) -> None:
+        """A task is promised a node that will have room: in allocate if none has room now, else that of its victims if
+        it has any. Reclaim skips a node without reclaimees; repaired, it does not (V4, volcano#5520)."""
+        require(s.turn[q, j], s.goes_on(q, j), s.fits(q, n), may_pipeline(s, q, n))
+        s.piped[q, j, n] += 1
+        s.clearing[n] = False
+
+    return allocate, pipeline
+
+
+def _evict(s: State, q: Queue, j: Job, p: Queue, i: Job, n: Node) -> None:
+    """What preempt and reclaim both ask of a victim, and what they do with it."""
+    require(s.staying(p, i, n) > 0, s.is_open(n), s.goes_on(q, j), ~s.fits(q, n))
+    if s.rules.repaired:
+        require(~s.some_node_fits(q))
+    if s.rules.gang:
+        require(s.ready(p, i) > s.minimum)
+    if s.jobs > 1 and s.room > 1:
+        require(victims.is_last_job(s, p, i, n))
+    s.evicting[p, i, n] += 1
+    s.clearing[n] = True
+
+
+def _reclaiming(m: Machine, s: State) -> _Action:
+    @m.action
+    def evict(q: Queue, j: Job, p: Queue, i: Job, n: Node) -> None:
+        """A victim for a starving job whose queue deserves more: a task of another queue that every plugin gives, on a
+        node that does not fit. Gang gives those beyond minAvailable, capacity those of a queue that has more than it
+        deserves. Repaired, no other node fits either (V9, volcano#5520)."""
+        require(s.turn[q, j], s.stage == Stage.RECLAIM, p != q, s.may_claim(q), victims.may_be_given(s, p, i, n))
+        if s.queues > 2 and s.room > 1:
+            require(victims.is_last_queue(s, p, n))
+        if not s.is_uniform:
+            require(victims.are_enough(s, q, n))
+        _evict(s, q, j, p, i, n)
+
+    return evict
+
+
+def _preempting(m: Machine, s: State) -> _Action:
+    @m.action
+    def preempt(q: Queue, j: Job, i: Job, n: Node) -> None:
+        """A victim in the starving job's own queue, on a node that does not fit: priority gives tasks of lower jobs,
+        gang those beyond minAvailable, and the lowest goes first. Repaired, no other node fits either (V9)."""
+        require(s.turn[q, j], s.stage == Stage.PREEMPT, i != j, s.comes_before(q, j, i))
+        _evict(s, q, j, q, i, n)
+
+    # A starving job of minAvailable 1 evicts only if nothing is free, and frees no more than it takes.
+    if not s.rules.repaired and s.minimum > 1:
+
+        @m.action
+        def pipeline_alone(q: Queue, j: Job, n: Node) -> None:
+            """Preempt's second pass, within each job that starved: its tasks are equal, so it finds no victim, but it
+            pipelines and commits each task that needs none, whether or not the gang can start (volcano#3291)."""
+            require(s.line[q, j] != Line.OUT, s.serving[q], s.nobody_has_the_turn(), ~s.has_line(q))
+            require(s.pending(q, j) > 0, s.fits(q, n))
+            require(all_(implies((i != j) & (s.line[q, i] == Line.SECOND_PASS), s.pending(q, i) == 0) for i in Job))
+            s.line[q, j] = Line.SECOND_PASS
+            s.pipelined[q, j, n] += 1
+
+    return preempt
+
+
+def _ending(m: Machine, s: State, has_step: Callable[[Queue, Job, Node], Expr]) -> None:
+    def end_turn(q: Queue, j: Job) -> None:
+        s.turn[q, j] = False
+        for n in Node:
+            s.clearing[n] = False
+            s.piped[q, j, n] = 0
+            for p in Queue:
+                for i in Job:
+                    s.evicting[p, i, n] = 0
+
+    @m.action
+    def commit(q: Queue, j: Job) -> None:
+        """The job has minAvailable tasks, pipelined ones included: victims are evicted, and its tasks keep their
+        places. If allocate made it ready they are bound, and it lines up again for the rest (V4)."""
+        require(s.turn[q, j], s.is_pipelined(q, j), s.has_placed(q, j), ~(s.goes_on(q, j) & s.some_node_fits(q)))
+        with when((s.stage == Stage.ALLOCATE) & s.is_ready(q, j)):
+            s.line[q, j] = ite(s.pending(q, j) > 0, Line.WAITS, Line.OUT)
+            for n in Node:
+                s.binding[q, j, n] += s.tentative[q, j, n]
+                s.tentative[q, j, n] = 0
+        for n in Node:
+            s.pipelined[q, j, n] += s.piped[q, j, n]
+            for p in Queue:
+                for i in Job:
+                    s.running[p, i, n] -= s.evicting[p, i, n]
+                    s.releasing[p, i, n] += s.evicting[p, i, n]
+        end_turn(q, j)
+
+    @m.action
+    def discard(q: Queue, j: Job) -> None:
+        """Nothing more can be had and it is not enough: the statement is undone, nobody is evicted, and the job has no
+        other turn in this action (V4)."""
+        require(s.turn[q, j], s.is_starving(q, j) | ~s.has_placed(q, j), all_(~has_step(q, j, n) for n in Node))
+        with when(s.stage == Stage.ALLOCATE):
+            for n in Node:
+                s.tentative[q, j, n] = 0
+        end_turn(q, j)
