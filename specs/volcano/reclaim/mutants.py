@@ -136,8 +136,8 @@ _REPORTS = (
         "evictions_let_a_gang_start",
         volcano_reclaim,
         (rewritten("evict", _at_once, "evict is carried out at once"),),
-        {"queues": 3, "nodes": 5, "size": 4, "minimum": 2, "claims": Claims.UNTIL, "repaired": True},
-        consequences=("evictions_are_needed",),
+        {"queues": 3, "nodes": 1, "room": 5, "size": 5, "minimum": 2, "claims": Claims.UNTIL, "repaired": True},
+        consequences=("evictions_are_needed", "every_job_ends"),
         report="volcano#3673",
     ),
     Mutant(
