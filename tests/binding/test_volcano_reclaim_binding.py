@@ -205,7 +205,7 @@ def test_a_fault_of_the_reference_is_found(
 @pytest.mark.parametrize(
     ("name", "scope", "direction"),
     [
-        pytest.param("gang_not_asked", "jobs=2 size=1 nodes=2", replay_all, marks=pytest.mark.slow),
+        pytest.param("gang_not_asked", "jobs=2 size=1 nodes=1 room=2", replay_all, marks=pytest.mark.slow),
         ("priority_not_asked", PREEMPT, replay_all),
         ("pending_tasks_reclaim", RECLAIM, replay_all),
         ("full_cluster_bars_enqueue", RECLAIM, replay_all),

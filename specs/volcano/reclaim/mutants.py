@@ -13,7 +13,7 @@ from specs.volcano.reclaim.state import Claims, Job, Line, Needs, Node, Phase, Q
 from specs.volcano.reclaim.statements import may_pipeline
 
 _FITS: Final = "~any_(((("
-_GANG: Final = "for n in Node) > 1)"
+_GANG: Final = "tentative[p, i, n]) for n in Node) > 1)"
 _Evict = Callable[[Queue, Job, Queue, Job, Node], None]
 
 
@@ -197,7 +197,7 @@ _SEEDED = (
         "victims_are_chosen_by_every_plugin",
         volcano_reclaim,
         (without_guard("evict", _GANG),),
-        {"jobs": 2, "size": 2, "nodes": 2},
+        {"jobs": 2, "size": 2, "nodes": 1, "room": 2},
     ),
     Mutant(
         "priority_not_asked",
