@@ -15,10 +15,12 @@ from tables import assert_same_counts, found, load, rows, told, vacuous, violate
 import specs.volcano
 from model.explore import explore
 from model.language import Expr, Machine, Table, all_, implies
+from model.language.mutation import mutated
 from model.verdict import Outcome
 from specs.loading import SpecLoadError, load_spec
 from specs.volcano import Edition, Layout, Namespace, Queue, Session, volcano
 from specs.volcano.parameters import STATIC
+from specs.volcano.reclaim.mutants import MUTANTS
 from specs.volcano.shares import deserved
 from specs.volcano.state import State
 
@@ -67,6 +69,14 @@ def test_the_table_tells_what_is_found(spec: str, parameters: str) -> None:
 def test_the_golden_interpreter_agrees(spec: str, parameters: str) -> None:
     machine = load(spec, parameters)
     assert_same_counts(machine)
+
+
+def test_a_second_victim_is_needed_only_by_a_task_wider_than_the_first() -> None:
+    (fault,) = [each for each in MUTANTS if each.name == "pipelined_rolled_back"]
+    equally_wide = mutated(lambda: load_spec("volcano_reclaim", ["width=2", "room=2"]), *fault.edits)
+    assert explore(equally_wide)["evictions_are_needed"].outcome is Outcome.VIOLATED
+    wider = load("volcano_reclaim", "width=3,2 room=8 nodes=1 size=4")
+    assert explore(wider)["evictions_are_needed"].outcome is Outcome.HOLDS
 
 
 # ---- the design's cases

@@ -92,11 +92,12 @@ def _declare_evictions(m: Machine, s: State) -> None:
 
     @m.step
     def evictions_are_needed() -> Expr:
-        """When tasks are evicted, at least as many units are waited for as tasks are to leave (volcano#540)."""
+        """When tasks are evicted, no more are to leave than those that wait for room can need: one for each, or for a
+        wider task as many of the narrowest as make its room (volcano#540)."""
         return implies(
             any_(goes(p, i, n) for p in Queue for i in Job for n in Node),
             sum_(after(s.releasing[q, j, n]) for q in Queue for j in Job for n in Node)
-            <= sum_(s.units(q, after(s.pipelined[q, j, n])) for q in Queue for j in Job for n in Node),
+            <= sum_(s.victims_for(q, after(s.pipelined[q, j, n])) for q in Queue for j in Job for n in Node),
         )
 
     @m.step

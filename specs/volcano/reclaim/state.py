@@ -108,6 +108,8 @@ class State:
         self.jobs, self.size, self.minimum, self.room, self.rules = jobs, size, minimum, room, rules
         self.capacity, self.queues = nodes * room, len(width)
         self.widths: Table[Any] | None = None if set(width) == {1} else m.constant("width", Queue, list(width))
+        most = [-(-each // min(width)) for each in width]
+        self.most_victims = None if self.is_uniform else m.constant("most_victims", Queue, most)
         self.priority = m.constant("priority", Job, list(range(jobs))) if rules.preempt else None
         self.stage = m.scalar("stage", Stage, init=Stage.CLOSED)
         where, count = (Queue, Job, Node), range(min(size, room) + 1)
@@ -212,6 +214,10 @@ class State:
     def width(self, q: Queue) -> Expr | int:
         """What one takes."""
         return 1 if self.widths is None else self.widths[q]
+
+    def victims_for(self, q: Queue, tasks: Expr) -> Expr:
+        """The most victims that so many tasks of a queue can need."""
+        return tasks if self.most_victims is None else tasks * self.most_victims[q]
 
     def fits(self, q: Queue, n: Node) -> Expr:
         """Whether a task of a queue finds room on a node without any eviction."""
