@@ -4,16 +4,19 @@ from __future__ import annotations
 
 import enum
 from collections.abc import Iterable, Iterator, Mapping
-from dataclasses import dataclass, fields
+from dataclasses import dataclass, fields, replace
 from typing import Any
 
 from gangproof.review.build import Review
 from gangproof.text.amounts import show_limit
 from gangproof.witness_rows import members
 from model.verdict import Outcome
-from reference.cluster import Cluster, Resources
+from reference.cluster import Cluster, Placement, Resources
+from reference.cluster.features import reduce_to
+from reference.schedulers import KNOWS, schedule
 
 ABSENT = "absent"
+_OBEYS_LIMITS = "yunikorn-current"
 _MILDEST_FIRST = (Outcome.HOLDS, Outcome.VACUOUS, Outcome.UNKNOWN, Outcome.VIOLATED)
 
 
@@ -53,8 +56,12 @@ class Changes:
 
 
 def changes(before: Review, after: Review) -> Changes:
-    """What differs between two reviews. Gangs are matched by name, under each review's greedy policy."""
-    effects = [*_gangs(before, after), *_properties(before, after), *_findings(before, after)]
+    """What differs between two reviews. Gangs are matched by name, under each review's greedy policy; where
+    there are limits of users and groups, also under the policy that obeys them."""
+    effects = list(_gangs(before.placed.greedy, after.placed.greedy))
+    lost = {each.name for each in effects if each.regression}
+    effects += [each for each in _lost_under_limits(before, after) if each.name not in lost]
+    effects += [*_properties(before, after), *_findings(before, after)]
     launches = ({name: str(count) for name, count in r.placed.launched.items()} for r in (before, after))
     effects += [Change("launches", *each) for each in _differing(*launches, missing="0")]
     effects.sort(key=lambda each: not each.regression)
@@ -66,12 +73,22 @@ def _differing(old: Mapping[str, str], new: Mapping[str, str], *, missing: str =
     return [row for row in rows if row[1] != row[2]]
 
 
-def _gangs(before: Review, after: Review) -> Iterator[Change]:
-    placements = before.placed.greedy, after.placed.greedy
-    states = (dict.fromkeys(p.admitted, "admitted") | dict.fromkeys(p.pending, "pending") for p in placements)
+def _gangs(before: Placement, after: Placement) -> Iterator[Change]:
+    states = (dict.fromkeys(p.admitted, "admitted") | dict.fromkeys(p.pending, "pending") for p in (before, after))
     for name, old, new in sorted(_differing(*states)):
-        why = placements[1].pending.get(name, "")
+        why = after.pending.get(name, "")
         yield Change("gang", name, old, new, why, (old, new) == ("admitted", "pending"))
+
+
+def _lost_under_limits(before: Review, after: Review) -> Iterator[Change]:
+    """A review places without the limits of users, which the solver does not know: a tighter one would pass unseen."""
+    clusters = [r.subject.question for r in (before, after) if isinstance(r.subject.question, Cluster)]
+    if len(clusters) < 2 or not any(queue.limits for cluster in clusters for queue in cluster.queues):
+        return
+    known = (reduce_to(cluster, KNOWS[_OBEYS_LIMITS], _OBEYS_LIMITS)[0] for cluster in clusters)
+    for each in _gangs(*(schedule(cluster, policy=_OBEYS_LIMITS).placement for cluster in known)):
+        if each.regression:
+            yield replace(each, why=f"{each.why} (under {_OBEYS_LIMITS}, with the limits of users)")
 
 
 def _properties(before: Review, after: Review) -> Iterator[Change]:

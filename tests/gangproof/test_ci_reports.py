@@ -118,6 +118,16 @@ def test_the_regressions_of_a_change() -> None:
     assert told[0]["locations"][0]["physicalLocation"]["region"] == {"startLine": 11}
 
 
+@pytest.mark.slow
+def test_a_tighter_limit_of_a_group_is_a_regression() -> None:
+    queues = shutil.copytree("examples/user-limits", Path("looser")) / "queues.yaml"
+    queues.write_text(queues.read_text().replace("vcore: 4", "vcore: 40"))
+    status, told = reported("review looser examples/user-limits --fail-on-regression")
+    assert (status, [r["ruleId"] for r in told]) == (1, ["gang-regression"])
+    assert "exceeds the limit of group interns" in told[0]["message"]["text"]
+    assert reported("review examples/user-limits looser --fail-on-regression") == (0, [])
+
+
 def test_a_run_without_an_answer_leaves_no_earlier_pass() -> None:
     assert reported("check toy.py") == (0, [])
     Path("toy.py").write_text("(")
