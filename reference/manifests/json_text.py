@@ -6,12 +6,15 @@ megabytes); ``JsonPositions`` scans the text again to a given path.
 
 from __future__ import annotations
 
+import bisect
+import functools
 import json
 import re
+from array import array
 from decimal import Decimal
 from typing import Final, NoReturn
 
-from reference.manifests.position import Path, Position, SyntaxProblem, position_of
+from reference.manifests.position import Path, Position, SyntaxProblem
 
 MAX_DEPTH: Final = 200
 _SPACE: Final = re.compile(r"[ \t\n\r]*")
@@ -69,7 +72,14 @@ class JsonPositions:
             if found is None:
                 return None
             key_at, at = found
-        return position_of(self._text, key_at if of_key else at)
+        offset = key_at if of_key else at
+        line = bisect.bisect_right(self._lines, offset)
+        return Position(line, offset - self._lines[line - 1] + 1)
+
+    @functools.cached_property
+    def _lines(self) -> array[int]:
+        """Where each line starts. The line of every gang is asked for: counting from the top would be quadratic."""
+        return array("q", (found.start() for found in re.finditer("^", self._text, re.MULTILINE)))
 
     def _member(self, at: int, name: str) -> tuple[int, int] | None:
         text = self._text
