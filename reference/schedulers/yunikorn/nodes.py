@@ -53,7 +53,7 @@ class Nodes:
         # them had been: room only shrinks else, so only the nodes after those need a second look
         self._given: list[str] = []
         self._no_room: dict[Pod, int] = {}
-        self._least_lacking: dict[Resources, str | None] = {}
+        self._least_lacking: dict[Resources, list[str]] = {}
         self.around = Neighbourhood()
         self._awaited: set[Selector] = set()
         for node in nodes:
@@ -158,8 +158,8 @@ class Nodes:
         """The node that a pod goes to now, or None."""
         return next(self.choices(resources, constraints, neighbours), None)
 
-    def least_lacking(self, resources: Resources) -> str | None:
-        """Of the open nodes that could hold a pod if they were empty, the first that lacks least of it (FitInScore):
+    def least_lacking(self, resources: Resources) -> list[str]:
+        """The open nodes that could hold a pod if they were empty, first those that lack least of it (FitInScore):
         for each type the part that is missing. Upstream adds floats; here parts have one denominator."""
         if resources not in self._least_lacking:
             wants = self._wanted(resources)
@@ -176,7 +176,7 @@ class Nodes:
                 else:
                     if node.name not in self.cordoned:
                         lacking[node.name] = part
-            self._least_lacking[resources] = min(lacking, key=lacking.__getitem__, default=None)
+            self._least_lacking[resources] = sorted(lacking, key=lacking.__getitem__)
         return self._least_lacking[resources]
 
     def take(self, node: str, resources: Resources, neighbours: Neighbours = ALONE) -> bool:

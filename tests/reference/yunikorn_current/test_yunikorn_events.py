@@ -209,6 +209,7 @@ class Driver:
         found = [getattr(partition, call)(*arguments) for partition in (self.fast, self.slow)]
         assert told(found[0]) == told(found[1])
         assert self.fast.drain_outbox() == self.slow.drain_outbox()
+        assert kept(self.fast) == kept(self.slow)
         for app in apps:
             assert all(step in LEGAL for step in itertools.pairwise([ApplicationState.NEW, *app.log]))
         what = found[0].type.value if isinstance(found[0], Result) else str(bool(found[0]))
@@ -218,6 +219,11 @@ class Driver:
         assert broken_invariants(self.fast) == []
         if not self.forced:
             assert validate(*as_placement(self.fast)) == []
+
+
+def kept(partition: Partition) -> dict[str, list[str]]:
+    """The keys of the asks for which each node is reserved."""
+    return {node: [ask.key for ask in asks.values()] for node, asks in partition.node_reservations.items()}
 
 
 def reason(request: Request) -> TerminationType:
@@ -296,8 +302,36 @@ def test_many_random_events(seed: int, events: int) -> None:
     run(seed, events)
 
 
+def waiting_for_two_full_nodes(*asks: str) -> Partition:
+    partition, one = Partition([QueueConfig("root"), QueueConfig("root.q")]), Resources(vcore=2)
+    partition.add_application(AddApplication("a", "root.q", Resources()))
+    for name in ("n0", "n1"):
+        partition.add_node(Node(name, Resources(vcore=3)))
+        partition.update_allocation(Allocation(f"on {name}", "a", one, name))
+    for key in asks:
+        partition.update_allocation(Allocation(key, "a", one))
+    partition.advance(3000)
+    return partition
+
+
+def test_a_second_ask_reserves_the_next_best_node() -> None:
+    partition = waiting_for_two_full_nodes("x", "y")
+    assert [partition.schedule(), partition.schedule()] == [None, None]
+    assert kept(partition) == {"n0": ["x"], "n1": ["y"]}
+
+
+def test_draining_a_refused_node_lets_an_ask_reserve_another() -> None:
+    partition = waiting_for_two_full_nodes("x")
+    partition.predicates = lambda _, node: node != "n0"
+    partition.schedule()
+    assert kept(partition) == {}
+    partition.drain_node("n0", False)
+    partition.schedule()
+    assert kept(partition) == {"n1": ["x"]}
+
+
 def test_the_events_are_those_that_matter() -> None:
-    happened = sum((run(seed, 100) for seed in range(12)), Counter())
+    happened = sum((run(seed, 100) for seed in range(30)), Counter())
     for what in ("schedule Allocated", "schedule Replaced", "release True", "remove_node True", "preempt True",
                  "fire_placeholder_timer True", "fire_state_timer True", "update_allocation False"):  # fmt: skip
         assert happened[what], (what, happened)

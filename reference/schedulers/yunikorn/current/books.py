@@ -65,6 +65,8 @@ class Books:
         """What is on each node: allocations, and real pods parked on another node than their placeholder."""
         self.node_reservations: dict[str, dict[RequestId, Request]] = {}
         self.reservations_made = 0
+        self.not_kept: dict[Resources, str] = {}
+        """By the size of an ask, the node that would be kept for it if its predicates had passed."""
         self.users = UserGroupManager()
         self.configure_limits()
         self.applications: dict[str, Application] = {}

@@ -17,7 +17,7 @@ from reference.schedulers.yunikorn.current.application import Application, Reque
 from reference.schedulers.yunikorn.current.books import Books
 from reference.schedulers.yunikorn.current.messages import AllocationResponse, TerminationType
 from reference.schedulers.yunikorn.current.queue import QueueState
-from reference.schedulers.yunikorn.current.reservations import candidate, required_node, reserved_allocation
+from reference.schedulers.yunikorn.current.reservations import candidate, reconsider, required_node, reserved_allocation
 from reference.schedulers.yunikorn.current.result import Result, ResultType
 from reference.schedulers.yunikorn.current.room import choices, first_node, fits, may_start, passes, user_room
 from reference.schedulers.yunikorn.current.states import ApplicationState
@@ -41,6 +41,7 @@ def try_placeholder(books: Books) -> Result | None:
 
 def try_normal(books: Books) -> Result | None:
     """An ask that waits for no placeholder; or a node is kept for one, and there is no result."""
+    reconsider(books)
     return _announced(books, _first(books, books.root, _allocation))
 
 

@@ -8,6 +8,7 @@ placeholders among them: whatever is neither released nor preempted, nor bound t
 
 from __future__ import annotations
 
+from itertools import filterfalse
 from typing import Final
 
 from reference.cluster import NOTHING, Resources
@@ -27,8 +28,23 @@ def candidate(books: Books, app: Application, request: Request) -> str | None:
     """The node to keep for an ask that no node can take now, or None."""
     if request.key in app.reservations or books.now - request.created <= RESERVATION_DELAY_MS:
         return None
-    best = books.nodes.least_lacking(request.resources)
-    return None if best is None or best in books.node_reservations or not passes(books, request, best) else best
+    best = _to_keep(books, request.resources)
+    if best is not None and not passes(books, request, best):
+        books.not_kept[request.resources] = best
+        return None
+    return best
+
+
+def _to_keep(books: Books, resources: Resources) -> str | None:
+    """Upstream's iterator leaves out the nodes that are kept already; the predicates are asked of the best one only."""
+    return next(filterfalse(books.node_reservations.__contains__, books.nodes.least_lacking(resources)), None)
+
+
+def reconsider(books: Books) -> None:
+    """Less room helps an ask whose predicates refused the best node to keep: another node may be the best now."""
+    if any(_to_keep(books, resources) != node for resources, node in books.not_kept.items()):
+        books.not_kept.clear()
+        books.epoch += 1
 
 
 def required_node(books: Books, app: Application, request: Request) -> Result | None:
