@@ -27,7 +27,9 @@ pytestmark = [pytest.mark.slow, pytest.mark.parametrize("backend", ["ray", "dask
 @pytest.fixture
 def library(backend: str) -> Any:
     with patch.dict(os.environ, PRIVATE_RAY):
-        return pytest.importorskip({"ray": "ray", "dask": "distributed"}[backend], reason="make test-clusters")
+        # Not plain `ray`: tests/reference/ray would pass for it.
+        pytest.importorskip({"ray": "ray.util", "dask": "distributed"}[backend], reason="make test-clusters")
+    return sys.modules[{"ray": "ray", "dask": "distributed"}[backend]]
 
 
 @contextmanager

@@ -61,7 +61,9 @@ def test_openb(large_data: Path) -> None:
     result = schedule(made, "volcano")
     assert time.process_time() - started < 20  # a third of that on a quiet machine
     assert validate(made, result.placement) == []
-    assert len(result.placement.admitted) > 0.9 * len(made.applications)
+    # The gangs ask for a fifth more GPUs than there are: in order of arrival, the cluster has to end up full.
+    used = sum(a.placeholder_ask.amount("gpu") for a in made.applications if a.name not in result.placement.pending)
+    assert used > 0.99 * sum(node.capacity.amount("gpu") for node in made.nodes)
 
 
 @pytest.mark.slow
