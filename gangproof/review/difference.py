@@ -11,7 +11,7 @@ from gangproof.review.build import Review
 from gangproof.text.amounts import show_limit
 from gangproof.witness_rows import members
 from model.verdict import Outcome
-from reference.cluster import Cluster, Placement, Resources
+from reference.cluster import Cluster, Placement, Queue, Resources
 from reference.cluster.features import reduce_to
 from reference.schedulers import KNOWS, schedule
 
@@ -128,8 +128,8 @@ def _settings(before: Review, after: Review) -> Iterator[Change]:
         if name not in old or name not in new:
             yield Change("setting", name, *(("present", ABSENT) if name in old else (ABSENT, "present")))
             continue
-        for field, value in old[name].items():
-            if value != (other := new[name][field]):
+        for field in {**old[name], **new[name]}:
+            if (value := old[name].get(field)) != (other := new[name].get(field)):
                 yield Change("setting", f"{name}: {field}", _text(value, "as it was"), _text(other, "changed"))
 
 
@@ -141,6 +141,8 @@ def _objects(review: Review) -> dict[str, dict[str, object]]:
     if isinstance(question, Cluster):
         gangs = question.applications
         kinds = {"queue": question.queues, "node": question.nodes, "running pod": question.running}
+        found["scheduler"]["node_sort_policy"] = question.node_sort_policy
+        found["scheduler"] |= {f"weight of namespace {name}": weight for name, weight in question.namespace_weights}
     else:
         gangs = review.placed.cluster.applications
         kinds = {"group": question.node_types.values(), "instance": question.instances}
@@ -149,9 +151,19 @@ def _objects(review: Review) -> dict[str, dict[str, object]]:
         for each in objects:
             own = (f.name for f in fields(each) if f.name not in ("children", "submitted"))
             found[f"{kind} {each.name}"] = {name: getattr(each, name) for name in own}
+            if isinstance(each, Queue):
+                found[f"{kind} {each.name}"]["limits"] = "; ".join(_limits(each)) or None
     for app in gangs:
         found[f"gang {app.name}"]["members"] = members(app)
     return found
+
+
+def _limits(queue: Queue) -> Iterator[str]:
+    """In their order, which decides the group that an application counts for."""
+    for limit in queue.limits:
+        who = [*(f"user {name}" for name in limit.users), *(f"group {name}" for name in limit.groups)]
+        what = [show_limit(limit.resources), f"maxapplications {limit.applications}" if limit.applications else ""]
+        yield f"{', '.join(who)} ({', '.join(filter(None, what))})"
 
 
 def _text(value: object, too_long: str) -> str:

@@ -84,3 +84,25 @@ def test_a_lower_maximum_of_a_ray_group(tmp_path: Path, capsys: pytest.CaptureFi
     found = {c["name"]: (c["before"], c["after"]) for c in json.loads(capsys.readouterr().out)["changes"]}
     assert (found["train"], found["gpu"]) == (("admitted", "pending"), ("2", "0"))
     assert found["group gpu: max_workers"] == ("3", "1")
+
+
+def test_a_lowered_limit_of_a_group_is_a_regression(tmp_path: Path) -> None:
+    tight = review(EXAMPLES / "user-limits")
+    wide = review(edited(EXAMPLES / "user-limits", tmp_path, "queues.yaml", "vcore: 4", "vcore: 8"))
+    lowered = changes(wide, tight)
+    (lost,), (setting,) = lowered.regressions, lowered.settings
+    assert lost.name == "eve-train"
+    assert "exceeds the limit of group interns" in lost.why
+    assert setting.after == "user * (maxapplications 1); group interns (vcore 4)"
+    assert not changes(tight, wide).regressions
+    assert not changes(tight, tight).effects
+
+
+def test_the_weight_of_a_namespace_is_a_difference(tmp_path: Path) -> None:
+    quota = tmp_path / "quota.yaml"
+    quota.write_text(
+        "apiVersion: v1\nkind: ResourceQuota\nmetadata: {name: w, namespace: ml}\n"
+        "spec: {hard: {volcano.sh/namespace.weight: '3'}}\n"
+    )
+    (setting,) = changes(review(AFTER), review(AFTER, quota)).settings
+    assert (setting.name, setting.before, setting.after) == ("scheduler: weight of namespace ml", "none", "3")
