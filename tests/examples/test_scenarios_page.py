@@ -74,7 +74,7 @@ def test_expectations(system: str) -> None:
 
 
 def test_objects_and_their_fields(system: str) -> None:
-    assert system == "yunikorn" or list(rows(system, "object"))  # YuniKorn's cluster is made by steps
+    assert list(rows(system, "object"))
     for paths, fields, _ in rows(system, "object"):
         for path in names(paths) or {""}:
             here = scenario = example(system)["scenarios"][0]

@@ -49,6 +49,7 @@ def run(scenario: Mapping[str, object]) -> tuple[str, ...]:
     Raises InputError, with the path of the field below the scenario, for one that cannot be read.
     """
     root = value_field(scenario)
+    only_keys(root, "id", "upstream", "note", "edition", "repaired", "steps")
     edition = root.optional("edition", Field.string, CURRENT)
     if edition != CURRENT:
         raise root.need("edition", CURRENT).error(f"'{CURRENT}': the seed design has no scenarios")
