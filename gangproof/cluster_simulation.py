@@ -9,12 +9,13 @@ from pathlib import Path
 from typing import Any
 
 from gangproof.answers import fraction_json, percent
-from gangproof.files import write_text
+from gangproof.files import check_file, write_text
 from gangproof.output import paragraph, print_json, table, warn
 from gangproof.text.placement import cut
-from reference.cluster import PODS, Cluster
+from reference.cluster import PODS, Cluster, Node
 from reference.cluster.features import reduce_to
 from reference.manifests import load
+from reference.manifests.files import find_files
 from reference.simulation import Metrics, Run, Settings, Workload, make, simulate
 from reference.simulation.log import lines
 from reference.simulation.metrics import Times
@@ -40,6 +41,9 @@ def run_trace(
     as_json: bool,
 ) -> int:
     """Reads cluster, trace and settings, runs, prints; the exit status. Raises InputError."""
+    if log is not None:
+        inputs = [file for file, _ in find_files(paths)] + [Path(each) for each in (trace, settings_path) if each]
+        check_file(Path(log), inputs)
     settings_file = read_settings(settings_path, seed)
     loaded = load(list(paths), require_applications=False)
     cluster, reduced = reduce_to(loaded.cluster, KNOWS.get(policy, frozenset()), f"the simulation of {policy}")
@@ -52,6 +56,7 @@ def run_trace(
         warnings += [str(each) for each in found.warnings]
     settings = settings_file.settings
     warnings += _missing_resources(cluster, workload, settings)
+    warnings += _missing_labels(cluster, workload, settings)
     if settings.autoscaler and any(near.required for job in workload.jobs for near in job.application.all_topology):
         warnings.append("the autoscaler does not know required topology: a gang may wait for nodes of one domain")
     scheduler = make(policy, cluster, order, strict=strict, release_ms=settings_file.release_ms)
@@ -84,7 +89,7 @@ def run_trace(
 def _missing_resources(cluster: Cluster, workload: Workload, settings: Settings) -> list[str]:
     """A warning for each resource that jobs need and no node or node type lists: mostly a misspelt column."""
     kinds = settings.autoscaler.node_types if settings.autoscaler else ()
-    offered = {name for node in cluster.nodes for name in node.capacity}
+    offered = {name for node in _all_nodes(cluster, workload) for name in node.capacity}
     offered |= {name for kind in kinds for name in kind.resources}
     asked = {name for job in workload.jobs for name, amount in job.application.placeholder_ask.items() if amount}
     have = ", ".join(sorted(offered)) or "nothing"
@@ -92,6 +97,24 @@ def _missing_resources(cluster: Cluster, workload: Workload, settings: Settings)
         f"no node has {name!r}, so the jobs that ask for it never start; nodes have {have}"
         for name in sorted(asked - offered - {PODS})
     ]
+
+
+def _missing_labels(cluster: Cluster, workload: Workload, settings: Settings) -> list[str]:
+    """A warning for each label of a required topology that no node or node type has."""
+    kinds = settings.autoscaler.node_types if settings.autoscaler else ()
+    offered = {key for node in _all_nodes(cluster, workload) for key in node.labels}
+    offered |= {key for kind in kinds for key in kind.labels}
+    asked = {
+        key for job in workload.jobs for near in job.application.all_topology if near.required for key in near.keys
+    }
+    return [
+        f"no node has the label {key!r}, so pods whose topology requires it never start"
+        for key in sorted(asked - offered)
+    ]
+
+
+def _all_nodes(cluster: Cluster, workload: Workload) -> list[Node]:
+    return [*cluster.nodes, *(change.node for change in workload.node_changes if change.node)]
 
 
 def _write(path: str, head: dict[str, Any], run: Run) -> None:

@@ -12,6 +12,7 @@ from dataclasses import dataclass, replace
 from reference.cluster import Cluster, Node
 from reference.cluster.features import RULES, Feature, gang_features, refuse
 from reference.errors import InputError
+from reference.schedulers.limits import MOST_PODS
 from reference.simulation.autoscaler import Autoscaler
 from reference.simulation.clock import Happening, Rank
 from reference.simulation.gangs import Gangs, OfAttempt
@@ -53,6 +54,9 @@ def simulate(
     _refuse_features(cluster, workload, scheduler)
     for problem in workload.problems(cluster):
         raise InputError(problem.text, problem.EXPECTED, where=f"trace: {problem.where}")
+    for job in workload.jobs:
+        if (pods := sum(group.most for group in job.application.task_groups)) > MOST_PODS:
+            raise InputError(f"{pods:,} pods", f"at most {MOST_PODS:,} in a gang", where=f"job {job.name!r}")
     return _Simulation(cluster, workload, scheduler, settings or Settings(), autoscaler).run()
 
 

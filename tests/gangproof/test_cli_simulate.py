@@ -292,3 +292,40 @@ def test_what_ray_cannot_say_is_told(tmp_path: Path, capsys: pytest.CaptureFixtu
     arguments = ["--trace", str(tmp_path / "trace.json"), "--settings", str(tmp_path / "settings.json")]
     assert run(["simulate", str(tmp_path / "nodes.csv"), "--policy", "first-fit", *arguments]) == 2
     assert "operator Exists on label 'zone'" in capsys.readouterr().err
+
+
+@pytest.mark.parametrize("log", ["cluster/nodes.csv", "trace.csv", "settings.json"])
+def test_the_log_replaces_no_input(
+    log: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+) -> None:
+    monkeypatch.chdir(tmp_path)
+    Path("cluster").mkdir()
+    inputs = {"cluster/nodes.csv": OPENB_NODES, "trace.csv": TABLE, "settings.json": '{"gangproof": "simulation/v1"}'}
+    for name, text in inputs.items():
+        Path(name).write_text(text)
+    assert (
+        run(f"simulate cluster --policy first-fit --trace trace.csv --settings settings.json --log {log}".split()) == 2
+    )
+    assert "would be overwritten" in capsys.readouterr().err
+    assert Path(log).read_text() == inputs[log]
+
+
+def test_a_gang_too_large_for_memory(cluster: Path, capsys: pytest.CaptureFixture[str]) -> None:
+    trace = cluster.with_name("trace.csv")
+    trace.write_text("name,arrival_ms,duration_ms,members,min_members,cpu\na,0,1,2000001,1,1000\n")
+    assert run(["simulate", str(cluster), "--policy", "volcano", "--trace", str(trace)]) == 2
+    assert "job 'a': found 2,000,001 pods, expected at most 2,000,000" in capsys.readouterr().err
+
+
+@pytest.mark.parametrize(("key", "missing"), [("rack", 0), ("rakc", 1)])
+def test_only_what_no_node_ever_has_is_warned_of(
+    key: str, missing: int, cluster: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
+    group = {"name": "w", "min_member": 1, "min_resource": {"fpga": 1}}
+    gang = {"name": "a", "queue": "root.default", "task_groups": [group], "topology": [{"keys": [key]}]}
+    jobs = [{"arrival_ms": 0, "durations_ms": {"w": 1}, "application": gang}]
+    nodes = [{"time_ms": 5, "add": {"name": "late", "capacity": {"fpga": 1}, "labels": {"rack": "r1"}}}]
+    trace = cluster.with_name("trace.json")
+    trace.write_text(json.dumps({"gangproof": "trace/v1", "jobs": jobs, "nodes": nodes}))
+    _, answer, err = told(capsys, cluster, "--policy", "volcano", "--trace", trace)
+    assert err.count("no node has") == err.count(f"the label {key!r}") == answer["waiting"] == missing
