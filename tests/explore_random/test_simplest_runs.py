@@ -194,6 +194,8 @@ def test_no_shortest_run_through_a_maze_changes_fewer_cells() -> None:
 @pytest.mark.slow
 def test_no_shortest_run_of_thousands_of_random_machines_changes_fewer_cells() -> None:
     seen = check_many(2_000, 500)
+    for number in range(60, 400):  # runs that tie in the total and differ in their cells arise only in mazes
+        check(maze(number), seen)
     assert seen["a choice of cells"] >= 20
     assert seen["three steps"] >= 100
 
