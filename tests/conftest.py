@@ -5,6 +5,7 @@ from __future__ import annotations
 import gc
 import json
 import os
+import signal
 import subprocess
 from collections.abc import Callable
 from pathlib import Path
@@ -25,6 +26,8 @@ settings.register_profile("thorough", settings.get_profile("default"), derandomi
 # What is compiled is compiled here, whatever earlier runs have left; tests of the cache name a directory of their own.
 os.environ["GANGPROOF_CACHE"] = ""
 settings.load_profile(os.environ.get("HYPOTHESIS_PROFILE", "default"))
+# A shell ignores Ctrl-C for what it runs in the background, and the processes that tests interrupt would inherit that.
+signal.signal(signal.SIGINT, signal.default_int_handler)
 
 
 def pytest_configure(config: pytest.Config) -> None:

@@ -87,7 +87,7 @@ def test_a_comparison_beside_a_call_of_min_is_not_its_fault() -> None:
         require(s.tasks[a] < min(2, 3))
         s.tasks[a] = 1
 
-    assert "3" not in repr(s.m.actions[0].guards)
+    assert "3" not in repr([guard.condition for guard in s.m.actions[0].guards])
 
 
 def test_a_misspelt_member_outside_of_any_body(tmp_path: Path) -> None:
