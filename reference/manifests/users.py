@@ -60,7 +60,7 @@ def read_limits(
                 _check_member(each, each.string(), kind, pattern, seen[kind])
         if not limit.list_of("users") and not limit.list_of("groups"):
             raise limit.error("at least one user or group", "a limit for nobody")
-        if seen["groups"] == {"*"}:
+        if seen["groups"] == {WILDCARD}:
             raise limit.error("a named group beside the wildcard", "only the wildcard group")
         resources, applications = limit.get("maxresources"), limit.get("maxapplications")
         amounts = queue_resources(resources, notices)
@@ -78,11 +78,11 @@ def read_limits(
 
 
 def _check_member(field: Field, name: str, kind: str, pattern: re.Pattern[str], seen: set[str]) -> None:
-    if name != "*" and not pattern.fullmatch(name):
+    if name != WILDCARD and not pattern.fullmatch(name):
         raise field.error(f"a name of {kind} or *")
     if name in seen:
         raise field.error("each name once", f"{name!r} a second time")
-    if "*" in seen:
+    if WILDCARD in seen:
         raise field.error("the wildcard last", f"{name!r} after the wildcard *")
     seen.add(name)
 

@@ -14,6 +14,7 @@ from typing import Final
 import z3
 
 from model.language import Expr, Read, Sort
+from model.language.properties import NO_FAULT
 from model.prove.any_size.effects import Goal, Step, in_range
 from model.prove.any_size.ground import Env, Ground
 from model.prove.any_size.wording import state_of
@@ -200,7 +201,8 @@ class Keeping:
     def _question(self, goal: Candidate | str) -> tuple[Formula | None, list[Formula]]:
         if isinstance(goal, str):
             wrong = self._goals.get(goal, [])
-            return (z3.Or(wrong) if wrong else None), [] if goal in FAULTS else [self._no_fault]
+            # A claim that no step is a fault may not assume it.
+            return (z3.Or(wrong) if wrong else None), [] if goal in NO_FAULT else [self._no_fault]
         return self._failing.get(id(goal)), [self._no_fault]
 
     def blocking(self, goal: Candidate | str, holding: Sequence[Candidate], deadline: Deadline) -> Blocking | None:
@@ -211,9 +213,6 @@ class Keeping:
         model, _ = ask_also(self._solver, failing, deadline, [*assumed, *self._of(holding)])
         return None if model is None else Blocking(self.step, state_of(model, self._ground, self._machine))
 
-
-FAULTS: Final = ("values_in_range", "one_write_per_cell")
-"""Claims that no step is a fault: they may not assume it."""
 
 Tell = Callable[[str], None]
 
