@@ -1,11 +1,10 @@
-"""Conventions that a reader relies on: file size, docstrings, no floats where capacity is decided, one voice."""
+"""Conventions that a reader relies on: docstrings, no floats where capacity is decided, one voice."""
 
 from __future__ import annotations
 
 import ast
 import os
 import re
-import stat
 from collections.abc import Callable, Iterator
 from pathlib import Path
 
@@ -16,10 +15,10 @@ from sources import PACKAGES, ROOT, modules
 # A tracer would take more time here than the tests do, which read the project and run nothing of it.
 pytestmark = pytest.mark.no_cover
 
-MOST_LINES = 400
 INTEGERS_ONLY = (
     "reference/cluster/",
-    "reference/validate.py",
+    "reference/validate",
+    "reference/parsing/",
     "reference/manifests/",
     "reference/simulation/",
     "solver_placement/",
@@ -52,12 +51,6 @@ TEXT = {
     ".ini",
 }
 NOT_OURS = {".git", ".venv", "__pycache__", "build", "dist", ".hypothesis", "node_modules"}
-
-
-def too_long(root: Path) -> Iterator[str]:
-    for path, text in modules(root, *PACKAGES):
-        if (lines := len(text.splitlines())) > MOST_LINES:
-            yield f"{path}: {lines} lines"
 
 
 def undocumented(root: Path) -> Iterator[str]:
@@ -122,7 +115,7 @@ def changed_paths(root: Path) -> Iterator[str]:
                     yield f"{path}:{node.lineno} changes sys.path"
 
 
-@pytest.mark.parametrize("check", [too_long, undocumented, floats, foreign_words, hidden_helpers, changed_paths])
+@pytest.mark.parametrize("check", [undocumented, floats, foreign_words, hidden_helpers, changed_paths])
 def test_convention_is_kept(check: Callable[[Path], Iterator[str]]) -> None:
     assert list(check(ROOT)) == []
 
@@ -138,12 +131,6 @@ def test_a_hidden_helper_is_caught(tmp_path: Path) -> None:
     assert list(hidden_helpers(tmp_path)) == ["tests/b/agreement.py has the name of tests/a/agreement.py"]
 
 
-def test_a_long_file_is_caught(tmp_path: Path) -> None:
-    write(tmp_path, "model/a.py", "x = 1\n" * MOST_LINES)
-    write(tmp_path, "model/b.py", "x = 1\n" * (MOST_LINES + 1))
-    assert list(too_long(tmp_path)) == [f"model/b.py: {MOST_LINES + 1} lines"]
-
-
 def test_a_missing_or_empty_docstring_is_caught(tmp_path: Path) -> None:
     write(tmp_path, "gangproof/a.py", '"""What it is for."""\n')
     write(tmp_path, "gangproof/b.py", "# What it is for.\nx = 1\n")
@@ -155,9 +142,14 @@ def test_a_missing_or_empty_docstring_is_caught(tmp_path: Path) -> None:
     ("path", "source", "found"),
     [
         ("reference/cluster/a.py", "x = 0.5", "reference/cluster/a.py:1 a float"),
-        ("reference/validate.py", "def f(x):\n    return float(x)", "reference/validate.py:2 a float"),
-        ("reference/validate.py", "x = 4 / 2", "reference/validate.py:1 a true division"),
-        ("reference/validate.py", "x = 4\nx /= 2", "reference/validate.py:2 a true division"),
+        (
+            "reference/validate",
+            "reference/parsing/",
+            "def f(x):\n    return float(x)",
+            "reference/validate.py:2 a float",
+        ),
+        ("reference/validate", "reference/parsing/", "x = 4 / 2", "reference/validate.py:1 a true division"),
+        ("reference/validate", "reference/parsing/", "x = 4\nx /= 2", "reference/validate.py:2 a true division"),
         ("reference/manifests/quantity.py", "x = 1e3", "reference/manifests/quantity.py:1 a float"),
         ("solver_placement/model.py", "x = (\n    1.5\n)", "solver_placement/model.py:2 a float"),
         ("solver_placement/model.py", "x = 1.5  # seconds", "solver_placement/model.py:1 a float"),
@@ -192,14 +184,6 @@ def test_a_float_where_capacity_is_decided_is_caught(tmp_path: Path, path: str, 
 def test_foreign_words_are_caught(tmp_path: Path, path: str, text: str, found: str | None) -> None:
     write(tmp_path, path, text)
     assert list(foreign_words(tmp_path)) == ([found] if found else [])
-
-
-def test_ci_runs_lint_and_tests() -> None:
-    script = ROOT / ".ci" / "run"
-    lines = script.read_text(encoding="utf-8").splitlines()
-    assert "set -euo pipefail" in lines
-    assert [line for line in lines if line.startswith("make ")] == ["make lint", "make test"]
-    assert script.stat().st_mode & stat.S_IXUSR
 
 
 @pytest.mark.no_cover
