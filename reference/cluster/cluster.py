@@ -4,15 +4,18 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, field, replace
 from typing import Final
 
 from reference.cluster.gang import NOBODY, Application, TaskGroup, User
-from reference.cluster.neighbours import ALONE, Neighbours
+from reference.cluster.neighbours import ALONE, Neighbours, Selector
 from reference.cluster.node import ANYWHERE, DEVICE, Constraints, Node
 from reference.cluster.node_type import NodeType
 from reference.cluster.queue import QueueTree
+from reference.cluster.reasons import Caveat, Reason
 from reference.cluster.resources import Resources, total
+from reference.cluster.settings import Settings
+from reference.cluster.status import GangState, GangStatus, required_pods
 from reference.cluster.topology import Topology
 
 MOST_LEVELS: Final = 50
@@ -23,8 +26,9 @@ MOST_LEVELS: Final = 50
 class RunningPod:
     """A pod that is bound already: it holds ``resources`` (``pods`` included) of its node and of its queue's path.
 
-    ``application`` and ``task_group`` say whose it is, "" where that is not known; that gang is not among the waiting
-    ones. ``priority``, ``namespace``, ``user`` as in ``Application``. ``constraints`` say where it may be moved to.
+    ``application`` and ``task_group`` say whose it is, "" where that is not known; a partly placed gang is also in
+    ``Cluster.applications``. ``priority``, ``namespace``, ``user`` as in ``Application``. ``constraints`` say where it
+    may be moved to.
     """
 
     name: str
@@ -38,6 +42,25 @@ class RunningPod:
     namespace: str = ""
     constraints: Constraints = ANYWHERE
     user: User = NOBODY
+    is_placeholder: bool = False
+    is_terminating: bool = False
+    """It has a deletionTimestamp, and holds its resources until it is gone."""
+    preemptable: bool = True
+    """False if the pod opts out of preemption in a way that its scheduler respects."""
+    created: int = 0
+    """creationTimestamp in microseconds since 1970, 0 if unknown."""
+    started: int = 0
+    """status.startTime, in the same unit."""
+    priority_class: str = ""
+
+
+@dataclass(frozen=True, slots=True)
+class DisruptionBudget:
+    """A PodDisruptionBudget: ``allowed`` of the pods that ``selector`` matches may be evicted."""
+
+    name: str
+    selector: Selector
+    allowed: int
 
 
 @dataclass(frozen=True, slots=True)
@@ -52,12 +75,49 @@ class Cluster:
     nodes: tuple[Node, ...]
     queues: QueueTree
     applications: tuple[Application, ...]
+    """What a scheduler can place now: waiting gangs, and the ``status.remainder`` of partly placed ones."""
     running: tuple[RunningPod, ...] = ()
     node_types: tuple[NodeType, ...] = ()
     topologies: tuple[Topology, ...] = ()
     node_sort_policy: str = "fair"
     """Which nodes YuniKorn tries first: ``fair``, the emptiest, or ``binpacking``, the fullest."""
     namespace_weights: tuple[tuple[str, int], ...] = ()
+    statuses: tuple[GangStatus, ...] = ()
+    """The state of each gang. Read it through ``gangs``: one that simply waits needs no entry."""
+    foreign: tuple[RunningPod, ...] = ()
+    """Bound pods outside the queues: service pods and those of other schedulers. ``Node.occupied`` includes them."""
+    disruption_budgets: tuple[DisruptionBudget, ...] = ()
+    settings: Settings = field(default_factory=Settings)
+    caveats: tuple[Caveat, ...] = ()
+    system: str = ""
+    """The scheduler that the snapshot describes, such as ``volcano``. Empty if the input names none."""
+
+    def gangs(self) -> dict[str, GangStatus]:
+        """Return every gang by name, whatever its state.
+
+        ``applications`` has the last word on waiting gangs, so ``replace(cluster, applications=...)`` takes effect.
+        """
+        known = {each.name: each for each in self.statuses}
+        found = {name: each for name, each in known.items() if each.hold or each.state is not GangState.WAITING}
+        for app in self.applications:
+            if app.name not in found:
+                status = known.get(app.name) or GangStatus(app, GangState.WAITING, required_pods(app))
+                if status.definition is not app and not status.succeeded:
+                    status = replace(status, definition=app, minimum=required_pods(app))
+                found[app.name] = status
+        return found
+
+    def on_hold(self) -> dict[str, Reason]:
+        """Return the gangs that are pending under every policy, with the reason."""
+        return {each.name: each.hold for each in self.statuses if each.hold is not None}
+
+    def pods_by_gang(self) -> dict[str, list[RunningPod]]:
+        """Return the bound pods of each gang that has any."""
+        found: dict[str, list[RunningPod]] = {}
+        for pod in self.running:
+            if pod.application:
+                found.setdefault(pod.application, []).append(pod)
+        return found
 
     def free(self, node: Node) -> Resources:
         """What ``node`` has left beside its running pods; see ``Node.counted`` for nodes that do not list ``pods``."""

@@ -60,6 +60,10 @@ class TaskGroup:
     size: int | None = None
     topology: tuple[TopologyConstraint, ...] = ()
     neighbours: Neighbours = ALONE
+    role: str = ""
+    """The role's name if its pods differ and are split into several task groups. Otherwise empty."""
+    priority: int | None = None
+    """The pods' own priority if it differs from the gang's."""
 
     def __post_init__(self) -> None:
         if self.size is not None and (self.size < 1 or self.size < self.min_member):
@@ -83,6 +87,7 @@ class CompositeGroup:
     ``children`` are names of task groups and of other composites of the same application, each in one composite only. A
     task group is whole with ``min_member`` pods, and one that is not whole has no pod at all. ``topology`` is for all
     pods below it together. Raises ValueError for no child, a repeated one, or a minimum that they cannot reach.
+    ``min_children`` is 0 in the remainder of a gang that has enough children running.
     """
 
     name: str
@@ -93,7 +98,7 @@ class CompositeGroup:
     def __post_init__(self) -> None:
         if len(set(self.children)) != len(self.children):
             raise ValueError(f"composite group {self.name!r} names a child twice: {self.children!r}")
-        if not 1 <= self.min_children <= len(self.children):
+        if not self.children or not 0 <= self.min_children <= len(self.children):
             raise ValueError(f"composite group {self.name!r}: {self.min_children} of {len(self.children)} children")
 
 
@@ -120,6 +125,14 @@ class Application:
     priority: int = 0
     namespace: str = ""
     user: User = NOBODY
+    min_resources: Resources | None = None
+    """The PodGroup's minResources, always for the whole gang. None if it has none."""
+    can_preempt: bool = True
+    """False for ``preemptionPolicy: Never``."""
+    is_gang: bool = True
+    """False if nothing asks for gang scheduling, so the scheduler places the pods one by one."""
+    created: int = 0
+    """creationTimestamp in microseconds since 1970, 0 if unknown."""
 
     def __post_init__(self) -> None:
         most = sum(group.most for group in self.task_groups)

@@ -42,6 +42,15 @@ class SpreadConstraint:
             raise ValueError(f"a spread constraint of {self.topology_key!r}, {self.max_skew} and {self.min_domains}")
 
 
+@dataclass(frozen=True, slots=True, order=True)
+class HostPort:
+    """A port that a pod takes on its node. The address 0.0.0.0 conflicts with every other."""
+
+    port: int
+    protocol: str = "TCP"
+    address: str = "0.0.0.0"
+
+
 @dataclass(frozen=True, slots=True)
 class Neighbours:
     """``labels`` are the pod's own, as pairs sorted by key.
@@ -54,6 +63,11 @@ class Neighbours:
     affinity: tuple[PodAffinityTerm, ...] = ()
     anti_affinity: tuple[PodAffinityTerm, ...] = ()
     spread: tuple[SpreadConstraint, ...] = ()
+    host_ports: tuple[HostPort, ...] = ()
+    preferred: tuple[tuple[int, PodAffinityTerm], ...] = ()
+    """Preferred affinity, as weight and term. Anti-affinity has a negative weight."""
+    preferred_spread: tuple[SpreadConstraint, ...] = ()
+    """Constraints with ``whenUnsatisfiable: ScheduleAnyway``."""
 
     @property
     def label_map(self) -> Mapping[str, str]:

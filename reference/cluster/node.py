@@ -109,6 +109,8 @@ class Constraints:
     node_selector: tuple[tuple[str, str], ...] = ()
     tolerations: tuple[Toleration, ...] = ()
     affinity_terms: tuple[tuple[Requirement, ...], ...] = ()
+    preferred_terms: tuple[tuple[int, tuple[Requirement, ...]], ...] = ()
+    """Preferred node affinity, as weight and requirements."""
 
 
 ANYWHERE = Constraints()

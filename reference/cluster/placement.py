@@ -5,6 +5,7 @@ Pods of one task group are identical, so they are counted, not named.
 
 from __future__ import annotations
 
+import enum
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from html import escape
@@ -32,6 +33,28 @@ class Move:
     target: str
 
 
+class EvictionRule(enum.StrEnum):
+    """The mechanism that removes a bound pod."""
+
+    PREEMPT = "preempt"
+    """For a gang of higher priority."""
+    RECLAIM = "reclaim"
+    """For a queue below its guarantee or share."""
+    PLACEHOLDER_TIMEOUT = "placeholder_timeout"
+
+
+@dataclass(frozen=True, slots=True, order=True)
+class Eviction:
+    """The pod ``victim``, of ``Cluster.running`` or ``Cluster.foreign``, is removed for the gang ``preemptor``.
+
+    ``preemptor`` is empty after a timeout.
+    """
+
+    victim: str
+    preemptor: str
+    rule: EvictionRule
+
+
 @dataclass(frozen=True, slots=True)
 class Placement:
     """A complete answer for one cluster.
@@ -45,6 +68,9 @@ class Placement:
     admitted: tuple[str, ...]
     pending: Mapping[str, str] = field(default_factory=dict)
     moves: tuple[Move, ...] = ()
+    evictions: tuple[Eviction, ...] = ()
+    partial: tuple[Assignment, ...] = ()
+    """New pods of pending gangs that the scheduler binds anyway, for example after a Soft timeout."""
 
     def nodes_used(self) -> int:
         """How many different nodes the assignments touch."""

@@ -1,0 +1,144 @@
+"""The state of each gang in a snapshot, and the part of it that is left to place."""
+
+from __future__ import annotations
+
+import enum
+from collections import Counter
+from collections.abc import Mapping
+from dataclasses import dataclass, replace
+
+from reference.cluster.gang import Application, CompositeGroup, TaskGroup
+from reference.cluster.reasons import Reason
+
+
+class GangState(enum.Enum):
+    """How far a gang has come."""
+
+    WAITING = "waiting"
+    """No pod is bound."""
+    PARTLY_PLACED = "partly_placed"
+    """Some pods or placeholders are bound and others wait. An elastic gang may have reached its minimum."""
+    SHORT_OF_PODS = "short_of_pods"
+    """Fewer pods exist than its minimum. Some may be bound."""
+    RUNNING = "running"
+    FINISHED = "finished"
+
+
+@dataclass(frozen=True, slots=True)
+class GangStatus:
+    """One gang of a snapshot, in any state. Its bound pods are those of ``Cluster.running`` that name it."""
+
+    definition: Application
+    """The whole gang, bound pods included. It has no task groups if neither a pod nor a template is known."""
+    state: GangState
+    minimum: int
+    """The number of pods that must run."""
+    succeeded: int = 0
+    """Pods that have succeeded and still count towards ``minimum``."""
+    hold: Reason | None = None
+    """Why no scheduler considers its waiting pods. A gang on hold is not in ``Cluster.applications``."""
+    holds_quota: bool = False
+    """Whether it passed admission: a Kueue Workload with reserved quota, or an Inqueue or Running Volcano PodGroup."""
+    kind: str = ""
+    """The kind of the object that defines it."""
+    message: str = ""
+    """What the real scheduler reported in the status of the gang or of one of its pods."""
+
+    @property
+    def name(self) -> str:
+        """The gang's name."""
+        return self.definition.name
+
+
+def required_pods(gang: Application) -> int:
+    """Return the smallest number of pods with which ``gang`` is whole."""
+    minima = {group.name: group.min_member for group in gang.task_groups}
+    composites = {each.name: each for each in gang.composites}
+
+    def least(name: str) -> int:
+        if name in minima:
+            return minima[name]
+        return sum(sorted(map(least, composites[name].children))[: composites[name].min_children])
+
+    return max(sum(map(least, _roots(gang))), gang.min_members or 0)
+
+
+def is_whole(gang: Application, placed: Mapping[str, int]) -> bool:
+    """Return whether ``gang`` has its minimum with ``placed`` pods in each task group."""
+    minima = {group.name: group.min_member for group in gang.task_groups}
+    composites = {each.name: each for each in gang.composites}
+
+    def whole(name: str) -> bool:
+        if name in minima:
+            return placed.get(name, 0) >= minima[name]
+        return sum(map(whole, composites[name].children)) >= composites[name].min_children
+
+    return all(map(whole, _roots(gang))) and sum(placed.get(name, 0) for name in minima) >= (gang.min_members or 0)
+
+
+def remainder(
+    gang: Application, placed: Mapping[str, int], node_labels: Mapping[str, Mapping[str, str]]
+) -> Application | None:
+    """Return the part of ``gang`` that is left to place, or None if every pod is placed.
+
+    ``placed`` counts pods by task group. ``node_labels`` gives, by task group, the labels of a node with one of them:
+    a required topology keeps the rest in that domain. A gang that has its minimum is admitted with one more pod.
+    """
+    counts = Counter({group.name: min(placed.get(group.name, 0), group.most) for group in gang.task_groups})
+    if not counts.total():
+        return gang
+    definitions = {each.name: each for each in gang.composites}
+    left = {g.name: _reduced(g, counts[g.name]) for g in gang.task_groups if g.most > counts[g.name]}
+    if not left:
+        return None
+
+    def leaves(name: str) -> list[str]:
+        return (
+            [leaf for child in definitions[name].children for leaf in leaves(child)] if name in definitions else [name]
+        )
+
+    scopes = [(gang.topology, list(counts))]
+    scopes += [(each.topology, leaves(each.name)) for each in gang.composites]
+    scopes += [(each.topology, [each.name]) for each in gang.task_groups]
+    for topology, names in scopes:
+        labels = next((node_labels[name] for name in names if name in node_labels), {})
+        domain = {(key, labels[key]) for near in topology if near.required for key in near.keys if key in labels}
+        for name in left.keys() & names if domain else ():
+            own = left[name].constraints
+            pinned = replace(own, node_selector=tuple(sorted({*own.node_selector, *domain})))
+            left[name] = replace(left[name], constraints=pinned)
+
+    composites: list[CompositeGroup] = []
+
+    def survives(name: str) -> bool:
+        if name not in definitions:
+            return name in left
+        each = definitions[name]
+        children = tuple(filter(survives, each.children))
+        if children:
+            needed = each.min_children - (len(each.children) - len(children))
+            composites.append(replace(each, children=children, min_children=max(needed, 0)))
+        return bool(children)
+
+    for name in _roots(gang):
+        survives(name)
+    rest = replace(gang, task_groups=tuple(left.values()), composites=tuple(reversed(composites)), min_members=None)
+    missing = max((gang.min_members or 0) - counts.total(), 1)
+    if missing <= required_pods(rest):
+        return rest
+    if len(left) == 1 and not composites:
+        (group,) = rest.task_groups
+        size = group.most if group.most > missing else None
+        return replace(rest, task_groups=(replace(group, min_member=missing, size=size),))
+    return replace(rest, min_members=missing)
+
+
+def _reduced(group: TaskGroup, placed: int) -> TaskGroup:
+    least, most = max(group.min_member - placed, 0), group.most - placed
+    return replace(group, min_member=least, size=None if least == most else most)
+
+
+def _roots(gang: Application) -> list[str]:
+    inside = {child for each in gang.composites for child in each.children}
+    names = [*(group.name for group in gang.task_groups), *(each.name for each in gang.composites)]
+    return [name for name in names if name not in inside]
