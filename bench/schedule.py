@@ -23,7 +23,7 @@ from typing import Any
 HERE = Path(__file__).resolve().parent
 sys.path[:0] = [str(HERE.parent)]
 
-from reference.manifests.document import json_field  # noqa: E402  after the path is set
+from reference.parsing.document import json_field  # noqa: E402  after the path is set
 from reference.schedulers.ray import read_problem, reply_json, schedule  # noqa: E402
 
 Json = dict[str, Any]

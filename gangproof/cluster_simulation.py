@@ -15,7 +15,7 @@ from gangproof.text.placement import cut
 from reference.cluster import PODS, Cluster, Node
 from reference.cluster.features import reduce_to
 from reference.manifests import load
-from reference.manifests.files import find_files
+from reference.parsing.files import find_files
 from reference.simulation import Metrics, Run, Settings, Workload, make, simulate
 from reference.simulation.log import lines
 from reference.simulation.metrics import Times

@@ -128,7 +128,7 @@ def _json(comparison: Comparison, enough: Mapping[str, tuple[int, ...]], warning
 
 def _witness_json(witness: Witness) -> dict[str, Any]:
     """The witness with its cluster in the native format, so that it is an INPUT again."""
-    from reference.manifests.native_write import to_native
+    from reference.manifests.native.write import to_native
 
     return {
         "policy": witness.policy,

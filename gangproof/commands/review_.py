@@ -64,7 +64,7 @@ def command(
     from gangproof.review.summary import changes_json, changes_text, review_json, review_text
     from reference.cluster.features import Feature
     from reference.manifests import System
-    from reference.manifests.files import SUFFIXES
+    from reference.parsing.files import SUFFIXES
 
     if reports and not fail_on_regression:  # such a review passes whatever it finds, and so would its report
         raise click.UsageError("--junit and --sarif report regressions: give BEFORE, AFTER and --fail-on-regression")

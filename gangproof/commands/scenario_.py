@@ -27,7 +27,7 @@ def command(files: tuple[str, ...], as_json: bool, reports: Reports) -> int:
 
     Exit status: 0 all pass, 1 one fails, 2 bad input.
     """
-    from reference.manifests.files import find_files
+    from reference.parsing.files import find_files
     from reference.scenarios import load, run, systems
 
     known = systems()

@@ -11,7 +11,7 @@ from gangproof.linting import Finding, cluster_findings, ray_findings
 from reference.cluster import Cluster
 from reference.errors import InputError
 from reference.manifests import PlaceOf, System, load
-from reference.manifests.files import find_files, read_text
+from reference.parsing.files import find_files, read_text
 from reference.schedulers.ray import SchedulingRequest, load_files
 from reference.schedulers.ray.cluster_files import read_files
 

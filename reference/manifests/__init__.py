@@ -5,11 +5,11 @@ field, what was found and what was expected; whatever is dropped or assumed is a
 """
 
 from reference.errors import InputError, InputWarning
-from reference.manifests.document import ManifestError
 from reference.manifests.load import LoadResult, load
-from reference.manifests.native_write import to_native
+from reference.manifests.native.write import to_native
 from reference.manifests.notices import Place, PlaceOf
 from reference.manifests.systems import System
+from reference.parsing.document import ManifestError
 
 __all__ = [
     "InputError",

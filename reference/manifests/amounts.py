@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from reference.cluster.resources import Resources
-from reference.manifests.document import Field
 from reference.manifests.quantity import QuantityError, base_name, kubernetes_amount
+from reference.parsing.document import Field
 
 
 def amount_of(field: Field, name: str) -> int:

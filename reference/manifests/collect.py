@@ -10,18 +10,18 @@ from typing import Final
 
 from reference.cluster.cluster import Cluster
 from reference.cluster.node import Node
-from reference.manifests.document import Field, ManifestError, json_field, yaml_fields
-from reference.manifests.files import format_of, read_text
-from reference.manifests.native import MARK, read_native
+from reference.manifests.native.read import MARK, read_native
 from reference.manifests.neighbours import selected_keys
 from reference.manifests.nodes import read_node
 from reference.manifests.notices import Notices
 from reference.manifests.objects import Object
 from reference.manifests.openb import NODE_COLUMNS, POD_COLUMNS, Table, recognise
 from reference.manifests.pods import TEMPLATES, Pod, read_pod, read_template
-from reference.manifests.queue_source import carried_config
-from reference.manifests.volcano_queues import namespace_weight
-from reference.manifests.yunikorn_dump import Dump, read_dump_node
+from reference.manifests.volcano.queues import namespace_weight
+from reference.manifests.yunikorn.dump import Dump, read_dump_node
+from reference.manifests.yunikorn.queue_source import carried_config
+from reference.parsing.document import Field, ManifestError, json_field, yaml_fields
+from reference.parsing.files import format_of, read_text
 
 _ANYTHING: Final = "a Kubernetes object (kind), queues.yaml (partitions) or a gangproof cluster (gangproof)"
 _NESTED_LISTS: Final = 4

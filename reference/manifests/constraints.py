@@ -9,8 +9,8 @@ forbid a node and are passed over.
 from __future__ import annotations
 
 from reference.cluster.node import Constraints, Operator, Requirement, TaintEffect, Toleration
-from reference.manifests.document import Field
 from reference.manifests.notices import Notices
+from reference.parsing.document import Field
 
 
 def read_constraints(owner: Field, notices: Notices, get: dict[str, Field] | None = None) -> Constraints:

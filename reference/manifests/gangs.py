@@ -15,13 +15,13 @@ from reference.cluster.neighbours import ALONE, Neighbours
 from reference.cluster.node import ANYWHERE, Constraints, Node
 from reference.cluster.resources import Resources
 from reference.cluster.topology import Topology, TopologyConstraint
-from reference.manifests.applications import Waiting, Workload
 from reference.manifests.constraints import read_constraints
-from reference.manifests.document import Field
 from reference.manifests.neighbours import neighbours_of, template_neighbours
 from reference.manifests.notices import Notices, PlaceOf
 from reference.manifests.objects import Object
 from reference.manifests.pods import Pod, effective_request
+from reference.manifests.yunikorn.applications import Waiting, Workload
+from reference.parsing.document import Field
 
 
 @dataclass(frozen=True, slots=True)

@@ -10,15 +10,15 @@ from reference.cluster.cluster import Cluster
 from reference.cluster.gang import Application
 from reference.cluster.resources import Resources, total
 from reference.errors import InputWarning
-from reference.manifests.applications import Workload, assemble, refuse_repeats
 from reference.manifests.collect import Collection
-from reference.manifests.document import ManifestError
-from reference.manifests.files import find_files
-from reference.manifests.native import note_places
+from reference.manifests.native.read import note_places
 from reference.manifests.notices import Place, PlaceOf
 from reference.manifests.openb import Table, choose, read_gangs, read_nodes
-from reference.manifests.queues import DEFAULT_QUEUE, QueueConfig
 from reference.manifests.systems import System, read_systems, system_of
+from reference.manifests.yunikorn.applications import Workload, assemble, refuse_repeats
+from reference.manifests.yunikorn.queues import DEFAULT_QUEUE, QueueConfig
+from reference.parsing.document import ManifestError
+from reference.parsing.files import find_files
 
 
 @dataclass(frozen=True, slots=True)

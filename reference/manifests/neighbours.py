@@ -13,10 +13,10 @@ from typing import Final
 from reference.cluster.neighbours import ALONE, Neighbours, PodAffinityTerm, Selector, SpreadConstraint
 from reference.cluster.node import Operator, Requirement
 from reference.manifests.constraints import read_requirement
-from reference.manifests.document import Field
 from reference.manifests.notices import Notices
 from reference.manifests.objects import unread
 from reference.manifests.pods import Pod, texts
+from reference.parsing.document import Field
 
 NAMESPACE: Final = "kubernetes.io/metadata.namespace"
 _REQUIRED: Final = "requiredDuringSchedulingIgnoredDuringExecution"

@@ -6,8 +6,8 @@ from reference.cluster.node import Node, Taint
 from reference.cluster.resources import PODS, Resources
 from reference.manifests.amounts import kubernetes_resources
 from reference.manifests.constraints import read_effect
-from reference.manifests.document import Field
 from reference.manifests.notices import Notices
+from reference.parsing.document import Field
 
 
 def read_node(field: Field, notices: Notices) -> Node:

@@ -6,7 +6,7 @@ import enum
 from dataclasses import dataclass, replace
 
 from reference.errors import InputWarning
-from reference.manifests.document import Field
+from reference.parsing.document import Field
 
 
 class PlaceOf(enum.Enum):

@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 
-from reference.manifests.document import Field
 from reference.manifests.notices import Notices
 from reference.manifests.pods import created_at, namespace_of, object_name, texts
+from reference.parsing.document import Field
 
 CORE = ""
 """The API group of ``apiVersion: v1``."""

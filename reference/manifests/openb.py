@@ -21,9 +21,9 @@ from typing import Final
 from reference.cluster.gang import Application, TaskGroup
 from reference.cluster.node import Constraints, Node, Operator, Requirement
 from reference.cluster.resources import MEMORY, VCORE, Resources
-from reference.manifests.document import Field, ManifestError
 from reference.manifests.notices import Notices
-from reference.manifests.tables import header, rows, whole_number
+from reference.parsing.document import Field, ManifestError
+from reference.parsing.tables import header, rows, whole_number
 
 NODE_COLUMNS: Final = ("sn", "cpu_milli", "memory_mib", "gpu", "model")
 POD_COLUMNS: Final = ("name", "cpu_milli", "memory_mib", "num_gpu", "gpu_milli", "gpu_spec", "creation_time")

@@ -13,7 +13,7 @@ from typing import Final
 
 from reference.cluster.resources import NOTHING, PODS, Resources
 from reference.manifests.amounts import kubernetes_resources, largest
-from reference.manifests.document import Field
+from reference.parsing.document import Field
 
 DOMAIN: Final = "yunikorn.apache.org/"
 APPLICATION_LABELS: Final = (DOMAIN + "app-id", "spark-app-selector", "applicationId")

@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import Final
 
-from reference.manifests.document import Field
 from reference.manifests.notices import Notices
 from reference.manifests.objects import Object, by_name
+from reference.parsing.document import Field
 
 _BUILT_IN: Final = {"system-cluster-critical": 2_000_000_000, "system-node-critical": 2_000_001_000}
 _LARGEST: Final = 2**31

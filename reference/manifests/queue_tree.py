@@ -8,9 +8,9 @@ from dataclasses import dataclass, field, replace
 from reference.cluster.queue import Queue, QueueTree
 from reference.cluster.resources import Resources
 from reference.errors import sample
-from reference.manifests.document import Field
 from reference.manifests.notices import Notices, PlaceOf
-from reference.manifests.queues import ROOT
+from reference.manifests.yunikorn.queues import ROOT
+from reference.parsing.document import Field
 
 _MAX_DEPTH = 50
 

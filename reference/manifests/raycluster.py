@@ -11,13 +11,13 @@ from dataclasses import dataclass
 from typing import Final
 
 from reference.cluster.gang import Application
-from reference.manifests.applications import weight_of
-from reference.manifests.document import Field
 from reference.manifests.gangs import Gangs, Part, Shape, task_groups, template_shape
 from reference.manifests.notices import Notices
 from reference.manifests.objects import Object, by_name, unread, whole_number
 from reference.manifests.pods import WEIGHT, Pod
 from reference.manifests.priorities import Priorities
+from reference.manifests.yunikorn.applications import weight_of
+from reference.parsing.document import Field
 
 GROUP: Final = "ray.io"
 CLUSTER: Final = "ray.io/cluster"

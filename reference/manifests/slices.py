@@ -10,9 +10,9 @@ from dataclasses import dataclass, replace
 
 from reference.cluster.gang import CompositeGroup
 from reference.cluster.topology import TopologyConstraint
-from reference.manifests.document import Field
 from reference.manifests.gangs import Part
 from reference.manifests.notices import Notices
+from reference.parsing.document import Field
 
 MOST_SLICES = 10_000
 

@@ -14,34 +14,34 @@ from typing import Final
 from reference.cluster.node_type import NodeType
 from reference.cluster.queue import Queue, QueueTree
 from reference.cluster.topology import Topology
-from reference.manifests.applications import Workload
 from reference.manifests.collect import VOLCANO_JOB, Collection
-from reference.manifests.document import Field
-from reference.manifests.elastic_quotas import read_quotas
 from reference.manifests.gangs import Gangs, Shape
-from reference.manifests.hypernodes import GROUP as HYPERNODES
-from reference.manifests.hypernodes import HyperNodes, read_hypernodes
-from reference.manifests.kai import TOPOLOGY_GROUP, KaiGangs
-from reference.manifests.kai import queue_field as kai_queue
-from reference.manifests.kai_queues import GROUP as KAI
-from reference.manifests.kai_queues import read_kai_queues
-from reference.manifests.kueue import QUEUE_NAME as KUEUE_QUEUE
-from reference.manifests.kueue import KueueGangs, read_topologies
-from reference.manifests.kueue_queues import GROUP as KUEUE
-from reference.manifests.kueue_queues import read_kueue_queues
+from reference.manifests.kai.gangs import TOPOLOGY_GROUP, KaiGangs
+from reference.manifests.kai.gangs import queue_field as kai_queue
+from reference.manifests.kai.queues import GROUP as KAI
+from reference.manifests.kai.queues import read_kai_queues
+from reference.manifests.kubernetes.elastic_quotas import read_quotas
+from reference.manifests.kubernetes.pod_groups import COSCHEDULING, PodGroups
+from reference.manifests.kubernetes.pod_groups import GROUP as KUBERNETES
+from reference.manifests.kueue.gangs import QUEUE_NAME as KUEUE_QUEUE
+from reference.manifests.kueue.gangs import KueueGangs, read_topologies
+from reference.manifests.kueue.queues import GROUP as KUEUE
+from reference.manifests.kueue.queues import read_kueue_queues
 from reference.manifests.objects import Object
-from reference.manifests.pod_groups import COSCHEDULING, PodGroups
-from reference.manifests.pod_groups import GROUP as KUBERNETES
 from reference.manifests.priorities import Priorities
-from reference.manifests.queue_source import find_queues
 from reference.manifests.queue_tree import NamedQueues, without_use_of
-from reference.manifests.queues import DEFAULT_QUEUE, QueueConfig
 from reference.manifests.raycluster import GROUP as RAY
 from reference.manifests.raycluster import RayClusters
-from reference.manifests.volcano import VolcanoGangs, queue_field
-from reference.manifests.volcano_queues import GROUP as VOLCANO
-from reference.manifests.volcano_queues import read_queues
-from reference.manifests.yunikorn_dump import read_dump_applications, read_dump_queues
+from reference.manifests.volcano.gangs import VolcanoGangs, queue_field
+from reference.manifests.volcano.hypernodes import GROUP as HYPERNODES
+from reference.manifests.volcano.hypernodes import HyperNodes, read_hypernodes
+from reference.manifests.volcano.queues import GROUP as VOLCANO
+from reference.manifests.volcano.queues import read_queues
+from reference.manifests.yunikorn.applications import Workload
+from reference.manifests.yunikorn.dump import read_dump_applications, read_dump_queues
+from reference.manifests.yunikorn.queue_source import find_queues
+from reference.manifests.yunikorn.queues import DEFAULT_QUEUE, QueueConfig
+from reference.parsing.document import Field
 
 YUNIKORN: Final = "YuniKorn"
 VOLCANO_QUEUE: Final = "volcano.sh/queue-name"

@@ -7,9 +7,9 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Final
 
-from reference.manifests.document import Field, json_field
-from reference.manifests.files import read_text
-from reference.manifests.queue_parts import only_keys
+from reference.manifests.yunikorn.queue_parts import only_keys
+from reference.parsing.document import Field, json_field
+from reference.parsing.files import read_text
 
 YUNIKORN: Final = "yunikorn"
 """The system of a file that is a list alone."""

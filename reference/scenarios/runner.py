@@ -10,8 +10,8 @@ from dataclasses import dataclass
 
 import reference.schedulers
 from reference.errors import InputError
-from reference.manifests.document import Field
-from reference.manifests.position import steps_of
+from reference.parsing.document import Field
+from reference.parsing.position import steps_of
 from reference.scenarios.files import Scenario
 
 Run = Callable[[Mapping[str, object]], tuple[str, ...]]

@@ -7,11 +7,11 @@ from dataclasses import dataclass
 from decimal import Decimal
 from pathlib import Path
 
-from reference.manifests.document import Field, json_field
-from reference.manifests.files import read_text
-from reference.manifests.native import MARK, read_resources
+from reference.manifests.native.read import MARK, read_resources
 from reference.manifests.quantity import INT64_MAX
-from reference.manifests.queue_parts import only_keys
+from reference.manifests.yunikorn.queue_parts import only_keys
+from reference.parsing.document import Field, json_field
+from reference.parsing.files import read_text
 from reference.simulation.settings import ONE, AutoscalerSettings, NodeTypeSettings, Settings
 from reference.simulation.traces.generate import GeneratorSettings
 

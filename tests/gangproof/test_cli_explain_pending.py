@@ -10,7 +10,7 @@ from command_line import EXAMPLE, answer
 
 from gangproof.cli import run
 from reference.manifests.load import load
-from reference.manifests.native_write import to_native
+from reference.manifests.native.write import to_native
 
 
 def test_beside_a_scheduler_the_quota_blocks(capsys: pytest.CaptureFixture[str]) -> None:

@@ -16,7 +16,7 @@ from gangproof.cli import run
 
 TOY = '''
 """A counter: ``add`` adds, ``expect`` compares."""
-from reference.manifests.document import value_field
+from reference.parsing.document import value_field
 
 def run(scenario):
     total, differences = 0, []

@@ -13,7 +13,7 @@ from command_line import EXAMPLE, answer
 from gangproof.cli import run
 from reference.cluster import Application, Cluster, Node, Queue, QueueTree, Resources, RunningPod, TaskGroup
 from reference.manifests import load
-from reference.manifests.native_write import to_native
+from reference.manifests.native.write import to_native
 
 Capture = pytest.CaptureFixture[str]
 CASES = EXAMPLE.parent / "volcano-namespaces"

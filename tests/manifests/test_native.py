@@ -36,8 +36,8 @@ from reference.cluster import (
     TopologyConstraint,
 )
 from reference.manifests import ManifestError, load, to_native
-from reference.manifests.document import json_field
-from reference.manifests.native import read_native
+from reference.manifests.native.read import read_native
+from reference.parsing.document import json_field
 from reference.strategies import clusters
 
 TEXT = st.text(st.characters(codec="utf-8"), max_size=5)

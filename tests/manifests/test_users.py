@@ -10,7 +10,7 @@ from objects import YUNIKORN, gang, node, pod
 
 from reference.cluster import NOBODY, Limit, Resources, User
 from reference.manifests import LoadResult, ManifestError, load
-from reference.manifests.native_write import to_native
+from reference.manifests.native.write import to_native
 
 Load = Callable[..., LoadResult]
 INFO = YUNIKORN + "user.info"

@@ -13,9 +13,9 @@ from reference.cluster import Node, Operator, Requirement, Resources, Taint
 from reference.cluster.neighbours import PodAffinityTerm, Selector
 from reference.manifests.amounts import kubernetes_resources
 from reference.manifests.constraints import read_constraints, read_effect, read_requirement
-from reference.manifests.document import Field
 from reference.manifests.notices import Notices
-from reference.manifests.queue_parts import only_keys
+from reference.manifests.yunikorn.queue_parts import only_keys
+from reference.parsing.document import Field
 from reference.schedulers.kubernetes.api import (
     DEFAULT_SCHEDULER,
     NO_AFFINITY,

@@ -22,11 +22,11 @@ from pathlib import Path
 from typing import Final
 
 from reference.errors import InputWarning
-from reference.manifests.document import Field, ManifestError, embedded_json, json_field, yaml_fields
-from reference.manifests.files import find_files, format_of, read_text
 from reference.manifests.notices import Notices
 from reference.manifests.objects import unread
 from reference.manifests.quantity import INT64_MAX, QuantityError, parse_quantity
+from reference.parsing.document import Field, ManifestError, embedded_json, json_field, yaml_fields
+from reference.parsing.files import find_files, format_of, read_text
 from reference.schedulers.ray.arithmetic import DOUBLES, Amount, Arithmetic
 from reference.schedulers.ray.request import Instance, NodeKind, NodeTypeConfig
 from reference.schedulers.ray.status_text import is_status, read_status

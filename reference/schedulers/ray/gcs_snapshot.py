@@ -11,8 +11,8 @@ from collections.abc import Callable, Iterator
 from dataclasses import replace
 from typing import Final
 
-from reference.manifests.document import Field
 from reference.manifests.quantity import INT64_MAX
+from reference.parsing.document import Field
 from reference.schedulers.ray.arithmetic import Amount
 from reference.schedulers.ray.instance_manager.observed import HEAD_RESOURCE, RayNodeStatus
 from reference.schedulers.ray.request import (

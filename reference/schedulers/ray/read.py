@@ -29,10 +29,10 @@ from pathlib import Path
 from typing import Final
 
 from reference.errors import InputWarning
-from reference.manifests.document import Field, ManifestError, json_field
-from reference.manifests.files import read_text
 from reference.manifests.quantity import INT64_MAX
-from reference.manifests.queue_parts import only_keys
+from reference.manifests.yunikorn.queue_parts import only_keys
+from reference.parsing.document import Field, ManifestError, json_field
+from reference.parsing.files import read_text
 from reference.schedulers.ray.arithmetic import DOUBLES, Amount, Arithmetic
 from reference.schedulers.ray.cluster_files import RayNodes, read_files
 from reference.schedulers.ray.gcs_snapshot import is_snapshot, read_snapshot

@@ -13,9 +13,9 @@ from decimal import Decimal
 from typing import Any, Final
 
 from reference.errors import shorten
-from reference.manifests.document import Document, Field, ManifestError
 from reference.manifests.notices import Notices
-from reference.manifests.position import Path, Position
+from reference.parsing.document import Document, Field, ManifestError
+from reference.parsing.position import Path, Position
 from reference.schedulers.ray.request import IMPLICIT_PREFIX, NodeTypeConfig
 
 _HEADER: Final = re.compile(r"^=+ Autoscaler status: ", re.MULTILINE)

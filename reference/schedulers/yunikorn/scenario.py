@@ -18,8 +18,8 @@ from typing import Final
 
 from reference.cluster import GangStyle, Node, Resources, SortPolicy
 from reference.errors import InputError
-from reference.manifests.document import Field, value_field
-from reference.manifests.queue_parts import only_keys
+from reference.manifests.yunikorn.queue_parts import only_keys
+from reference.parsing.document import Field, value_field
 from reference.schedulers.yunikorn.current import (
     AddApplication,
     Allocation,

@@ -10,10 +10,10 @@ Applications and nodes are those of the native cluster format.
 
 from __future__ import annotations
 
-from reference.manifests.document import Field
-from reference.manifests.native import MARK, read_application, read_node
+from reference.manifests.native.read import MARK, read_application, read_node
 from reference.manifests.quantity import INT64_MAX
-from reference.manifests.queue_parts import only_keys
+from reference.manifests.yunikorn.queue_parts import only_keys
+from reference.parsing.document import Field
 from reference.simulation.workload import Job, NodeChange, PodFailure, Workload
 
 FORMAT = "trace/v1"

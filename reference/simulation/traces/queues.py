@@ -7,7 +7,7 @@ from itertools import cycle
 
 from reference.cluster import Cluster
 from reference.errors import InputError
-from reference.manifests.queues import DEFAULT_QUEUE
+from reference.manifests.yunikorn.queues import DEFAULT_QUEUE
 
 
 def leaves_for(cluster: Cluster) -> tuple[str, ...]:

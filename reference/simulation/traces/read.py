@@ -7,9 +7,9 @@ from pathlib import Path
 
 from reference.cluster import Cluster
 from reference.errors import InputError, InputWarning
-from reference.manifests.document import Field, ManifestError, json_field
-from reference.manifests.files import read_text
 from reference.manifests.openb import recognise
+from reference.parsing.document import Field, ManifestError, json_field
+from reference.parsing.files import read_text
 from reference.simulation.traces.gavel import is_gavel, read_gavel
 from reference.simulation.traces.native import read_native_trace
 from reference.simulation.traces.tables import is_table, read_openb, read_table

@@ -14,10 +14,10 @@ from collections.abc import Iterator
 
 from reference.cluster import MEMORY, VCORE, Application, Cluster, Resources, TaskGroup, TopologyConstraint
 from reference.errors import InputWarning
-from reference.manifests import tables
-from reference.manifests.document import Field, ManifestError
 from reference.manifests.openb import Table, read_timed_pods
 from reference.manifests.quantity import INT64_MAX, base_name
+from reference.parsing import tables
+from reference.parsing.document import Field, ManifestError
 from reference.simulation.clock import MS_PER_SECOND
 from reference.simulation.traces.queues import dealt
 from reference.simulation.workload import Job, Workload

@@ -7,7 +7,7 @@ from collections import Counter
 from pathlib import Path
 from typing import Any
 
-from reference.manifests.document import Field, json_field
+from reference.parsing.document import Field, json_field
 from reference.schedulers.ray import DOUBLES, Arithmetic, Edition, SchedulingRequest, read_problem, reply_json, schedule
 
 Json = dict[str, Any]

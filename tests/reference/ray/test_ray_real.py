@@ -17,7 +17,7 @@ import pytest
 from hypothesis import HealthCheck, Phase, given, settings
 from ray_answers import FILES, answer, comparable, read, scenarios
 
-from reference.manifests.document import json_field
+from reference.parsing.document import json_field
 from reference.schedulers.ray import DOUBLES, Edition, NodeKind
 from reference.schedulers.ray.features import FEATURES, deciding
 from reference.schedulers.ray.gcs_snapshot import read_snapshot

@@ -11,7 +11,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from reference.manifests.document import json_field
+from reference.parsing.document import json_field
 from reference.schedulers.ray import Edition, InstanceStatus, NodeTypeConfig, ResourceRequest
 from reference.schedulers.ray.autoscaler import Autoscaler
 from reference.schedulers.ray.fake import FakeCloud, FakeGcs, FakeInstaller, carry_out

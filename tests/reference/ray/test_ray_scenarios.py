@@ -11,7 +11,7 @@ import pytest
 from ray_answers import FILES, answer, comparable, known, read, scenarios
 
 from reference.errors import InputError
-from reference.manifests.document import Field
+from reference.parsing.document import Field
 from reference.schedulers.ray import EXACT, Edition, schedule
 from reference.schedulers.ray.scenario import run
 

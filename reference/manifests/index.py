@@ -1,0 +1,33 @@
+"""The Kubernetes objects of the input, indexed by kind, name and owner."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from reference.manifests.notices import Notices
+from reference.manifests.objects import Object
+
+
+class Index:
+    """Objects by API group and kind, in reading order. Readers report what they assume or skip to ``notices``."""
+
+    def __init__(self, notices: Notices) -> None:
+        self.notices = notices
+        self._objects: dict[tuple[str, str], dict[tuple[str, str], Object]] = {}
+
+    def add(self, obj: Object) -> Object:
+        """Add ``obj`` unless an object of that kind and name exists. Return the one that the index holds."""
+        return self._objects.setdefault((obj.group, obj.kind), {}).setdefault((obj.namespace, obj.name), obj)
+
+    def of(self, group: str, *kinds: str) -> list[Object]:
+        """Return the objects of these kinds in an API group."""
+        found = [each for kind in kinds for each in self._objects.get((group, kind), {}).values()]
+        return sorted(found, key=lambda each: each.number) if len(kinds) > 1 else found
+
+    def find(self, group: str, kind: str, name: str, namespace: str = "default") -> Object | None:
+        """Return one object, or None. Omit ``namespace`` for cluster-scoped kinds."""
+        return self._objects.get((group, kind), {}).get((namespace, name))
+
+    def kinds(self) -> Iterator[tuple[str, str]]:
+        """Yield the API group and kind of all objects."""
+        return iter(self._objects)

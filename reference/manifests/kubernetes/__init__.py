@@ -1,0 +1,1 @@
+"""PodGroups and quotas of kube-scheduler and its coscheduling plugin."""

@@ -1,0 +1,1 @@
+"""Kueue's queues and Workloads."""

@@ -1,0 +1,1 @@
+"""gangproof's own cluster format, cluster/v1."""

@@ -1,0 +1,1 @@
+"""Volcano's queues, PodGroups and scheduler configuration."""

@@ -1,0 +1,72 @@
+"""What a workload adapter returns. Queue systems read these types and never look at a workload's kind."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Mapping
+from dataclasses import dataclass, field
+
+from reference.cluster import Caveat, Reason, Resources
+from reference.manifests.index import Index
+from reference.manifests.objects import Object
+from reference.parsing.document import Field
+
+
+@dataclass(frozen=True, slots=True)
+class PodSet:
+    """``count`` pods made from one template."""
+
+    name: str
+    count: int
+    template: Field
+    """A PodTemplateSpec with all that the controller adds: containers, labels, annotations and schedulerName."""
+    minimum: int | None = None
+    """How many of them must run. None means all."""
+    selector: Mapping[str, str] = field(default_factory=dict)
+    """Labels that tell this set's pods from the other pods of the same object."""
+    partition_policy: Field | None = None
+    """Volcano's partitionPolicy."""
+
+
+@dataclass(frozen=True, slots=True)
+class GangRequest:
+    """The PodGroup, or YuniKorn task groups, that the workload's controller creates."""
+
+    system: str = ""
+    """A value of ``System``. Empty if the controller serves whichever gang scheduler the pods name."""
+    minimum: int | None = None
+    """Pods that must run in all. None means the sum of the pod sets' minima."""
+    queue: Field | None = None
+    priority_class: Field | None = None
+    min_resources: Resources | None = None
+    """None means the requests of the pods that must run."""
+    topology: Field | None = None
+    """Volcano's networkTopology, or Kubernetes' schedulingConstraints."""
+
+
+@dataclass(frozen=True, slots=True)
+class Workload:
+    """Pods that belong together. Most objects are one workload, and a LeaderWorkerSet is one for each group."""
+
+    source: Object
+    name: str
+    """Its name within the namespace."""
+    pod_sets: tuple[PodSet, ...]
+    gang: GangRequest | None = None
+    selector: Mapping[str, str] = field(default_factory=dict)
+    """Labels that the controller puts on this workload's pods and on no others in the namespace."""
+    independent: bool = False
+    """Whether each pod is useful alone, as in a Deployment."""
+    suspended: bool = False
+    finished: bool = False
+    hold: Reason | None = None
+    """Why the controller cannot create the pods, for example a missing TrainingRuntime."""
+    caveats: tuple[Caveat, ...] = ()
+
+    @property
+    def full_name(self) -> str:
+        """``namespace/name``."""
+        return f"{self.source.namespace}/{self.name}"
+
+
+Adapter = Callable[[Object, Index], Iterable[Workload]]
+"""Reads one object. Raises ManifestError if the object is invalid."""

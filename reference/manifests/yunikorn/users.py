@@ -1,0 +1,104 @@
+"""YuniKorn's users and groups: their limits in queues.yaml, and whose a pod is.
+
+Source: core's configvalidator.go (checkLimit, checkLimitResource, checkLimitMaxApplications) and security package; the
+k8shim's GetUserFromPod.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Mapping
+from dataclasses import replace
+from typing import Final
+
+from reference.cluster import NOBODY, NOTHING, Limit, Resources, User
+from reference.cluster.queue import WILDCARD
+from reference.manifests.notices import Notices
+from reference.manifests.pods import DOMAIN, Pod
+from reference.manifests.yunikorn.queue_parts import count_of, only_keys, queue_resources
+from reference.parsing.document import Field, ManifestError, embedded_json
+
+USER_INFO: Final = DOMAIN + "user.info"
+USER_LABEL: Final = DOMAIN + "username"
+_USER: Final = re.compile(r"[_a-zA-Z][a-zA-Z0-9:#/_.@-]*\$?")
+_GROUP: Final = re.compile(r"[_a-zA-Z][a-zA-Z0-9:_.-]*")
+
+Stated = dict[Limit, Field]
+"""The limits of one queue in file order, each with its place."""
+
+Inherited = Mapping[tuple[str, str], Limit]
+"""By ``user`` or ``group`` and name, the tightest limit of the queues above."""
+
+
+def user_of(pod: Pod, notices: Notices) -> User:
+    """The user of the annotation, else of the label, else ``nobody``. Without groups a user is in that of its name."""
+    info, label = pod.annotations.get(USER_INFO), pod.labels.get(USER_LABEL)
+    if info is None:
+        return User(label.string(), (label.string(),)) if label else NOBODY
+    try:
+        # Go matches the keys of JSON without case
+        members = {key.lower(): value for key, value in embedded_json(info).members()}
+        name = (members["user"].string() if "user" in members else "") or NOBODY.name
+        groups = tuple(each.string() for each in members["groups"].elements()) if "groups" in members else ()
+    except ManifestError as error:
+        text = f"found {error.found}, expected {error.expected}: the user is {NOBODY.name}, as for YuniKorn"
+        notices.add(info, text, "user.info")
+        return NOBODY
+    return User(name, groups or (name,))
+
+
+def read_limits(
+    limits: Field | None, notices: Notices, queue_max: Resources = NOTHING, queue_applications: int = 0
+) -> Stated:
+    """Limits of users and groups in a queue, checked against the queue's own. Raises ManifestError."""
+    found: Stated = {}
+    seen: dict[str, set[str]] = {"users": set(), "groups": set()}
+    for limit in limits.elements() if limits else []:
+        only_keys(limit, "limit", "users", "groups", "maxresources", "maxapplications")
+        for kind, pattern in (("users", _USER), ("groups", _GROUP)):
+            for each in limit.list_of(kind):
+                _check_member(each, each.string(), kind, pattern, seen[kind])
+        if not limit.list_of("users") and not limit.list_of("groups"):
+            raise limit.error("at least one user or group", "a limit for nobody")
+        if seen["groups"] == {WILDCARD}:
+            raise limit.error("a named group beside the wildcard", "only the wildcard group")
+        resources, applications = limit.get("maxresources"), limit.get("maxapplications")
+        amounts = queue_resources(resources, notices)
+        if resources and amounts and amounts.is_zero():
+            raise resources.error("an amount above 0", "only zeros")
+        if amounts.is_zero() and count_of(applications) == 0:
+            raise limit.error("maxresources or maxapplications above 0", "a limit of nothing")
+        if resources and not amounts.fits_in_limit(queue_max):
+            raise resources.error("no more than the queue's max", "a limit above the queue's max")
+        if applications and queue_applications and count_of(applications) > queue_applications:
+            raise applications.error(f"at most {queue_applications}, the queue's maxapplications")
+        users, groups = (tuple(each.string() for each in limit.list_of(kind)) for kind in ("users", "groups"))
+        found[Limit(users, groups, amounts, count_of(applications))] = limit
+    return found
+
+
+def _check_member(field: Field, name: str, kind: str, pattern: re.Pattern[str], seen: set[str]) -> None:
+    if name != WILDCARD and not pattern.fullmatch(name):
+        raise field.error(f"a name of {kind} or *")
+    if name in seen:
+        raise field.error("each name once", f"{name!r} a second time")
+    if WILDCARD in seen:
+        raise field.error("the wildcard last", f"{name!r} after the wildcard *")
+    seen.add(name)
+
+
+def check_nesting(limits: Stated, above: Inherited) -> Inherited:
+    """Raises ManifestError for a limit that allows more than one above it; returns what holds for the queues below."""
+    below = dict(above)
+    for limit, place in limits.items():
+        for kind, name in (*(("user", n) for n in limit.users), *(("group", n) for n in limit.groups)):
+            outer = above.get((kind, name)) or above.get((kind, WILDCARD), Limit())
+            source = f"what a queue above allows {kind} {name!r}"
+            if not limit.resources.fits_in_limit(outer.resources):
+                raise (place.get("maxresources") or place).error(f"no more than {source}", "a larger limit")
+            if outer.applications and not 0 < limit.applications <= outer.applications:
+                found = str(limit.applications or "no maxapplications")
+                raise (place.get("maxapplications") or place).error(f"1 to {outer.applications}, {source}", found)
+            own = above.get((kind, name), Limit())
+            below[kind, name] = replace(limit, resources=limit.resources.min_limit(own.resources))
+    return below

@@ -1,0 +1,1 @@
+"""Files to values: encodings, JSON, YAML and tables, with source positions for messages."""
