@@ -133,11 +133,18 @@ class Application:
     """False if nothing asks for gang scheduling, so the scheduler places the pods one by one."""
     created: int = 0
     """creationTimestamp in microseconds since 1970, 0 if unknown."""
+    application_id: str = ""
+    """The YuniKorn application of a single pod. Pods of one application count once against maxapplications."""
 
     def __post_init__(self) -> None:
         most = sum(group.most for group in self.task_groups)
         if self.min_members is not None and not 1 <= self.min_members <= most:
             raise ValueError(f"application {self.name!r}: min_members {self.min_members} of {most} pods")
+
+    @property
+    def counts_as(self) -> str:
+        """The name under which it counts against maxapplications, as in ``RunningPod.application``."""
+        return self.application_id or self.name
 
     @property
     def members(self) -> int:
