@@ -15,6 +15,7 @@
 #   make bench-prove    proofs for every depth, and traces by bounded search
 #   make bench-specs    what a check of each shipped spec costs
 #   make peer-ray       Ray, in environments of its own: the tests then hold the reference against the real scheduler
+#   make peer-kubernetes  build kube-apiserver and kube-scheduler (Go 1.26, 20 CPU minutes); running them needs etcd
 #   make features-ray   how often each feature decides a random problem for Ray's scheduler: 5 of 100 at least
 #   make bench-schedule the reference of Ray's scheduler against the real one, as ratios (after make peer-ray); each policy
 #                       on openb (GANGPROOF_DATA=DIR), on 5,000 nodes, and its growth in nodes
@@ -105,6 +106,17 @@ $(VENV)/peer-ray/.ready $(VENV)/peer-ray-2.48/.ready: | $(READY)
 	@$(BIN)/python -m venv --without-pip $(@D)
 	@$(BIN)/python -m pip --python $(@D)/bin/python install $(PIP_OPTS) $(RAY)
 	@touch $@
+
+# Optimisation is off because compiling takes longer than any test run.
+KUBE_VERSION := k8s.io/component-base/version
+
+.PHONY: peer-kubernetes
+peer-kubernetes: $(VENV)/peer-kubernetes/kube-apiserver
+
+$(VENV)/peer-kubernetes/kube-apiserver: bench/peers/kubernetes/main.go bench/peers/kubernetes/go.mod | $(READY)
+	CGO_ENABLED=0 go build -C bench/peers/kubernetes -gcflags='all=-N -l -dwarf=false' -o $(abspath $@) \
+		-ldflags '-X $(KUBE_VERSION).gitVersion=v1.37.2 -X $(KUBE_VERSION).gitMajor=1 -X $(KUBE_VERSION).gitMinor=37'
+	ln -sf kube-apiserver $(@D)/kube-scheduler
 
 # An environment that sees the packages of $(VENV) and adds the optional backends.
 $(VENV)/clusters/.ready: | $(READY)
