@@ -1,10 +1,57 @@
-"""Settings that only Volcano has."""
+"""Settings that only Volcano has: volcano-scheduler.conf, and the state of Queues and PodGroups."""
 
 from __future__ import annotations
 
 from dataclasses import dataclass
+from typing import Final
+
+
+@dataclass(frozen=True, slots=True)
+class PluginSettings:
+    """One plugin of a tier."""
+
+    name: str
+    disabled: tuple[str, ...] = ()
+    """The flags that are set to false, such as ``enablePreemptable``."""
+    hierarchy: bool = False
+    """``enableHierarchy``, the only flag that is off by default."""
+    arguments: tuple[tuple[str, str], ...] = ()
+
+
+@dataclass(frozen=True, slots=True)
+class QueueStatus:
+    """The fields of a Queue that the common queue tree lacks. ``name`` is the full path."""
+
+    name: str
+    is_open: bool = True
+    created: int = 0
+    """creationTimestamp in microseconds since 1970. Of two queues with equal shares, the older goes first."""
+    hierarchy: tuple[tuple[str, int], ...] = ()
+    """The path below the root and its weights, for hierarchical DRF."""
+
+
+STOCK_TIERS: Final = (
+    (PluginSettings("priority"), PluginSettings("gang", ("enablePreemptable",)), PluginSettings("conformance")),
+    (
+        PluginSettings("overcommit"),
+        PluginSettings("drf", ("enablePreemptable",)),
+        *map(PluginSettings, ("predicates", "proportion", "nodeorder", "binpack")),
+    ),
+)
 
 
 @dataclass(frozen=True, slots=True)
 class VolcanoSettings:
-    """The defaults are those of a stock installation."""
+    """The defaults are those of Volcano's Helm chart."""
+
+    actions: tuple[str, ...] = ("enqueue", "allocate", "backfill")
+    tiers: tuple[tuple[PluginSettings, ...], ...] = STOCK_TIERS
+    predicate_error_cache: bool = True
+    """The allocate action's ``predicateErrorCacheEnable``."""
+    is_configured: bool = False
+    """Whether the input has the scheduler's configuration."""
+    queues: tuple[QueueStatus, ...] = ()
+
+    def plugin(self, name: str) -> PluginSettings | None:
+        """Return the plugin's settings, or None if no tier lists it."""
+        return next((each for tier in self.tiers for each in tier if each.name == name), None)

@@ -1,0 +1,138 @@
+"""Read volcano-scheduler.conf: actions, tiers of plugins, and their flags and arguments."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from decimal import Decimal
+from typing import Final
+
+from reference.cluster.reasons import Caveat
+from reference.cluster.settings.volcano import PluginSettings, VolcanoSettings
+from reference.manifests.notices import Notices
+from reference.parsing.document import Field, embedded_yaml
+
+_ACTIONS: Final = ("enqueue", "allocate", "backfill", "preempt", "reclaim")
+_UNMODELLED_ACTIONS: Final = ("shuffle", "gangpreempt", "gangreclaim")
+_PLUGINS: Final = frozenset(
+    {
+        "binpack", "capacity", "conformance", "drf", "gang", "network-topology-aware", "nodeorder", "overcommit",
+        "pdb", "predicates", "priority", "proportion",
+    }
+)  # fmt: skip
+# Some flags start with "enable" and some with "enabled". Volcano silently ignores the other spelling.
+_FLAGS: Final = frozenset(
+    {
+        "enableJobOrder", "enableHierarchy", "enableJobReady", "enableJobPipelined", "enableTaskOrder",
+        "enablePreemptable", "enableReclaimable", "enablePreemptive", "enableQueueOrder", "enabledClusterOrder",
+        "enablePredicate", "enableBestNode", "enableNodeOrder", "enableTargetJob", "enableReservedNodes",
+        "enableJobEnqueued", "enabledVictim", "enableJobStarving", "enabledOverused", "enabledAllocatable",
+        "enabledHyperNodeOrder", "enabledSubJobReady", "enabledSubJobPipelined", "enabledSubJobOrder",
+        "enabledHyperNodeGradient",
+    }
+)  # fmt: skip
+_FILTERS: Final = ("NodeAffinity", "NodePorts", "TaintToleration", "PodAffinity", "PodTopologySpread")
+_FRACTIONS: Final = ("overcommit-factor", "hypernode.binpack.normal-pod.fading")
+_TRUTH: Final = {
+    **dict.fromkeys(("1", "t", "T", "true", "True", "TRUE"), True),
+    **dict.fromkeys(("0", "f", "F", "false", "False", "FALSE"), False),
+}
+_LARGEST: Final = 2**63
+
+
+def scheduler_conf(config_map: Field) -> Field | None:
+    """Return the parsed scheduler configuration in a ConfigMap, or None if it holds none."""
+    data = config_map.get("data")
+    for key, text in data.members() if data else ():
+        if key.startswith("volcano-scheduler") and key.endswith(".conf"):
+            return next(iter(embedded_yaml(text)), None)
+    return None
+
+
+def read_configuration(conf: Field, notices: Notices) -> tuple[VolcanoSettings, list[Caveat]]:
+    """Return the settings, and a caveat for each part of them that is not modelled.
+
+    Raises ManifestError for a configuration that Volcano refuses.
+    """
+    listed = conf.need("actions", "a comma-separated list of actions")
+    actions = tuple(name.strip() for name in listed.string().split(","))
+    tiers = tuple(_tier(tier, notices) for tier in conf.list_of("tiers"))
+    arguments = {
+        each.need("name", "the name of an action").name(): each.get("arguments")
+        for each in reversed(conf.list_of("configurations"))
+    }
+
+    def switch(action: str, key: str, default: bool) -> bool:
+        given = arguments.get(action)
+        value = given.get(key) if given else None
+        return default if value is None else _TRUTH.get(str(value.value), default)
+
+    settings = VolcanoSettings(actions, tiers, switch("allocate", "predicateErrorCacheEnable", True), True)
+    caveats = list(_caveats(settings))
+    if "preempt" in actions and switch("preempt", "enableTopologyAwarePreemption", False):
+        text = "topology-aware preemption is not modelled, so Volcano may choose other victims"
+        caveats.append(Caveat("enableTopologyAwarePreemption", text))
+    return settings, caveats
+
+
+def parse_bool(text: str) -> bool | None:
+    """Parse a boolean as Go does. Return None for any other text."""
+    return _TRUTH.get(text)
+
+
+def _tier(tier: Field, notices: Notices) -> tuple[PluginSettings, ...]:
+    plugins = tuple(_plugin(each, notices) for each in tier.list_of("plugins"))
+    if any(p.name == "drf" and p.hierarchy for p in plugins) and any(p.name == "proportion" for p in plugins):
+        raise tier.error("only one of them: Volcano refuses both", "proportion and drf with enableHierarchy in a tier")
+    return plugins
+
+
+def _plugin(field: Field, notices: Notices) -> PluginSettings:
+    name = field.need("name", "the name of a plugin").name()
+    flags: dict[str, bool] = {}
+    for key, value in field.members():
+        if key in _FLAGS:
+            flags[key] = value.boolean()
+        elif key not in ("name", "arguments"):
+            notices.add(value, f"Volcano ignores the unknown flag {key} of plugin {name}", of_key=True)
+    hierarchy = flags.pop("enableHierarchy", False)
+    given = field.get("arguments")
+    arguments: list[tuple[str, str]] = []
+    for key, value in given.members() if given and name in _PLUGINS else ():
+        text = _argument(key, value.value)
+        if text is None:
+            notices.add(value, f"Volcano ignores argument {key} of plugin {name}: unknown name or wrong type")
+        else:
+            arguments.append((key, text))
+    return PluginSettings(name, tuple(sorted(key for key, on in flags.items() if not on)), hierarchy, tuple(arguments))
+
+
+def _argument(key: str, value: object) -> str | None:
+    """Return an argument as text, or None if Volcano keeps the default, as it does for a quoted number."""
+    if key.lower().endswith("enable"):
+        truth = _TRUTH.get(str(value)) if isinstance(value, bool | str) else None
+        return None if truth is None else str(truth).lower()
+    if key.endswith(".resources"):
+        return value if isinstance(value, str) else None
+    if key in _FRACTIONS and isinstance(value, Decimal | float):
+        return f"{float(value):.12f}".rstrip("0").rstrip(".") if abs(float(value)) < _LARGEST else None
+    return str(value) if type(value) is int and abs(value) < _LARGEST else None
+
+
+def _caveats(settings: VolcanoSettings) -> Iterator[Caveat]:
+    for action in dict.fromkeys(settings.actions):
+        if action in _UNMODELLED_ACTIONS:
+            yield Caveat(f"action {action}", f"the Volcano action {action} is not modelled and may evict pods")
+        elif action not in _ACTIONS:
+            text = f"the action {action!r} is unknown and skipped; an unmodified Volcano refuses this configuration"
+            yield Caveat(f"action {action}", text)
+    for name in dict.fromkeys(each.name for tier in settings.tiers for each in tier):
+        if name not in _PLUGINS:
+            yield Caveat(f"plugin {name}", f"the Volcano plugin {name} is not modelled")
+    predicates = settings.plugin("predicates")
+    if predicates is None or "enablePredicate" in predicates.disabled:
+        text = "the predicates plugin is off, so Volcano ignores selectors, taints and affinity; gangproof applies them"
+        yield Caveat("plugin predicates", text)
+        return
+    for key in (f"predicate.{name}Enable" for name in _FILTERS):
+        if (key, "false") in predicates.arguments:
+            yield Caveat(key, f"{key} is false, but gangproof still applies that filter")
