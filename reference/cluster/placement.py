@@ -41,18 +41,31 @@ class EvictionRule(enum.StrEnum):
     RECLAIM = "reclaim"
     """For a queue below its guarantee or share."""
     PLACEHOLDER_TIMEOUT = "placeholder_timeout"
+    DRAIN = "drain"
+    """Kueue stops the gang: its queue is drained, it is deactivated, or its eviction has already begun."""
 
 
 @dataclass(frozen=True, slots=True, order=True)
 class Eviction:
     """The pod ``victim``, of ``Cluster.running`` or ``Cluster.foreign``, is removed for the gang ``preemptor``.
 
-    ``preemptor`` is empty after a timeout.
+    ``preemptor`` is empty after a timeout or a drain.
     """
 
     victim: str
     preemptor: str
     rule: EvictionRule
+
+
+@dataclass(frozen=True, slots=True, order=True)
+class FlavorAssignment:
+    """Kueue reserves ``resource`` in ``flavor`` for ``count`` pods of a pod set, whether they find nodes or not."""
+
+    application: str
+    pod_set: str
+    resource: str
+    flavor: str
+    count: int
 
 
 @dataclass(frozen=True, slots=True)
@@ -71,6 +84,10 @@ class Placement:
     evictions: tuple[Eviction, ...] = ()
     partial: tuple[Assignment, ...] = ()
     """New pods of pending gangs that the scheduler binds anyway, for example after a Soft timeout."""
+    flavors: tuple[FlavorAssignment, ...] = ()
+    """New reservations of Kueue's quota."""
+    released: tuple[str, ...] = ()
+    """Admitted Kueue Workloads that lose their quota. Their bound pods are in ``evictions``."""
 
     def nodes_used(self) -> int:
         """How many different nodes the assignments touch."""

@@ -1,10 +1,152 @@
-"""Settings that only Kueue has."""
+"""Settings that only Kueue has: flavors, quotas, queue policies, and the admission of each Workload."""
 
 from __future__ import annotations
 
+import enum
 from dataclasses import dataclass
+
+from reference.cluster.node import ANYWHERE, Constraints, Taint, Toleration
+from reference.cluster.resources import NOTHING, Resources
+
+
+@dataclass(frozen=True, slots=True)
+class ResourceFlavor:
+    """A kind of node. Pods that get the flavor also get ``node_labels`` as a selector, and ``tolerations``."""
+
+    name: str
+    node_labels: tuple[tuple[str, str], ...] = ()
+    node_taints: tuple[Taint, ...] = ()
+    tolerations: tuple[Toleration, ...] = ()
+    levels: tuple[str, ...] = ()
+    """The levels of its Topology, widest first. Empty without topology-aware scheduling."""
+
+
+@dataclass(frozen=True, slots=True)
+class FlavorQuota:
+    """The quota of one flavor. A resource that a limit does not list is not limited."""
+
+    flavor: str
+    nominal: Resources
+    borrowing_limit: Resources = NOTHING
+    lending_limit: Resources = NOTHING
+
+
+@dataclass(frozen=True, slots=True)
+class ResourceGroup:
+    """Resources that a pod set takes from one flavor. Flavors are tried in order."""
+
+    resources: tuple[str, ...]
+    flavors: tuple[FlavorQuota, ...]
+
+
+class PreemptionPolicy(enum.StrEnum):
+    """Which admitted Workloads a pending one may evict."""
+
+    NEVER = "Never"
+    LOWER_PRIORITY = "LowerPriority"
+    LOWER_OR_NEWER_EQUAL_PRIORITY = "LowerOrNewerEqualPriority"
+    ANY = "Any"
+
+
+class FairStrategy(enum.StrEnum):
+    """Which share of the victim's queue the preemptor's share is compared with."""
+
+    FINAL_SHARE = "LessThanOrEqualToFinalShare"
+    INITIAL_SHARE = "LessThanInitialShare"
+
+
+@dataclass(frozen=True, slots=True)
+class QueueSpec:
+    """A ClusterQueue or a Cohort. ``name`` and ``cohort`` are full names in ``Cluster.queues``."""
+
+    name: str
+    cohort: str = ""
+    resource_groups: tuple[ResourceGroup, ...] = ()
+    active: bool = True
+    """False if it is stopped or refers to a missing object. It still lends its quota."""
+    strict_fifo: bool = False
+    within_cluster_queue: PreemptionPolicy = PreemptionPolicy.NEVER
+    reclaim_within_cohort: PreemptionPolicy = PreemptionPolicy.NEVER
+    borrow_within_cohort: PreemptionPolicy = PreemptionPolicy.NEVER
+    max_priority_threshold: int | None = None
+    stop_when_can_borrow: bool = True
+    stop_when_can_preempt: bool = False
+    prefer_preemption: bool = False
+    """``flavorFungibility.preference`` is PreemptionOverBorrowing."""
+
+
+@dataclass(frozen=True, slots=True)
+class TopologyRequest:
+    """A pod set's request for topology-aware scheduling. Without ``level`` it is unconstrained."""
+
+    level: str = ""
+    required: bool = False
+    slice_level: str = ""
+    slice_size: int = 1
+    group: str = ""
+    """Pod sets of one group get the same flavors and the same domain."""
+
+
+@dataclass(frozen=True, slots=True)
+class PodSet:
+    """Identical pods as the Workload asks for them, before a flavor adds its labels and tolerations."""
+
+    name: str
+    task_groups: tuple[str, ...]
+    count: int
+    min_count: int
+    request: Resources
+    constraints: Constraints = ANYWHERE
+    topology: TopologyRequest | None = None
+
+
+@dataclass(frozen=True, slots=True)
+class Domain:
+    """``count`` pods of a topology assignment, on the nodes that have ``labels``."""
+
+    labels: tuple[tuple[str, str], ...]
+    count: int
+
+
+@dataclass(frozen=True, slots=True)
+class PodSetAssignment:
+    """The quota that one pod set holds. ``flavors`` are sorted pairs of resource and flavor."""
+
+    name: str
+    count: int
+    flavors: tuple[tuple[str, str], ...]
+    usage: Resources
+    domains: tuple[Domain, ...] = ()
+
+
+@dataclass(frozen=True, slots=True)
+class Workload:
+    """Kueue's view of the gang ``name``. It holds all the quota of ``admission``, whether its pods are bound or not."""
+
+    name: str
+    queue: str
+    pod_sets: tuple[PodSet, ...]
+    admission: tuple[PodSetAssignment, ...] = ()
+    reserved_at: int = 0
+    """When it got its quota, in microseconds since 1970."""
+    is_evicted: bool = False
+    """It is about to lose its quota: it was preempted or deactivated, or its queue is drained."""
+    is_queued: bool = True
+    """False if it waits in no ClusterQueue when it has no quota, for example because its LocalQueue is stopped."""
+    namespace_matches: bool = True
+    uid: str = ""
 
 
 @dataclass(frozen=True, slots=True)
 class KueueSettings:
     """The defaults are those of a stock installation."""
+
+    flavors: tuple[ResourceFlavor, ...] = ()
+    queues: tuple[QueueSpec, ...] = ()
+    workloads: tuple[Workload, ...] = ()
+    fair_sharing: tuple[FairStrategy, ...] = ()
+    """The preemption strategies of fair sharing. Empty if fair sharing is off."""
+    excluded_prefixes: tuple[str, ...] = ()
+    """Resources with these prefixes need no quota."""
+    is_configured: bool = False
+    """Whether the input has Kueue's Configuration."""
