@@ -19,6 +19,7 @@ class InputError(Exception):
 
     ``file`` is the path as the user gave it ("" where there is none), ``line`` and ``column`` count from 1 (None where
     they are unknown), ``where`` is the field or option, ``found`` what is there and ``expected`` what should be.
+    If ``expected`` is empty, ``found`` is the whole message.
     """
 
     def __init__(
@@ -40,7 +41,8 @@ class InputError(Exception):
 
     def __str__(self) -> str:
         head = [_place(self.file, self.line, self.column), one_line(self.where)]
-        return ": ".join([*filter(None, head), f"found {one_line(self.found)}, expected {one_line(self.expected)}"])
+        cause = f"found {self.found}, expected {self.expected}" if self.expected else self.found
+        return ": ".join([*filter(None, head), one_line(cause)])
 
 
 @dataclass(frozen=True, slots=True)

@@ -17,7 +17,7 @@ from typing import Final, TypeVar
 from reference.errors import InputError, InputWarning, shorten
 from reference.parsing.json_text import JsonPositions, parse_json
 from reference.parsing.position import Path, Position, Spot, Step, SyntaxProblem, path_text
-from reference.parsing.yaml_text import parse_yaml
+from reference.parsing.yaml_text import parse_yaml, plain_value
 
 T = TypeVar("T")
 E = TypeVar("E", bound=Enum)
@@ -36,6 +36,12 @@ class Document(ABC):
     @abstractmethod
     def position(self, path: Path, of_key: bool = False) -> Position | None:
         """Where in the file the value at ``path`` (or its key) stands."""
+
+    def nearest(self, path: Path, of_key: bool = False) -> Position | None:
+        """Return the position of ``path``, or of its nearest ancestor if a reader added the value."""
+        while (found := self.position(path, of_key)) is None and path:
+            path, of_key = path[:-1], False
+        return found
 
     def spot(self, path: Path) -> Spot | None:
         """How the value at ``path`` was written, where that is known."""
@@ -93,7 +99,7 @@ class _Embedded(Document):
         self.prefix = host.where
 
     def position(self, path: Path, of_key: bool = False) -> Position | None:
-        return embedded_position(self._host, self._inner.position(path, of_key))
+        return embedded_position(self._host, self._inner.nearest(path, of_key))
 
     def spot(self, path: Path) -> Spot | None:
         return self._inner.spot(path)
@@ -115,19 +121,23 @@ class Field:
     @property
     def location(self) -> str:
         """``file:line``, for messages about another place."""
-        at = self.document.position(self.path)
+        at = self.document.nearest(self.path)
         return f"{self.document.file}:{at.line}" if at else self.document.file
 
     def error(self, expected: str, found: str | None = None, *, of_key: bool = False) -> ManifestError:
         """The error to raise about this value; ``found`` is a description of it unless given."""
-        at = self.document.position(self.path, of_key)
+        at = self.document.nearest(self.path, of_key)
         line, column = (at.line, at.column) if at else (None, None)
         shown = describe(self.value) if found is None else found
         return ManifestError(shown, expected, self.document.file, line, column, self.where)
 
+    def invalid(self, message: str, *, of_key: bool = False) -> ManifestError:
+        """Return an error about this value that says ``message`` instead of "found X, expected Y"."""
+        return self.error("", message, of_key=of_key)
+
     def warning(self, text: str, *, of_key: bool = False) -> InputWarning:
         """A warning about this value."""
-        at = self.document.position(self.path, of_key)
+        at = self.document.nearest(self.path, of_key)
         return InputWarning(text, self.document.file, at.line if at else None, self.where)
 
     def child(self, step: Step, value: object) -> Field:
@@ -145,7 +155,7 @@ class Field:
         if found is None:
             missing = self.child(key, None)
             if key not in self.mapping():  # point at the mapping that lacks it
-                at = self.document.position(self.path)
+                at = self.document.nearest(self.path)
                 line, column = (at.line, at.column) if at else (None, None)
                 raise ManifestError("nothing", expected, self.document.file, line, column, missing.where)
             raise missing.error(expected)
@@ -222,9 +232,16 @@ class Field:
         if isinstance(self.value, str):
             return self.value
         spot = self.document.spot(self.path)
-        if spot and spot.text is not None:
+        if spot and spot.text is not None and repr(plain_value(spot.text)) == repr(self.value):  # not patched
             return spot.text
         return str(self.value).lower() if isinstance(self.value, bool) else str(self.value)
+
+
+def only_keys(field: Field, *known: str) -> None:
+    """Raise ManifestError if the mapping has a key that is not ``known``."""
+    for key in field.mapping():
+        if key not in known:
+            raise field.child(key, None).error(f"one of {', '.join(known)}", f"the unknown key {key!r}", of_key=True)
 
 
 def _joined(prefix: str, path: str) -> str:
@@ -308,7 +325,7 @@ def embedded_yaml(host: Field, text: str | None = None) -> list[Field]:
 
 def embedded_position(host: Field, inner: Position | None) -> Position | None:
     """Where in the file a position inside a string of it stands: exact in a block scalar, else the string's own."""
-    outer = host.document.position(host.path)
+    outer = host.document.nearest(host.path)
     spot = host.document.spot(host.path)
     if outer is None or inner is None or spot is None or spot.indent is None:
         return outer

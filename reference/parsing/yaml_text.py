@@ -140,11 +140,11 @@ class _Builder:
             spot.indent = self._indent(event)
         tag = event.tag
         if tag in (None, "!"):
-            value = _typed(text) if tag is None and event.implicit[0] else text
+            value = plain_value(text) if tag is None and event.implicit[0] else text
         elif tag == _TAG + "str":
             value = text
         else:
-            value = _typed(text)
+            value = plain_value(text)
             names = {type(None): "null", bool: "bool", int: "int", Decimal: "float"}
             if tag != _TAG + names.get(type(value), "str"):
                 raise SyntaxProblem(f"the tag {tag!r} on {text!r}", "plain YAML without tags", spot.position)
@@ -234,7 +234,8 @@ def _merge(target: _Built, source: _Built) -> None:
             target.spot.keys[key] = source.spot.keys[key]
 
 
-def _typed(text: str) -> object:
+def plain_value(text: str) -> object:
+    """Return the value of an unquoted scalar."""
     if text in _WORDS:
         return _WORDS[text]
     if _INT.fullmatch(text):

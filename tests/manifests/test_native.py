@@ -11,6 +11,7 @@ from typing import Any
 import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
+from msgspec import inspect
 from objects import gang, node
 
 from reference.cluster import (
@@ -24,6 +25,8 @@ from reference.cluster import (
     Operator,
     Queue,
     QueueTree,
+    Reason,
+    ReasonCode,
     Requirement,
     Resources,
     RunningPod,
@@ -144,6 +147,36 @@ def test_every_field_survives_the_way_through_json(cluster: Cluster) -> None:
     assert json.dumps(to_native(again)) == text
 
 
+def filled(info: inspect.Type, inside: tuple[type, ...] = ()) -> Any:
+    """A value of the type in which every optional field is set and every collection has an element."""
+    match info:
+        case inspect.DataclassType(cls=cls):
+            return cls(**{each.name: filled(each.type, (*inside, cls)) for each in info.fields})
+        case inspect.UnionType(types=(inner, _)):
+            return None if getattr(inner, "cls", None) in inside else filled(inner, inside)
+        case inspect.VarTupleType(item_type=item):
+            return () if getattr(item, "cls", None) in inside else (filled(item, inside),)
+        case inspect.FrozenSetType(item_type=item):
+            return frozenset({filled(item, inside)})
+        case inspect.TupleType(item_types=items):
+            return tuple(filled(item, inside) for item in items)
+        case inspect.DictType(value_type=value):
+            return {"key": filled(value, inside)}
+        case inspect.EnumType(cls=choices) | inspect.LiteralType(values=choices):
+            return list(choices)[-1]
+        case inspect.CustomType(cls=cls):
+            return {Resources: Resources(vcore=3), Reason: Reason("why", ReasonCode.GATED, queue="q", needed=2)}[cls]
+    return {inspect.StrType: "binpacking", inspect.IntType: 1, inspect.BoolType: True}[type(info)]
+
+
+def test_every_type_that_a_cluster_can_hold_round_trips() -> None:
+    cluster = filled(inspect.type_info(Cluster))
+    again, _ = read_native(json_field(json.dumps(to_native(cluster)), "c.json"))
+    assert again == cluster
+    [reason] = again.on_hold().values()
+    assert (reason.code, reason.details) == (ReasonCode.GATED, {"queue": "q", "needed": 2})
+
+
 def test_every_field_of_every_type_is_written() -> None:
     group = TaskGroup("g", 1, Resources(), topology=(TopologyConstraint(("rack",)),))
     application = Application("a", "root", (group,), composites=(CompositeGroup("c", ("g",), 1),))
@@ -218,30 +251,30 @@ BAD: list[tuple[tuple[str | int, ...], Any, str]] = [
     (("applications", 0, "task_groups"), [], "has no task group"),
     (("applications", 0, "task_groups", 0, "min_member"), 0, "a whole number, 1 or more"),
     (("applications", 0, "task_groups", 0, "constraints", "tolerations"), [{}], "true or false"),
-    (("applications", 0, "task_groups", 0, "constraints", "affinity_terms"), [[{"operator": "In"}]], "a label"),
+    (("applications", 0, "task_groups", 0, "constraints", "affinity_terms"), [[{"operator": "In"}]], "key: found nothing"),
     (("running", 0, "node"), "other", "runs on unknown node 'other'"),
     (("running", 0, "priority"), "high", "a whole number"),
     (("nodes", 0, "node_type"), "big", "of unknown node type 'big'"),
-    (("node_types",), [{"name": "t", "capacity": {}, "minimum": 2, "maximum": 1}], "at least the minimum (2)"),
+    (("node_types",), [{"name": "t", "capacity": {}, "minimum": 2, "maximum": 1}], "node_types[0]: node type 't': from 2 to 1 nodes"),
     (("node_types",), [{"name": "t", "capacity": {}, "price": -1}], "found -1"),
     (("node_types",), [{"name": "t", "capacity": {}}] * 2, "two node types are named 't'"),
-    (("topologies",), [{"name": "x", "levels": []}], "at least one node label"),
-    (("topologies",), [{"name": "x", "levels": ["rack", "rack"]}], "'rack' a second time"),
-    (("topologies",), [{"name": "x", "levels": [""]}], "an empty text"),
+    (("topologies",), [{"name": "x", "levels": []}], "needs node labels"),
+    (("topologies",), [{"name": "x", "levels": ["rack", "rack"]}], "names a label twice"),
+    (("topologies",), [{"name": "x", "levels": [""]}], "needs node labels"),
     (("queues", "weight"), -1, "found -1"),
     (("queues", "reclaimable"), 1, "true or false"),
     (("queues", "reserved"), {"vcore": "1"}, "a whole number in the resource's base unit"),
-    (("applications", 0, "min_members"), 3, "from 1 to 2, the pods of all groups"),
-    (("applications", 0, "min_members"), 0, "from 1 to 2, the pods of all groups"),
-    (("applications", 0, "topology"), [{}], "widest first"),
+    (("applications", 0, "min_members"), 3, "min_members 3 of 2 pods"),
+    (("applications", 0, "min_members"), 0, "min_members 0 of 2 pods"),
+    (("applications", 0, "topology"), [{}], "keys: found nothing"),
     (("applications", 0, "topology"), [{"keys": ["a"], "required": "yes"}], "true or false"),
-    (("applications", 0, "composites"), [{"name": "c", "children": [], "min_children": 1}], "at least one group"),
-    (("applications", 0, "composites"), [{"name": "c", "children": ["g"], "min_children": 2}], "from 1 to 1, the"),
-    (("applications", 0, "composites"), [{"name": "c", "children": ["g", "g"], "min_children": 1}], "'g' a second"),
+    (("applications", 0, "composites"), [{"name": "c", "children": [], "min_children": 1}], "1 of 0 children"),
+    (("applications", 0, "composites"), [{"name": "c", "children": ["g"], "min_children": 2}], "2 of 1 children"),
+    (("applications", 0, "composites"), [{"name": "c", "children": ["g", "g"], "min_children": 1}], "child twice"),
     (("applications", 0, "composites"), [{"name": "c", "children": ["h"], "min_children": 1}], "the unknown group 'h'"),
     (("applications", 0, "composites"), [{"name": "g", "children": ["g"], "min_children": 1}], "are named 'g'"),
     (("applications", 0, "composites"), [{"name": "c", "children": ["c"], "min_children": 1}], "is inside itself"),
-    (("applications", 0, "task_groups", 0, "size"), 1, "from 0 to the size (1)"),
+    (("applications", 0, "task_groups", 0, "size"), 1, "size 1 with minMember 2"),
     (("applications", 0, "task_groups", 0, "size"), 0, "a whole number, 1 or more"),
     (("applications", 0, "task_groups", 0, "topology"), {}, "a list"),
 ]  # fmt: skip
