@@ -18,6 +18,8 @@ import traceback
 
 import click
 
+from reference.parsing.pipes import pipes_read_once
+
 BAD_INPUT = 2
 UNKNOWN = 3
 INTERNAL_ERROR = 70
@@ -94,7 +96,8 @@ def main(arguments: list[str] | None = None) -> None:
 def run(arguments: list[str] | None = None) -> int:
     """Run the command line; the exit status. A user's mistakes are told in one line, without a traceback."""
     try:
-        status = cli.main(args=arguments, prog_name="gangproof", standalone_mode=False)
+        with pipes_read_once():
+            status = cli.main(args=arguments, prog_name="gangproof", standalone_mode=False)
         sys.stdout.flush()
         return status if isinstance(status, int) else 0
     except click.ClickException as error:

@@ -3,7 +3,7 @@
 Columns: nodes ``sn, cpu_milli, memory_mib, gpu, model``; pods ``name, cpu_milli, memory_mib, num_gpu, gpu_milli,
 gpu_spec, qos, pod_phase, creation_time, deletion_time, scheduled_time``. A pod takes ``gpu_milli``
 thousandths of each of ``num_gpu`` GPUs (less than 1000 only with one). ``gpu_spec`` lists the models it accepts
-(``V100M16|V100M32``).
+(``V100M16|V100M32``). Without the optional columns, a pod takes whole GPUs of any model and arrives in file order.
 
 What is made of it: the ``gpu`` of a node is an amount in thousandths. A pod that shares a GPU takes a whole one, unless
 ``shared_gpus`` asks for the shares as they are; nodes then hand out the GPU by device (``Node.devices``). A node's
@@ -25,8 +25,8 @@ from reference.manifests.notices import Notices
 from reference.parsing.document import Field, ManifestError
 from reference.parsing.tables import header, rows, whole_number
 
-NODE_COLUMNS: Final = ("sn", "cpu_milli", "memory_mib", "gpu", "model")
-POD_COLUMNS: Final = ("name", "cpu_milli", "memory_mib", "num_gpu", "gpu_milli", "gpu_spec", "creation_time")
+NODE_COLUMNS: Final = ("sn", "cpu_milli", "memory_mib", "gpu")
+POD_COLUMNS: Final = ("name", "cpu_milli", "memory_mib", "num_gpu")
 MODEL_LABEL: Final = "gpu-model"
 GPU: Final = "gpu"
 SIZES: Final = {1: 1411, 2: 273, 4: 772, 7: 2, 8: 611, 16: 106, 20: 1, 32: 5}
@@ -36,7 +36,8 @@ stanford-futuredata/gavel, traces philly_vc_0e4a51 and philly_vc_ee9e8c). Gang s
 LEAST_WORTH: Final = 3
 """A gang is worth 3 to 5 for each member and GPU: near enough to each other that a full cluster leaves weight out."""
 
-_KNOWN: Final = (*NODE_COLUMNS, *POD_COLUMNS, "deletion_time", "scheduled_time")
+_OPTIONAL: Final = ("model", "gpu_milli", "gpu_spec", "creation_time", "deletion_time", "scheduled_time")
+_KNOWN: Final = (*NODE_COLUMNS, *POD_COLUMNS, *_OPTIONAL)
 _MIB: Final = 2**20
 _MOST: Final = 10**12
 
@@ -61,7 +62,7 @@ class PodClass:
 
 def recognise(file: str, text: str, is_named: bool) -> Table | None:
     """The table in ``text``, or None where its header is not one of openb's."""
-    names = header(file, text, _KNOWN)
+    names = header(text, _KNOWN).columns
     for columns in (NODE_COLUMNS, POD_COLUMNS):
         if set(columns) <= set(names):
             return Table(file, text, columns is NODE_COLUMNS, is_named)
@@ -87,12 +88,12 @@ def choose(tables: list[Table], preferred: str, notices: Notices) -> Table | Non
 def read_nodes(table: Table, shared_gpus: bool = False) -> list[tuple[Node, Field]]:
     """The nodes of a node list, and their rows; with ``shared_gpus`` they hand out GPUs by device."""
     result: list[tuple[Node, Field]] = []
-    for row in _rows(table, NODE_COLUMNS):
+    for row in _rows(table):
         gpus = _number(row, "gpu")
         capacity = {VCORE: _number(row, "cpu_milli"), MEMORY: _number(row, "memory_mib") * _MIB}
         if gpus:
             capacity[GPU] = gpus * 1000
-        model = row.need("model", "a GPU model").string()
+        model = row.optional("model", Field.string, "")
         name = row.need("sn", "a name").name("the node's name")
         devices = (GPU,) if gpus and shared_gpus else ()
         result.append((Node(name, Resources(capacity), {MODEL_LABEL: model} if model else {}, devices=devices), row))
@@ -107,14 +108,14 @@ def read_gangs(table: Table, queue: str, seed: int, notices: Notices, shared_gpu
     classes: dict[PodClass, list[int]] = {}
     names: set[str] = set()
     shared = 0
-    for row in _rows(table, POD_COLUMNS):
+    for row in _rows(table):
         name = row.need("name", "a name").name("the pod's name")
         if name in names:
             raise row.error("each pod once", f"the pod {name!r} a second time")
         names.add(name)
         pods, is_shared = _pod_class(row, shared_gpus)
         shared += is_shared
-        classes.setdefault(pods, []).append(_number(row, "creation_time"))
+        classes.setdefault(pods, []).append(_number(row, "creation_time", len(names)))
     gangs = _draw_gangs(classes, random.Random(seed))
     text = f"openb has no gangs: {len(names)} pods are grouped into {len(gangs)} by seed {seed}"
     notices.add_general(text, table.file)
@@ -147,17 +148,17 @@ class TimedPod:
 
 
 def read_timed_pods(table: Table) -> list[TimedPod]:
-    """The pods of a pod list that also has the columns ``deletion_time`` and ``scheduled_time``, in file order."""
+    """The pods of a pod list that also has the columns ``creation_time`` and ``deletion_time``, in file order."""
     pods: list[TimedPod] = []
     names: set[str] = set()
-    for row in _rows(table, POD_COLUMNS):
+    for row in _rows(table):
         name = row.need("name", "a name").name("the pod's name")
         if name in names:
             raise row.error("each pod once", f"the pod {name!r} a second time")
         names.add(name)
         kind, _ = _pod_class(row, shared_gpus=True)
         created, deleted = _number(row, "creation_time"), _number(row, "deletion_time")
-        scheduled = _number(row, "scheduled_time") if row.need("scheduled_time", "a time").string() else None
+        scheduled = None if row.mapping().get("scheduled_time") == "" else _number(row, "scheduled_time", created)
         if deleted < max(created, scheduled or 0):
             raise row.child("deletion_time", str(deleted)).error("a time that is not before the others")
         pods.append(TimedPod(name, TaskGroup("pods", 1, kind.request, _constraints(kind)), created, scheduled, deleted))
@@ -183,7 +184,7 @@ def _draw_gangs(classes: dict[PodClass, list[int]], draw: random.Random) -> list
 
 def _pod_class(row: Field, shared_gpus: bool) -> tuple[PodClass, bool]:
     request = {VCORE: _number(row, "cpu_milli"), MEMORY: _number(row, "memory_mib") * _MIB}
-    count, share = _number(row, "num_gpu"), _number(row, "gpu_milli")
+    count, share = _number(row, "num_gpu"), _number(row, "gpu_milli", 1000)
     if count and not 1 <= share <= 1000:
         raise row.child("gpu_milli", str(share)).error("thousandths of each GPU, 1 to 1000")
     is_shared = count > 0 and share < 1000
@@ -191,7 +192,7 @@ def _pod_class(row: Field, shared_gpus: bool) -> tuple[PodClass, bool]:
         raise row.child("gpu_milli", str(share)).error("1000, whole GPUs, where a pod takes more than one")
     if count:
         request[GPU] = count * (share if shared_gpus else 1000)
-    spec = row.need("gpu_spec", "GPU models").string()
+    spec = row.optional("gpu_spec", Field.string, "")
     return PodClass(Resources(request), tuple(sorted(set(filter(None, spec.split("|")))))), is_shared
 
 
@@ -201,7 +202,9 @@ def _constraints(pods: PodClass) -> Constraints:
     return Constraints(affinity_terms=((Requirement(MODEL_LABEL, Operator.IN, pods.models),),))
 
 
-def _number(row: Field, column: str) -> int:
+def _number(row: Field, column: str, default: int | None = None) -> int:
+    if default is not None and row.get(column) is None:
+        return default
     cell = row.need(column, "a number")
     number = whole_number(cell.string())
     if number is None or number > _MOST:
@@ -209,9 +212,5 @@ def _number(row: Field, column: str) -> int:
     return number
 
 
-def _rows(table: Table, columns: tuple[str, ...]) -> Iterator[Field]:
-    names = header(table.file, table.text, _KNOWN)
-    for column in columns:
-        if names.count(column) > 1:
-            raise ManifestError(f"the column {column!r} twice", "each column once", table.file, 1)
-    return rows(table.file, table.text, names)
+def _rows(table: Table) -> Iterator[Field]:
+    return rows(table.file, table.text, header(table.text, _KNOWN), _KNOWN)

@@ -7,6 +7,7 @@ field.
 
 from __future__ import annotations
 
+import re
 from abc import ABC, abstractmethod
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
@@ -16,11 +17,14 @@ from typing import Final, TypeVar
 
 from reference.errors import InputError, InputWarning, shorten
 from reference.parsing.json_text import JsonPositions, parse_json
-from reference.parsing.position import Path, Position, Spot, Step, SyntaxProblem, path_text
+from reference.parsing.position import START, Path, Position, Spot, Step, SyntaxProblem, path_text
 from reference.parsing.yaml_text import parse_yaml, plain_value
 
 T = TypeVar("T")
 E = TypeVar("E", bound=Enum)
+
+_SECRET_KEYS: Final = frozenset({"env", "envVars", "args", "arguments", "command", "stringData"})
+_BLOCK: Final = re.compile(r"\n.|\b(?:env|value)\W?:|[A-Z_]{3}=")
 
 
 class ManifestError(InputError):
@@ -47,29 +51,30 @@ class Document(ABC):
         """How the value at ``path`` was written, where that is known."""
         return None
 
+    def spelling(self, path: Path) -> str | None:
+        """Return how the number or boolean at ``path`` was written. None stands for the usual spelling."""
+        spot = self.spot(path)
+        return spot.text if spot else None
+
 
 class _Yaml(Document):
     def __init__(self, file: str, root: Spot, prefix: str) -> None:
         self.file, self.prefix, self._root = file, prefix, root
 
     def position(self, path: Path, of_key: bool = False) -> Position | None:
-        if of_key and path:
-            parent = self._root.find(path[:-1])
-            spot = parent.keys.get(str(path[-1])) if parent else None
-        else:
-            spot = self._root.find(path)
-        return spot.position if spot else None
+        return self._root.locate(path, of_key)
 
     def spot(self, path: Path) -> Spot | None:
         return self._root.find(path)
 
 
 class _Json(Document):
-    def __init__(self, file: str, text: str) -> None:
-        self.file, self._positions = file, JsonPositions(text)
+    def __init__(self, file: str, text: str, origin: Position = START) -> None:
+        self.file, self._positions, self._origin = file, JsonPositions(text), origin
 
     def position(self, path: Path, of_key: bool = False) -> Position | None:
-        return self._positions.find(path, of_key)
+        found = self._positions.find(path, of_key)
+        return found.after(self._origin) if found else None
 
 
 class _Rows(Document):
@@ -105,7 +110,7 @@ class _Embedded(Document):
         return self._inner.spot(path)
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass(slots=True, unsafe_hash=True)  # never changed, but a frozen dataclass takes three times as long to create
 class Field:
     """A value at ``path`` of ``document``: None, bool, int, Decimal, str, list or dict."""
 
@@ -128,8 +133,17 @@ class Field:
         """The error to raise about this value; ``found`` is a description of it unless given."""
         at = self.document.nearest(self.path, of_key)
         line, column = (at.line, at.column) if at else (None, None)
-        shown = describe(self.value) if found is None else found
+        shown = found if found is not None else "a value (not shown)" if self._may_be_secret() else describe(self.value)
         return ManifestError(shown, expected, self.document.file, line, column, self.where)
+
+    def _may_be_secret(self) -> bool:
+        if self.value is None or isinstance(self.value, (dict, list)):
+            return False
+        # A wrong indentation or a .env file turns whole blocks of settings into one string.
+        is_block = isinstance(self.value, str) and (
+            _BLOCK.search(self.value) is not None or not (self.path or isinstance(self.document, _Embedded))
+        )
+        return is_block or not _SECRET_KEYS.isdisjoint(self.path)
 
     def invalid(self, message: str, *, of_key: bool = False) -> ManifestError:
         """Return an error about this value that says ``message`` instead of "found X, expected Y"."""
@@ -146,8 +160,8 @@ class Field:
 
     def get(self, key: str) -> Field | None:
         """The member ``key`` of this mapping, or None where it is absent or null."""
-        value = self.mapping().get(key)
-        return None if value is None else self.child(key, value)
+        value = (self.value if type(self.value) is dict else self.mapping()).get(key)
+        return None if value is None else Field(self.document, (*self.path, key), value)
 
     def need(self, key: str, expected: str) -> Field:
         """The member ``key`` of this mapping, which must be there."""
@@ -211,7 +225,10 @@ class Field:
 
     def string_map(self) -> dict[str, str]:
         """This mapping of text to text; null counts as the empty text."""
-        return {key: "" if value is None else self.child(key, value).string() for key, value in self.mapping().items()}
+        return {
+            key: value if type(value) is str else "" if value is None else self.child(key, value).string()
+            for key, value in self.mapping().items()
+        }
 
     def boolean(self) -> bool:
         """This value, which must be true or false."""
@@ -231,9 +248,9 @@ class Field:
             raise self.error(expected)
         if isinstance(self.value, str):
             return self.value
-        spot = self.document.spot(self.path)
-        if spot and spot.text is not None and repr(plain_value(spot.text)) == repr(self.value):  # not patched
-            return spot.text
+        spelling = self.document.spelling(self.path)
+        if spelling is not None and repr(plain_value(spelling)) == repr(self.value):  # differs if the value is patched
+            return spelling
         return str(self.value).lower() if isinstance(self.value, bool) else str(self.value)
 
 
@@ -278,7 +295,7 @@ def yaml_fields(text: str, file: str) -> list[Field]:
     try:
         documents = parse_yaml(text)
     except SyntaxProblem as problem:
-        raise _syntax_error(problem, file) from None
+        raise syntax_error(problem, file) from None
     several = len(documents) > 1
     return [
         Field(_Yaml(file, spot, f"document {number}: " if several else ""), (), value)
@@ -286,12 +303,14 @@ def yaml_fields(text: str, file: str) -> list[Field]:
     ]
 
 
-def json_field(text: str, file: str) -> Field:
-    """The value of a JSON text. Raises ManifestError."""
+def json_field(text: str, file: str, origin: Position = START) -> Field:
+    """Return the value of a JSON text that starts at ``origin`` in its file. Raise ManifestError."""
     try:
-        return Field(_Json(file, text), (), parse_json(text))
+        return Field(_Json(file, text, origin), (), parse_json(text))
     except SyntaxProblem as problem:
-        raise _syntax_error(_located(problem, text), file) from None
+        located = _located(problem, text)
+        located.at = located.at.after(origin) if located.at else None
+        raise syntax_error(located, file) from None
 
 
 def value_field(value: object) -> Field:
@@ -339,7 +358,8 @@ def _embedded_error(host: Field, problem: SyntaxProblem) -> ManifestError:
     return ManifestError(problem.found + inside, problem.expected, host.document.file, line, column, host.where)
 
 
-def _syntax_error(problem: SyntaxProblem, file: str) -> ManifestError:
+def syntax_error(problem: SyntaxProblem, file: str) -> ManifestError:
+    """Return the error to raise for a syntax problem in ``file``."""
     line, column = (problem.at.line, problem.at.column) if problem.at else (None, None)
     return ManifestError(problem.found, problem.expected, file, line, column)
 

@@ -1,19 +1,37 @@
-"""Finds and reads the files that a user names: directories, compressed files, encodings, sizes."""
+"""Finds and reads input files: directories, standard input, pipes, gzip and Unicode encodings."""
 
 from __future__ import annotations
 
+import codecs
+import contextlib
 import gzip
+import io
 import os
+import re
+import sys
 import zlib
 from collections.abc import Sequence
 from pathlib import Path
-from typing import Final
+from typing import IO, Final
 
 from reference.parsing.document import ManifestError
-from reference.parsing.position import position_of
+from reference.parsing.pipes import kept_pipes
 
 SUFFIXES: Final = (".yaml", ".yml", ".json", ".csv", ".yaml.gz", ".yml.gz", ".json.gz", ".csv.gz")
-MAX_BYTES: Final = {"yaml": 32 * 2**20, "json": 512 * 2**20, "csv": 512 * 2**20}
+STDIN: Final = Path("-")
+MAX_BYTES: Final = 8 * 2**30
+"""kubectl prints about 2.5 GiB of JSON for 5,000 nodes and 150,000 pods, and twice that with managedFields."""
+LOG_START: Final = b"==== START logs for "
+
+_MAX_COMPRESSION: Final = 300  # dumps compress up to a hundredfold, a gzip bomb a thousandfold
+_FREE_BYTES: Final = 2**26
+_ENCODINGS: Final = (
+    ((codecs.BOM_UTF32_LE, codecs.BOM_UTF32_BE), "UTF-32"),
+    ((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE), "UTF-16"),
+)
+_BINARY_STARTS: Final = (b"\x1f\x8b", *(mark for marks, _ in _ENCODINGS for mark in marks))
+_JSON: Final = re.compile(r'\s*(\[\s*)?\{\s*["}]')
+_CSV_HEADER: Final = re.compile(r'^"?\w+"?( *[,;\t] *"?[\w./ -]*"?){2,}\r?$', re.MULTILINE)
 
 
 def find_files(paths: Sequence[Path | str]) -> list[tuple[Path, bool]]:
@@ -24,7 +42,9 @@ def find_files(paths: Sequence[Path | str]) -> list[tuple[Path, bool]]:
     found: dict[Path, tuple[Path, bool]] = {}
     for path in map(Path, paths):
         try:
-            if path.is_dir():
+            if path == STDIN:
+                found[path] = (path, True)
+            elif path.is_dir():
                 inside = sorted(_walk(path))
                 if not inside:
                     raise ManifestError("no manifests", f"files named *{', *'.join(SUFFIXES[:4])}", str(path))
@@ -54,40 +74,89 @@ def _walk(directory: Path) -> list[Path]:
 
 
 def format_of(path: Path, text: str) -> str:
-    """``json``, ``yaml`` or ``csv``, from the file's name or, where that says nothing, its first character."""
+    """``json``, ``yaml`` or ``csv``, from the file's name or, where that says nothing, its first lines."""
     suffix = Path(path.name.lower().removesuffix(".gz")).suffix
     known = {".json": "json", ".yaml": "yaml", ".yml": "yaml", ".csv": "csv"}
-    return known.get(suffix) or ("json" if text.lstrip()[:1] == "{" else "yaml")
+    head = text[:1024]
+    return known.get(suffix) or ("json" if _JSON.match(head) else "csv" if _CSV_HEADER.search(head) else "yaml")
 
 
 def read_text(path: Path) -> str:
-    """The text of a file, decompressed, decoded and with Unix line ends. Raises ManifestError."""
+    """Return the text of a file, with Unix line ends. Raise ManifestError."""
+    return decode(read_bytes(path), str(path))
+
+
+def read_bytes(path: Path) -> bytes:
+    """Return the content of a file, decompressed, as UTF-8 without a byte order mark. Raise ManifestError."""
     try:
-        limit = max(MAX_BYTES.values())
-        with gzip.open(path) if path.name.lower().endswith(".gz") else path.open("rb") as stream:
-            data = stream.read(limit + 1)
+        data = _stored_bytes(path)
+        if data.startswith(b"\x1f\x8b") or path.name.lower().endswith(".gz"):
+            limit = min(MAX_BYTES, _FREE_BYTES + _MAX_COMPRESSION * len(data))
+            data = _drain(gzip.GzipFile(fileobj=io.BytesIO(data)), limit, path)
     except (OSError, EOFError, zlib.error) as error:
         raise _unreadable(path, error) from None
-    text = decode(data, str(path))
-    largest = MAX_BYTES[format_of(path, text[:1000])]
-    if len(data) > largest:
-        hint = "; JSON may be larger: kubectl get ... -o json" if largest < limit else ""
-        raise ManifestError("a larger file", f"at most {largest // 2**20} MiB{hint}", str(path))
-    if not text.strip():
-        raise ManifestError("an empty file", "a manifest", str(path))
-    return text
+    data = _as_utf8(data, str(path))
+    if not data or data.isspace():
+        raise ManifestError("empty standard input" if path == STDIN else "an empty file", "a manifest", str(path))
+    return data
 
 
-def decode(data: bytes, file: str) -> str:
-    """UTF-8 with or without a byte order mark."""
-    if data.startswith((b"\xff\xfe", b"\xfe\xff")):
-        raise ManifestError("UTF-16", "UTF-8 text (in PowerShell: | Out-File -Encoding utf8)", file)
+def _stored_bytes(path: Path) -> bytes:
+    if path != STDIN and path.is_file():
+        if path.stat().st_size > MAX_BYTES:
+            raise _too_large(path, MAX_BYTES)
+        return path.read_bytes()
+    kept = kept_pipes()
+    if path not in kept:
+        stdin = getattr(sys.stdin, "buffer", io.BytesIO())  # None if it is closed
+        with contextlib.nullcontext(stdin) if path == STDIN else path.open("rb") as stream:
+            kept[path] = _drain(stream, MAX_BYTES, path)
+    return kept[path]
+
+
+def _drain(stream: IO[bytes] | gzip.GzipFile, limit: int, path: Path) -> bytes:
+    content = io.BytesIO()
+    while block := stream.read(2**20):
+        if not content.tell() and b"\0" in block[:4096] and not block.startswith(_BINARY_STARTS):
+            raise ManifestError("binary data", "UTF-8 text, or UTF-16 with a byte order mark", str(path))
+        content.write(block)
+        if content.tell() > limit:
+            raise _too_large(path, limit)
+    return content.getvalue()
+
+
+def _as_utf8(data: bytes, file: str) -> bytes:
+    for marks, encoding in _ENCODINGS:
+        if data.startswith(marks):
+            try:
+                return data.decode(encoding).encode()
+            except UnicodeDecodeError as error:
+                line = data[: error.start].decode(encoding).count("\n") + 1
+                raise ManifestError(f"invalid {encoding}: {error.reason}", "", file, line) from None
+    return data.removeprefix(codecs.BOM_UTF8)
+
+
+def decode(data: bytes, file: str, first_line: int = 1) -> str:
+    """Decode UTF-8 and convert Windows line ends. Raise ManifestError."""
     try:
-        text = data.decode("utf-8-sig")
+        text = data.decode().removeprefix("\ufeff")
     except UnicodeDecodeError as error:
-        at = position_of(data[: error.start].decode("utf-8", "replace"), error.start)
-        raise ManifestError(f"the byte {data[error.start]:#04x}", "UTF-8 text", file, at.line) from None
+        line = first_line + data.count(b"\n", 0, error.start)
+        raise ManifestError(f"the byte {data[error.start]:#04x}", "UTF-8 text", file, line) from None
     return text.replace("\r\n", "\n") if "\r" in text else text
+
+
+def log_end(data: bytes, start: int, file: str) -> int:
+    """Return where the container log ends that ``kubectl cluster-info dump`` began at ``start``. Raise ManifestError."""
+    closing = data[start : start + 1024].splitlines()[0].replace(b"START", b"END", 1)
+    found = data.find(closing, start)
+    if found < 0:
+        raise ManifestError("truncated dump: this log has no END line", "", file, data.count(b"\n", 0, start) + 1)
+    return found + len(closing)
+
+
+def _too_large(path: Path, limit: int) -> ManifestError:
+    return ManifestError("a larger file", f"at most {limit >> 20} MiB", str(path))
 
 
 def _unreadable(path: Path, error: Exception) -> ManifestError:

@@ -1,20 +1,18 @@
-"""JSON, read fast, with positions found only when a message needs one.
-
-The standard library's parser does the reading (``kubectl get pods -A -o json`` of a large cluster is tens of
-megabytes); ``JsonPositions`` scans the text again to a given path.
-"""
+"""The strict JSON parser. Positions are found by a second scan, and only when a message needs one."""
 
 from __future__ import annotations
 
 import bisect
+import contextlib
 import functools
 import json
 import re
 from array import array
+from collections.abc import Iterator
 from decimal import Decimal
 from typing import Final, NoReturn
 
-from reference.parsing.position import Path, Position, SyntaxProblem
+from reference.parsing.position import Path, Position, Step, SyntaxProblem
 
 MAX_DEPTH: Final = 200
 _SPACE: Final = re.compile(r"[ \t\n\r]*")
@@ -32,10 +30,29 @@ class _ConstantError(Exception):
 
 
 def parse_json(text: str) -> object:
-    """The value that ``text`` holds: dict, list, str, int, Decimal, bool or None. Raises SyntaxProblem."""
+    """Return the value of ``text``: dict, list, str, int, Decimal, bool or None. Raise SyntaxProblem."""
+    with _as_syntax_problem():
+        value: object = _DECODER.decode(text)
+    refuse_depth(value)
+    if _SURROGATE.search(text):
+        try:
+            json.dumps(value, ensure_ascii=False, default=str).encode("utf-8")
+        except UnicodeEncodeError:
+            raise SyntaxProblem("half a surrogate pair (\\ud800-\\udfff)", "whole characters", None) from None
+    return value
+
+
+def value_end(text: str, start: int) -> int:
+    """Return where the value at ``start`` ends, without keeping it in memory. Raise SyntaxProblem."""
+    with _as_syntax_problem():
+        return _SKIPPER.raw_decode(text, start)[1]
+
+
+@contextlib.contextmanager
+def _as_syntax_problem() -> Iterator[None]:
     expected = "well-formed JSON"
     try:
-        value: object = _DECODER.decode(text)
+        yield
     except json.JSONDecodeError as error:
         at = Position(error.lineno, error.colno)
         problem = error.msg[:1].lower() + error.msg[1:]
@@ -46,29 +63,24 @@ def parse_json(text: str) -> object:
         raise SyntaxProblem(f"the number {error}", expected, None) from None
     except RecursionError:
         raise SyntaxProblem("values nested too deeply", "a manifest", None) from None
-    except ValueError:  # Python refuses to convert integers of thousands of digits
+    except (ValueError, ArithmeticError):  # Python refuses to convert integers of thousands of digits
         raise SyntaxProblem("a number of thousands of digits", "a manifest", None) from None
-    _refuse_depth(value)
-    if _SURROGATE.search(text):
-        try:
-            json.dumps(value, ensure_ascii=False, default=str).encode("utf-8")
-        except UnicodeEncodeError:
-            raise SyntaxProblem("half a surrogate pair (\\ud800-\\udfff)", "whole characters", None) from None
-    return value
 
 
 class JsonPositions:
-    """Finds where values stand in one text; what one search has passed over, the next does not scan again."""
+    """Finds the positions of values in one text. Each object or array is scanned at most once."""
 
     def __init__(self, text: str) -> None:
         self._text = text
-        self._starts: dict[Path, list[int]] = {}
+        self._children: dict[int, dict[Step, tuple[int, int]]] = {}
 
     def find(self, path: Path, of_key: bool = False) -> Position | None:
         """Where the value at ``path`` stands (or its key, with ``of_key``); None where the path leads nowhere."""
         at = key_at = _skip(self._text, 0)
-        for depth, step in enumerate(path):
-            found = self._member(at, step) if isinstance(step, str) else self._element(at, step, path[:depth])
+        for step in path:
+            if at not in self._children:
+                self._children[at] = self._scan(at)
+            found = self._children[at].get(step)
             if found is None:
                 return None
             key_at, at = found
@@ -81,32 +93,21 @@ class JsonPositions:
         """Where each line starts. The line of every gang is asked for: counting from the top would be quadratic."""
         return array("q", (found.start() for found in re.finditer("^", self._text, re.MULTILINE)))
 
-    def _member(self, at: int, name: str) -> tuple[int, int] | None:
-        text = self._text
-        if text[at] != "{":
-            return None
+    def _scan(self, at: int) -> dict[Step, tuple[int, int]]:
+        """Return the offsets of the key and the value of each child of the value at ``at``."""
+        text, opening = self._text, self._text[at]
+        children: dict[Step, tuple[int, int]] = {}
         at = _skip(text, at + 1)
-        while text[at] == '"':
+        while opening in "{[" and text[at] not in "}]":
+            step: Step = len(children)
             key_at = at
-            key, end = _SKIPPER.raw_decode(text, at)
-            at = _skip(text, _skip(text, end) + 1)
-            if key == name:
-                return key_at, at
+            if opening == "{":
+                step, end = _SKIPPER.raw_decode(text, at)
+                at = _skip(text, _skip(text, end) + 1)
+            children[step] = key_at, at
             at = _skip(text, _SKIPPER.raw_decode(text, at)[1])
             at = _skip(text, at + 1) if text[at] == "," else at
-        return None
-
-    def _element(self, at: int, index: int, owner: Path) -> tuple[int, int] | None:
-        text = self._text
-        if text[at] != "[":
-            return None
-        starts = self._starts.setdefault(owner, [_skip(text, at + 1)])
-        while len(starts) <= index:
-            at = _skip(text, _SKIPPER.raw_decode(text, starts[-1])[1])
-            if text[at] != ",":
-                return None
-            starts.append(_skip(text, at + 1))
-        return starts[index], starts[index]
+        return children
 
 
 def _skip(text: str, at: int) -> int:
@@ -114,7 +115,8 @@ def _skip(text: str, at: int) -> int:
     return space.end() if space else at
 
 
-def _refuse_depth(value: object) -> None:
+def refuse_depth(value: object) -> None:
+    """Raise SyntaxProblem if ``value`` has more than ``MAX_DEPTH`` levels."""
     level: list[object] = [value]
     for _ in range(MAX_DEPTH):
         below: list[object] = []
@@ -145,4 +147,4 @@ def _no_constant(text: str) -> NoReturn:
 
 
 _DECODER: Final = json.JSONDecoder(object_pairs_hook=_unique, parse_float=Decimal, parse_constant=_no_constant)
-_SKIPPER: Final = json.JSONDecoder()
+_SKIPPER: Final = json.JSONDecoder(object_hook=len)

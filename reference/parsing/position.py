@@ -9,6 +9,7 @@ from typing import Final
 
 Step = str | int
 Path = tuple[Step, ...]
+_CONTINUATION: Final = bytes(range(0x80, 0xC0))  # the bytes of a UTF-8 character after its first
 
 
 @dataclass(frozen=True, slots=True)
@@ -17,6 +18,34 @@ class Position:
 
     line: int
     column: int
+
+    def after(self, origin: Position) -> Position:
+        """Return this position in the whole file, given where its text starts."""
+        return Position(self.line + origin.line - 1, self.column + (origin.column - 1 if self.line == 1 else 0))
+
+
+START: Final = Position(1, 1)
+
+
+class Lines:
+    """Turns offsets into positions. Each block of the data is counted once, and only when needed."""
+
+    _BLOCK: Final = 2**14
+
+    def __init__(self, data: bytes) -> None:
+        self.data = data
+        self._blocks = [START]
+
+    def position(self, offset: int) -> Position:
+        """Return the position of a byte offset."""
+        block, size = offset // self._BLOCK, self._BLOCK
+        for known in range(len(self._blocks), block + 1):
+            self._blocks.append(self._extent((known - 1) * size, known * size).after(self._blocks[-1]))
+        return self._extent(block * size, offset).after(self._blocks[block])
+
+    def _extent(self, start: int, end: int) -> Position:
+        last_line = self.data[max(self.data.rfind(b"\n", start, end) + 1, start) : end]
+        return Position(self.data.count(b"\n", start, end) + 1, len(last_line.translate(None, _CONTINUATION)) + 1)
 
 
 @dataclass(slots=True)
@@ -45,6 +74,15 @@ class Spot:
         for step in path:
             spot = spot.children.get(step) if spot else None
         return spot
+
+    def locate(self, path: Path, of_key: bool) -> Position | None:
+        """Return the position of the value at ``path``, or of its key."""
+        if of_key and path:
+            parent = self.find(path[:-1])
+            spot = parent.keys.get(str(path[-1])) if parent else None
+        else:
+            spot = self.find(path)
+        return spot.position if spot else None
 
 
 # shared by all scalars, of which there are millions; a container has dicts of its own

@@ -1,49 +1,77 @@
-"""CSV as programs and spreadsheets write it: commas, semicolons or tabs, any line ends, rows that are empty."""
+"""CSV as programs and spreadsheets write it: commas, semicolons or tabs, title rows, empty rows and extra columns."""
 
 from __future__ import annotations
 
 import csv
 import re
 from collections.abc import Collection, Iterator
+from dataclasses import dataclass
 from typing import Final
 
 from reference.parsing.document import Field, ManifestError, row_field
 
 _TOTALS: Final = frozenset({"total", "totals", "grand total"})
+_MAX_TITLE_LINES: Final = 20
+_MIN_KNOWN_COLUMNS: Final = 3
 
 
-def header(file: str, text: str, known: Collection[str]) -> list[str]:
-    """The names of the columns; those that are ``known`` may be written in any case. Raises ManifestError."""
-    cells = next(_records(file, text), (0, []))[1]
-    return [cell.lower() if cell.lower() in known else cell for cell in cells]
+@dataclass(frozen=True, slots=True)
+class Header:
+    """The row that names the columns. ``columns`` is empty if the table has no such row."""
+
+    columns: tuple[str, ...] = ()
+    line: int = 1
+    delimiter: str = ","
 
 
-def rows(file: str, text: str, columns: list[str]) -> Iterator[Field]:
-    """The rows below the header, each a mapping from ``columns`` to text. Raises ManifestError."""
-    records = _records(file, text)
-    next(records, None)
-    for line, cells in records:
-        if len(cells) != len(columns):
-            raise ManifestError(f"{len(cells)} values", f"{len(columns)} values, one for each column", file, line)
-        if cells[0].lower() in _TOTALS:  # it would be read as one more node or job, as large as all others
-            raise ManifestError(f"the row {cells[0]!r}", "no row of totals: delete it, or rename it", file, line)
-        yield row_field(file, line, dict(zip(columns, cells, strict=True)))
+def header(text: str, known: Collection[str]) -> Header:
+    """Find the first row that names ``known`` columns. They may be in any case, with spaces for underscores."""
+    names = {_normalized(name): name for name in known}
+    for number, line in enumerate(_lines(text[: 2**16])[: _MAX_TITLE_LINES + 1], 1):
+        delimiter = max(",;\t", key=line.count)
+        cells = next(csv.reader([line], delimiter=delimiter, skipinitialspace=True), [])
+        columns = tuple(names.get(_normalized(cell), cell.strip()) for cell in cells)
+        if sum(column in known for column in columns) >= _MIN_KNOWN_COLUMNS:
+            return Header(columns, number, delimiter)
+    return Header()
+
+
+def rows(file: str, text: str, head: Header, wanted: Collection[str]) -> Iterator[Field]:
+    """Yield each row below the header as a mapping from the ``wanted`` columns to text. Raise ManifestError."""
+    indices = {column: index for index, column in enumerate(head.columns) if column in wanted}
+    for column in indices:
+        if head.columns.count(column) > 1:
+            raise ManifestError(f"the column {column!r} twice", "each column once", file, head.line)
+    width = max(index for index, column in enumerate(head.columns, 1) if column)
+    for line, cells in _records(file, text, head):
+        if len(cells) < width or any(cells[len(head.columns) :]):
+            raise ManifestError(f"{len(cells)} values", f"{width} values, one for each column", file, line)
+        first = next(filter(None, cells))
+        if first.lower() in _TOTALS:  # it would be read as one more node or job, as large as all others
+            raise ManifestError(f"the row {first!r}", "no row of totals: delete it, or rename it", file, line)
+        yield row_field(file, line, {column: cells[index] for column, index in indices.items()})
 
 
 def whole_number(text: str) -> int | None:
-    """``12``, or ``12.0`` as pandas writes a column with gaps. None for all else: ``12.000`` may be thousands."""
+    """Read ``12``, or ``12.0`` as pandas writes a column with gaps. ``12.000`` gives None: it may mean thousands."""
     found = re.fullmatch(r"([0-9]{1,19})(\.0)?", text)
     return int(found[1]) if found else None
 
 
-def _records(file: str, text: str) -> Iterator[tuple[int, list[str]]]:
-    lines = text.replace("\r", "\n").removesuffix("\n").split("\n")
-    first = next((line for line in lines if line.strip()), "")
-    reader = csv.reader(lines, strict=True, delimiter=max(",;\t", key=first.count))
+def _normalized(name: str) -> str:
+    return "_".join(name.lower().split())
+
+
+def _lines(text: str) -> list[str]:
+    return text.replace("\r", "\n").removesuffix("\n").split("\n")
+
+
+def _records(file: str, text: str, head: Header) -> Iterator[tuple[int, list[str]]]:
+    reader = csv.reader(_lines(text)[head.line :], strict=True, delimiter=head.delimiter, skipinitialspace=True)
     try:
         for record in reader:
             cells = [cell.strip() for cell in record]
-            if any(cells) and cells != ["sep=", ""]:  # Excel's line that names the delimiter
-                yield reader.line_num, cells
+            if any(cells):
+                yield head.line + reader.line_num, cells
     except csv.Error as error:
-        raise ManifestError(f"bad CSV ({error})", "well-formed CSV", file, reader.line_num) from None
+        raise ManifestError(f"bad CSV ({error})", "well-formed CSV", file, head.line + reader.line_num) from None

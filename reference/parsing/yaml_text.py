@@ -30,6 +30,7 @@ _WORDS: Final[dict[str, bool | None]] = {
     **dict.fromkeys(("true", "True", "TRUE"), True),
     **dict.fromkeys(("false", "False", "FALSE"), False),
 }
+_BAD_TAG: Final = "the tag is not supported; quote a value that starts with !"
 _MERGE: Final = "<<"
 _TAG: Final = "tag:yaml.org,2002:"
 
@@ -54,10 +55,17 @@ class _Open:
     merges: list[_Built] = field(default_factory=list)
 
 
-def parse_yaml(text: str) -> list[tuple[object, Spot]]:
-    """The documents of ``text``: mappings as dict with str keys, sequences as list, scalars as None, bool, int,
-    Decimal or str. Empty documents are left out. Raises SyntaxProblem."""
-    builder = _Builder(text)
+class AliasError(Exception):
+    """The text has an alias, and the caller allowed none."""
+
+
+def parse_yaml(text: str, *, first_line: int = 1, aliases: bool = True) -> list[tuple[object, Spot]]:
+    """Return the non-empty documents of ``text``. Raise SyntaxProblem.
+
+    Values are dict with str keys, list, None, bool, int, Decimal or str. Messages never quote a value, a tag or an
+    alias: an unquoted password can look like either.
+    """
+    builder = _Builder(text, first_line, aliases)
     take = builder.takers
     collecting = gc.isenabled()
     gc.disable()  # millions of small objects, none of them garbage: collecting would double the time
@@ -68,10 +76,10 @@ def parse_yaml(text: str) -> list[tuple[object, Spot]]:
     except yaml.MarkedYAMLError as error:
         mark = error.problem_mark or error.context_mark
         problem = " ".join(part for part in (error.problem, error.context) if part)
-        at = Position(mark.line + 1, mark.column + 1) if mark else None
+        at = Position(mark.line + first_line, mark.column + 1) if mark else None
         raise SyntaxProblem(f"bad YAML ({problem})", "well-formed YAML", at) from None
     except yaml.reader.ReaderError as error:
-        at = position_of(text, error.position)
+        at = position_of(text, error.position).after(Position(first_line, 1))
         raise SyntaxProblem(f"bad YAML ({error.reason})", "printable characters", at) from None
     finally:
         if collecting:
@@ -82,8 +90,9 @@ def parse_yaml(text: str) -> list[tuple[object, Spot]]:
 class _Builder:
     """Turns events into values: give each, in order, to the taker of its type."""
 
-    def __init__(self, text: str) -> None:
-        self._lines = text.splitlines()
+    def __init__(self, text: str, first_line: int, aliases: bool) -> None:
+        self._lines = text.splitlines() if "|" in text else []
+        self._first_line, self._aliases = first_line, aliases
         self.documents: list[tuple[object, Spot]] = []
         self._stack: list[_Open] = []
         self._anchors: dict[str, _Built | None] = {}
@@ -119,9 +128,9 @@ class _Builder:
         self._written += 1
         self._expanded += 1
         mark = event.start_mark
-        spot = Spot(mark.line + 1, mark.column + 1, {}, {})
+        spot = Spot(mark.line + self._first_line, mark.column + 1, {}, {})
         if event.tag not in (None, "!", _TAG + kind):
-            raise SyntaxProblem(f"the tag {event.tag!r}", "plain YAML without tags", spot.position)
+            raise SyntaxProblem(_BAD_TAG, "", spot.position)
         if len(self._stack) >= MAX_DEPTH:
             raise SyntaxProblem(f"more than {MAX_DEPTH} nested levels", "a manifest", spot.position)
         if event.anchor:
@@ -134,7 +143,7 @@ class _Builder:
     def _scalar(self, event: Any) -> None:
         self._written += 1
         self._expanded += 1
-        spot = _spot(event)
+        spot = self._spot(event)
         text: str = event.value
         if event.style == "|":
             spot.indent = self._indent(event)
@@ -147,10 +156,14 @@ class _Builder:
             value = plain_value(text)
             names = {type(None): "null", bool: "bool", int: "int", Decimal: "float"}
             if tag != _TAG + names.get(type(value), "str"):
-                raise SyntaxProblem(f"the tag {tag!r} on {text!r}", "plain YAML without tags", spot.position)
+                raise SyntaxProblem(_BAD_TAG, "", spot.position)
         if not isinstance(value, str) or (text == _MERGE and tag is None and event.implicit[0]):
             spot.text = text  # a quoted "<<" is an ordinary key
         self._finish(_Built(value, spot), event.anchor)
+
+    def _spot(self, event: Any) -> Spot:
+        mark = event.start_mark
+        return Spot(mark.line + self._first_line, mark.column + 1, NO_KEYS, NO_CHILDREN)
 
     def _wants_key(self) -> bool:
         """Whether the next value is the key of a mapping."""
@@ -165,12 +178,14 @@ class _Builder:
         return 0
 
     def _alias(self, event: Any) -> None:
-        at = _spot(event).position
+        if not self._aliases:
+            raise AliasError
+        at = self._spot(event).position
         if event.anchor not in self._anchors:
-            raise SyntaxProblem(f"the alias *{event.anchor} of nothing", f"an anchor &{event.anchor} before it", at)
+            raise SyntaxProblem("the alias has no anchor; quote a value that starts with *", "", at)
         built = self._anchors[event.anchor]
         if built is None:
-            raise SyntaxProblem(f"the alias *{event.anchor} inside what it stands for", "no cycle", at)
+            raise SyntaxProblem("the alias is inside its own anchor", "", at)
         if isinstance(built.value, (dict, list)) and self._wants_key():
             raise SyntaxProblem("a mapping or list as a key", "text as a key", at)
         self._written += 1
@@ -208,11 +223,6 @@ class _Builder:
                 parent.spot.children[key] = built.spot
                 parent.spot.keys[key] = key_spot
         parent.size += built.size
-
-
-def _spot(event: Any) -> Spot:
-    mark = event.start_mark
-    return Spot(mark.line + 1, mark.column + 1, NO_KEYS, NO_CHILDREN)
 
 
 def _merge_sources(built: _Built) -> list[_Built]:

@@ -12,8 +12,7 @@ from __future__ import annotations
 
 from reference.manifests.native.read import MARK, read_application, read_node
 from reference.manifests.quantity import INT64_MAX
-from reference.manifests.yunikorn.queue_parts import only_keys
-from reference.parsing.document import Field
+from reference.parsing.document import Field, only_keys
 from reference.simulation.workload import Job, NodeChange, PodFailure, Workload
 
 FORMAT = "trace/v1"

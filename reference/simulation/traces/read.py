@@ -57,14 +57,14 @@ def _read(file: str, text: str, cluster: Cluster, steps_per_second: int) -> Trac
     if text.lstrip()[:1] == "{":
         root = json_field(text, file)
         return Trace(read_native_trace(root), root=root)
-    if is_gavel(text):
-        assumed = f"every job is taken to make {steps_per_second} steps a second, whatever its type"
-        return Trace(read_gavel(file, text, cluster, steps_per_second), (InputWarning(assumed, file),))
     table = recognise(file, text, True)
     if table is not None and not table.is_nodes:
         return Trace(*read_openb(table, cluster))
-    if is_table(file, text):
-        workload, rows = read_table(file, text, cluster)
-        return Trace(workload, rows=rows)
+    if is_table(text):
+        workload, warnings, rows = read_table(file, text, cluster)
+        return Trace(workload, warnings, rows=rows)
+    if is_gavel(text):
+        assumed = f"every job is taken to make {steps_per_second} steps a second, whatever its type"
+        return Trace(read_gavel(file, text, cluster, steps_per_second), (InputWarning(assumed, file),))
     expected = "a trace: Gavel's four columns, openb's pod list, or CSV or JSON as docs/simulation.md has it"
     raise ManifestError(f"a first line {text.partition(chr(10))[0][:60]!r}", expected, file, 1)

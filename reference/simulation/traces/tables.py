@@ -5,12 +5,13 @@ one that never was, until its deletion. Times are in seconds.
 
 Our own: a line for each job, with the columns ``name, arrival_ms, duration_ms`` and, optional, ``members`` (1),
 ``min_members`` (all), ``topology`` (node labels that all pods agree on, between blanks), ``queue``, ``weight`` (1).
-Every other column is a resource that a member asks for, in its base unit; ``cpu`` is another name for ``vcore``.
+A column named after a resource is a member's request, in the base unit; ``cpu`` is another name for ``vcore``. Other
+columns are ignored with a warning.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+import re
 
 from reference.cluster import MEMORY, VCORE, Application, Cluster, Resources, TaskGroup, TopologyConstraint
 from reference.errors import InputWarning
@@ -24,6 +25,7 @@ from reference.simulation.workload import Job, Workload
 
 NEEDED = ("name", "arrival_ms", "duration_ms")
 OPTIONAL = ("members", "min_members", "topology", "queue", "weight")
+_EXTENDED_RESOURCE = re.compile(r"[\w-]+\.[\w.-]+/[\w.-]+|hugepages-\w+|ephemeral-storage")
 
 
 def read_openb(table: Table, cluster: Cluster) -> tuple[Workload, tuple[InputWarning, ...]]:
@@ -43,16 +45,27 @@ def read_openb(table: Table, cluster: Cluster) -> tuple[Workload, tuple[InputWar
     return Workload(jobs), (InputWarning(text, table.file),) if never else ()
 
 
-def is_table(file: str, text: str) -> bool:
-    """Whether the first line is the head of a CSV of our own."""
-    return set(NEEDED) <= set(tables.header(file, text, NEEDED))
+def is_table(text: str) -> bool:
+    """Return whether ``text`` has the header of gangproof's own CSV trace."""
+    return set(NEEDED) <= set(tables.header(text, NEEDED).columns)
 
 
-def read_table(file: str, text: str, cluster: Cluster) -> tuple[Workload, tuple[Field, ...]]:
-    """The jobs, in file order, and the row of each. Raises ManifestError."""
+def read_table(file: str, text: str, cluster: Cluster) -> tuple[Workload, tuple[InputWarning, ...], tuple[Field, ...]]:
+    """Return the jobs in file order, warnings, and the row of each job. Raise ManifestError."""
+    capacities = [node.capacity for node in cluster.nodes] + [kind.capacity for kind in cluster.node_types]
+    known = [*NEEDED, *OPTIONAL, "cpu", "gpu", VCORE, MEMORY, *sorted({name for each in capacities for name in each})]
+    head = tables.header(text, known)
+    if {"cpu", VCORE} <= set(head.columns):
+        raise ManifestError("the columns 'cpu' and 'vcore'", "one of them: they are the same resource", file, head.line)
+    wanted = [column for column in head.columns if column in known or _EXTENDED_RESOURCE.fullmatch(column)]
+    warnings = tuple(
+        InputWarning(f"ignoring the column {column!r}: no node has a resource of that name", file, head.line)
+        for column in head.columns
+        if column and column not in wanted
+    )
     queues = dealt(cluster)
     jobs: list[Job] = []
-    rows = tuple(_rows(file, text))
+    rows = tuple(tables.rows(file, text, head, wanted))
     for number, row in enumerate(rows):
         cells = row.string_map()
         asked = {base_name(name): _whole(row, name, 0) for name in cells if name not in (*NEEDED, *OPTIONAL)}
@@ -67,7 +80,7 @@ def read_table(file: str, text: str, cluster: Cluster) -> tuple[Workload, tuple[
         name = row.need("name", "a name").name("the job's name")
         application = Application(name, queue, (group,), submitted=number, weight=_whole(row, "weight", 0, 1))
         jobs.append(Job(application, _whole(row, "arrival_ms", 0), (_whole(row, "duration_ms", 1),)))
-    return Workload(tuple(jobs)), rows
+    return Workload(tuple(jobs)), warnings, rows
 
 
 def _whole(row: Field, column: str, least: int, default: int | None = None) -> int:
@@ -78,13 +91,3 @@ def _whole(row: Field, column: str, least: int, default: int | None = None) -> i
     if number is None or not least <= number <= INT64_MAX:
         raise row.child(column, text).error(f"a whole number, {least} or more")
     return number
-
-
-def _rows(file: str, text: str) -> Iterator[Field]:
-    header = tables.header(file, text, (*NEEDED, *OPTIONAL, "cpu", VCORE, MEMORY))
-    if {"cpu", VCORE} <= set(header):
-        raise ManifestError("the columns 'cpu' and 'vcore'", "one of them: they are the same resource", file, 1)
-    for column in header:
-        if not column or header.count(column) > 1:
-            raise ManifestError(f"the column {column!r}", "columns with a name each, each once", file, 1)
-    return tables.rows(file, text, header)

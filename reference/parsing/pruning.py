@@ -1,0 +1,59 @@
+"""Drops the parts of a Kubernetes object that no reader needs, as soon as the object is decoded.
+
+Only known fields are dropped, so a field that Kubernetes adds later still reaches the readers and can become a caveat.
+"""
+
+from __future__ import annotations
+
+from typing import Any, Final
+
+_LAST_APPLIED: Final = "kubectl.kubernetes.io/last-applied-configuration"
+_CONTAINER: Final = (
+    "env", "envFrom", "args", "command", "volumeMounts", "livenessProbe", "readinessProbe", "startupProbe", "lifecycle",
+    "securityContext", "terminationMessagePath", "terminationMessagePolicy", "imagePullPolicy", "workingDir",
+)  # fmt: skip
+_CONTAINER_STATUS: Final = ("containerID", "image", "imageID", "lastState", "state", "volumeMounts", "user")
+_POD_STATUS: Final = ("hostIP", "hostIPs", "podIP", "podIPs", "ephemeralContainerStatuses")
+_LOCAL_VOLUMES: Final = frozenset({"projected", "configMap", "secret", "downwardAPI"})
+
+
+def prune(obj: Any, kind: str = "") -> Any:
+    """Prune an object or a List in place and return it. ``kind`` is for an item of a typed list such as PodList."""
+    if type(obj) is not dict:
+        return obj
+    kind = obj.get("kind", kind)
+    if type(metadata := obj.get("metadata")) is dict:
+        metadata.pop("managedFields", None)
+        _drop(metadata.get("annotations"), (_LAST_APPLIED,))
+    if kind == "Pod":
+        _prune_pod(obj.get("spec"), obj.get("status"))
+    elif kind == "Secret":
+        _drop(obj, ("data", "stringData"))
+    elif type(kind) is str and kind.endswith("List"):
+        for item in _listed(obj, "items"):
+            prune(item, kind.removesuffix("List"))
+    return obj
+
+
+def _prune_pod(spec: Any, status: Any) -> None:
+    for container in _listed(spec, "containers") + _listed(spec, "initContainers"):
+        _drop(container, _CONTAINER)
+    for volume in _listed(spec, "volumes"):
+        for source in volume if type(volume) is dict else ():
+            if source in _LOCAL_VOLUMES:
+                volume[source] = {}
+    for container in _listed(status, "containerStatuses") + _listed(status, "initContainerStatuses"):
+        _drop(container, _CONTAINER_STATUS)
+    _drop(status, _POD_STATUS)
+
+
+def _listed(parent: Any, key: str) -> list[Any]:
+    value = parent.get(key) if type(parent) is dict else None
+    return value if type(value) is list else []
+
+
+def _drop(mapping: Any, keys: tuple[str, ...]) -> None:
+    if type(mapping) is dict:
+        for key in keys:
+            if key in mapping:
+                del mapping[key]

@@ -1,0 +1,26 @@
+"""Reads the content of a JSON or YAML file into documents."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+from reference.parsing.document import Field, ManifestError
+from reference.parsing.files import format_of
+from reference.parsing.progress import Progress
+
+
+def format_of_bytes(path: Path, data: bytes) -> str:
+    """Return ``json``, ``yaml`` or ``csv``."""
+    return format_of(path, data[:1024].decode(errors="replace"))
+
+
+def read_documents(path: Path, data: bytes, progress: Progress | None = None) -> list[Field]:
+    """Return the pruned documents in ``data``, the result of ``read_bytes(path)``. Raise ManifestError."""
+    from reference.parsing.json_stream import json_documents
+    from reference.parsing.yaml_stream import yaml_documents
+
+    read = json_documents if format_of_bytes(path, data) == "json" else yaml_documents
+    roots = list(read(data, str(path), progress or Progress()))
+    if not roots:
+        raise ManifestError("an empty file", "a manifest", str(path))
+    return roots
