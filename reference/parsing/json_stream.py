@@ -59,6 +59,7 @@ def json_documents(data: bytes, file: str, progress: Progress) -> Iterator[Field
             try:
                 end = value_end(by_byte(), start)
             except SyntaxProblem as problem:
+                problem.at = problem.at if problem.offset is None else lines.position(problem.offset)
                 raise syntax_error(problem, file) from None
             value = _decode_list(data, start, end, progress)
         if value is not None:

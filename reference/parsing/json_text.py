@@ -56,7 +56,7 @@ def _as_syntax_problem() -> Iterator[None]:
     except json.JSONDecodeError as error:
         at = Position(error.lineno, error.colno)
         problem = error.msg[:1].lower() + error.msg[1:]
-        raise SyntaxProblem(f"bad JSON ({problem})", expected, at) from None
+        raise SyntaxProblem(f"bad JSON ({problem})", expected, at, error.pos) from None
     except _RepeatedKeyError as error:
         raise SyntaxProblem(f"the key {error.key!r} twice in one object", "it once", None) from None
     except _ConstantError as error:

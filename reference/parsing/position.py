@@ -93,11 +93,12 @@ NO_CHILDREN: Final[dict[Step, Spot]] = {}
 class SyntaxProblem(Exception):
     """A text that is not the YAML or JSON that it should be."""
 
-    def __init__(self, found: str, expected: str, at: Position | None) -> None:
+    def __init__(self, found: str, expected: str, at: Position | None, offset: int | None = None) -> None:
         super().__init__(found, expected, at)
         self.found = found
         self.expected = expected
         self.at = at
+        self.offset = offset
 
 
 def position_of(text: str, offset: int) -> Position:

@@ -34,7 +34,7 @@ class _BadCutError(Exception):
 def yaml_documents(data: bytes, file: str, progress: Progress) -> list[Field]:
     """Return the pruned documents of ``data``, which is UTF-8. Raise ManifestError."""
     data = _without_logs(data.replace(b"\r\n", b"\n") if b"\r" in data else data, file)
-    if len(data) >= LARGE_BYTES:
+    if len(data) >= LARGE_BYTES and (len(data) > MAX_WHOLE_BYTES // 2 or _has_plain_line_ends(data)):
         try:
             return _in_pieces(Lines(data), file, progress)
         except (AliasError, _BadCutError):
@@ -48,6 +48,11 @@ def yaml_documents(data: bytes, file: str, progress: Progress) -> list[Field]:
         if b"*" not in data:  # an alias may share a container with an object that needs all of it
             prune(root.value)
     return roots
+
+
+def _has_plain_line_ends(data: bytes) -> bool:
+    """YAML has more line breaks than the line feed that the cuts look for."""
+    return b"\r" not in data and (data.isascii() or not any(each.encode() in data for each in "\x85\u2028\u2029"))
 
 
 def _whole_text(data: bytes, file: str, line: int) -> str:

@@ -1,0 +1,73 @@
+"""Recognises the files of a GitOps folder that are not manifests yet: Helm templates and kustomize patches."""
+
+from __future__ import annotations
+
+import enum
+import re
+from collections.abc import Iterable, Iterator
+from pathlib import Path
+from typing import Final
+
+from reference.parsing.document import ManifestError, yaml_fields
+from reference.parsing.files import read_text
+
+_KUSTOMIZATIONS: Final = ("kustomization.yaml", "kustomization.yml", "Kustomization")
+_PATCH_LISTS: Final = ("patches", "patchesStrategicMerge", "patchesJson6902", "replacements", "transformers")
+_TEMPLATE_ACTION: Final = re.compile(rb"""^[^"'#\n]*\{[{%]""", re.MULTILINE)
+
+
+class Unrendered(enum.Enum):
+    """Why a file is skipped: the singular, the plural, and the command that renders it."""
+
+    HELM_TEMPLATE = "Helm template", "Helm templates", "helm template"
+    HELM_CHART = "Helm chart or values file", "Helm chart or values files", ""
+    TEMPLATE = "Go or Jinja template", "Go or Jinja templates", ""
+    KUSTOMIZATION = "kustomization", "kustomizations", ""
+    PATCH = "kustomize patch", "kustomize patches", "kubectl kustomize"
+
+    def message(self, count: int) -> str:
+        """Return the warning about ``count`` such files."""
+        one, many, command = self.value
+        hint = f"; pass the output of `{command}` instead" if command else ""
+        return f"skipping {count} {one if count == 1 else many}{hint}"
+
+
+class Folders:
+    """Knows the charts and kustomizations around the files that were found in directories."""
+
+    def __init__(self, files: Iterable[Path]) -> None:
+        folders = {folder for file in files for folder in file.resolve().parents}
+        self._charts = {folder for folder in folders if (folder / "Chart.yaml").is_file()}
+        listings = (folder / name for folder in folders for name in _KUSTOMIZATIONS)
+        self._patches = {patch for each in listings if each.is_file() for patch in _patches(each)}
+
+    def classify(self, path: Path, data: bytes) -> Unrendered | None:
+        """Return why the file is skipped, or None if it may be a manifest."""
+        path = path.resolve()
+        if path in self._patches:
+            return Unrendered.PATCH
+        if path.name in _KUSTOMIZATIONS:
+            return Unrendered.KUSTOMIZATION
+        if path.parent in self._charts and path.name.startswith(("Chart.", "values")):
+            return Unrendered.HELM_CHART
+        in_templates = any(each.name == "templates" and each.parent in self._charts for each in path.parents)
+        return Unrendered.HELM_TEMPLATE if in_templates and b"{{" in data else None
+
+
+def is_template(data: bytes, error: ManifestError) -> bool:
+    """Return whether a syntax error is caused by a template action, on its line or just before it."""
+    if error.line is None or len(data) > 2**20:
+        return False
+    return any(map(_TEMPLATE_ACTION.match, data.split(b"\n")[max(error.line - 3, 0) : error.line]))
+
+
+def _patches(kustomization: Path) -> Iterator[Path]:
+    try:
+        roots = yaml_fields(read_text(kustomization), str(kustomization))
+        entries = [entry.value for root in roots for key in _PATCH_LISTS for entry in root.list_of(key)]
+    except ManifestError:
+        return  # it may be a template itself
+    for entry in entries:
+        name = entry.get("path") if isinstance(entry, dict) else entry
+        if isinstance(name, str) and name.isprintable() and len(name) < 256:  # otherwise an inline patch
+            yield (kustomization.parent / name).resolve()
