@@ -114,7 +114,8 @@ class _Pieces(Document):
         self.file, self._frame, self._items, self._root_of = file, frame, items, root_of
 
     def position(self, path: Path, of_key: bool = False) -> Position | None:
-        piece, inside = self._piece(path)
+        is_the_list = self._items and path == ("items",) and not of_key
+        piece, inside = (self._items[0], ()) if is_the_list else self._piece(path)
         return self._root_of(piece).locate(inside, of_key)
 
     def spot(self, path: Path) -> Spot | None:
