@@ -36,17 +36,21 @@ START_TIMEOUT = 240
 
 
 class ApiError(Exception):
+    """The API server refused a request."""
+
     def __init__(self, status: int, message: str) -> None:
         super().__init__(f"{status}: {message}")
         self.status = status
 
 
 def find_program(name: str) -> str | None:
+    """Return the path of a program, or None if it is not installed."""
     places = (os.environ.get("GANGPROOF_KUBERNETES_BIN"), str(BUILT), os.environ.get("PATH"))
     return shutil.which(name, path=os.pathsep.join(filter(None, places)))
 
 
 def free_port() -> int:
+    """Return a loopback port that is free now."""
     with socket.socket() as probe:
         probe.bind((LOOPBACK, 0))
         return int(probe.getsockname()[1])
