@@ -22,6 +22,9 @@ class InputError(Exception):
     If ``expected`` is empty, ``found`` is the whole message.
     """
 
+    warnings: tuple[InputWarning, ...] = ()
+    """The warnings that were collected before the error."""
+
     def __init__(
         self,
         found: str,

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import enum
 from collections import Counter
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
 from dataclasses import dataclass, replace
 
 from reference.cluster.gang import Application, CompositeGroup, TaskGroup
@@ -131,6 +131,28 @@ def remainder(
         size = group.most if group.most > missing else None
         return replace(rest, task_groups=(replace(group, min_member=missing, size=size),))
     return replace(rest, min_members=missing)
+
+
+def without_groups(gang: Application, names: Collection[str]) -> Application:
+    """Return ``gang`` without these task groups, and without the composites that cannot be whole without them."""
+    definitions = {each.name: each for each in gang.composites}
+
+    def kept(name: str) -> list[str]:
+        if name not in definitions:
+            return [] if name in names else [name]
+        children = [below for child in definitions[name].children if (below := kept(child))]
+        is_possible = len(children) >= max(definitions[name].min_children, 1)
+        return [name, *(each for below in children for each in below)] if is_possible else []
+
+    stay = {each for name in _roots(gang) for each in kept(name)}
+    groups = tuple(each for each in gang.task_groups if each.name in stay)
+    composites = (each for each in gang.composites if each.name in stay)
+    return replace(
+        gang,
+        task_groups=groups,
+        composites=tuple(replace(each, children=tuple(c for c in each.children if c in stay)) for each in composites),
+        min_members=min(gang.min_members or 0, sum(each.most for each in groups)) or None,
+    )
 
 
 def _reduced(group: TaskGroup, placed: int) -> TaskGroup:

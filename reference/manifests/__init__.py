@@ -8,7 +8,7 @@ from reference.errors import InputError, InputWarning
 from reference.manifests.load import LoadResult, load
 from reference.manifests.native.write import to_native
 from reference.manifests.notices import Place, PlaceOf
-from reference.manifests.systems import System
+from reference.manifests.queue_system import System
 from reference.parsing.document import ManifestError
 
 __all__ = [

@@ -1,23 +1,25 @@
-"""Sorts what the user's files hold by kind: nodes, pods, queue configurations, objects of the systems that have gangs,
-tables, a native cluster."""
+"""Sorts the contents of files: Kubernetes objects, queue configurations, REST dumps, tables, a native cluster."""
 
 from __future__ import annotations
 
-from collections.abc import Iterator
-from dataclasses import dataclass, field
+from collections.abc import Iterator, Mapping
 from pathlib import Path
 from typing import Final
 
+from reference.cluster import Caveat
 from reference.cluster.cluster import Cluster
 from reference.cluster.node import Node
+from reference.manifests.admission import admitted
+from reference.manifests.index import Index
+from reference.manifests.metadata import is_stored
 from reference.manifests.native.read import MARK, read_native
-from reference.manifests.neighbours import selected_keys
 from reference.manifests.nodes import read_node
 from reference.manifests.notices import Notices
-from reference.manifests.objects import Object
+from reference.manifests.objects import CORE, Object
 from reference.manifests.openb import NODE_COLUMNS, POD_COLUMNS, Table, recognise
-from reference.manifests.pods import TEMPLATES, Pod, read_pod, read_template
-from reference.manifests.volcano.queues import namespace_weight
+from reference.manifests.pods import Pod, read_pod
+from reference.manifests.systems import QUEUE_SYSTEMS
+from reference.manifests.workloads import ADAPTERS, SUPPORTING_KINDS
 from reference.manifests.yunikorn.dump import Dump, read_dump_node
 from reference.manifests.yunikorn.queue_source import carried_config
 from reference.parsing.document import Field, ManifestError, json_field, yaml_fields
@@ -25,48 +27,52 @@ from reference.parsing.files import format_of, read_text
 
 _ANYTHING: Final = "a Kubernetes object (kind), queues.yaml (partitions) or a gangproof cluster (gangproof)"
 _NESTED_LISTS: Final = 4
-KINDS: Final[dict[str, tuple[str, ...]]] = {
-    "PriorityClass": ("scheduling.k8s.io",),
-    "Queue": ("scheduling.volcano.sh", "scheduling.run.ai"),
-    "PodGroup": ("scheduling.volcano.sh", "scheduling.k8s.io", "scheduling.x-k8s.io", "scheduling.run.ai"),
-    "ElasticQuota": ("scheduling.x-k8s.io",),
-    "RayCluster": ("ray.io",),
-    "CompositePodGroup": ("scheduling.k8s.io",),
-    "HyperNode": ("topology.volcano.sh",),
-    "ClusterQueue": ("kueue.x-k8s.io",),
-    "LocalQueue": ("kueue.x-k8s.io",),
-    "Cohort": ("kueue.x-k8s.io",),
-    "ResourceFlavor": ("kueue.x-k8s.io",),
-    "WorkloadPriorityClass": ("kueue.x-k8s.io",),
-    "Topology": ("kueue.x-k8s.io", "kai.scheduler"),
-    "Workload": ("kueue.x-k8s.io", "scheduling.k8s.io"),
-}
-"""Kinds that systems with gangs have, and the API groups in which they are read."""
-VOLCANO_JOB: Final = ("batch.volcano.sh", "Job")
-_SPELLINGS: Final = {kind.lower(): kind for kind in (*KINDS, *TEMPLATES, "Node", "Pod", "ConfigMap", "List")}
+_COMMON_KINDS: Final = (
+    *((CORE, kind) for kind in ("Node", "Pod", "Namespace", "ConfigMap", "ResourceQuota")),
+    ("scheduling.k8s.io", "PriorityClass"),
+    ("policy", "PodDisruptionBudget"),
+)
+SCHEDULER_CONFIGURATION: Final = "KubeSchedulerConfiguration"
 
 
-@dataclass(slots=True)
+def known_kinds() -> list[tuple[str, str]]:
+    """Return the API group and kind of every object that is read."""
+    of_systems = (kind for each in QUEUE_SYSTEMS for kind in each.kinds)
+    return list(dict.fromkeys((*_COMMON_KINDS, *ADAPTERS, *SUPPORTING_KINDS, *of_systems)))
+
+
 class Collection:
-    """The objects of all files, in file order, and warnings about those that were passed over.
+    """The contents of all files, in reading order."""
 
-    ``objects`` are by API group and kind; ``templates`` are workloads with the pod template of each; ``count`` is how
-    many pods and objects there are, which numbers them.
-    """
+    def __init__(self) -> None:
+        self.notices = Notices()
+        self.index = Index(self.notices)
+        self.nodes: dict[str, Node] = {}
+        self.node_fields: dict[str, Field] = {}
+        self.configs: list[Field] = []
+        """Bare queues.yaml documents."""
+        self.config_maps: list[Field] = []
+        """ConfigMaps that carry a queues.yaml. All ConfigMaps are also in ``index``."""
+        self.scheduler_configs: list[Field] = []
+        """Bare KubeSchedulerConfiguration and volcano-scheduler.conf documents."""
+        self.tables: list[Table] = []
+        self.dump = Dump()
+        self.native: tuple[Field, Cluster] | None = None
+        self.count = 0
+        self._groups: dict[str, list[str]] = {}
+        for group, kind in known_kinds():
+            self._groups.setdefault(kind, []).append(group)
+        self._spellings = {kind.lower(): kind for kind in (*self._groups, "List")}
 
-    notices: Notices = field(default_factory=Notices)
-    nodes: dict[str, Node] = field(default_factory=dict)
-    node_fields: dict[str, Field] = field(default_factory=dict)
-    pods: list[Pod] = field(default_factory=list)
-    configs: list[Field] = field(default_factory=list)
-    config_maps: list[Field] = field(default_factory=list)
-    tables: list[Table] = field(default_factory=list)
-    objects: dict[tuple[str, str], list[Object]] = field(default_factory=dict)
-    templates: list[tuple[Object, Pod]] = field(default_factory=list)
-    dump: Dump = field(default_factory=Dump)
-    namespace_weights: dict[str, int] = field(default_factory=dict)
-    count: int = 0
-    native: tuple[Field, Cluster] | None = None
+    def read_pods(self) -> list[Pod]:
+        """Return all Pod objects, with the API server's defaults applied to those that have not been through it."""
+        pods: list[Pod] = []
+        for each in self.index.of(CORE, "Pod"):
+            is_live = is_stored(each.field) or "status" in each.field.mapping()
+            pods.append(
+                read_pod(each.field if is_live else admitted(each.field, each.namespace, self.index), each.number)
+            )
+        return pods
 
     def add_file(self, path: Path, is_named: bool) -> None:
         """Reads one file. One that is no manifest is an error if the user named it, else passed over with a warning."""
@@ -113,10 +119,12 @@ class Collection:
             pass
         elif isinstance(content, dict) and "partitions" in content and "kind" not in content:
             self.configs.append(root)
+        elif isinstance(content, dict) and (content.get("kind") == SCHEDULER_CONFIGURATION or "tiers" in content):
+            self.scheduler_configs.append(root)
         elif isinstance(content, dict) and "kind" in content:
             kind = root.need("kind", _ANYTHING).name("the kind of object")
-            for obj, own, version in _objects(root, kind, _version(root, "")):
-                self._add_object(obj, own, version.rpartition("/")[0])
+            for obj, own, version in _objects(root, kind, _version(root, ""), self._spellings):
+                self._add_object(obj, own, version.rpartition("/")[0], is_named)
         elif is_named:
             raise root.error(_ANYTHING)
         else:
@@ -132,43 +140,63 @@ class Collection:
             self.add_node(read_dump_node(each), each)
         return True
 
-    def of(self, group: str, *kinds: str) -> list[Object]:
-        """The objects of these kinds in an API group, in reading order."""
-        found = [each for kind in kinds for each in self.objects.get((group, kind), ())]
-        return sorted(found, key=lambda each: each.number)
-
-    def _add_object(self, obj: Field, kind: str, group: str) -> None:
+    def _add_object(self, field: Field, kind: str, group: str, is_named: bool) -> None:
         number, self.count = self.count, self.count + 1
-        self.notices.selected_labels |= frozenset(selected_keys(obj.value))
-        groups = KINDS.get(kind, ())
+        groups = self._groups.get(kind, [])
+        if not group and groups:
+            if len(groups) > 1 and "batch" not in groups:
+                raise field.error(f"an apiVersion: {kind} is a kind of several systems ({', '.join(groups)})", "none")
+            group = "batch" if "batch" in groups else groups[0]
+        if group not in groups:
+            self._skip(field, f"{kind}.{group}" if groups else kind)
+            return
+        obj = Object(field, kind, group, number)
+        first = self.index.add(obj)
+        # Dumps may overlap, as those of `kubectl get all` and `kubectl get pods` do.
+        if (
+            first is not obj
+            and (uid := obj.metadata.mapping().get("uid"))
+            and uid == first.metadata.mapping().get("uid")
+        ):
+            return
         if kind == "Node":
-            self.add_node(read_node(obj, self.notices), obj)
-        elif kind == "Pod":
-            self.pods.append(read_pod(obj, number))
-        elif kind in TEMPLATES and (group, kind) != VOLCANO_JOB:
-            self.pods.append(read_template(obj, kind, number))
-            self.templates.append((Object(obj, kind, group, number), self.pods[-1]))
-        elif kind == "ResourceQuota" and (weight := namespace_weight(obj, self.notices)) is not None:
-            namespace = Object(obj, kind, group, number).namespace
-            self.namespace_weights[namespace] = max(self.namespace_weights.get(namespace, 1), weight)
-        elif group in groups or (group, kind) == VOLCANO_JOB or (not group and len(groups) == 1):
-            group = group or groups[0]
-            self.objects.setdefault((group, kind), []).append(Object(obj, kind, group, number))
-        elif groups and not group:
-            several = ", ".join(groups)
-            raise obj.error(f"an apiVersion: {kind} is a kind of several systems ({several})", "none")
-        elif kind != "ConfigMap":
-            of = f" in {group}" if groups else ""
-            self.notices.add(obj, f"objects of kind {kind!r}{of} are passed over", f"kind {group}/{kind}")
-        elif carried_config(obj) is not None:
-            self.config_maps.append(obj)
+            self.add_node(read_node(field, self.notices), field)
+        elif kind == "ConfigMap":
+            if carried_config(field) is not None:
+                self.config_maps.append(field)
+        elif first is not obj:
+            self._repeated(obj, first, is_named)
+
+    def _skip(self, field: Field, kind: str) -> None:
+        text = f"skipping unsupported kind {kind}"
+        # A live object's pods are in the input, and are read whoever owns them.
+        if not is_stored(field) and _has_containers(field.mapping().get("spec")) and kind != "CustomResourceDefinition":
+            self.notices.caveat(field, Caveat(kind, f"{text}: the pods that it would create are not counted"))
         else:
-            self.notices.add(obj, "a ConfigMap without queues.yaml is passed over", "ConfigMap")
+            self.notices.add(field, text, text)
+
+    def _repeated(self, obj: Object, first: Object, is_named: bool) -> None:
+        """A folder may hold several variants of one object, but a named file must not."""
+        name = obj.full_name if obj.kind == "Pod" or obj.metadata.get("namespace") else obj.name
+        if is_named and obj.kind != "Namespace":
+            found = f"the {obj.kind} {name!r} a second time (first at {first.name_field().location})"
+            raise obj.name_field().error(f"each {obj.kind} once", found)
+        if obj.field.value != first.field.value:
+            text = f"{obj.kind} {name} is defined more than once: the one at {first.field.location} is used"
+            self.notices.caveat(obj.field, Caveat("duplicate object", text))
 
 
-def _objects(root: Field, kind: str, version: str, depth: int = 0) -> Iterator[tuple[Field, str, str]]:
+def _has_containers(value: object) -> bool:
+    if isinstance(value, dict):
+        return "containers" in value or any(map(_has_containers, value.values()))
+    return isinstance(value, list) and any(map(_has_containers, value))
+
+
+def _objects(
+    root: Field, kind: str, version: str, spellings: Mapping[str, str], depth: int = 0
+) -> Iterator[tuple[Field, str, str]]:
     """The objects in a list (``List``, ``PodList``), or the one object, with kind and API version."""
-    meant = _SPELLINGS.get(kind.strip(" .").lower(), kind)
+    meant = spellings.get(kind.strip(" .").lower(), kind)
     if meant != kind:  # the API server refuses it; passed over, it would leave the answer a node or a pod short
         raise (root.get("kind") or root).error(repr(meant))
     if not kind.endswith("List") or "items" not in root.mapping() or depth > _NESTED_LISTS:
@@ -178,7 +206,7 @@ def _objects(root: Field, kind: str, version: str, depth: int = 0) -> Iterator[t
         own = item.get("kind") if kind != "List" else item.need("kind", "the kind of object")
         name = own.name("the kind of object") if own else kind.removesuffix("List")
         # an item of a typed list has its list's version; that of a plain List says nothing of its items
-        yield from _objects(item, name, _version(item, "" if kind == "List" else version), depth + 1)
+        yield from _objects(item, name, _version(item, "" if kind == "List" else version), spellings, depth + 1)
 
 
 def _version(obj: Field, inherited: str) -> str:

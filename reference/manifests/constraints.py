@@ -1,16 +1,16 @@
-"""Where a pod may run, as pod specs and task groups say it: nodeSelector, tolerations, node affinity. What they say of
-other pods is read in ``neighbours``.
-
-Field names and validation follow the Kubernetes API (core/v1 Toleration, NodeAffinity). Hard constraints that
-``Constraints`` cannot express are dropped with a warning that names them; soft ones (preferred, ScheduleAnyway) never
-forbid a node and are passed over.
-"""
+"""Reads nodeSelector, tolerations and node affinity, with the validation rules of core/v1."""
 
 from __future__ import annotations
+
+from dataclasses import replace
+from typing import Final
 
 from reference.cluster.node import Constraints, Operator, Requirement, TaintEffect, Toleration
 from reference.manifests.notices import Notices
 from reference.parsing.document import Field
+
+NODE_NAME: Final = "gangproof.dev/node-name"
+"""The label that stands for ``matchFields: metadata.name``. Nodes get it if some gang selects them by name."""
 
 
 def read_constraints(owner: Field, notices: Notices, get: dict[str, Field] | None = None) -> Constraints:
@@ -22,10 +22,13 @@ def read_constraints(owner: Field, notices: Notices, get: dict[str, Field] | Non
     selector = members.get("nodeSelector")
     tolerations = members.get("tolerations")
     affinity = members.get("affinity")
+    nodes = affinity.get("nodeAffinity") if affinity else None
+    preferred = nodes.list_of("preferredDuringSchedulingIgnoredDuringExecution") if nodes else ()
     return Constraints(
         node_selector=tuple(sorted(selector.string_map().items())) if selector else (),
         tolerations=tuple(read_toleration(t) for t in tolerations.elements()) if tolerations else (),
-        affinity_terms=_affinity(affinity, notices) if affinity else (),
+        affinity_terms=_required_terms(nodes) if nodes else (),
+        preferred_terms=tuple((read_weight(each), each.optional("preference", _term, ())) for each in preferred),
     )
 
 
@@ -58,24 +61,24 @@ def read_toleration(field: Field) -> Toleration:
     )
 
 
-def _affinity(affinity: Field, notices: Notices) -> tuple[tuple[Requirement, ...], ...]:
-    nodes = affinity.get("nodeAffinity")
-    required = nodes.get("requiredDuringSchedulingIgnoredDuringExecution") if nodes else None
+def read_weight(term: Field) -> int:
+    """Read the weight of a preferred term."""
+    return term.need("weight", "a weight from 1 to 100").integer(1, 100)
+
+
+def _required_terms(node_affinity: Field) -> tuple[tuple[Requirement, ...], ...]:
+    required = node_affinity.get("requiredDuringSchedulingIgnoredDuringExecution")
     if required is None:
         return ()
     terms = required.need("nodeSelectorTerms", "a list of at least one term")
-    result: list[tuple[Requirement, ...]] = []
-    for term in terms.elements():
-        expressions = [read_requirement(e) for e in term.list_of("matchExpressions")]
-        fields = term.list_of("matchFields")
-        if fields:
-            notices.add(fields[0], "matchFields of node affinity are not modelled: dropped", "matchFields")
-            if not expressions:
-                return ()  # this alternative alone would now allow every node
-        result.append(tuple(expressions))
-    if not result:
+    if not terms.elements():
         raise terms.error("a list of at least one term")
-    return tuple(result)
+    return tuple(map(_term, terms.elements()))
+
+
+def _term(term: Field) -> tuple[Requirement, ...]:
+    by_name = (replace(read_requirement(each), key=NODE_NAME) for each in term.list_of("matchFields"))
+    return (*map(read_requirement, term.list_of("matchExpressions")), *by_name)
 
 
 def read_requirement(field: Field) -> Requirement:

@@ -1,94 +1,89 @@
-"""From what a system's objects say of a gang to an ``Application``, or to the running pods of one that has started.
-
-The same for all systems: a gang is some parts, each of identical pods, with a minimum each and perhaps one in all. One
-of whose pods any has been bound has started: its pods run, and it is not placed again.
-"""
+"""Turns the pods of a gang into task groups. All queue systems share these steps."""
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping, Sequence
+import re
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
+from typing import Final
 
-from reference.cluster.cluster import RunningPod
-from reference.cluster.gang import Application, CompositeGroup, TaskGroup
-from reference.cluster.neighbours import ALONE, Neighbours
-from reference.cluster.node import ANYWHERE, Constraints, Node
-from reference.cluster.resources import Resources
-from reference.cluster.topology import Topology, TopologyConstraint
-from reference.manifests.constraints import read_constraints
-from reference.manifests.neighbours import neighbours_of, template_neighbours
-from reference.manifests.notices import Notices, PlaceOf
-from reference.manifests.objects import Object
-from reference.manifests.pods import Pod, effective_request
-from reference.manifests.yunikorn.applications import Waiting, Workload
+from reference.cluster import CompositeGroup, TaskGroup, Topology, TopologyConstraint
+from reference.manifests.notices import Notices
+from reference.manifests.pods import Pod
+from reference.manifests.shapes import Shape, Shapes
 from reference.parsing.document import Field
 
-
-@dataclass(frozen=True, slots=True)
-class Shape:
-    """What one pod asks for, without the count of pods, and where it may run."""
-
-    request: Resources
-    constraints: Constraints = ANYWHERE
-    neighbours: Neighbours = ALONE
-
-    def at(self, constraints: Constraints) -> Shape:
-        """The same pod, kept to nodes that also meet ``constraints``."""
-        own = self.constraints
-        selector = tuple(sorted({*own.node_selector, *constraints.node_selector}))
-        merged = replace(own, node_selector=selector, tolerations=own.tolerations + constraints.tolerations)
-        return replace(self, constraints=merged)
+WEIGHT: Final = "gangproof.dev/weight"
+"""Annotation: the value of admitting the gang, a whole number of at least 1."""
+MAX_WEIGHT: Final = 10**9
 
 
 @dataclass(frozen=True, slots=True)
 class Part:
-    """``size`` identical pods of a gang, of which ``least`` have to run."""
+    """``size`` identical pods of a gang, of which ``least`` must run."""
 
     name: str
     least: int
     size: int
     shape: Shape
     topology: tuple[TopologyConstraint, ...] = ()
+    pods: tuple[Pod, ...] = ()
+    """The pods that count as its members. Those that are bound or have succeeded need no node."""
+    role: str = ""
 
 
-def read_shape(pod: Pod, notices: Notices) -> Shape:
-    """The shape of a pod, or of the pods of a workload's template."""
-    spec = pod.source.need("spec", "the pod's spec")
-    return Shape(effective_request(spec), read_constraints(spec, notices), neighbours_of(pod, notices))
+def pod_count(pods: Iterable[Pod]) -> int:
+    """Count pods, including those that templates stand for."""
+    return sum(pod.count for pod in pods)
 
 
-def template_shape(owner: Field, namespace: str, notices: Notices) -> Shape:
-    """The shape of the pods of ``owner``'s ``template``."""
-    template = owner.need("template", "a pod template")
-    spec = template.need("spec", "the spec of the pods")
-    neighbours = template_neighbours(template, namespace, notices)
-    return Shape(effective_request(spec), read_constraints(spec, notices), neighbours)
+def split_by_shape(name: str, pods: Sequence[Pod], least: int | None, shapes: Shapes) -> list[Part]:
+    """Return one part for each shape among ``pods``. ``least`` of them must run, or all if it is None.
+
+    The minimum is charged first to pods that are placed, and last to pods that are on hold.
+    """
+    classes: dict[tuple[object, bool], list[Pod]] = {}
+    for pod in pods:
+        classes.setdefault((shapes.key(pod), pod.hold is not None), []).append(pod)
+    members = list(classes.values())
+    minima = [0] * len(members)
+    left = pod_count(pods) if least is None else least
+    ranked = ((pod.is_waiting, pod.hold is not None, i, pod.count) for i, own in enumerate(members) for pod in own)
+    for *_, i, count in sorted(ranked):
+        minima[i] += min(left, count)
+        left -= min(left, count)
+    if len(members) == 1:
+        return [Part(name, minima[0], pod_count(pods), shapes.common(pods), pods=tuple(pods))]
+    return [
+        Part(f"{name}-{i}", minima[i], pod_count(own), shapes.common(own), pods=tuple(own), role=name)
+        for i, own in enumerate(members)
+    ]
 
 
-Members = Sequence[tuple[Pod, int]]
-"""Pods, and how many of each: one, or for a template as many as its workload makes."""
+def leaf_group(
+    name: str, pods: Sequence[Pod], least: int, near: tuple[TopologyConstraint, ...], shapes: Shapes
+) -> tuple[list[Part], list[CompositeGroup]]:
+    """Return a leaf of a tree of groups: one part called ``name``, or a composite of that name if its pods differ."""
+    parts = split_by_shape(name, pods, least, shapes)
+    if len(parts) == 1:
+        return [replace(parts[0], topology=near)], []
+    return parts, [CompositeGroup(name, tuple(part.name for part in parts), len(parts), near)]
 
 
-def split_by_shape(name: str, members: Members, least: int | None, notices: Notices) -> list[Part]:
-    """One part for each shape among ``members``, in the order of their first pods; ``least`` is spread over them in
-    that order, and None makes every pod count."""
-    shapes: dict[Shape, int] = {}
-    for pod, count in members:
-        shape = read_shape(pod, notices)
-        shapes[shape] = shapes.get(shape, 0) + count
-    size = sum(shapes.values())
-    if len(shapes) > 1:
-        notices.place(PlaceOf.PODS_THAT_DIFFER, name, members[0][0].source)
-    if len(shapes) > 1 and least and least < size:
-        text = f"pods of {name!r} differ: of its {size}, the {least} that have to run are taken in file order"
-        notices.add(members[0][0].source, text, "pods that differ")
-    parts: list[Part] = []
-    left = size if least is None else least
-    for index, (shape, count) in enumerate(shapes.items()):
-        taken = min(left, count)
-        left -= taken
-        parts.append(Part(name if len(shapes) == 1 else f"{name}-{index}", taken, count, shape))
-    return parts
+def workload_parts(pods: Sequence[Pod], shapes: Shapes) -> tuple[list[Part], int]:
+    """Return the parts of the one workload that ``pods`` belong to, and how many of its pods must run."""
+    workload = pods[0].workload
+    assert workload is not None
+    minima = {each.name: each.count if each.minimum is None else each.minimum for each in workload.pod_sets}
+    roles: dict[str, list[Pod]] = {name: [] for name in minima}
+    for pod in pods:
+        if pod.is_active:
+            roles.setdefault(pod.role or workload.name, []).append(pod)
+    parts = [part for name, own in roles.items() for part in split_by_shape(name, own, minima.get(name, 0), shapes)]
+    stated = workload.gang.minimum if workload.gang else None
+    if stated is None:
+        return parts, sum(minima.values())
+    return [replace(part, least=0) for part in parts] if stated < sum(minima.values()) else parts, stated
 
 
 def task_groups(
@@ -121,6 +116,7 @@ def task_groups(
             None if part.least == part.size else part.size,
             part.topology,
             part.shape.neighbours,
+            part.role,
         )
         for part in kept
     )
@@ -139,55 +135,15 @@ def levels_down_to(label: Field, topology: Topology | None, missing: str, notice
     return topology.down_to(name)
 
 
-@dataclass(slots=True)
-class Gangs:
-    """Puts gangs where they belong: among those that wait, or their pods among those that run."""
-
-    nodes: Mapping[str, Node]
-    notices: Notices
-    result: Workload
-
-    def add(self, source: Object, gang: Application, pods: Sequence[Pod], group_of: Mapping[str, str]) -> None:
-        """A gang and the pods of it that are there; ``group_of`` gives a pod's task group by its full name."""
-        self.notices.place(PlaceOf.GANG, gang.name, source.field)
-        bound = [pod for pod in pods if pod.is_bound]
-        for pod in bound:
-            self.run(pod, gang.queue, gang, group_of.get(pod.full_name, ""))
-        finished = sum(pod.is_finished for pod in pods)
-        if not bound and not finished:
-            created = source.created
-            self.result.waiting.append(Waiting(created, source.number, gang))
-            return
-        if not bound and finished == len(pods):
-            self.notices.add(source.field, "a gang whose pods have all finished is passed over", "finished gang")
-            return
-        missing = max(gang.members, gang.min_members or 0) - len(bound) - finished
-        if missing > 0:
-            text = f"gang {gang.name!r} has started with part of its pods: the missing {missing} are not placed"
-            self.notices.add(source.name_field(), text)
-
-    def gated(self, source: Object, least: int, there: int, pods: Sequence[Pod], queue: str) -> None:
-        """A gang of which too few pods are there to begin with: nothing of it is placed; what is bound runs."""
-        text = f"a {source.kind} with {there} of the {max(least, 1)} pods that it needs is passed over"
-        self.notices.add(source.field, text)
-        for pod in pods:
-            if pod.is_bound:
-                self.run(pod, queue)
-
-    def run(self, pod: Pod, queue: str, gang: Application | None = None, group: str = "") -> None:
-        """A bound pod in ``queue``."""
-        assert pod.node is not None
-        node = pod.node.string()
-        if node not in self.nodes:
-            raise pod.node.error("the name of one of the nodes given", f"the unknown node {node!r}")
-        name, priority = (gang.name, gang.priority) if gang else ("", 0)
-        neighbours = neighbours_of(pod, self.notices)
-        own = read_constraints(pod.source.need("spec", "the pod's spec"), self.notices)
-        # if it is moved, it must not leave a domain that its gang requires
-        keys = {key for near in gang.all_topology if near.required for key in near.keys} if gang else set()
-        domain = {pair for pair in self.nodes[node].labels.items() if pair[0] in keys}
-        where = replace(own, node_selector=tuple(sorted({*own.node_selector, *domain})))
-        running = RunningPod(
-            pod.full_name, node, queue, pod.request(), name, group, priority, neighbours, pod.namespace, where
-        )
-        self.result.running.append(running)
+def weight_of(stated: Iterable[Field | None]) -> int:
+    """What a gang is worth, from the annotations that say so: one number in all of them, 1 where there is none."""
+    weights = [weight for weight in stated if weight]
+    for weight in weights:
+        text = weight.string()
+        if not re.fullmatch(r"[1-9][0-9]{0,9}", text) or int(text) > MAX_WEIGHT:
+            raise weight.error(f"a whole number from 1 to {MAX_WEIGHT}")
+        if text != weights[0].string():
+            raise weight.error(
+                f"one weight for the whole application (first {weights[0].value} at {weights[0].location})", text
+            )
+    return int(weights[0].string()) if weights else 1

@@ -1,129 +1,106 @@
-"""What pods demand of where other pods are: required podAffinity and podAntiAffinity, hard topologySpreadConstraints.
+"""Reads the rules between pods: affinity, anti-affinity, topology spread and host ports.
 
-Of pods' labels only those stay that some selector of the input looks at, so that pods that differ in others stay alike.
-Selectors look at the pods of their own namespace, which is kept as a label.
+A pod's namespace is stored as one more label, so that one selector can express both.
 """
 
 from __future__ import annotations
 
-import json
 from collections.abc import Iterator, Mapping
 from typing import Final
 
-from reference.cluster.neighbours import ALONE, Neighbours, PodAffinityTerm, Selector, SpreadConstraint
+from reference.cluster.neighbours import HostPort, Neighbours, PodAffinityTerm, Selector, SpreadConstraint
 from reference.cluster.node import Operator, Requirement
-from reference.manifests.constraints import read_requirement
-from reference.manifests.notices import Notices
-from reference.manifests.objects import unread
-from reference.manifests.pods import Pod, texts
+from reference.manifests.constraints import read_requirement, read_weight
+from reference.manifests.objects import whole_number
 from reference.parsing.document import Field
 
 NAMESPACE: Final = "kubernetes.io/metadata.namespace"
-_REQUIRED: Final = "requiredDuringSchedulingIgnoredDuringExecution"
-_WHERE: Final = ("podaffinity", "podantiaffinity", "topologyspreadconstraints")
-"""Keys, in small letters: those of a task group may be written in any."""
-_KEY_LISTS: Final = ("matchLabelKeys", "mismatchLabelKeys")
-_LARGEST: Final = 2**31 - 1
+NAMESPACE_NAME: Final = "kubernetes.io/metadata.name"
+Namespaces = Mapping[str, Mapping[str, str]]
+"""The labels of each namespace."""
+
+_KEY_LISTS: Final = {"matchLabelKeys": Operator.IN, "mismatchLabelKeys": Operator.NOT_IN}
 _NOBODY: Final = Requirement(NAMESPACE, Operator.IN, ())
 
 
-def selected_keys(value: object) -> Iterator[str]:
-    """The keys of pod labels that selectors anywhere in ``value``, which is plain JSON, look at; what only wishes left
-    out. Annotations may be JSON themselves."""
-    if isinstance(value, list):
-        for each in value:
-            yield from selected_keys(each)
-    elif isinstance(value, str) and any(word in value.lower() for word in _WHERE):
-        try:
-            yield from selected_keys(json.loads(value))
-        except ValueError:  # who reads the annotation says what is wrong with it
-            return
-    elif isinstance(value, dict):
-        for key, inner in value.items():
-            terms = inner
-            if key.lower() not in _WHERE:
-                yield from selected_keys(inner)
-                continue
-            if key.lower() != _WHERE[-1]:
-                terms = inner.get(_REQUIRED) if isinstance(inner, dict) else None
-            for term in terms if isinstance(terms, list) else ():
-                if isinstance(term, dict) and term.get("whenUnsatisfiable") != "ScheduleAnyway":
-                    yield from _keys_of_term(term)
-
-
-def _keys_of_term(term: Mapping[str, object]) -> Iterator[str]:
-    """Of what is not yet known to be well-formed."""
-    yield NAMESPACE
-    selector = term.get("labelSelector")
-    labels = selector.get("matchLabels") if isinstance(selector, dict) else None
-    expressions = selector.get("matchExpressions") if isinstance(selector, dict) else None
-    yield from labels if isinstance(labels, dict) else ()
-    for each in expressions if isinstance(expressions, list) else ():
-        if isinstance(each, dict) and isinstance(each.get("key"), str):
-            yield each["key"]
-    for key in _KEY_LISTS:
-        listed = term.get(key)
-        yield from (name for name in (listed if isinstance(listed, list) else ()) if isinstance(name, str))
-
-
-def neighbours_of(pod: Pod, notices: Notices) -> Neighbours:
-    """Those of a pod, or of the pods of a template."""
-    if pod.spec is None:
-        return ALONE
-    return read_neighbours(dict(pod.spec.members()), pod.labels, pod.namespace, notices)
-
-
-def template_neighbours(template: Field, namespace: str, notices: Notices) -> Neighbours:
-    """Those of the pods of a pod template."""
-    labels = texts(template.get("metadata"), "labels")
-    return read_neighbours(dict(template.need("spec", "the spec of the pods").members()), labels, namespace, notices)
-
-
 def read_neighbours(
-    members: Mapping[str, Field], labels: Mapping[str, Field], namespace: str, notices: Notices
+    members: Mapping[str, Field], labels: Mapping[str, str], namespace: str, namespaces: Namespaces | None = None
 ) -> Neighbours:
-    """What ``members`` of a pod spec or a task group say; ``labels`` are the pods' own. Raises ManifestError."""
-    if not notices.selected_labels:
-        return ALONE
-    own = {key: field.string() for key, field in labels.items() if key in notices.selected_labels}
-    own[NAMESPACE] = namespace
+    """Read the ``members`` of a pod spec or a task group. Host ports are read by ``read_host_ports``."""
+    own = {**labels, NAMESPACE: namespace}
+    known = namespaces or {namespace: {NAMESPACE_NAME: namespace}}
     affinity, spread = members.get("affinity"), members.get("topologySpreadConstraints")
+    required: dict[int, list[PodAffinityTerm]] = {1: [], -1: []}
+    preferred: list[tuple[int, PodAffinityTerm]] = []
+    for key, sign in (("podAffinity", 1), ("podAntiAffinity", -1)):
+        if affinity is None or (rules := affinity.get(key)) is None:
+            continue
+        for each in rules.list_of("requiredDuringSchedulingIgnoredDuringExecution"):
+            required[sign].append(_term(each, own, known))
+        for each in rules.list_of("preferredDuringSchedulingIgnoredDuringExecution"):
+            preferred.append((sign * read_weight(each), _term(each.need("podAffinityTerm", "a term"), own, known)))
+    hard, soft = list[SpreadConstraint](), list[SpreadConstraint]()
+    for each in spread.elements() if spread else ():
+        is_soft = each.optional("whenUnsatisfiable", Field.string, "") == "ScheduleAnyway"
+        (soft if is_soft else hard).append(_spread(each, own))
     return Neighbours(
         tuple(sorted(own.items())),
-        tuple(_terms(affinity.get("podAffinity") if affinity else None, own, notices)),
-        tuple(_terms(affinity.get("podAntiAffinity") if affinity else None, own, notices)),
-        tuple(_spread(spread, own, notices)) if spread else (),
+        tuple(required[1]),
+        tuple(required[-1]),
+        tuple(hard),
+        preferred=tuple(preferred),
+        preferred_spread=tuple(soft),
     )
 
 
-def _terms(kind: Field | None, own: Mapping[str, str], notices: Notices) -> Iterator[PodAffinityTerm]:
-    for term in kind.list_of(_REQUIRED) if kind else ():
-        unread(term, notices, "a pod affinity term", "labelSelector", "topologyKey", "namespaces", "namespaceSelector",
-               *_KEY_LISTS)  # fmt: skip
-        named = [each.string() for each in term.list_of("namespaces")]
-        chosen = term.get("namespaceSelector")
-        if chosen is not None and chosen.mapping():
-            text = "a namespaceSelector is not looked at: the term is about its own namespace, and those it names"
-            notices.add(chosen, text, "namespaceSelector")
-        everywhere = chosen is not None and not chosen.mapping()
-        inside = None if everywhere else tuple(sorted({*(named or [own[NAMESPACE]])}))
-        yield PodAffinityTerm(_topology_key(term), _selector(term, own, inside))
+def read_host_ports(spec: Field) -> tuple[HostPort, ...]:
+    """Return the ports that a pod's containers and sidecars take on their node."""
+    on_host = spec.optional("hostNetwork", Field.boolean, False)
+    sidecars = [each for each in spec.list_of("initContainers") if each.mapping().get("restartPolicy") == "Always"]
+    found: set[HostPort] = set()
+    for port in (port for each in (*spec.list_of("containers"), *sidecars) for port in each.list_of("ports")):
+        number = whole_number(port.get("hostPort"), 0) or (on_host and whole_number(port.get("containerPort"), 0))
+        if number:
+            protocol, address = (port.optional(key, Field.string, "") for key in ("protocol", "hostIP"))
+            found.add(HostPort(number, protocol or "TCP", address or "0.0.0.0"))
+    return tuple(sorted(found))
 
 
-def _spread(constraints: Field, own: Mapping[str, str], notices: Notices) -> Iterator[SpreadConstraint]:
-    for each in constraints.elements():
-        when = each.get("whenUnsatisfiable")
-        if when is not None and when.string() == "ScheduleAnyway":
-            continue
-        unread(each, notices, "a topology spread constraint", "labelSelector", "topologyKey", "maxSkew", "minDomains",
-               "whenUnsatisfiable", "matchLabelKeys")  # fmt: skip
-        skew, least = each.need("maxSkew", "a whole number, 1 or more"), each.get("minDomains")
-        yield SpreadConstraint(
-            _topology_key(each),
-            skew.integer(1, _LARGEST, "a whole number, 1 or more"),
-            _selector(each, own, (own[NAMESPACE],)),
-            1 if least is None else least.integer(1, _LARGEST, "a whole number, 1 or more"),
-        )
+def read_label_selector(selector: Field | None) -> Selector:
+    """Read a LabelSelector. An absent one matches nothing, and an empty one matches everything."""
+    if selector is None:
+        return (_NOBODY,)
+    pairs = sorted(selector.optional("matchLabels", Field.string_map, {}).items())
+    equal = (Requirement(key, Operator.IN, (value,)) for key, value in pairs)
+    return (*equal, *map(read_requirement, selector.list_of("matchExpressions")))
+
+
+def selected_keys(rules: Neighbours) -> Iterator[str]:
+    """Yield the label keys that the selectors of ``rules`` read."""
+    terms = (*rules.affinity, *rules.anti_affinity, *(term for _, term in rules.preferred))
+    selectors = [each.selector for each in terms] + [each.selector for each in (*rules.spread, *rules.preferred_spread)]
+    return (requirement.key for selector in selectors for requirement in selector)
+
+
+def _term(term: Field, own: Mapping[str, str], namespaces: Namespaces) -> PodAffinityTerm:
+    named = {each.string() for each in term.list_of("namespaces")}
+    chosen = term.get("namespaceSelector")
+    if chosen is None:
+        named = named or {own[NAMESPACE]}
+    elif selector := read_label_selector(chosen):
+        named |= {name for name, labels in namespaces.items() if all(each.matches(labels) for each in selector)}
+    else:
+        return PodAffinityTerm(_topology_key(term), _selector(term, own, None))
+    return PodAffinityTerm(_topology_key(term), _selector(term, own, tuple(sorted(named))))
+
+
+def _spread(constraint: Field, own: Mapping[str, str]) -> SpreadConstraint:
+    return SpreadConstraint(
+        _topology_key(constraint),
+        whole_number(constraint.need("maxSkew", "a whole number, 1 or more"), 1, 1),
+        _selector(constraint, own, (own[NAMESPACE],)),
+        whole_number(constraint.get("minDomains"), 1, 1),
+    )
 
 
 def _topology_key(term: Field) -> str:
@@ -131,16 +108,10 @@ def _topology_key(term: Field) -> str:
 
 
 def _selector(term: Field, own: Mapping[str, str], namespaces: tuple[str, ...] | None) -> Selector:
-    """Without a ``labelSelector`` nobody is selected, with an empty one everybody."""
-    selector = term.get("labelSelector")
-    if selector is None:
+    found = list(read_label_selector(term.get("labelSelector")))
+    if _NOBODY in found:
         return (_NOBODY,)
-    labels = selector.get("matchLabels")
-    pairs = sorted(labels.string_map().items()) if labels else []
-    found = [Requirement(key, Operator.IN, (value,)) for key, value in pairs]
-    found += [read_requirement(each) for each in selector.list_of("matchExpressions")]
-    for keys, operator in zip(_KEY_LISTS, (Operator.IN, Operator.NOT_IN), strict=True):
-        for each in term.list_of(keys):
-            if each.name("a label") in own:
-                found.append(Requirement(each.name(), operator, (own[each.name()],)))
+    for keys, operator in _KEY_LISTS.items():
+        names = (each.name("a label") for each in term.list_of(keys))
+        found += [Requirement(name, operator, (own[name],)) for name in names if name in own]
     return (*found, *([Requirement(NAMESPACE, Operator.IN, namespaces)] if namespaces is not None else ()))

@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 import enum
+from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, replace
 
-from reference.errors import InputWarning
+from reference.cluster import Caveat
+from reference.errors import InputError, InputWarning
 from reference.parsing.document import Field
 
 
@@ -33,17 +35,34 @@ class Place:
 class _Entry:
     warning: InputWarning
     more: int = 0
+    is_finding: bool = False
+
+
+class _Places(Mapping[tuple[PlaceOf, str], Place]):
+    """Looks up a line only on request, because that is slow in a large file."""
+
+    def __init__(self, fields: Mapping[tuple[PlaceOf, str], Field]) -> None:
+        self._fields = fields
+
+    def __getitem__(self, key: tuple[PlaceOf, str]) -> Place:
+        at = self._fields[key].warning("")
+        return Place(at.file, at.line, at.where)
+
+    def __iter__(self) -> Iterator[tuple[PlaceOf, str]]:
+        return iter(self._fields)
+
+    def __len__(self) -> int:
+        return len(self._fields)
+
+    def __reduce__(self) -> tuple[object, ...]:
+        return dict, (dict(self),)
 
 
 class Notices:
-    """Warnings in the order in which their first occasion was met.
+    """What readers report: warnings, findings about the cluster, and caveats on the answer."""
 
-    ``selected_labels`` are the labels of pods that some selector of the input looks at: labels of other keys are not
-    read, as nothing depends on them. All who read pods have these notices at hand.
-    """
-
-    def __init__(self, selected_labels: frozenset[str] = frozenset()) -> None:
-        self.selected_labels = selected_labels
+    def __init__(self) -> None:
+        self.caveats: dict[Caveat, None] = {}
         self._entries: dict[str, _Entry] = {}
         self._places: dict[tuple[PlaceOf, str], Field] = {}
 
@@ -51,9 +70,29 @@ class Notices:
         """Where something stands, for remarks about the cluster as a whole; the first place counts."""
         self._places.setdefault((of, name), field)
 
-    def places(self) -> dict[tuple[PlaceOf, str], Place]:
-        """Where what was told stands."""
-        return {key: Place(w.file, w.line, w.where) for key, field in self._places.items() for w in [field.warning("")]}
+    def places(self) -> Mapping[tuple[PlaceOf, str], Place]:
+        """Return the positions that were noted."""
+        return _Places(self._places)
+
+    def finding(self, field: Field, text: str, kind: str | None = None) -> None:
+        """Report a fault of the cluster itself, such as a reference to a missing object. It is also a warning."""
+        self.add(field, text, kind or text)
+        self._entries[kind or text].is_finding = True
+
+    def skipped(self, field: Field, what: str, error: InputError) -> str:
+        """Report an object of a live cluster that cannot be read. Return the message."""
+        text = (
+            f"{what} cannot be read and is not counted: {error.where}: found {error.found}, expected {error.expected}"
+        )
+        self.finding(field, text, f"unreadable {error.expected}")
+        self.caveats[Caveat("unreadable object", text)] = None
+        return text
+
+    def caveat(self, field: Field, caveat: Caveat) -> None:
+        """Attach a caveat to the answer. It is also a warning."""
+        if caveat not in self.caveats:
+            self.caveats[caveat] = None
+            self.add(field, caveat.text, f"caveat {caveat.subject}")
 
     def add(self, field: Field, text: str, kind: str | None = None, *, of_key: bool = False) -> None:
         """A warning about ``field``. Warnings of one ``kind`` are counted after the first; without one, all stand."""
@@ -67,9 +106,10 @@ class Notices:
         """A warning about no field in particular."""
         self._entries.setdefault(f"{file}\0{text}", _Entry(InputWarning(text, file)))
 
-    def result(self) -> tuple[InputWarning, ...]:
+    def result(self, *, findings_only: bool = False) -> tuple[InputWarning, ...]:
         """All of them, one line each."""
         return tuple(
             replace(e.warning, text=f"{e.warning.text} (and {e.more} more like this)") if e.more else e.warning
             for e in self._entries.values()
+            if e.is_finding or not findings_only
         )

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 
+from reference.manifests.metadata import Texts, created_at, namespace_of, object_name, texts
 from reference.manifests.notices import Notices
-from reference.manifests.pods import created_at, namespace_of, object_name, texts
 from reference.parsing.document import Field
 
 CORE = ""
@@ -57,11 +57,11 @@ class Object:
         """Its status, empty where there is none."""
         return self.field.get("status") or self.field.child("status", {})
 
-    def labels(self) -> dict[str, Field]:
+    def labels(self) -> Texts:
         """Labels that are not empty."""
         return texts(self.metadata, "labels")
 
-    def annotations(self) -> dict[str, Field]:
+    def annotations(self) -> Texts:
         """Annotations that are not empty."""
         return texts(self.metadata, "annotations")
 
@@ -72,6 +72,15 @@ class Object:
     def owners(self) -> Iterator[tuple[str, str]]:
         """Kind and name of each owner."""
         return owners_of(self.metadata)
+
+    def condition(self, kind: str) -> Field | None:
+        """Return the status condition of that type."""
+        return next((each for each in self.status.list_of("conditions") if each.mapping().get("type") == kind), None)
+
+    def has_condition(self, kind: str) -> bool:
+        """Return whether the status condition of that type is true."""
+        found = self.condition(kind)
+        return found is not None and found.mapping().get("status") == "True"
 
 
 def owners_of(metadata: Field) -> Iterator[tuple[str, str]]:

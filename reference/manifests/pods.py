@@ -1,69 +1,62 @@
-"""Pods, and workloads that carry a pod template, as YuniKorn's k8shim sees them.
-
-Source: k8shim constants and pod utilities for labels and annotations; the Kubernetes documentation ("Resource
-Management for Pods", "Init Containers", "Sidecar Containers", "Pod Overhead") for what a pod asks for.
-"""
+"""Pods, and the pods that a workload's controller has yet to create."""
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+import enum
 from dataclasses import dataclass
-from datetime import UTC, datetime, timedelta
-from typing import Final
+from typing import TYPE_CHECKING, Final
 
-from reference.cluster.resources import NOTHING, PODS, Resources
-from reference.manifests.amounts import kubernetes_resources, largest
+from reference.cluster import Reason, ReasonCode
+from reference.manifests.metadata import Texts, created_at, namespace_of, object_name, texts
 from reference.parsing.document import Field
 
-DOMAIN: Final = "yunikorn.apache.org/"
-APPLICATION_LABELS: Final = (DOMAIN + "app-id", "spark-app-selector", "applicationId")
-QUEUE_LABELS: Final = (DOMAIN + "queue", "queue")
-TASK_GROUP_NAME: Final = DOMAIN + "task-group-name"
-TASK_GROUPS: Final = DOMAIN + "task-groups"
-POLICY: Final = DOMAIN + "schedulingPolicyParameters"
-PLACEHOLDER: Final = "internal." + DOMAIN + "placeholder"
-WEIGHT: Final = "gangproof.dev/weight"
-"""Annotation: what admitting this pod's gang is worth, a whole number of at least 1 (default 1)."""
+if TYPE_CHECKING:
+    from reference.manifests.workloads import PodSet, Workload
 
-SCHEDULER: Final = "yunikorn"
-TEMPLATES: Final[dict[str, tuple[str, ...]]] = {
-    "Job": ("spec", "template"),
-    "CronJob": ("spec", "jobTemplate", "spec", "template"),
-    "Deployment": ("spec", "template"),
-    "StatefulSet": ("spec", "template"),
-    "ReplicaSet": ("spec", "template"),
-    "DaemonSet": ("spec", "template"),
-}
-_EPOCH: Final = datetime(1970, 1, 1, tzinfo=UTC)
+DEFAULT_SCHEDULER: Final = "default-scheduler"
+# A queue system removes its own gates when it admits the pod.
+_QUEUE_GATES: Final = ("kueue.x-k8s.io/", "scheduling.volcano.sh/queue-allocation-gate")
 
 
-@dataclass(frozen=True, slots=True)
+class PodState(enum.Enum):
+    """A pod as a scheduler counts it."""
+
+    WAITING = enum.auto()
+    BOUND = enum.auto()
+    SUCCEEDED = enum.auto()
+    FAILED = enum.auto()
+    """Failed, or deleted before it was bound."""
+    LOST = enum.auto()
+    """Bound to a node that is not in the input."""
+
+
+@dataclass(slots=True, eq=False)
 class Pod:
-    """What matters of a pod, or of a pod template (``is_template``), each piece with its place in the file.
-
-    ``application`` is None for pods that no YuniKorn application owns. ``created`` is in microseconds since 1970;
-    ``number`` is the place in reading order. Labels and annotations are those that are not empty.
-    """
+    """One pod, or with ``is_template`` the ``count`` pods of a pod set that do not exist yet."""
 
     source: Field
+    spec: Field
     namespace: str
     name: str
-    application: str | None
-    queue: Field | None
-    task_group: Field | None
-    task_groups: Field | None
-    policy: Field | None
-    weight: Field | None
-    node: Field | None
-    spec: Field | None
-    created: int | None
-    is_finished: bool
-    is_placeholder: bool
-    is_foreign: bool
-    is_template: bool
     number: int
-    labels: Mapping[str, Field]
-    annotations: Mapping[str, Field]
+    """The position in reading order."""
+    created: int | None
+    labels: Texts
+    annotations: Texts
+    scheduler: str
+    """schedulerName as written, so possibly empty."""
+    state: PodState = PodState.WAITING
+    node: str = ""
+    is_terminating: bool = False
+    hold: Reason | None = None
+    """Why a waiting pod cannot be scheduled yet: it is gated, or its workload is suspended."""
+    is_template: bool = False
+    count: int = 1
+    workload: Workload | None = None
+    role: str = ""
+    """The name of its pod set in ``workload``."""
+    owners: tuple[tuple[str, str], ...] = ()
+    """Kind and name of its owner, that object's owner, and so on."""
 
     @property
     def full_name(self) -> str:
@@ -71,164 +64,83 @@ class Pod:
         return f"{self.namespace}/{self.name}"
 
     @property
+    def is_waiting(self) -> bool:
+        """Whether it needs a node."""
+        return self.state is PodState.WAITING
+
+    @property
     def is_bound(self) -> bool:
         """Whether it holds resources of a node."""
-        return self.node is not None and not self.is_finished
+        return self.state is PodState.BOUND
 
-    def request(self) -> Resources:
-        """What it asks for, one of ``pods`` included. Raises ManifestError where it has no containers."""
-        spec = self.source.need("spec", "the pod's spec")
-        return effective_request(spec) + Resources({PODS: 1})
+    @property
+    def is_active(self) -> bool:
+        """Whether it is waiting or bound."""
+        return self.state in (PodState.WAITING, PodState.BOUND)
+
+    @property
+    def requested_system(self) -> str:
+        """The system for which its workload's controller creates a gang, if that is fixed."""
+        return self.workload.gang.system if self.workload and self.workload.gang else ""
+
+    @property
+    def message(self) -> str:
+        """The scheduler's message in the PodScheduled condition."""
+        status = self.source.get("status")
+        for condition in status.list_of("conditions") if status else ():
+            if condition.mapping().get("type") == "PodScheduled":
+                return condition.optional("message", Field.string, "")
+        return ""
+
+    def label(self, *keys: str) -> Field | None:
+        """Return the first of these labels on its workload, or else on the pod."""
+        return (self.workload.source.labels().first(*keys) if self.workload else None) or self.labels.first(*keys)
+
+    def annotation(self, *keys: str) -> Field | None:
+        """Return the first of these annotations on the pod, or else on its workload."""
+        own = self.annotations.first(*keys)
+        return own or (self.workload.source.annotations().first(*keys) if self.workload else None)
 
 
 def read_pod(obj: Field, number: int) -> Pod:
-    """A Pod object; ``number`` makes a name where only ``generateName`` is given."""
+    """Read a Pod object."""
     metadata = obj.need("metadata", "metadata with a name")
+    pod = _read(obj, namespace_of(metadata), object_name(metadata, number), number, created_at(metadata))
     status = obj.get("status")
-    phase = status.get("phase") if status else None
-    return _read(
-        obj,
-        name=object_name(metadata, number),
-        namespace=namespace_of(metadata),
-        labelled=metadata,
-        created=created_at(metadata),
-        is_finished=phase is not None and phase.string() in ("Succeeded", "Failed"),
-        is_template=False,
-        number=number,
-    )
+    phase = status.optional("phase", Field.string, "") if status else ""
+    pod.node = pod.spec.optional("nodeName", Field.string, "")
+    pod.is_terminating = metadata.get("deletionTimestamp") is not None
+    if phase == "Succeeded":
+        pod.state = PodState.SUCCEEDED
+    elif phase == "Failed" or (pod.is_terminating and not pod.node):
+        pod.state = PodState.FAILED
+    elif pod.node:
+        pod.state = PodState.BOUND
+    return pod
 
 
-def read_template(obj: Field, kind: str, number: int) -> Pod:
-    """The pod template of a workload object, as if it were a pod."""
-    metadata = obj.need("metadata", "metadata with a name")
-    template = obj
-    for step in TEMPLATES[kind]:
-        template = template.need(step, "a pod template")
-    return _read(
-        template,
-        name=object_name(metadata, number),
-        namespace=namespace_of(metadata),
-        labelled=template.get("metadata"),
-        created=created_at(metadata),
-        is_finished=False,
-        is_template=True,
-        number=number,
-    )
+def template_pod(workload: Workload, pod_set: PodSet, template: Field) -> Pod:
+    """Return the pods of a pod set as one ``Pod``."""
+    source = workload.source
+    name = workload.name if len(workload.pod_sets) == 1 else f"{workload.name}-{pod_set.name}"
+    pod = _read(template, source.namespace, name, source.number, source.created)
+    pod.is_template, pod.count, pod.workload, pod.role = True, pod_set.count, workload, pod_set.name
+    if workload.finished:
+        pod.state = PodState.SUCCEEDED
+    elif workload.hold:
+        pod.hold = workload.hold
+    elif workload.suspended and pod.hold is None:
+        pod.hold = Reason(f"{source.kind} {source.full_name} is suspended", ReasonCode.SUSPENDED)
+    return pod
 
 
-def _read(
-    obj: Field,
-    name: str,
-    namespace: str,
-    labelled: Field | None,
-    created: int | None,
-    is_finished: bool,
-    is_template: bool,
-    number: int,
-) -> Pod:
-    labels = texts(labelled, "labels")
-    annotations = texts(labelled, "annotations")
-    spec = obj.get("spec")
-    if spec is not None:
-        spec.mapping()
-    scheduler = spec.get("schedulerName") if spec else None
-    node = spec.get("nodeName") if spec and not is_template else None
-    foreign = scheduler is not None and scheduler.string() not in ("", SCHEDULER)
-    application = _first(labels, APPLICATION_LABELS) or annotations.get(APPLICATION_LABELS[0])
-    owner = application.string() if application else None
-    if owner is None and scheduler is not None and scheduler.value == SCHEDULER:
-        owner = f"yunikorn-{namespace}-autogen"  # what the k8shim gives to pods without an application
-    placeholder = annotations.get(PLACEHOLDER)
-    return Pod(
-        source=obj,
-        namespace=namespace,
-        name=name,
-        application=None if foreign else owner,
-        queue=_first(labels, QUEUE_LABELS) or annotations.get(QUEUE_LABELS[0]),
-        task_group=annotations.get(TASK_GROUP_NAME),
-        task_groups=annotations.get(TASK_GROUPS),
-        policy=annotations.get(POLICY),
-        weight=annotations.get(WEIGHT),
-        node=node if node and node.string() else None,
-        spec=spec,
-        created=created,
-        is_finished=is_finished,
-        is_placeholder=placeholder is not None and placeholder.string() in ("1", "t", "T", "true", "TRUE", "True"),
-        is_foreign=foreign,
-        is_template=is_template,
-        number=number,
-        labels=labels,
-        annotations=annotations,
-    )
-
-
-def object_name(metadata: Field, number: int) -> str:
-    """``name``, or ``generateName`` and the object's number."""
-    generated = metadata.get("generateName")
-    if metadata.get("name") is None and generated:
-        return f"{generated.name()}{number}"
-    return metadata.need("name", "the object's name").name("the object's name")
-
-
-def namespace_of(metadata: Field) -> str:
-    """The namespace; ``default`` where none is named."""
-    namespace = metadata.get("namespace")
-    return (namespace.string() if namespace else "") or "default"
-
-
-def texts(metadata: Field | None, kind: str) -> dict[str, Field]:
-    """Labels or annotations that are not empty."""
-    found = metadata.get(kind) if metadata else None
-    if found is None:
-        return {}
-    return {key: found.child(key, text) for key, text in found.string_map().items() if text}
-
-
-def _first(fields: dict[str, Field], keys: tuple[str, ...]) -> Field | None:
-    return next((fields[key] for key in keys if key in fields), None)
-
-
-def created_at(metadata: Field) -> int | None:
-    """``creationTimestamp`` in microseconds since 1970."""
-    field = metadata.get("creationTimestamp")
-    if field is None:
-        return None
-    expected = "a time such as 2026-01-31T12:00:00Z"
-    try:
-        time = datetime.fromisoformat(field.string(expected))
-        if time.tzinfo is None:
-            raise field.error(expected)
-        return (time - _EPOCH) // timedelta(microseconds=1)
-    except (ValueError, OverflowError):
-        raise field.error(expected) from None
-
-
-def effective_request(spec: Field) -> Resources:
-    """What the scheduler reserves for a pod, without the pod count.
-
-    The larger of the sum over containers and each init container in turn, where init containers that restart always
-    (sidecars) keep running beside all that follow; requests of the pod as a whole replace that sum; overhead is added.
-    """
-    main = NOTHING
-    for container in spec.need("containers", "a list of containers").elements():
-        main += _requests(container.get("resources"))
-    sidecars, peak = NOTHING, NOTHING
-    for container in spec.list_of("initContainers"):
-        request = _requests(container.get("resources"))
-        restart = container.get("restartPolicy")
-        if restart is not None and restart.string() == "Always":
-            sidecars += request
-            peak = largest(peak, sidecars)
-        else:
-            peak = largest(peak, sidecars + request)
-    result = largest(main + sidecars, peak)
-    whole = _requests(spec.get("resources"))
-    return Resources({**result, **whole}) + kubernetes_resources(spec.get("overhead"))
-
-
-def _requests(resources: Field | None) -> Resources:
-    """Requests, and limits for the types that have no request (the API server's default)."""
-    if resources is None:
-        return NOTHING
-    limits = kubernetes_resources(resources.get("limits"))
-    return Resources({**limits, **kubernetes_resources(resources.get("requests"))})
+def _read(obj: Field, namespace: str, name: str, number: int, created: int | None) -> Pod:
+    metadata, spec = obj.get("metadata"), obj.need("spec", "the pod's spec")
+    labels, annotations = texts(metadata, "labels"), texts(metadata, "annotations")
+    scheduler = spec.optional("schedulerName", Field.string, "")
+    pod = Pod(obj, spec, namespace, name, number, created, labels, annotations, scheduler)
+    for gate in spec.list_of("schedulingGates"):
+        text = gate.need("name", "the gate's name").name()
+        if not text.startswith(_QUEUE_GATES):
+            pod.hold = Reason(f"pod {name} has the scheduling gate {text}", ReasonCode.GATED, gate=text)
+    return pod

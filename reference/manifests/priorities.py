@@ -20,10 +20,27 @@ class Priorities:
         self._notices = notices
         self._values = dict(_BUILT_IN)
         self._default = 0
+        self._never_preempt: set[str] = set()
         for name, each in (pair for kind in classes for pair in by_name(kind, namespaced=False).items()):
             self._values[name] = number(each.field.need("value", "the priority, a whole number"))
-            if each.field.optional("globalDefault", Field.boolean, False):
+            is_default = each.field.optional("globalDefault", Field.boolean, False)
+            if is_default:
                 self._default = self._values[name]
+            if each.field.optional("preemptionPolicy", Field.string, "") == "Never":
+                self._never_preempt |= {name, ""} if is_default else {name}
+
+    def value(self, *specs: Field | None) -> int:
+        """Return the priority of the first spec that states one, or the default."""
+        for spec in specs:
+            if spec is not None and (stated := self.of(spec)) is not None:
+                return stated
+        return self._default
+
+    def can_preempt(self, spec: Field) -> bool:
+        """Return False if the spec or its class has ``preemptionPolicy: Never``."""
+        if policy := spec.optional("preemptionPolicy", Field.string, ""):
+            return policy != "Never"
+        return spec.optional("priorityClassName", Field.string, "") not in self._never_preempt
 
     def of(self, spec: Field) -> int | None:
         """The priority that a spec states by number or by class, None where it states none."""

@@ -6,8 +6,8 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field, replace
 
 from reference.cluster.queue import Queue, QueueTree
+from reference.cluster.reasons import Reason, ReasonCode
 from reference.cluster.resources import Resources
-from reference.errors import sample
 from reference.manifests.notices import Notices, PlaceOf
 from reference.manifests.yunikorn.queues import ROOT
 from reference.parsing.document import Field
@@ -32,17 +32,20 @@ class NamedQueues:
 
     tree: QueueTree
     paths: Mapping[str, str] = field(default_factory=dict)
+    orphans: Mapping[str, str] = field(default_factory=dict)
+    """Queues that are not in the tree, each with its missing ancestor."""
 
-    def leaf(self, name: Field, what: str = "queue") -> str:
-        """The full name of the leaf that a gang names. Raises ManifestError."""
-        text = name.string()
-        path = self.paths.get(text)
-        queue = self.tree.find(path) if path else None
+    def resolve(self, name: str) -> str | Reason:
+        """Return the full name of a leaf queue, or why no gang can run in the queue of that name."""
+        queue = self.tree.find(self.paths[name]) if name in self.paths else None
         if queue is not None and queue.is_leaf:
             return queue.name
-        found = f"the {what} {text!r}, which " + ("does not exist" if queue is None else "has queues below it")
-        leaves = [own for own, full in self.paths.items() if (q := self.tree.find(full)) is not None and q.is_leaf]
-        raise name.error(f"a {what} without others below ({sample(leaves) if leaves else 'there is none'})", found)
+        if queue is not None:
+            return Reason(f"queue {name} is a parent: only leaf queues run gangs", ReasonCode.REJECTED, queue=name)
+        if name in self.orphans:
+            text = f"queue {name} is below the queue {self.orphans[name]}, which does not exist"
+            return Reason(text, ReasonCode.MISSING_QUEUE, queue=self.orphans[name])
+        return Reason(f"queue {name} does not exist", ReasonCode.MISSING_QUEUE, queue=name)
 
 
 def segment(name: str) -> str:
@@ -53,16 +56,22 @@ def segment(name: str) -> str:
 def plant(declared: Mapping[str, Declared], root: Queue, notices: Notices) -> NamedQueues:
     """The tree of queues below ``root``: those without a parent stand at the top, brothers in order of their names.
 
-    ``parent`` of a queue is a key of ``declared``, and so are the names in the answer. Raises ManifestError for a
-    parent that is not there, and for queues inside themselves.
+    ``parent`` of a queue is a key of ``declared``, and so are the names in the answer. A queue whose parent is
+    missing is a finding. Raises ManifestError for a cycle.
     """
     children: dict[str | None, list[tuple[str, Declared]]] = {}
+    detached: list[tuple[str, str]] = []
     for key, each in declared.items():
         if each.parent is not None and each.parent not in declared:
-            raise (each.parent_field or each.source).error(
-                f"the name of another queue ({sample(sorted(declared))})", f"the unknown parent {each.parent!r}"
-            )
+            text = f"the parent {each.parent!r} of queue {each.name!r} does not exist"
+            notices.finding(each.parent_field or each.source, text)
+            detached.append((key, each.parent))
         children.setdefault(each.parent, []).append((key, each))
+    orphans: dict[str, str] = {}
+    while detached:
+        key, missing = detached.pop()
+        orphans[key] = missing
+        detached += [(child, missing) for child, _ in children.get(key, ())]
     paths: dict[str, str] = {}
 
     def build(parent: str | None, above: str, depth: int) -> Iterator[Queue]:
@@ -75,7 +84,7 @@ def plant(declared: Mapping[str, Declared], root: Queue, notices: Notices) -> Na
             yield replace(each.settings, name=path, children=inner, is_parent=each.settings.is_parent or bool(inner))
 
     top = tuple(build(None, ROOT, 2))
-    lost = next((key for key in declared if key not in paths), None)
+    lost = next((key for key in declared if key not in paths and key not in orphans), None)
     if lost is not None:
         seen: list[str] = []
         while lost is not None and lost not in seen:  # it leads into a ring, if it is not in it
@@ -84,7 +93,7 @@ def plant(declared: Mapping[str, Declared], root: Queue, notices: Notices) -> Na
         ring = declared[lost or seen[-1]]
         found = f"the queue {ring.name!r} inside itself"
         raise (ring.parent_field or ring.source).error("queues that lead to the root", found)
-    return NamedQueues(QueueTree(replace(root, name=ROOT, children=top, is_parent=True)), paths)
+    return NamedQueues(QueueTree(replace(root, name=ROOT, children=top, is_parent=True)), paths, orphans)
 
 
 def without_use_of(queue: Queue, nothing: Mapping[str, set[str]]) -> Queue:

@@ -6,7 +6,7 @@ group of its own, and a composite says how many of them are needed.
 
 from __future__ import annotations
 
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 
 from reference.cluster.gang import CompositeGroup
 from reference.cluster.topology import TopologyConstraint
@@ -36,8 +36,11 @@ def slice_part(part: Part, slices: Slices, notices: Notices, place: Field) -> tu
         notices.add(place, text, "slices above minimum")
     least = max(slices.least, -(-part.least // slices.size))
     width = len(str(count - 1))
+    size = slices.size
+    # Controllers fill slices by the index at the end of a pod's name.
+    pods = [pod for pod in sorted(part.pods, key=lambda p: (len(p.name), p.name)) if not pod.is_template]
     inner = [
-        replace(part, name=f"{part.name}-{i:0{width}}", least=slices.size, size=slices.size, topology=slices.near)
+        Part(f"{part.name}-{i:0{width}}", size, size, part.shape, slices.near, tuple(pods[i * size : (i + 1) * size]))
         for i in range(count)
     ]
     return inner, CompositeGroup(part.name, tuple(each.name for each in inner), least, part.topology)

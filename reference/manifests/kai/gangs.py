@@ -7,118 +7,115 @@ and their leaf by the label ``kai.scheduler/subgroup-name``. A topology constrai
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import Final
 
-from reference.cluster.gang import Application, CompositeGroup
-from reference.cluster.topology import Topology, TopologyConstraint
-from reference.manifests.gangs import Gangs, Part, levels_down_to, split_by_shape, task_groups
-from reference.manifests.notices import Notices
-from reference.manifests.objects import Object, by_name, unread, whole_number
-from reference.manifests.pods import WEIGHT, Pod
-from reference.manifests.priorities import Priorities
+from reference.cluster import (
+    Application,
+    Caveat,
+    CompositeGroup,
+    Reason,
+    TopologyConstraint,
+)
+from reference.manifests.builder import ClusterBuilder, short_of_pods
+from reference.manifests.gangs import Part, leaf_group, levels_down_to, pod_count, split_by_shape, workload_parts
+from reference.manifests.objects import Object, whole_number
+from reference.manifests.pods import Pod
 from reference.manifests.queue_tree import NamedQueues
-from reference.manifests.templates import members_of
-from reference.manifests.yunikorn.applications import weight_of
 from reference.parsing.document import Field
 
 POD_GROUP: Final = "pod-group-name"
 SUB_GROUP: Final = "kai.scheduler/subgroup-name"
-QUEUE: Final = "kai.scheduler/queue"
-TOPOLOGY_GROUP: Final = "kai.scheduler"
+QUEUE_LABELS: Final = ("kai.scheduler/queue", "runai/queue")
+DEFAULT: Final = "default-queue"
 MOST_LEVELS: Final = 20
 NOT_PREEMPTIBLE: Final = 100
-"""From this priority on gangs are not preemptible, where they do not say so themselves."""
+"""Gangs of this priority or higher are not preemptible by default."""
 
 
-def queue_field(each: Object) -> Field | None:
-    """Where a PodGroup names its queue."""
-    stated = each.spec.get("queue") or each.labels().get(QUEUE)
-    return stated if stated is not None and stated.value else None
+def queue_name(source: Object | Pod) -> str:
+    """Return the queue that a PodGroup, a pod or the pod's workload names."""
+    if isinstance(source, Object):
+        stated = source.spec.get("queue") or source.labels().first(*QUEUE_LABELS)
+    else:
+        stated = source.label(*QUEUE_LABELS)
+    return (stated.string() if stated else "") or DEFAULT
 
 
 @dataclass(slots=True)
 class _Gang:
-    """What is collected of one PodGroup."""
+    """The subgroups of one PodGroup."""
 
     source: Object
-    members: dict[str, list[tuple[Pod, int]]]
+    members: dict[str, list[Pod]] = field(default_factory=dict)
     children: dict[str, list[Field]] = field(default_factory=dict)
     parts: list[Part] = field(default_factory=list)
     composites: list[CompositeGroup] = field(default_factory=list)
-    group_of: dict[str, str] = field(default_factory=dict)
+    short: Reason | None = None
 
 
 @dataclass(slots=True)
 class KaiGangs:
-    """Reads PodGroups into ``gangs``."""
+    """Adds PodGroups to the cluster."""
 
-    gangs: Gangs
+    builder: ClusterBuilder
     queues: NamedQueues
-    topologies: Sequence[Topology]
-    priorities: Priorities
-    notices: Notices
 
-    def read(
-        self, pod_groups: Iterable[Object], pods: Sequence[Pod], templates: Iterable[tuple[Object, Pod]]
-    ) -> set[int]:
-        """Every gang; returns the numbers of the pods and templates that belong to them."""
-        groups = by_name(pod_groups)
-
-        def group_of(pod: Pod) -> str | None:
-            named = pod.annotations.get(POD_GROUP)
-            key = f"{pod.namespace}/{named.string()}" if named else ""
-            if named is not None and key not in groups:
-                self.notices.add(named, f"the PodGroup {key!r} is not given", f"no group {key}")
-            return key if key in groups else None
-
-        members = members_of(pods, templates, group_of)
-        for name, each in groups.items():
-            self._pod_group(each, members.get(name, []))
-        return {pod.number for pod in pods if group_of(pod) is not None}
-
-    def _pod_group(self, each: Object, members: list[tuple[Pod, int]]) -> None:
-        spec = each.spec
-        unread(
-            spec, self.notices, "a KAI PodGroup",
-            "minMember", "minSubGroup", "queue", "priorityClassName", "preemptibility", "topologyConstraint",
-            "subGroups",
-        )  # fmt: skip
-        named = queue_field(each)
-        if named is None:
-            raise (spec.get("queue") or spec).error("the name of a queue", "none")
-        queue = self.queues.leaf(named)
-        pods = [pod for pod, _ in members]
-        size = sum(count for _, count in members)
-        listed = spec.list_of("subGroups")
-        least = whole_number(spec.get("minMember"), 1)
-        gang = _Gang(each, self._by_leaf(members))
-        total: int | None = None
-        if listed:
+    def stored(self, group: Object, pods: list[Pod]) -> None:
+        """Add a PodGroup of the input."""
+        spec, gang = group.spec, _Gang(group)
+        active = [pod for pod in pods if pod.is_active and not pod.is_terminating]
+        minimum, hold = None, None
+        if listed := spec.list_of("subGroups"):
+            for pod in active:
+                gang.members.setdefault(pod.labels.raw.get(SUB_GROUP, pod.role), []).append(pod)
             self._link(gang, listed)
-            ready = self._top(gang)
+            hold = None if self._top(gang) else gang.short
         else:
-            ready, total = size >= max(least, 1), least
-            gang.parts = split_by_shape(each.name, members, 0, self.notices) if ready else []
-        if not ready:
-            self.gangs.gated(each, least, size, pods, queue)
-            return
-        self._add(gang, queue, pods, total)
+            minimum = whole_number(spec.get("minMember"), 1)
+            gang.parts = split_by_shape(group.name, active, 0, self.builder.shapes)
+        header = Application(
+            group.full_name,
+            self.queues.resolve(queue_name(group)),
+            (),
+            topology=self._near(spec.get("topologyConstraint")),
+            composites=tuple(gang.composites),
+            priority=self.builder.priorities.value(spec),
+        )
+        self._note_preemptibility(header, group.field, spec.get("preemptibility"))
+        self.builder.add(group, header, gang.parts, pods, minimum=minimum, hold=hold)
 
-    @staticmethod
-    def _by_leaf(members: list[tuple[Pod, int]]) -> dict[str, list[tuple[Pod, int]]]:
-        found: dict[str, list[tuple[Pod, int]]] = {}
-        for pod, count in members:
-            label = pod.labels.get(SUB_GROUP)
-            found.setdefault(label.string() if label else "", []).append((pod, count))
-        return found
+    def implied(self, name: str, pods: list[Pod], hold: Reason | None = None) -> None:
+        """Add the PodGroup that KAI's pod grouper will create."""
+        builder, first, workload = self.builder, pods[0], pods[0].workload
+        if workload is not None and (workload.gang or len(workload.pod_sets) > 1):
+            parts, minimum = workload_parts(pods, builder.shapes)
+        else:
+            parts, minimum = split_by_shape("pods", [pod for pod in pods if pod.is_active], 0, builder.shapes), 1
+        if (stated := first.annotation("kai.scheduler/batch-min-member")) is not None:
+            if not stated.string().isdecimal() or len(stated.string()) > 9:
+                raise stated.error("a whole number")
+            parts, minimum = [replace(part, least=0) for part in parts], int(stated.string())
+        topology = tuple(
+            TopologyConstraint(self._keys(level, first.annotation("kai.scheduler/topology")), mode == "required")
+            for mode in ("required", "preferred")
+            if (level := first.annotation(f"kai.scheduler/topology-{mode}-placement")) is not None
+        )
+        named = first.label("priorityClassName")
+        priority = builder.priorities.named(named) if named else builder.priorities.value(first.spec)
+        header = Application(name, self.queues.resolve(queue_name(first)), (), topology=topology, priority=priority)
+        self._note_preemptibility(header, first.source, first.label("kai.scheduler/preemptibility"))
+        builder.add(workload.source if workload else first, header, parts, pods, minimum=minimum, hold=hold)
+
+    def _note_preemptibility(self, gang: Application, source: Field, stated: Field | None) -> None:
+        if (stated.value == "non-preemptible") if stated else gang.priority >= NOT_PREEMPTIBLE:
+            text = "KAI keeps a gang that is not preemptible within its queue's quota; only the limit is modelled"
+            self.builder.notices.caveat(source, Caveat("preemptibility", text, gang.name))
 
     def _link(self, gang: _Gang, listed: list[Field]) -> None:
         """The children of each subgroup, "" being the PodGroup itself; pods of no leaf are told."""
         names: set[str] = set()
         for each in listed:
-            unread(each, self.notices, "a subgroup", "name", "minMember", "minSubGroup", "parent", "topologyConstraint")
             name = each.need("name", "the subgroup's name")
             if name.name() in names:
                 raise name.error("each subgroup once", f"{name.value!r} a second time")
@@ -141,8 +138,8 @@ class KaiGangs:
         leaves = names - gang.children.keys()
         for leaf, pods in gang.members.items():
             if leaf not in leaves:
-                text = f"a pod outside of the leaves of its subgroups ({', '.join(sorted(leaves))}) is passed over"
-                self.notices.add(pods[0][0].source, text, "no subgroup")
+                text = f"a pod outside of the leaves of its subgroups ({', '.join(sorted(leaves))}) is not placed"
+                self.builder.notices.add(pods[0].source, text, "no subgroup")
 
     def _top(self, gang: _Gang) -> bool:
         """All subgroups; where a few of the upper ones are enough, they are children of a composite."""
@@ -177,26 +174,18 @@ class KaiGangs:
 
     def _leaf(self, gang: _Gang, name: str, least: int, near: tuple[TopologyConstraint, ...]) -> bool:
         members = gang.members.get(name, [])
-        size = sum(count for _, count in members)
-        if size < least:
-            text = f"the subgroup {name!r} has {size} of the {least} pods that it needs"
-            self.notices.add(gang.source.field, text)
+        if (size := pod_count(members)) < least:
+            gang.short = short_of_pods(size, least, f"pods of subgroup {name}")
+            self.builder.notices.add(gang.source.field, gang.short)
             return False
-        parts = split_by_shape(name, members, least, self.notices)
-        if len(parts) == 1:
-            gang.parts.append(Part(name, least, size, parts[0].shape, near))
-            gang.group_of.update((pod.full_name, name) for pod, _ in members)
-        else:
-            gang.parts += [part for part in parts if part.least]
-            needed = tuple(part.name for part in parts if part.least)
-            gang.composites.append(CompositeGroup(name, needed, len(needed), near))
+        parts, composites = leaf_group(name, members, least, near, self.builder.shapes)
+        gang.parts += parts
+        gang.composites += composites
         return True
 
     def _near(self, constraint: Field | None) -> tuple[TopologyConstraint, ...]:
         if constraint is None:
             return ()
-        unread(constraint, self.notices, "topologyConstraint", "topology", "requiredTopologyLevel",
-               "preferredTopologyLevel")  # fmt: skip
         found: list[TopologyConstraint] = []
         for key, required in (("requiredTopologyLevel", True), ("preferredTopologyLevel", False)):
             level = constraint.get(key)
@@ -206,28 +195,5 @@ class KaiGangs:
 
     def _keys(self, level: Field, named: Field | None) -> tuple[str, ...]:
         """The levels down to ``level``; the label alone where the Topology is not given."""
-        topology = next((each for each in self.topologies if named and each.name == named.value), None)
-        return levels_down_to(level, topology, "its Topology is not given", self.notices)
-
-    def _add(self, gang: _Gang, queue: str, pods: list[Pod], total: int | None) -> None:
-        spec, source = gang.source.spec, gang.source
-        stated = self.priorities.of(spec)
-        priority = self.priorities.default if stated is None else stated
-        preemptible = spec.get("preemptibility")
-        if (preemptible.value == "non-preemptible") if preemptible else priority >= NOT_PREEMPTIBLE:
-            text = "a gang that is not preemptible may use no more than quotas in KAI: here the limits alone hold"
-            self.notices.add(source.field, text, "not preemptible")
-        groups, least = task_groups(gang.parts, total)
-        application = Application(
-            name=source.full_name,
-            queue=queue,
-            task_groups=groups,
-            weight=weight_of([source.annotations().get(WEIGHT), *(pod.weight for pod in pods)]),
-            min_members=least,
-            topology=self._near(spec.get("topologyConstraint")),
-            composites=tuple(gang.composites),
-            priority=priority,
-            namespace=source.namespace,
-        )
-        only = {pod.full_name: groups[0].name for pod in pods} if len(groups) == 1 else gang.group_of
-        self.gangs.add(source, application, pods, only)
+        topology = next((each for each in self.builder.topologies if named and each.name == named.value), None)
+        return levels_down_to(level, topology, "its Topology is not given", self.builder.notices)

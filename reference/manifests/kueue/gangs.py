@@ -1,155 +1,201 @@
-"""Kueue's gangs: Workloads (kueue.x-k8s.io), and Jobs that name a queue where their Workload is not given.
+"""Kueue's gangs: Workloads, and the Workloads that Kueue will create for jobs and pods that name a queue.
 
-A pod set is a task group; ``minCount`` below ``count`` is partial admission. A topology request keeps pods in one
-domain of a level of the flavor's Topology, counted inside the levels above. Slices of a pod set are task groups of
-their own.
+A pod set is a task group, and ``minCount`` allows partial admission. Slices of a pod set are task groups of their own.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
-from dataclasses import dataclass, field
+from collections.abc import Sequence
+from dataclasses import dataclass, field, replace
 from typing import Final
 
-from reference.cluster.gang import Application, CompositeGroup
-from reference.cluster.resources import PODS, Resources
-from reference.cluster.topology import Topology, TopologyConstraint
-from reference.manifests.gangs import Gangs, Part, levels_down_to, read_shape, task_groups, template_shape
-from reference.manifests.kueue.queues import Flavor, KueueQueues
-from reference.manifests.notices import Notices
-from reference.manifests.objects import Object, by_name, unread, whole_number
-from reference.manifests.pods import WEIGHT, Pod
-from reference.manifests.priorities import Priorities
+from reference.cluster import (
+    PODS,
+    Application,
+    CompositeGroup,
+    Reason,
+    ReasonCode,
+    Resources,
+    TopologyConstraint,
+)
+from reference.manifests.admission import admitted
+from reference.manifests.builder import ClusterBuilder, replicas
+from reference.manifests.fields import pod_caveats
+from reference.manifests.gangs import Part, levels_down_to, split_by_shape, workload_parts
+from reference.manifests.kueue.queues import GROUP, Flavor, KueueQueues
+from reference.manifests.objects import Object, whole_number
+from reference.manifests.pods import Pod, PodState
+from reference.manifests.queue_system import Groups, by_workload
 from reference.manifests.slices import Slices, slice_part
-from reference.manifests.templates import pods_of_owners, pods_wanted
-from reference.manifests.yunikorn.applications import weight_of
 from reference.parsing.document import Field
 
 QUEUE_NAME: Final = "kueue.x-k8s.io/queue-name"
 PRIORITY_CLASS: Final = "kueue.x-k8s.io/priority-class"
-REQUIRED: Final = "kueue.x-k8s.io/podset-required-topology"
-PREFERRED: Final = "kueue.x-k8s.io/podset-preferred-topology"
 MIN_PARALLELISM: Final = "kueue.x-k8s.io/job-min-parallelism"
-
-
-def read_topologies(objects: Iterable[Object], notices: Notices) -> tuple[Topology, ...]:
-    """Topology objects, sorted by name. Raises ManifestError."""
-    found: list[Topology] = []
-    for name, each in sorted(by_name(objects, namespaced=False).items()):
-        unread(each.spec, notices, "a Topology", "levels")
-        levels: list[str] = []
-        for level in each.spec.need("levels", "a list of levels").elements():
-            label = level.need("nodeLabel", "a node label")
-            if label.name("a node label") in levels:
-                raise label.error("each label once", f"{label.value!r} a second time")
-            levels.append(label.name())
-        if not levels:
-            raise each.spec.need("levels", "levels").error("at least one level")
-        found.append(Topology(name, tuple(levels)))
-    return tuple(found)
+POD_GROUP: Final = "kueue.x-k8s.io/pod-group-name"
+POD_GROUP_SIZE: Final = "kueue.x-k8s.io/pod-group-total-count"
+_TOPOLOGY_ANNOTATIONS: Final = {
+    "kueue.x-k8s.io/podset-required-topology": "required",
+    "kueue.x-k8s.io/podset-preferred-topology": "preferred",
+    "kueue.x-k8s.io/podset-group-name": "podSetGroupName",
+    "kueue.x-k8s.io/podset-slice-required-topology": "podSetSliceRequiredTopology",
+    "kueue.x-k8s.io/podset-slice-size": "podSetSliceSize",
+}
+_PodSets = list[tuple[Part, Field | None]]
+"""Each pod set with its topologyRequest."""
 
 
 @dataclass(slots=True)
 class KueueGangs:
-    """Reads Workloads and Jobs into ``gangs``. ``uncovered`` are resources that gangs ask for without a quota, by
-    ClusterQueue: Kueue admits none of them. ``covered`` are the owners of Workloads, by namespace, kind and name."""
+    """Adds Workloads to the cluster. ``uncovered`` are the resources that they ask of a ClusterQueue without quota."""
 
-    gangs: Gangs
+    builder: ClusterBuilder
     queues: KueueQueues
-    topologies: Sequence[Topology]
-    priorities: Priorities
-    notices: Notices
     uncovered: dict[str, set[str]] = field(default_factory=dict)
-    covered: set[tuple[str, str, str]] = field(default_factory=set)
 
-    def read(
-        self, workloads: Iterable[Object], templates: Iterable[tuple[Object, Pod]], pods: Sequence[Pod]
-    ) -> set[int]:
-        """Every gang; returns the numbers of the pods and templates that belong to them."""
-        owned = pods_of_owners(pods)
-        single = {(pod.namespace, "Pod", pod.name): pod for pod in pods if not pod.is_template}
-        claimed: set[int] = set()
-        covered = self.covered
-        for each in by_name(workloads).values():
-            owners = [(each.namespace, kind, name) for kind, name in each.owners()]
-            covered.update(owners)
-            own = [pod for owner in owners for pod in owned.get(owner, ())]
-            own += [single[owner] for owner in owners if owner in single]
-            claimed |= {pod.number for pod in own}
-            self._workload(each, own)
-        for job, template in templates:
-            key = (job.namespace, job.kind, job.name)
-            if key in covered:
-                claimed.add(template.number)
-            elif QUEUE_NAME in job.labels():
-                own = owned.get(key, [])
-                claimed |= {template.number, *(pod.number for pod in own)}
-                self._job(job, template, own)
-        return claimed
+    def read(self, pods: Sequence[Pod]) -> None:
+        """Add every Workload, and the gangs of ``pods`` that have none yet."""
+        groups = Groups(self.builder.index.of(GROUP, "Workload"))
+        for pod in pods:
+            if pod.hold is not None and pod.hold.code is ReasonCode.SUSPENDED:
+                pod.hold = None  # Kueue resumes a job when it admits it
 
-    def _workload(self, each: Object, pods: list[Pod]) -> None:
-        spec = each.spec
-        unread(spec, self.notices, "a Kueue Workload", "queueName", "priority", "priorityClassName", "priorityClassRef",
-               "priorityClassSource", "podSets", "active")  # fmt: skip
-        if self._is_finished(each):
-            self.notices.add(each.field, "a Workload that has finished is passed over", "finished workload")
-            return
-        if not spec.optional("active", Field.boolean, True):
-            self.notices.add(each.field, "a Workload that is not active is passed over", "inactive workload")
-            return
-        if each.status.get("admission") is not None and not any(pod.is_bound for pod in pods):
-            text = "an admitted Workload without bound pods is taken as one that waits"
-            self.notices.add(each.field, text, "admitted workload")
-        queue = self._queue(each, spec.need("queueName", "the name of a LocalQueue"))
+        def named(pod: Pod) -> str | None:
+            stated = pod.annotations.first("kueue.x-k8s.io/workload") or pod.label(
+                "kueue.x-k8s.io/prebuilt-workload-name"
+            )
+            if stated is not None and f"{pod.namespace}/{stated.string()}" in groups.objects:
+                return stated.string()
+            return pod.labels.raw.get(POD_GROUP)
+
+        members, rest = groups.sort(pods, named)
+        for name, own in members.items():
+            with self.builder.isolated(groups.objects.get(name) or own[0], name, own):
+                if name in groups.objects:
+                    self._stored(groups.objects[name], own)
+                else:
+                    self._implied(name, own)
+        for own in by_workload(pod for pod in rest if not groups.owning(pod)).values():
+            workload = own[0].workload
+            with self.builder.isolated(own[0], workload.full_name if workload else own[0].full_name, own):
+                if workload is not None and not workload.independent:
+                    self._implied(workload.full_name, own)
+                else:
+                    for pod in (one for each in own for one in replicas(each)):
+                        self._implied(pod.full_name, [pod])
+
+    def _stored(self, each: Object, pods: list[Pod]) -> None:
+        spec, builder, admission = each.spec, self.builder, each.status.get("admission")
+        queue = self._cluster_queue(spec.optional("queueName", Field.string, ""), each.namespace)
+        counts: dict[str, Field | None] = {}
+        if admission is not None:
+            if (reserved := admission.optional("clusterQueue", Field.string, "")) in self.queues.quotas:
+                queue = reserved
+            for assignment in admission.list_of("podSetAssignments"):
+                counts[assignment.optional("name", Field.string, "main")] = assignment.get("count")
+        pod_sets: _PodSets = []
+        for pod_set in spec.need("podSets", "a list of pod sets").elements():
+            name, size = pod_set.optional("name", Field.name, "main"), whole_number(pod_set.get("count"), 1)
+            if any(name == other.name for other, _ in pod_sets):
+                raise pod_set.error("each pod set once", f"the pod set {name!r} a second time")
+            fewest = pod_set.get("minCount")
+            least = size if fewest is None else fewest.integer(1, max(size, 1), f"1 to {size}, the count")
+            if admission is not None:
+                least = size = whole_number(counts.get(name), size)
+            template = admitted(pod_set.need("template", "a pod template"), each.namespace, builder.index)
+            for caveat in pod_caveats(template) if admission is None else ():
+                builder.notices.caveat(template, replace(caveat, gang=each.full_name))
+            shape = builder.shapes.of_template(template, each.namespace)
+            pod_sets.append((Part(name, least, size, shape), pod_set.get("topologyRequest")))
+        priority, reference = builder.priorities.value(spec), spec.get("priorityClassRef")
+        if builder.priorities.of(spec) is None and reference is not None:
+            priority = builder.priorities.named(reference.need("name", "the name of a priority class"))
+        header, parts = self._gang(each.full_name, queue, priority, self._with_pods(pod_sets, pods))
+        is_active, condition = spec.optional("active", Field.boolean, True), each.condition("QuotaReserved")
+        builder.add(
+            each,
+            header,
+            parts,
+            pods,
+            hold=None if is_active else Reason("the Workload is not active", ReasonCode.SUSPENDED),
+            holds_quota=admission is not None and not each.has_condition("Finished"),
+            finished=each.has_condition("Finished"),
+            message=condition.optional("message", Field.string, "") if condition and admission is None else "",
+        )
+
+    def _with_pods(self, pod_sets: _PodSets, pods: Sequence[Pod]) -> _PodSets:
+        """Assign each pod to the pod set that it names, or else to one with its request that has room."""
+        members: dict[str, list[Pod]] = {part.name: [] for part, _ in pod_sets}
+        for pod in pods if pod_sets else ():
+            if (pod.is_active and not pod.is_terminating) or pod.state is PodState.SUCCEEDED:
+                marks = (
+                    pod.labels.raw.get("kueue.x-k8s.io/podset"),
+                    pod.annotations.raw.get("kueue.x-k8s.io/role-hash"),
+                )
+                names, request = (*marks, pod.role.lower()), self.builder.shapes.of(pod).request
+                fits = [
+                    (p.name in names, p.shape.request == request, len(members[p.name]) < p.size) for p, _ in pod_sets
+                ]
+                members[pod_sets[fits.index(max(fits))][0].name].append(pod)
+        return [(replace(part, pods=tuple(members[part.name])), request) for part, request in pod_sets]
+
+    def _implied(self, name: str, pods: list[Pod]) -> None:
+        builder, first, workload = self.builder, pods[0], pods[0].workload
+        minimum = None
+        if workload is not None and not workload.independent:
+            parts = [replace(part, least=part.size) for part in workload_parts(pods, builder.shapes)[0]]
+            if len(parts) == 1 and (fewest := first.annotation(MIN_PARALLELISM)) is not None:
+                size = workload.pod_sets[0].count
+                parts = [replace(parts[0], least=min(_count(fewest, size, "the parallelism"), parts[0].size))]
+        else:
+            counted = [pod for pod in pods if pod.is_active or pod.state is PodState.SUCCEEDED]
+            parts = split_by_shape("main", counted, None, builder.shapes)
+            if (stated := first.annotations.first(POD_GROUP_SIZE)) is not None:
+                minimum = _count(stated, 2**31 - 1, "the size of the group")
+        label, named = first.label(QUEUE_NAME), first.label(PRIORITY_CLASS)
+        priority = builder.priorities.named(named) if named else builder.priorities.value(*(pod.spec for pod in pods))
+        queue = self._cluster_queue(label.string() if label else "default", first.namespace)
+        header, parts = self._gang(name, queue, priority, [(part, _topology_request(part.pods[0])) for part in parts])
+        source = workload.source if workload else first
+        builder.add(source, header, parts, pods, minimum=minimum, holds_quota=any(pod.is_bound for pod in pods))
+
+    def _cluster_queue(self, name: str, namespace: str) -> str | Reason:
+        target = self.queues.local.get(f"{namespace}/{name}")
+        if target is None:
+            return Reason(f"LocalQueue {namespace}/{name} does not exist", ReasonCode.MISSING_QUEUE, queue=name)
+        if target.string() not in self.queues.quotas:
+            return Reason(
+                f"ClusterQueue {target.value} does not exist", ReasonCode.MISSING_QUEUE, queue=target.string()
+            )
+        return target.string()
+
+    def _gang(self, name: str, queue: str, priority: int, pod_sets: _PodSets) -> tuple[Application, list[Part]]:
         parts: list[Part] = []
         composites: dict[str, CompositeGroup] = {}
         together: dict[str, list[str]] = {}
         near: dict[str, tuple[TopologyConstraint, ...]] = {}
-        for pod_set in spec.need("podSets", "a list of pod sets").elements():
-            unread(pod_set, self.notices, "a pod set", "name", "count", "minCount", "template", "topologyRequest")
-            request = pod_set.get("topologyRequest")
-            part, flavor = self._pod_set(pod_set, queue, each.namespace)
-            if any(part.name == other.name for other in parts) or part.name in composites:
-                raise pod_set.error("each pod set once", f"the pod set {part.name!r} a second time")
+        for part, request in pod_sets:
+            flavor = self.flavored(queue, part.shape.request)
             group = request.get("podSetGroupName") if request else None
-            part = _with(part, self._topology(request, flavor) if request and group is None else ())
+            topology = self._topology(request, flavor) if request else ()
+            part = replace(part, shape=part.shape.at(flavor.constraints), topology=() if group else topology)
             inner, composite = self._sliced(part, request, flavor)
             parts += inner
             if composite:
                 composites[part.name] = composite
-            if group is not None and request is not None:
+            if group is not None and part.size:
                 together.setdefault(group.name(), []).append(part.name)
-                near.setdefault(group.name(), self._topology(request, flavor))
-        for name, members in together.items():
-            taken = {part.name for part in parts} | composites.keys()
-            key = f"{name}-group" if name in taken else name
-            composites[key] = CompositeGroup(key, tuple(members), len(members), near[name])
-        priority = self.priorities.of(spec)
-        reference = spec.get("priorityClassRef")
-        if priority is None and reference is not None:
-            priority = self.priorities.named(reference.need("name", "the name of a priority class"))
-        self._add(each, queue, parts, list(composites.values()), pods, priority)
-
-    def _is_finished(self, each: Object) -> bool:
-        return any(
-            (kind := condition.get("type")) is not None
-            and kind.value == "Finished"
-            and (status := condition.get("status")) is not None
-            and status.value == "True"
-            for condition in each.status.list_of("conditions")
-        )
-
-    def _pod_set(self, pod_set: Field, queue: str, namespace: str) -> tuple[Part, Flavor]:
-        name = pod_set.get("name")
-        size = whole_number(pod_set.get("count"), 1)
-        fewest = pod_set.get("minCount")
-        least = size if fewest is None else fewest.integer(1, max(size, 1), f"1 to {size}, the count")
-        shape = template_shape(pod_set, namespace, self.notices)
-        flavor = self.flavored(queue, shape.request)
-        return Part(name.name() if name else "main", least, size, shape.at(flavor.constraints)), flavor
+                near.setdefault(group.name(), topology)
+        for own, members in together.items():
+            key = f"{own}-group" if own in {part.name for part in parts} | composites.keys() else own
+            composites[key] = CompositeGroup(key, tuple(members), len(members), near[own])
+        path = queue if isinstance(queue, Reason) else self.queues.queues.paths[queue]
+        return Application(name, path, (), composites=tuple(composites.values()), priority=priority), parts
 
     def flavored(self, queue: str, request: Resources) -> Flavor:
         """What the flavor of a ClusterQueue adds to pods with this request; notes what it has no quota of."""
+        if isinstance(queue, Reason):
+            return Flavor()
         quotas = self.queues.quotas[queue].nominal
         self.uncovered.setdefault(queue, set()).update(
             name for name, amount in request.items() if amount and name not in quotas and name != PODS
@@ -157,8 +203,6 @@ class KueueGangs:
         return self.queues.flavor_of(queue, request)
 
     def _topology(self, request: Field, flavor: Flavor) -> tuple[TopologyConstraint, ...]:
-        unread(request, self.notices, "topologyRequest", "required", "preferred", "unconstrained", "podSetGroupName",
-               "podSetSliceRequiredTopology", "podSetSliceSize")  # fmt: skip
         found: list[TopologyConstraint] = []
         for key, required in (("required", True), ("preferred", False)):
             label = request.get(key)
@@ -168,8 +212,8 @@ class KueueGangs:
 
     def _keys(self, label: Field, flavor: Flavor) -> tuple[str, ...]:
         """The levels down to that of ``label`` in the flavor's Topology; the label alone where that is not known."""
-        topology = next((each for each in self.topologies if each.name == flavor.topology), None)
-        return levels_down_to(label, topology, "no Topology of the flavor is given", self.notices)
+        topology = next((each for each in self.builder.topologies if each.name == flavor.topology), None)
+        return levels_down_to(label, topology, "no Topology of the flavor is given", self.builder.notices)
 
     def _sliced(self, part: Part, request: Field | None, flavor: Flavor) -> tuple[list[Part], CompositeGroup | None]:
         level = request.get("podSetSliceRequiredTopology") if request else None
@@ -180,60 +224,20 @@ class KueueGangs:
             raise request.need("podSetSliceSize", "a size").error(f"a divisor of the count ({part.size})")
         near = (TopologyConstraint(self._keys(level, flavor)),)
         if size == part.size or not part.size:
-            return [_with(part, (*part.topology, *near))], None
-        return slice_part(part, Slices(size, -(-part.least // size), near), self.notices, request)
-
-    def _job(self, job: Object, template: Pod, pods: list[Pod]) -> None:
-        size = pods_wanted(job)
-        if not size:
-            return
-        labels, annotations = job.labels(), {**job.annotations(), **template.annotations}
-        queue = self._queue(job, labels[QUEUE_NAME])
-        fewest = annotations.get(MIN_PARALLELISM)
-        if fewest is not None and not (fewest.string().isdecimal() and 1 <= int(fewest.string()) <= size):
-            raise fewest.error(f"1 to {size}, the parallelism")
-        shape = read_shape(template, self.notices)
-        flavor = self.flavored(queue, shape.request)
-        near = tuple(
-            TopologyConstraint(self._keys(annotations[key], flavor), key == REQUIRED)
-            for key in (REQUIRED, PREFERRED)
-            if key in annotations
-        )
-        least = size if fewest is None else int(fewest.string())
-        part = Part("main", least, size, shape.at(flavor.constraints), near)
-        named = labels.get(PRIORITY_CLASS)
-        spec = template.source.need("spec", "the pods' spec")
-        priority = self.priorities.named(named) if named else self.priorities.of(spec)
-        self._add(job, queue, [part], [], pods, priority)
-
-    def _queue(self, each: Object, name: Field) -> str:
-        return self.queues.cluster_queue(name, each.namespace)
-
-    def _add(
-        self,
-        source: Object,
-        queue: str,
-        parts: list[Part],
-        composites: list[CompositeGroup],
-        pods: list[Pod],
-        priority: int | None,
-    ) -> None:
-        if not sum(part.size for part in parts):
-            self.notices.add(source.field, "a gang without pods is passed over", "empty gang")
-            return
-        groups, _ = task_groups(parts)
-        gang = Application(
-            name=source.full_name,
-            queue=self.queues.queues.paths[queue],
-            task_groups=groups,
-            weight=weight_of([source.annotations().get(WEIGHT), *(pod.weight for pod in pods)]),
-            composites=tuple(composites),
-            priority=self.priorities.default if priority is None else priority,
-            namespace=source.namespace,
-        )
-        group = groups[0].name if len(groups) == 1 else ""
-        self.gangs.add(source, gang, pods, {pod.full_name: group for pod in pods})
+            return [replace(part, topology=(*part.topology, *near))], None
+        return slice_part(part, Slices(size, -(-part.least // size), near), self.builder.notices, request)
 
 
-def _with(part: Part, near: tuple[TopologyConstraint, ...]) -> Part:
-    return Part(part.name, part.least, part.size, part.shape, near)
+def _count(text: Field, most: int, what: str) -> int:
+    if not (text.string().isdecimal() and len(text.string()) < 11 and 1 <= int(text.string()) <= most):
+        raise text.error(f"1 to {most}, {what}")
+    return int(text.string())
+
+
+def _topology_request(pod: Pod) -> Field | None:
+    """Return the topologyRequest that Kueue derives from a pod's annotations."""
+    stated = {key: text for name, key in _TOPOLOGY_ANNOTATIONS.items() if (text := pod.annotation(name)) is not None}
+    values = {key: text.value for key, text in stated.items()}
+    if "podSetSliceSize" in stated:
+        values["podSetSliceSize"] = _count(stated["podSetSliceSize"], 2**31 - 1, "the pods of a slice")
+    return next((Field(each.document, each.path, values) for each in stated.values()), None)

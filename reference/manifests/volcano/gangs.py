@@ -1,127 +1,195 @@
-"""Volcano's gangs: Jobs (batch.volcano.sh/v1alpha1), PodGroups (scheduling.volcano.sh/v1beta1) and their pods.
+"""Volcano's gangs: PodGroups, and the PodGroups that controllers will create for workloads.
 
-A Job's tasks are the roles of its gang, with minima of their own; so are the pods of a PodGroup, by the annotation
-``volcano.sh/task-spec``. ``minAvailable`` and ``minMember`` count pods of all roles together. A partitioned task, or
-a sub-group policy, is a composite of equal slices, each of which may have to stay in one HyperNode.
+``minMember`` counts the pods of all roles together. A partitioned task or a sub-group policy becomes a composite of
+equal slices.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping, Sequence
-from dataclasses import replace
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field, replace
 from typing import Final
 
-from reference.cluster.gang import Application, CompositeGroup
-from reference.manifests.gangs import Gangs, Part, split_by_shape, task_groups, template_shape
-from reference.manifests.notices import Notices
-from reference.manifests.objects import Object, by_name, unread, whole_number
-from reference.manifests.pods import WEIGHT, Pod
-from reference.manifests.priorities import Priorities
+from reference.cluster import (
+    Application,
+    Caveat,
+    CompositeGroup,
+    Reason,
+    ReasonCode,
+    Resources,
+    total,
+)
+from reference.manifests.amounts import kubernetes_resources
+from reference.manifests.builder import ClusterBuilder, short_of_pods
+from reference.manifests.gangs import Part, pod_count, split_by_shape, task_groups, workload_parts
+from reference.manifests.objects import Object, whole_number
+from reference.manifests.pods import Pod, PodState
+from reference.manifests.queue_system import Groups, by_workload
 from reference.manifests.queue_tree import NamedQueues
 from reference.manifests.slices import Slices, slice_part
-from reference.manifests.templates import members_of
 from reference.manifests.volcano.hypernodes import HyperNodes
-from reference.manifests.volcano.queues import DEFAULT
-from reference.manifests.yunikorn.applications import weight_of
+from reference.manifests.volcano.queues import DEFAULT, GROUP
 from reference.parsing.document import Field
 
-JOB_GROUP: Final = "batch.volcano.sh"
 GROUP_NAMES: Final = ("scheduling.k8s.io/group-name", "scheduling.volcano.sh/group-name")
-JOB_NAME: Final = "volcano.sh/job-name"
 TASK: Final = "volcano.sh/task-spec"
 QUEUE_NAME: Final = "scheduling.volcano.sh/queue-name"
-_ENDED: Final = ("Completed", "Completing", "Aborted", "Aborting", "Terminated", "Terminating", "Failed")
+QUEUE_LABEL: Final = "volcano.sh/queue-name"
+MIN_MEMBER: Final = "scheduling.volcano.sh/group-min-member"
 
 
-def queue_field(each: Object) -> Field | None:
-    """Where a Job or PodGroup names its queue."""
-    stated = each.spec.get("queue") or each.annotations().get(QUEUE_NAME)
-    return stated if stated is not None and stated.value != "" else None
+@dataclass(slots=True)
+class PodGroup:
+    """A PodGroup that exists or will be created, with its pods."""
+
+    source: Object | Pod
+    name: str
+    pods: list[Pod]
+    minimum: int = 1
+    queue: str = DEFAULT
+    priority: int = 0
+    role_minima: Mapping[str, int] = field(default_factory=dict)
+    min_resources: Resources | None = None
+    topology: Field | None = None
+    sub_groups: Sequence[Field] = ()
+    partitions: Mapping[str, Field] = field(default_factory=dict)
+    phase: str = ""
+    message: str = ""
+    hold: Reason | None = None
+
+
+def pod_groups(builder: ClusterBuilder, pods: Sequence[Pod]) -> list[PodGroup]:
+    """Sort pods into PodGroups."""
+    groups = Groups(builder.index.of(GROUP, "PodGroup"))
+    members, rest = groups.sort(pods, lambda pod: (named := pod.annotations.first(*GROUP_NAMES)) and named.string())
+    found: list[PodGroup] = []
+    for name, own in members.items():
+        if name in groups.objects:
+            with builder.isolated(groups.objects[name], name, own):
+                found.append(_stored(groups.objects[name], own, builder))
+        else:
+            hold = Reason(f"PodGroup {name} is not in the input", ReasonCode.MISSING_OBJECT, name=name)
+            found.append(replace(_implied(name, own, builder), hold=hold))
+    for (namespace, _, name), own in by_workload(rest).items():
+        with builder.isolated(own[0], f"{namespace}/{name}", own):
+            found.append(_implied(f"{namespace}/{name}", own, builder))
+    return found
+
+
+def _stored(group: Object, pods: list[Pod], builder: ClusterBuilder) -> PodGroup:
+    spec, workload = group.spec, pods[0].workload if pods else None
+    if workload and (workload.gang is None or (workload.source.kind, workload.name) not in group.owners()):
+        workload = None
+    minima, condition = spec.get("minTaskMember"), group.condition("Unschedulable")
+    partitions = _partitions(pods) if workload else {}
+    return PodGroup(
+        group,
+        workload.full_name if workload else group.full_name,
+        pods,
+        whole_number(spec.get("minMember"), 1),
+        spec.optional("queue", Field.string, "") or group.annotations().raw.get(QUEUE_NAME) or DEFAULT,
+        builder.priorities.value(spec),
+        {role: whole_number(count, 0) for role, count in minima.members()} if minima else {},
+        spec.optional("minResources", kubernetes_resources, None),
+        spec.get("networkTopology"),
+        () if partitions else spec.list_of("subGroupPolicy"),
+        partitions,
+        group.status.optional("phase", Field.string, ""),
+        condition.optional("message", Field.string, "") if condition else "",
+    )
+
+
+def _implied(name: str, pods: list[Pod], builder: ClusterBuilder) -> PodGroup:
+    """Return the PodGroup that the workload's controller creates, or else Volcano's own PodGroup controller."""
+    first, workload = pods[0], pods[0].workload
+    request = workload.gang if workload else None
+    queue = (request.queue if request else None) or first.annotation(QUEUE_NAME) or first.label(QUEUE_LABEL)
+    group = PodGroup(workload.source if workload else first, name, pods, queue=(queue and queue.string()) or DEFAULT)
+    if workload is None or (request is None and len(workload.pod_sets) == 1):
+        stated = workload.source.annotations().raw.get(MIN_MEMBER, "") if workload else ""
+        group.minimum = int(stated) if stated.isdecimal() and len(stated) < 10 else 1
+        group.priority = builder.priorities.value(first.spec)
+        group.min_resources = builder.shapes.of(first).request * group.minimum
+        return group
+    parts, group.minimum = workload_parts(pods, builder.shapes)
+    group.role_minima = {each.name: each.count if each.minimum is None else each.minimum for each in workload.pod_sets}
+    group.partitions = _partitions(pods)
+    groups, _ = task_groups(parts, group.minimum)
+    group.min_resources = total(each.min_resource * each.min_member for each in groups)
+    group.priority = builder.priorities.default
+    if request is not None:
+        group.topology = request.topology
+        if request.min_resources is not None:
+            group.min_resources = request.min_resources
+        if request.priority_class is not None:
+            group.priority = builder.priorities.named(request.priority_class)
+    return group
+
+
+def _partitions(pods: Sequence[Pod]) -> dict[str, Field]:
+    pod_sets = pods[0].workload.pod_sets if pods[0].workload else ()
+    return {each.name: each.partition_policy for each in pod_sets if each.partition_policy}
 
 
 class VolcanoGangs:
-    """Reads Jobs and PodGroups into ``gangs``."""
+    """Adds PodGroups to the cluster."""
 
-    def __init__(
-        self, gangs: Gangs, queues: NamedQueues, hypernodes: HyperNodes, priorities: Priorities, notices: Notices
-    ) -> None:
-        self._gangs, self._queues, self._hypernodes = gangs, queues, hypernodes
-        self._priorities, self._notices = priorities, notices
+    def __init__(self, builder: ClusterBuilder, queues: NamedQueues, hypernodes: HyperNodes) -> None:
+        self._builder, self._queues, self._hypernodes, self._notices = builder, queues, hypernodes, builder.notices
 
-    def read(
-        self,
-        jobs: Iterable[Object],
-        pod_groups: Iterable[Object],
-        pods: Sequence[Pod],
-        templates: Iterable[tuple[Object, Pod]],
-    ) -> set[int]:
-        """Every gang of these objects; returns the numbers of the pods and templates that belong to them."""
-        job_of, groups = by_name(jobs), by_name(pod_groups)
-        group_owner: dict[str, str] = {}
-        for name, group in groups.items():
-            for kind, owner in group.owners():
-                if kind == "Job" and f"{group.namespace}/{owner}" in job_of:
-                    group_owner[name] = f"{group.namespace}/{owner}"
-
-        def gang_of(pod: Pod) -> tuple[str, str] | None:
-            named = next((pod.annotations[key] for key in GROUP_NAMES if key in pod.annotations), None)
-            in_group = f"{pod.namespace}/{named.string()}" if named else ""
-            label = pod.labels.get(JOB_NAME) or pod.annotations.get(JOB_NAME)
-            in_job = f"{pod.namespace}/{label.string()}" if label else group_owner.get(in_group, "")
-            if in_job in job_of:
-                return ("job", in_job)
-            return ("group", in_group) if in_group in groups else None
-
-        members = members_of(pods, templates, gang_of)
-        for name, each in job_of.items():
-            self._job(each, [pod for pod, _ in members.get(("job", name), ())])
-        for name, each in groups.items():
-            if name not in group_owner:
-                self._pod_group(each, members.get(("group", name), []))
-        return {pod.number for pod in pods if gang_of(pod) is not None}
-
-    def _job(self, job: Object, pods: list[Pod]) -> None:
-        spec = job.spec
-        unread(
-            spec, self._notices, "a Volcano Job",
-            "schedulerName", "queue", "minAvailable", "networkTopology", "tasks", "priorityClassName",
-        )  # fmt: skip
-        state = job.status.get("state")
-        phase = state.get("phase") if state else None
-        if phase is not None and phase.value in _ENDED:
-            self._notices.add(phase, "a Job that has ended is passed over", "ended job")
-            return
+    def add(self, group: PodGroup) -> None:
+        """Add one PodGroup. Succeeded pods count towards its minimum, and terminating pods do not."""
+        roles: dict[str, list[Pod]] = {}
+        for pod in group.pods:
+            if (pod.is_active and not pod.is_terminating) or pod.state is PodState.SUCCEEDED:
+                has_roles = pod.workload is not None and (
+                    pod.role in group.role_minima or len(pod.workload.pod_sets) > 1
+                )
+                stated = pod.annotations.raw.get(TASK) or pod.labels.raw.get(TASK)
+                role = pod.role if pod.role in group.role_minima else stated or (pod.role if has_roles else "")
+                roles.setdefault(role or group.name.partition("/")[2], []).append(pod)
+        minima, hold = group.role_minima, group.hold
+        if group.minimum < sum(minima.values()):
+            minima = {}  # Volcano then checks the total alone
+        for role, needed in minima.items():
+            if (present := pod_count(roles.get(role, ()))) < needed:
+                hold = hold or short_of_pods(present, needed, f"pods of {role}")
         parts: list[Part] = []
         composites: list[CompositeGroup] = []
-        for task in spec.need("tasks", "a list of tasks").elements():
-            part, slices = self._task(task, len(parts), job.namespace)
-            if any(part.name == other.name for other in parts):
-                raise task.error("each task once", f"the task {part.name!r} a second time")
-            if slices is None or part.size < 2:
-                parts.append(part)
-            else:
-                inner, composite = slice_part(part, slices, self._notices, task)
-                parts += inner
+        for role, own in roles.items():
+            found = split_by_shape(role, own, minima.get(role, 0), self._builder.shapes)
+            if (policy := group.partitions.get(role)) and len(found) == 1 and found[0].size > 1 and hold is None:
+                found, composite = slice_part(found[0], self._partition(policy, found[0].size), self._notices, policy)
                 composites.append(composite)
-        total = spec.get("minAvailable")
-        sizes = sum(part.size for part in parts)
-        least = None if total is None else total.integer(1, max(sizes, 1), f"1 to {sizes}, the pods of all tasks")
-        self._add(job, parts, sizes if least is None else least, pods, composites, {})
-
-    def _task(self, task: Field, place: int, namespace: str) -> tuple[Part, Slices | None]:
-        unread(task, self._notices, "a task", "name", "replicas", "minAvailable", "template", "partitionPolicy")
-        name = task.get("name")
-        size = whole_number(task.get("replicas"), 1)
-        stated = task.get("minAvailable")
-        least = size if stated is None else stated.integer(0, size, f"0 to {size}, the replicas")
-        shape = template_shape(task, namespace, self._notices)
-        partition = task.get("partitionPolicy")
-        part = Part(name.name() if name else f"default{place}", least, size, shape)
-        return part, self._partition(partition, size) if partition else None
+            elif policy and len(found) > 1:
+                text = f"the partitionPolicy of {role} is not modelled because its pods differ"
+                self._notices.caveat(policy, Caveat("partitionPolicy", text, group.name))
+            parts += found
+        for policy in group.sub_groups if parts else ():
+            parts, more = self._sub_groups(policy, parts, group.name)
+            composites += more
+        header = Application(
+            group.name,
+            self._queues.resolve(group.queue),
+            (),
+            topology=self._hypernodes.constraint(group.topology, self._notices),
+            composites=tuple(composites),
+            priority=group.priority,
+            min_resources=group.min_resources,
+        )
+        self._builder.add(
+            group.source,
+            header,
+            parts,
+            group.pods,
+            minimum=group.minimum,
+            hold=hold,
+            holds_quota=group.phase in ("Inqueue", "Running", "Unknown"),
+            finished=group.phase == "Completed",
+            message=group.message,
+        )
 
     def _partition(self, field: Field, size: int) -> Slices:
-        unread(field, self._notices, "partitionPolicy", "totalPartitions", "partitionSize", "minPartitions",
-               "networkTopology")  # fmt: skip
         count = field.need("totalPartitions", "how many partitions").integer(1, 2**31 - 1)
         each = field.need("partitionSize", "the pods of a partition").integer(1, 2**31 - 1)
         if count * each != size:
@@ -131,52 +199,13 @@ class VolcanoGangs:
         least = count if fewest is None else fewest.integer(1, count, f"1 to {count}, the partitions")
         return Slices(each, least, self._hypernodes.constraint(field.get("networkTopology"), self._notices))
 
-    def _pod_group(self, group: Object, members: list[tuple[Pod, int]]) -> None:
-        spec = group.spec
-        unread(
-            spec, self._notices, "a Volcano PodGroup",
-            "minMember", "minTaskMember", "queue", "priorityClassName", "networkTopology", "subGroupPolicy",
-        )  # fmt: skip
-        phase = group.status.get("phase")
-        if phase is not None and phase.value == "Completed":
-            self._notices.add(phase, "a PodGroup that has completed is passed over", "ended group")
-            return
-        least = whole_number(spec.get("minMember"), 1)
-        pods = [pod for pod, _ in members]
-        size = sum(count for _, count in members)
-        if size < least or not size:
-            self._gangs.gated(group, least, size, pods, self._leaf(group))
-            return
-        roles: dict[str, list[tuple[Pod, int]]] = {}
-        for pod, count in members:
-            role = pod.annotations.get(TASK)
-            roles.setdefault(role.string() if role else "", []).append((pod, count))
-        minima = spec.get("minTaskMember")
-        wanted: dict[str, int] = {}
-        for role_name, stated in minima.members() if minima else ():
-            there = sum(count for _, count in roles.get(role_name, ()))
-            wanted[role_name] = stated.integer(0, there, f"0 to {there}, the pods of that role")
-        parts: list[Part] = []
-        group_of: dict[str, str] = {}
-        for role_name, own in roles.items():
-            found = split_by_shape(role_name or group.name, own, wanted.get(role_name, 0), self._notices)
-            parts += found
-            if len(found) == 1:
-                group_of.update((pod.full_name, found[0].name) for pod, _ in own)
-        composites: list[CompositeGroup] = []
-        for policy in spec.list_of("subGroupPolicy"):
-            parts, composite = self._sub_groups(policy, parts)
-            composites += composite
-        self._add(group, parts, least, pods, composites, group_of)
-
-    def _sub_groups(self, policy: Field, parts: list[Part]) -> tuple[list[Part], list[CompositeGroup]]:
+    def _sub_groups(self, policy: Field, parts: list[Part], gang: str) -> tuple[list[Part], list[CompositeGroup]]:
         """Sub-groups of equal size: only where all pods are alike can they be told from each other here."""
-        unread(policy, self._notices, "subGroupPolicy", "name", "subGroupSize", "minSubGroups", "networkTopology")
         size = policy.get("subGroupSize")
         near = self._hypernodes.constraint(policy.get("networkTopology"), self._notices)
         if size is None or len(parts) != 1 or parts[0].size % size.integer(1, 2**31 - 1):
             text = "a subGroupPolicy is dropped: its sub-groups are not equal parts of pods that are all alike"
-            self._notices.add(policy, text, "sub-groups")
+            self._notices.caveat(policy, Caveat("spec.subGroupPolicy", text, gang))
             return parts, []
         each = size.integer(1, 2**31 - 1)
         count = parts[0].size // each
@@ -184,45 +213,3 @@ class VolcanoGangs:
         least = 1 if fewest is None else fewest.integer(1, count, f"1 to {count}, the sub-groups")
         inner, composite = slice_part(parts[0], Slices(each, least, near), self._notices, policy)
         return list(inner), [composite]
-
-    def _leaf(self, each: Object) -> str:
-        field = queue_field(each)
-        return self._queues.paths[DEFAULT] if field is None else self._queues.leaf(field)
-
-    def _add(
-        self,
-        source: Object,
-        parts: Sequence[Part],
-        least: int,
-        pods: list[Pod],
-        composites: Sequence[CompositeGroup],
-        group_of: Mapping[str, str],
-    ) -> None:
-        if not sum(part.size for part in parts):
-            self._notices.add(source.field, "a gang without pods is passed over", "empty gang")
-            return
-        priority = self._priorities.of(source.spec)
-        if least < sum(part.least for part in parts if not _inside(part, composites)):
-            text = "fewer pods than the minima of the roles come to: Volcano then looks at the whole alone"
-            self._notices.add(source.field, text, "roles skipped")
-            parts = [part if _inside(part, composites) else replace(part, least=0) for part in parts]
-        groups, total = task_groups(parts, least, composites)
-        gang = Application(
-            name=source.full_name,
-            queue=self._leaf(source),
-            task_groups=groups,
-            weight=weight_of([source.annotations().get(WEIGHT), *(pod.weight for pod in pods)]),
-            min_members=total,
-            topology=self._hypernodes.constraint(source.spec.get("networkTopology"), self._notices),
-            composites=tuple(composites),
-            priority=self._priorities.default if priority is None else priority,
-            namespace=source.namespace,
-        )
-        named = {g.name for g in groups}
-        roles = {p.full_name: p.annotations[TASK].string() for p in pods if TASK in p.annotations}
-        own = {name: role for name, role in roles.items() if role in named}
-        self._gangs.add(source, gang, pods, {**own, **group_of})
-
-
-def _inside(part: Part, composites: Sequence[CompositeGroup]) -> bool:
-    return any(part.name in composite.children for composite in composites)

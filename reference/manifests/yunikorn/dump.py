@@ -16,9 +16,9 @@ from reference.cluster.gang import Application, TaskGroup
 from reference.cluster.node import Node
 from reference.cluster.queue import Queue, QueueTree, SortPolicy
 from reference.cluster.resources import PODS, Resources
-from reference.manifests.notices import Notices
+from reference.cluster.status import GangState, GangStatus
+from reference.manifests.builder import ClusterBuilder
 from reference.manifests.quantity import INT64_MAX, is_gpu
-from reference.manifests.yunikorn.applications import Waiting, Workload
 from reference.manifests.yunikorn.queues import ROOT, QueueConfig
 from reference.parsing.document import Field
 
@@ -148,10 +148,9 @@ def read_dump_node(each: Field) -> Node:
     )
 
 
-def read_dump_applications(
-    dump: Dump, queues: QueueTree, nodes: dict[str, Node], notices: Notices, result: Workload
-) -> None:
-    """Gangs that wait and pods that run, into ``result``. Raises ManifestError."""
+def read_dump_applications(dump: Dump, builder: ClusterBuilder) -> None:
+    """Add the gangs and allocations of a dump. Raises ManifestError."""
+    queues, nodes, notices = builder.queues, builder.nodes, builder.notices
     leaves = {queue.name for queue in queues.leaves()}
     seen: dict[str, Field] = {}
     for number, each in dump.applications:
@@ -170,7 +169,8 @@ def read_dump_applications(
             raise queue.error("a leaf of the queues given", f"the queue {queue.value!r}")
         allocations = each.list_of("allocations")
         for allocation in allocations:
-            result.running.append(_running(allocation, name, queue.name(), nodes))
+            pod = _running(allocation, name, queue.name(), nodes)
+            builder.running[pod.name] = pod
         gangs = [] if allocations else list(_gangs(each, name, queue.name()))
         if gangs:
             text = "YuniKorn's answers do not say on which nodes pods may run: any node is taken"
@@ -182,7 +182,8 @@ def read_dump_applications(
             notices.add(each, text, "started application")
         created = each.optional("submissionTime", lambda f: f.integer(0, INT64_MAX), None)
         stamp = None if created is None else created // 1000
-        result.waiting += [Waiting(stamp, number, gang) for gang in gangs]
+        for gang in gangs:
+            builder.record(each, stamp, number, GangStatus(gang, GangState.WAITING, gang.members), gang)
 
 
 def _running(each: Field, application: str, queue: str, nodes: dict[str, Node]) -> RunningPod:

@@ -60,13 +60,13 @@ def _read_group(element: Field, namespace: str, notices: Notices) -> TaskGroup:
     if "annotations" in members:
         members["annotations"].string_map()
     own = members.get("labels")
-    labels = {key: own.child(key, value) for key, value in own.string_map().items()} if own else {}
+    labels = own.string_map() if own else {}
     return TaskGroup(
         name=text,
         min_member=count.integer(1, INT32_MAX, "a whole number, 1 or more"),
         min_resource=_min_resource(resources, notices),
         constraints=read_constraints(element, notices, members),
-        neighbours=read_neighbours(members, labels, namespace, notices),
+        neighbours=read_neighbours(members, labels, namespace),
     )
 
 

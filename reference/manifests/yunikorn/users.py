@@ -14,12 +14,12 @@ from typing import Final
 from reference.cluster import NOBODY, NOTHING, Limit, Resources, User
 from reference.cluster.queue import WILDCARD
 from reference.manifests.notices import Notices
-from reference.manifests.pods import DOMAIN, Pod
+from reference.manifests.pods import Pod
 from reference.manifests.yunikorn.queue_parts import count_of, only_keys, queue_resources
 from reference.parsing.document import Field, ManifestError, embedded_json
 
-USER_INFO: Final = DOMAIN + "user.info"
-USER_LABEL: Final = DOMAIN + "username"
+USER_INFO: Final = "yunikorn.apache.org/user.info"
+USER_LABEL: Final = "yunikorn.apache.org/username"
 _USER: Final = re.compile(r"[_a-zA-Z][a-zA-Z0-9:#/_.@-]*\$?")
 _GROUP: Final = re.compile(r"[_a-zA-Z][a-zA-Z0-9:_.-]*")
 

@@ -1,0 +1,336 @@
+"""Builds a ``Cluster`` from the gangs that a queue system reads. The state of every gang is decided here."""
+
+from __future__ import annotations
+
+import contextlib
+from collections import Counter
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass, replace
+from typing import TYPE_CHECKING, Final
+
+from reference.cluster import (
+    NOBODY,
+    PODS,
+    Application,
+    Caveat,
+    Cluster,
+    DisruptionBudget,
+    GangState,
+    GangStatus,
+    Queue,
+    QueueTree,
+    Reason,
+    ReasonCode,
+    Resources,
+    RunningPod,
+    Settings,
+    Topology,
+    total,
+)
+from reference.cluster.status import is_whole, remainder, required_pods, without_groups
+from reference.manifests.constraints import NODE_NAME
+from reference.manifests.fields import object_caveats, pod_caveats
+from reference.manifests.gangs import WEIGHT, Part, pod_count, task_groups, weight_of
+from reference.manifests.metadata import is_stored, timestamp
+from reference.manifests.notices import PlaceOf
+from reference.manifests.objects import Object
+from reference.manifests.pods import Pod, PodState
+from reference.manifests.priorities import Priorities
+from reference.manifests.shapes import Shapes
+from reference.parsing.document import Field, ManifestError
+
+if TYPE_CHECKING:
+    from reference.manifests.collect import Collection
+
+DEFAULT_QUEUE: Final = "root.default"
+MAX_REPLICAS: Final = 200_000
+_ONE_POD: Final = Resources({PODS: 1})
+_DANGLING: Final = (ReasonCode.MISSING_QUEUE, ReasonCode.MISSING_OBJECT)
+
+
+@dataclass(frozen=True, slots=True)
+class _Entry:
+    created: int | None
+    number: int
+    status: GangStatus
+    left: Application | None
+
+
+class ClusterBuilder:
+    """A queue system sets ``queues``, ``settings`` and so on, and calls ``add`` for each of its gangs.
+
+    Bound pods that no gang takes become foreign pods.
+    """
+
+    def __init__(self, collection: Collection, pods: Sequence[Pod]) -> None:
+        self.collection, self.index, self.notices = collection, collection.index, collection.notices
+        self.pods = pods
+        """All pods of the input, whichever scheduler they belong to."""
+        classes = (("scheduling.k8s.io", "PriorityClass"), ("kueue.x-k8s.io", "WorkloadPriorityClass"))
+        self.priorities = Priorities([self.index.of(*kind) for kind in classes], self.notices)
+        self.shapes = Shapes(pods, self.index, self.priorities)
+        self.nodes = dict(collection.nodes)
+        self.queues = QueueTree(Queue("root", children=(Queue(DEFAULT_QUEUE),), is_parent=True))
+        self.topologies: tuple[Topology, ...] = ()
+        self.settings = Settings()
+        self.system = ""
+        self.node_sort_policy = "fair"
+        self.namespace_weights: dict[str, int] = {}
+        self.running: dict[str, RunningPod] = {}
+        """The bound pods of the queues, by name. A queue system may add or amend entries."""
+        self._entries: dict[str, _Entry] = {}
+
+    def add(
+        self,
+        source: Object | Pod,
+        header: Application,
+        parts: Sequence[Part],
+        pods: Sequence[Pod],
+        *,
+        minimum: int | None = None,
+        hold: Reason | None = None,
+        holds_quota: bool = False,
+        finished: bool = False,
+        message: str = "",
+    ) -> GangStatus:
+        """Add a gang in whatever state it is.
+
+        ``header`` is the gang without task groups, which come from ``parts``. Its queue may be a ``Reason``, which
+        puts the gang on hold. ``pods`` are all of its pods, including those that are in no part. ``minimum`` is how
+        many must run in all, by default the sum of the parts' minima.
+        """
+        field = _field(source)
+        kind = source.kind if isinstance(source, Object) else "Pod"
+        if isinstance(header.queue, Reason):
+            hold, header = header.queue, replace(header, queue="")
+        gang = self._define(source, replace(header, name=self._unique(header.name, kind)), parts, pods, minimum)
+        least = max(required_pods(gang), minimum or 0)
+        placed = Counter({part.name: pod_count(p for p in part.pods if not p.is_waiting) for part in parts})
+        group_of = {pod: part.name for part in parts for pod in part.pods}
+        bound = [pod for pod in pods if pod.is_bound]
+        succeeded = pod_count(pod for pod in pods if pod.state is PodState.SUCCEEDED)
+        size = sum(part.size for part in parts)
+        waiting = sum(max(part.size - placed[part.name], 0) for part in parts)
+        left = None
+        if finished or (pods and not waiting and not any(pod.is_active for pod in pods)):
+            state, hold = GangState.FINISHED, None
+        elif bound and not any(pod.is_waiting for pod in pods) and not waiting and len(bound) + succeeded >= least:
+            state = GangState.RUNNING
+        elif size < max(least, 1) or (hold is not None and hold.code is ReasonCode.SHORT_OF_PODS):
+            state = GangState.SHORT_OF_PODS
+            hold = hold or next((pod.hold for pod in pods if pod.hold), None) or short_of_pods(size, max(least, 1))
+        elif not waiting:
+            state = GangState.RUNNING
+        else:
+            state = GangState.PARTLY_PLACED if bound else GangState.WAITING
+            if hold is None:
+                left, hold = self._left(gang, parts, pods, placed)
+        if hold is not None and hold.code in _DANGLING:
+            self.notices.finding(field, f"gang {gang.name}: {hold}", hold)
+        if state is GangState.RUNNING:
+            hold = None
+        elif state is not GangState.FINISHED:
+            self._note_caveats(source, gang.name, parts, pods)
+            message = message or next((text for pod in pods if pod.is_waiting and (text := pod.message)), "")
+        for pod in bound if gang.queue else ():
+            self.run(pod, gang.queue, gang, group_of.get(pod, ""))
+        status = GangStatus(gang, state, least, succeeded, hold, holds_quota, kind, message)
+        self.record(field, source.created, source.number, status, left)
+        return status
+
+    def add_singly(self, pod: Pod, header: Application, hold: Reason | None = None) -> None:
+        """Add a waiting pod as a gang of one. A template gives one gang for each of its replicas."""
+        part = Part("pod", 1, 1, self.shapes.of(pod))
+        for i, one in enumerate(replicas(pod)):
+            named = replace(header, name=f"{header.name}-{i}") if pod.count > 1 else header
+            self.add(one, named, [replace(part, pods=(one,))], [one], hold=hold)
+
+    def record(
+        self, field: Field, created: int | None, number: int, status: GangStatus, left: Application | None
+    ) -> None:
+        """Add a gang whose state the caller has decided. ``left`` is the part that a scheduler can place now."""
+        self.notices.place(PlaceOf.GANG, status.name, field)
+        self._entries[status.name] = _Entry(created, number, status, left)
+
+    def run(self, pod: Pod, queue: str, gang: Application | None = None, group: str = "") -> None:
+        """Charge a bound pod to ``queue``."""
+        if pod.node in self.nodes:
+            self.running[pod.full_name] = self._running(pod, queue, gang, group)
+
+    @contextlib.contextmanager
+    def isolated(self, source: Object | Pod, name: str, pods: Sequence[Pod] = ()) -> Iterator[None]:
+        """Contain an error in one gang of a live cluster. An error in a hand-written manifest stays an error."""
+        try:
+            yield
+        except ManifestError as error:
+            if not is_stored(_field(source)) and not any(is_stored(pod.source) for pod in pods):
+                raise
+            text = self.notices.skipped(_field(source), f"gang {name}", error)
+            if name not in self._entries and (not pods or any(pod.is_waiting for pod in pods)):
+                gang = Application(name, "", (), namespace=source.namespace)
+                hold = Reason(text, ReasonCode.UNSUPPORTED)
+                status = GangStatus(gang, GangState.WAITING, pod_count(pods), hold=hold)
+                self.record(_field(source), source.created, source.number, status, None)
+
+    def cluster(self, budgets: tuple[DisruptionBudget, ...] = ()) -> Cluster:
+        """Return the snapshot. Gangs are numbered by creation time, then in reading order."""
+        entries = sorted(self._entries.values(), key=lambda e: (e.created is None, e.created or 0, e.number))
+        undated = [each.created is None for each in entries if each.left]
+        if any(undated) and not all(undated):
+            self.notices.add_general(
+                f"{sum(undated)} of {len(undated)} applications have no creationTimestamp: they count as "
+                "submitted after the others, in file order"
+            )
+        statuses, applications = list[GangStatus](), list[Application]()
+        for rank, each in enumerate(entries):
+            gang = replace(each.status.definition, submitted=rank)
+            statuses.append(replace(each.status, definition=gang))
+            if each.left is not None:
+                applications.append(gang if each.left is each.status.definition else replace(each.left, submitted=rank))
+        foreign = tuple(self._foreign())
+        load: dict[str, list[Resources]] = {}
+        for pod in foreign:
+            load.setdefault(pod.node, []).append(pod.resources)
+        nodes = [
+            replace(node, occupied=total([node.occupied, *load.get(name, ())])) for name, node in self.nodes.items()
+        ]
+        if any(_selects_by_name(each.definition) for each in statuses):
+            nodes = [replace(node, labels={**node.labels, NODE_NAME: node.name}) for node in nodes]
+        return Cluster(
+            tuple(nodes),
+            self.queues,
+            tuple(applications),
+            tuple(self.running.values()),
+            topologies=self.topologies,
+            node_sort_policy=self.node_sort_policy,
+            namespace_weights=tuple(sorted(self.namespace_weights.items())),
+            statuses=tuple(statuses),
+            foreign=foreign,
+            disruption_budgets=budgets,
+            settings=self.settings,
+            caveats=tuple(sorted(self.notices.caveats)),
+            system=self.system,
+        )
+
+    def _unique(self, name: str, kind: str) -> str:
+        """Objects of different kinds may share a name."""
+        while name in self._entries:
+            name += f".{kind.lower()}"
+        return name
+
+    def _define(
+        self, source: Object | Pod, header: Application, parts: Sequence[Part], pods: Sequence[Pod], minimum: int | None
+    ) -> Application:
+        if not minimum and not any(part.least for part in parts):
+            minimum = 1
+        groups, min_members = task_groups(parts, minimum, header.composites)
+        own = {part.name: part.shape.priority for part in parts if part.shape.priority not in (None, header.priority)}
+        stated = source.annotations().first(WEIGHT) if isinstance(source, Object) else source.annotation(WEIGHT)
+        return replace(
+            header,
+            task_groups=tuple(replace(each, priority=own[each.name]) if each.name in own else each for each in groups),
+            min_members=min_members,
+            weight=weight_of([stated, *(pod.annotations.first(WEIGHT) for pod in pods)]),
+            namespace=source.namespace,
+            created=source.created or 0,
+            can_preempt=header.can_preempt and all(self.priorities.can_preempt(p.spec) for p in pods if p.is_waiting),
+        )
+
+    def _left(
+        self, gang: Application, parts: Sequence[Part], pods: Sequence[Pod], placed: Mapping[str, int]
+    ) -> tuple[Application | None, Reason | None]:
+        """Return what a scheduler can place now, or why there is nothing."""
+        hold = next((pod.hold for pod in pods if pod.is_waiting and pod.hold), None)
+        if hold is not None:
+            blocked = {part.name for part in parts if any(pod.hold for pod in part.pods)}
+            available = {part.name: part.size for part in parts if part.name not in blocked}
+            if all(pod.hold for pod in pods if pod.is_waiting) or not is_whole(gang, available):
+                return None, hold
+            gang = without_groups(gang, blocked)
+        labels = {
+            part.name: self.nodes[pod.node].labels
+            for part in parts
+            for pod in part.pods
+            if pod.is_bound and pod.node in self.nodes
+        }
+        left = remainder(gang, placed, labels)
+        return left, hold if left is None else None
+
+    def _note_caveats(self, source: Object | Pod, gang: str, parts: Sequence[Part], pods: Sequence[Pod]) -> None:
+        found: list[tuple[Field, Caveat]] = []
+        objects = {source.number: source} if isinstance(source, Object) else {}
+        for pod in pods:
+            if pod.is_waiting:
+                found += [(pod.source, each) for each in pod_caveats(pod.source)]
+                if pod.workload is not None:
+                    objects[pod.workload.source.number] = pod.workload.source
+                    found += [(pod.workload.source.field, each) for each in pod.workload.caveats]
+        found += [(obj.field, each) for obj in objects.values() for each in object_caveats(obj)]
+        for role in dict.fromkeys(part.role for part in parts if part.role):
+            own = [p for p in parts if p.role == role and any(pod.is_waiting and not pod.hold for pod in p.pods)]
+            if len(own) > 1:
+                self.notices.place(PlaceOf.PODS_THAT_DIFFER, role, own[0].pods[0].source)
+                if 0 < sum(part.least for part in own) < sum(part.size for part in own):
+                    text = f"the pods of {role!r} differ: those that must run are taken in file order"
+                    found.append((own[0].pods[0].source, Caveat("role minimum", text)))
+        for field, caveat in found:
+            self.notices.caveat(field, replace(caveat, gang=gang))
+
+    def _foreign(self) -> Iterator[RunningPod]:
+        for pod in self.pods:
+            if pod.is_bound and pod.node in self.nodes and pod.full_name not in self.running:
+                try:
+                    yield self._running(pod, "", None, "")
+                except ManifestError as error:
+                    if not is_stored(pod.source):
+                        raise
+                    self.notices.skipped(pod.source, f"pod {pod.full_name}", error)
+
+    def _running(self, pod: Pod, queue: str, gang: Application | None, group: str) -> RunningPod:
+        shape, status = self.shapes.of(pod), pod.source.get("status")
+        constraints = shape.constraints
+        # A pod that is moved must stay in the domains that its gang requires.
+        if gang and (keys := {key for near in gang.all_topology if near.required for key in near.keys}):
+            domain = {pair for pair in self.nodes[pod.node].labels.items() if pair[0] in keys}
+            constraints = replace(constraints, node_selector=tuple(sorted({*constraints.node_selector, *domain})))
+        inherited = gang.priority if gang else self.priorities.default
+        return RunningPod(
+            pod.full_name,
+            pod.node,
+            queue,
+            shape.request + _ONE_POD,
+            gang.name if gang else "",
+            group,
+            inherited if shape.priority is None else shape.priority,
+            shape.neighbours,
+            pod.namespace,
+            constraints,
+            gang.user if gang else NOBODY,
+            is_terminating=pod.is_terminating,
+            created=pod.created or 0,
+            started=(timestamp(status.get("startTime")) if status else None) or 0,
+            priority_class=pod.spec.optional("priorityClassName", Field.string, ""),
+        )
+
+
+def short_of_pods(present: int, needed: int, what: str = "pods") -> Reason:
+    """Return the reason for a gang that has fewer pods than its minimum."""
+    text = f"only {present} of the {needed} required {what} exist"
+    return Reason(text, ReasonCode.SHORT_OF_PODS, needed=needed, available=present)
+
+
+def replicas(pod: Pod) -> list[Pod]:
+    """Return the single pods that a template stands for."""
+    if pod.count > MAX_REPLICAS:
+        raise pod.source.error(f"at most {MAX_REPLICAS:,} replicas", f"{pod.count:,} replicas")
+    return [pod] if pod.count == 1 else [replace(pod, name=f"{pod.name}-{i}", count=1) for i in range(pod.count)]
+
+
+def _field(source: Object | Pod) -> Field:
+    return source.field if isinstance(source, Object) else source.source
+
+
+def _selects_by_name(gang: Application) -> bool:
+    rules = [group.constraints for group in gang.task_groups]
+    terms = [term for each in rules for term in (*each.affinity_terms, *(term for _, term in each.preferred_terms))]
+    return any(requirement.key == NODE_NAME for term in terms for requirement in term)

@@ -1,0 +1,68 @@
+"""KAI as a queue system."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+from typing import TYPE_CHECKING, Final
+
+from reference.cluster import (
+    Reason,
+    ReasonCode,
+)
+from reference.manifests.builder import ClusterBuilder, replicas
+from reference.manifests.kai.gangs import POD_GROUP, QUEUE_LABELS, KaiGangs, queue_name
+from reference.manifests.kai.queues import GROUP, read_kai_queues
+from reference.manifests.pods import DEFAULT_SCHEDULER, Pod
+from reference.manifests.queue_system import Groups, QueueSystem, System, by_workload
+from reference.manifests.topologies import read_topologies
+
+if TYPE_CHECKING:
+    from reference.manifests.collect import Collection
+
+_TOPOLOGY: Final = ("kai.scheduler", "Topology")
+
+
+def _claims(collection: Collection) -> Callable[[Pod], bool]:
+    groups = Groups(collection.index.of(GROUP, "PodGroup"))
+
+    def claims(pod: Pod) -> bool:
+        if pod.scheduler in ("kai-scheduler", "runai-scheduler") or pod.requested_system == "kai":
+            return True
+        if pod.scheduler == DEFAULT_SCHEDULER:
+            return False
+        return bool(POD_GROUP in pod.annotations or pod.label(*QUEUE_LABELS) or groups.owning(pod))
+
+    return claims
+
+
+def _read(builder: ClusterBuilder, pods: Sequence[Pod]) -> None:
+    index = builder.index
+    # Early releases of KAI use Kueue's Topology kind.
+    builder.topologies = read_topologies(
+        index.of(*_TOPOLOGY) or index.of("kueue.x-k8s.io", "Topology"), builder.notices
+    )
+    groups = Groups(index.of(GROUP, "PodGroup"))
+    members, rest = groups.sort(pods, lambda pod: pod.annotations.raw.get(POD_GROUP))
+    ungrouped = [*rest, *(own[0] for name, own in members.items() if name not in groups.objects)]
+    named = {queue_name(pod): pod.source for pod in ungrouped}
+    named |= {queue_name(each): each.field for each in groups.objects.values()}
+    gangs = KaiGangs(builder, read_kai_queues(index.of(GROUP, "Queue"), named, builder.notices))
+    builder.queues = gangs.queues.tree
+    for name, own in members.items():
+        with builder.isolated(groups.objects.get(name) or own[0], name, own):
+            if name in groups.objects:
+                gangs.stored(groups.objects[name], own)
+            else:
+                gangs.implied(
+                    name, own, Reason(f"PodGroup {name} is not in the input", ReasonCode.MISSING_OBJECT, name=name)
+                )
+    for (namespace, _, name), own in by_workload(rest).items():
+        with builder.isolated(own[0], f"{namespace}/{name}", own):
+            if own[0].workload is not None and own[0].workload.independent:
+                for pod in (one for each in own for one in replicas(each)):
+                    gangs.implied(pod.full_name, [pod])
+            else:
+                gangs.implied(f"{namespace}/{name}", own)
+
+
+KAI: Final = QueueSystem(System.KAI, ((GROUP, "Queue"), (GROUP, "PodGroup"), _TOPOLOGY), _claims, _read)

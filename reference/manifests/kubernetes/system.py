@@ -1,0 +1,62 @@
+"""kube-scheduler, with or without the coscheduling plugin, as a queue system."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping, Sequence
+from typing import TYPE_CHECKING, Final
+
+from reference.cluster import (
+    Caveat,
+)
+from reference.manifests.builder import DEFAULT_QUEUE, ClusterBuilder
+from reference.manifests.kubernetes.elastic_quotas import read_quotas
+from reference.manifests.kubernetes.pod_groups import COSCHEDULING, GROUP, LABELS, read_gangs
+from reference.manifests.pods import DEFAULT_SCHEDULER, Pod
+from reference.manifests.queue_system import Groups, QueueSystem, System
+
+if TYPE_CHECKING:
+    from reference.manifests.collect import Collection
+
+_KINDS: Final = (
+    *((GROUP, kind) for kind in ("Workload", "PodGroup", "CompositePodGroup")),
+    *((COSCHEDULING, kind) for kind in ("PodGroup", "ElasticQuota")),
+)
+
+
+def _is_coscheduled(pod: Pod) -> bool:
+    return (
+        pod.requested_system == "coscheduling"
+        or "scheduler-plugins" in pod.scheduler
+        or bool(pod.labels.first(*LABELS))
+    )
+
+
+def _claims(collection: Collection) -> Callable[[Pod], bool]:
+    groups = Groups([*collection.index.of(GROUP, "PodGroup"), *collection.index.of(COSCHEDULING, "PodGroup")])
+
+    def claims(pod: Pod) -> bool:
+        names_group = pod.spec.get("schedulingGroup") or pod.spec.get("workloadRef") or groups.owning(pod)
+        return bool(names_group) or pod.requested_system == "kubernetes" or _is_coscheduled(pod)
+
+    return claims
+
+
+def _read(builder: ClusterBuilder, pods: Sequence[Pod]) -> None:
+    index = builder.index
+    quotas: Mapping[str, str] = {}
+    if objects := index.of(COSCHEDULING, "ElasticQuota"):
+        builder.queues, quotas = read_quotas(objects, builder.notices)
+    read_gangs(builder, pods, lambda namespace: quotas.get(namespace, DEFAULT_QUEUE))
+    for pod in pods:
+        if pod.is_bound and pod.namespace in quotas and pod.full_name not in builder.running:
+            builder.run(pod, quotas[pod.namespace])
+        elif pod.is_waiting and pod.scheduler not in ("", DEFAULT_SCHEDULER) and not _is_coscheduled(pod):
+            text = f"the scheduler {pod.scheduler} is not modelled: its pods are placed as kube-scheduler would"
+            builder.notices.caveat(pod.source, Caveat("spec.schedulerName", text))
+    if index.of(COSCHEDULING, "ElasticQuota", "PodGroup") or any(map(_is_coscheduled, pods)):
+        builder.system = System.COSCHEDULING.value
+    elif index.of("ray.io", "RayCluster") and not index.of(GROUP, "Workload", "PodGroup", "CompositePodGroup"):
+        builder.system = System.RAY.value
+
+
+KUBERNETES: Final = QueueSystem(System.KUBERNETES, _KINDS, _claims, _read, adopts=lambda pod: True)

@@ -1,0 +1,73 @@
+"""Kueue as a queue system. kube-scheduler places its pods, beside those that Kueue does not manage."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+from dataclasses import replace
+from typing import TYPE_CHECKING, Final
+
+from reference.cluster import (
+    Queue,
+    QueueTree,
+)
+from reference.manifests.builder import ClusterBuilder
+from reference.manifests.kubernetes.pod_groups import read_gangs
+from reference.manifests.kubernetes.system import KUBERNETES
+from reference.manifests.kueue.gangs import QUEUE_NAME, KueueGangs
+from reference.manifests.kueue.queues import GROUP, read_kueue_queues
+from reference.manifests.pods import Pod
+from reference.manifests.queue_system import Groups, QueueSystem, System
+from reference.manifests.queue_tree import without_use_of
+from reference.manifests.topologies import read_topologies
+
+if TYPE_CHECKING:
+    from reference.manifests.collect import Collection
+
+UNMANAGED: Final = "root.unmanaged"
+_KINDS: Final = (
+    "Cohort",
+    "ClusterQueue",
+    "LocalQueue",
+    "ResourceFlavor",
+    "Topology",
+    "Workload",
+    "WorkloadPriorityClass",
+)
+
+
+def _claims(collection: Collection) -> Callable[[Pod], bool]:
+    groups = Groups(collection.index.of(GROUP, "Workload"))
+    return lambda pod: bool(pod.label(QUEUE_NAME) or groups.owning(pod) or "kueue.x-k8s.io/workload" in pod.annotations)
+
+
+def _waiting(collection: Collection) -> int:
+    workloads = collection.index.of(GROUP, "Workload")
+    return sum(each.status.get("admission") is None and not each.has_condition("Finished") for each in workloads)
+
+
+def _read(builder: ClusterBuilder, pods: Sequence[Pod]) -> None:
+    index, notices = builder.index, builder.notices
+    builder.topologies = read_topologies(index.of(GROUP, "Topology"), notices)
+    cohorts, cluster_queues, local_queues, flavors = (index.of(GROUP, kind) for kind in _KINDS[:4])
+    queues = read_kueue_queues(cohorts, cluster_queues, local_queues, flavors, notices)
+    managed = set(filter(_claims(builder.collection), pods))
+    gangs = KueueGangs(builder, queues)
+    gangs.read([pod for pod in pods if pod in managed])
+    nothing = {queues.queues.paths[name]: missing for name, missing in gangs.uncovered.items() if missing}
+    for name, missing in sorted(nothing.items()):
+        notices.add_general(f"queue {name} has no quota of {', '.join(sorted(missing))}: nothing may use it")
+    root = without_use_of(queues.queues.tree.root, nothing)
+    builder.queues = QueueTree(root)
+
+    def unmanaged(namespace: str) -> str:
+        if builder.queues.find(UNMANAGED) is None:
+            notices.add_general(f"gangs that no queue manages are in {UNMANAGED}, without limits")
+            builder.queues = QueueTree(replace(root, children=(*root.children, Queue(UNMANAGED))))
+        return UNMANAGED
+
+    read_gangs(builder, [pod for pod in pods if pod not in managed], unmanaged, claimed=managed)
+
+
+KUEUE: Final = QueueSystem(
+    System.KUEUE, tuple((GROUP, kind) for kind in _KINDS), _claims, _read, KUBERNETES.adopts, waiting=_waiting
+)

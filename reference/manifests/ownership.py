@@ -1,0 +1,163 @@
+"""Links pods to their top-level workloads, and adds the pods that controllers have yet to create."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import replace
+from typing import Final
+
+from reference.cluster import Caveat
+from reference.manifests.admission import admitted
+from reference.manifests.index import Index
+from reference.manifests.metadata import is_stored
+from reference.manifests.objects import Object
+from reference.manifests.pods import Pod, PodState, template_pod
+from reference.manifests.workloads import ADAPTERS, Workload
+from reference.parsing.document import Field, ManifestError
+
+_MAX_DEPTH: Final = 16
+# These name an owner even if the objects between it and the pod are not in the input.
+_OWNER_LABELS: Final = {
+    "batch.kubernetes.io/job-name": "Job",
+    "volcano.sh/job-name": "Job",
+    "jobset.sigs.k8s.io/jobset-name": "JobSet",
+    "ray.io/cluster": "RayCluster",
+    "leaderworkerset.sigs.k8s.io/name": "LeaderWorkerSet",
+    "sparkoperator.k8s.io/app-name": "SparkApplication",
+}
+_Owner = tuple[str, str]
+
+
+def link_workloads(index: Index, pods: Sequence[Pod]) -> tuple[list[Pod], list[Workload]]:
+    """Return ``pods`` with their workloads set, then template pods; and all top-level workloads."""
+    objects = sorted((each for group, kind in ADAPTERS for each in index.of(group, kind)), key=lambda o: o.number)
+    owners = _Owners(objects, pods)
+    workloads = [workload for each in owners.top_level() for workload in _adapt(each, index)]
+    finder = _Finder(workloads)
+    members: dict[int, list[Pod]] = {id(each): [] for each in workloads}
+    for pod in pods:
+        pod.owners = owners.of_pod(pod)
+        if workloads and (workload := finder.workload_of(pod)) is not None:
+            pod.workload, pod.role = workload, _role(pod, workload)
+            if (workload.source.kind, workload.source.name) not in pod.owners:
+                pod.owners += owners.lineage(workload.source)
+            members[id(workload)].append(pod)
+    result = list(pods)
+    for workload in workloads:
+        for pod in _expected(workload, members[id(workload)], index):
+            pod.owners = owners.lineage(workload.source)
+            result.append(pod)
+    return result, workloads
+
+
+def _adapt(obj: Object, index: Index) -> list[Workload]:
+    try:
+        return list(ADAPTERS[obj.group, obj.kind](obj, index))
+    except ManifestError as error:
+        if not is_stored(obj.field):
+            raise
+        index.notices.skipped(obj.field, f"{obj.kind} {obj.full_name}", error)
+        return []
+
+
+def _expected(workload: Workload, pods: Sequence[Pod], index: Index) -> Iterator[Pod]:
+    """Existing pods are the truth about their pod set. Only a pod set without any is taken from its template."""
+    present = {pod.role for pod in pods if pod.state is not PodState.FAILED and not pod.is_terminating}
+    if "" in present or (pods and workload.finished):
+        return
+    source = workload.source
+    if not pods and any(source.status.mapping().get(key) for key in ("active", "readyReplicas", "running")):
+        text = f"{source.kind} {source.full_name} reports running pods that are not in the input: they count as waiting"
+        workload = replace(workload, caveats=(*workload.caveats, Caveat("status", text)))
+    for pod_set in workload.pod_sets:
+        if pod_set.count and pod_set.name not in present:
+            yield template_pod(workload, pod_set, admitted(pod_set.template, source.namespace, index))
+
+
+def _role(pod: Pod, workload: Workload) -> str:
+    if len(workload.pod_sets) == 1:
+        return workload.pod_sets[0].name
+    marks = {**pod.annotations.raw, **pod.labels.raw}
+    matching = [each for each in workload.pod_sets if _matches(each.selector, marks)]
+    return max(matching, key=lambda each: len(each.selector)).name if matching else ""
+
+
+def _matches(selector: Mapping[str, str], labels: Mapping[str, str]) -> bool:
+    return selector.items() <= labels.items()
+
+
+class _Owners:
+    """Follows ownerReferences through the objects of the input."""
+
+    def __init__(self, objects: Sequence[Object], pods: Sequence[Pod]) -> None:
+        self._objects = objects
+        self._workloads = {(each.namespace, each.kind, each.name): each.field for each in objects}
+        self._fields = self._workloads | {(pod.namespace, "Pod", pod.name): pod.source for pod in pods}
+        self._chains: dict[tuple[str, _Owner], tuple[_Owner, ...]] = {}
+
+    def top_level(self) -> Iterator[Object]:
+        """Yield the workload objects that no other one owns. Each run of a CronJob is a workload of its own."""
+        above = [
+            [(each.namespace, *owner) for owner in self.lineage(each)[1:] if owner != (each.kind, each.name)]
+            for each in self._objects
+        ]
+        have_runs = {key for keys in above for key in keys if key[1] == "CronJob"}
+        for each, keys in zip(self._objects, above, strict=True):
+            is_owned = any(key in self._workloads and key not in have_runs for key in keys)
+            if not is_owned and (each.namespace, each.kind, each.name) not in have_runs:
+                yield each
+
+    def lineage(self, obj: Object) -> tuple[_Owner, ...]:
+        """Return the object and its owners, nearest first."""
+        return ((obj.kind, obj.name), *self._chain(obj.namespace, _controller(obj.field)))
+
+    def of_pod(self, pod: Pod) -> tuple[_Owner, ...]:
+        """Return a pod's owners, nearest first."""
+        chain = self._chain(pod.namespace, _controller(pod.source))
+        for label, kind in _OWNER_LABELS.items():
+            if (name := pod.labels.raw.get(label)) and (kind, name) not in chain:
+                chain += self._chain(pod.namespace, (kind, name))
+        return chain
+
+    def _chain(self, namespace: str, first: _Owner | None) -> tuple[_Owner, ...]:
+        if first is None:
+            return ()
+        if (namespace, first) not in self._chains:
+            chain = [first]
+            while len(chain) < _MAX_DEPTH and (field := self._fields.get((namespace, *chain[-1]))) is not None:
+                if (owner := _controller(field)) is None or owner in chain:
+                    break
+                chain.append(owner)
+            self._chains[namespace, first] = tuple(chain)
+        return self._chains[namespace, first]
+
+
+def _controller(obj: Field) -> _Owner | None:
+    references = obj.need("metadata", "metadata").list_of("ownerReferences")
+    if not references:
+        return None
+    owner = next((each for each in references if each.mapping().get("controller")), references[0])
+    return owner.need("kind", "the owner's kind").name(), owner.need("name", "the owner's name").name()
+
+
+class _Finder:
+    """Finds a pod's workload by its owners, or else by its labels."""
+
+    def __init__(self, workloads: Sequence[Workload]) -> None:
+        self._by_source: dict[tuple[str, str, str], list[Workload]] = {}
+        self._by_label: dict[tuple[str, str, str], list[Workload]] = {}
+        for each in workloads:
+            namespace = each.source.namespace
+            self._by_source.setdefault((namespace, each.source.kind, each.source.name), []).append(each)
+            if each.selector:
+                rarest = min(each.selector.items(), key=lambda pair: len(self._by_label.get((namespace, *pair), ())))
+                self._by_label.setdefault((namespace, *rarest), []).append(each)
+
+    def workload_of(self, pod: Pod) -> Workload | None:
+        labels = pod.labels.raw
+        for owner in reversed(pod.owners):
+            owned = self._by_source.get((pod.namespace, *owner), [])
+            if len(owned) == 1:
+                return owned[0]
+        candidates = (each for pair in labels.items() for each in self._by_label.get((pod.namespace, *pair), ()))
+        return next((each for each in candidates if _matches(each.selector, labels)), None)

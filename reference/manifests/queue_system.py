@@ -1,0 +1,102 @@
+"""The interface between the loader and one scheduler's queues, and the grouping of pods that all of them share."""
+
+from __future__ import annotations
+
+import enum
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from dataclasses import dataclass
+from typing import TYPE_CHECKING
+
+from reference.manifests.builder import ClusterBuilder
+from reference.manifests.objects import Object
+from reference.manifests.pods import Pod
+
+if TYPE_CHECKING:
+    from reference.manifests.collect import Collection
+
+
+class System(enum.Enum):
+    """The scheduler that an input describes."""
+
+    YUNIKORN = "yunikorn"
+    VOLCANO = "volcano"
+    KUEUE = "kueue"
+    KAI = "kai"
+    COSCHEDULING = "coscheduling"
+    KUBERNETES = "kubernetes"
+    RAY = "ray"
+
+
+@dataclass(frozen=True, slots=True)
+class QueueSystem:
+    """How to recognise and read one scheduler's objects."""
+
+    system: System
+    kinds: tuple[tuple[str, str], ...]
+    """The API group and kind of its objects."""
+    claims: Callable[[Collection], Callable[[Pod], bool]]
+    """Returns a test of whether a pod asks for this scheduler."""
+    read: Callable[[ClusterBuilder, Sequence[Pod]], None]
+    """Reads queues, configuration and the gangs of the given pods."""
+    adopts: Callable[[Pod], bool] = lambda pod: False
+    """Whether it also takes a pod that asks for no gang scheduler."""
+    is_configured: Callable[[Collection], bool] = lambda collection: False
+    """Whether the input has its configuration, other than as objects of ``kinds``."""
+    waiting: Callable[[Collection], int] = lambda collection: 0
+    """Counts the gangs that wait according to its own objects. These may have no pods yet."""
+
+
+class Groups:
+    """PodGroups or Kueue Workloads, found by name or through the owner that they share with a pod."""
+
+    def __init__(self, objects: Iterable[Object]) -> None:
+        self.objects = {each.full_name: each for each in objects}
+        self._by_owner: dict[tuple[str, str, str], list[str]] = {}
+        for name, each in self.objects.items():
+            for owner in each.owners():
+                self._by_owner.setdefault((each.namespace, *owner), []).append(name)
+
+    def owning(self, pod: Pod) -> list[str]:
+        """Return the groups that belong to the pod itself, or else to its nearest owner that has any."""
+        if self._by_owner:
+            for owner in pod.owners if pod.is_template else (("Pod", pod.name), *pod.owners):
+                if found := self._by_owner.get((pod.namespace, *owner)):
+                    return found
+        return []
+
+    def sort(self, pods: Iterable[Pod], named: Callable[[Pod], str | None]) -> tuple[dict[str, list[Pod]], list[Pod]]:
+        """Return the pods of each group by ``namespace/name``, and the pods of none.
+
+        ``named`` gives the group that a pod names. That group may be missing from the input.
+        """
+        members: dict[str, list[Pod]] = {name: [] for name in self.objects}
+        rest: list[Pod] = []
+        for pod in pods:
+            name = named(pod)
+            key = f"{pod.namespace}/{name}" if name else None
+            if key not in self.objects:
+                if len(owning := self.owning(pod)) == 1:
+                    key = owning[0]
+                elif pod.workload is not None and pod.workload.gang is not None:
+                    key = None  # the workload says what its controller creates
+            (rest if key is None else members.setdefault(key, [])).append(pod)
+        return {name: without_created(own) for name, own in members.items()}, rest
+
+
+def without_created(pods: Sequence[Pod]) -> list[Pod]:
+    """Drop a group's templates if it has pods without an owner: those cannot be told from the templates' own."""
+    if any(not pod.is_template and not pod.owners and pod.is_active for pod in pods):
+        return [pod for pod in pods if not pod.is_template]
+    return list(pods)
+
+
+def by_workload(pods: Iterable[Pod]) -> Mapping[tuple[str, str, str], list[Pod]]:
+    """Group pods by the namespace, kind and name of their workload, their top owner, or else of themselves."""
+    found: dict[tuple[str, str, str], list[Pod]] = {}
+    for pod in pods:
+        if pod.workload is not None:
+            owner = pod.workload.source.kind, pod.workload.name
+        else:
+            owner = pod.owners[-1] if pod.owners else ("Pod", pod.name)
+        found.setdefault((pod.namespace, *owner), []).append(pod)
+    return found

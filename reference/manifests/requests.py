@@ -1,0 +1,61 @@
+"""The resources that the scheduler reserves for a pod, as Kubernetes' ``PodRequests`` computes them."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from reference.cluster.resources import MEMORY, NOTHING, VCORE, Resources
+from reference.manifests.amounts import kubernetes_resources, largest
+from reference.parsing.document import Field
+
+CONTAINER_STATUSES: Final = ("containerStatuses", "initContainerStatuses")
+
+
+def effective_request(spec: Field, status: Field | None = None) -> Resources:
+    """Return a pod's request, without the pod count. ``status`` matters while the pod is being resized.
+
+    The request is the larger of the containers' sum and each init container in turn. Sidecars run beside everything
+    that follows them. Pod-level requests replace that amount, and the overhead is added.
+    """
+    main = NOTHING
+    for container in spec.need("containers", "a list of containers").elements():
+        main += _resized(container, status)
+    sidecars, peak = NOTHING, NOTHING
+    for container in spec.list_of("initContainers"):
+        if container.optional("restartPolicy", Field.string, "") == "Always":
+            sidecars += _resized(container, status)
+            peak = largest(peak, sidecars)
+        else:
+            peak = largest(peak, sidecars + _requests(container.get("resources")))
+    result = dict(largest(main + sidecars, peak))
+    if (pod_level := spec.get("resources")) is not None:
+        # A pod-level limit is the default request only for cpu and memory that no container requests.
+        limits = kubernetes_resources(pod_level.get("limits"))
+        result |= {name: limit for name, limit in limits.items() if name not in result or name not in (VCORE, MEMORY)}
+        result |= kubernetes_resources(pod_level.get("requests"))
+    return Resources(result) + kubernetes_resources(spec.get("overhead"))
+
+
+def _resized(container: Field, status: Field | None) -> Resources:
+    wanted = _requests(container.get("resources"))
+    if status is None:
+        return wanted
+    for each in (each for key in CONTAINER_STATUSES for each in status.list_of(key)):
+        if each.mapping().get("name") == container.mapping().get("name"):
+            actual = largest(_requests(each.get("resources")), kubernetes_resources(each.get("allocatedResources")))
+            return actual if actual and is_resize_infeasible(status) else largest(wanted, actual)
+    return wanted
+
+
+def is_resize_infeasible(status: Field) -> bool:
+    """Return whether the kubelet has refused the pod's resize for good."""
+    conditions = (each.mapping() for each in status.list_of("conditions"))
+    return any(each.get("type") == "PodResizePending" and each.get("reason") == "Infeasible" for each in conditions)
+
+
+def _requests(resources: Field | None) -> Resources:
+    """The API server uses a limit as the default request."""
+    if resources is None:
+        return NOTHING
+    limits = kubernetes_resources(resources.get("limits"))
+    return Resources({**limits, **kubernetes_resources(resources.get("requests"))})

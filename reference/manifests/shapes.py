@@ -1,0 +1,121 @@
+"""What a pod needs from a node. Replicas have equal specs, so each distinct value is parsed once."""
+
+from __future__ import annotations
+
+import contextlib
+from collections.abc import Sequence
+from dataclasses import dataclass, replace
+from functools import cached_property
+from typing import Final
+
+from reference.cluster import ALONE, ANYWHERE, Constraints, HostPort, Neighbours, Operator, Requirement, Resources
+from reference.manifests.constraints import NODE_NAME, read_constraints
+from reference.manifests.index import Index
+from reference.manifests.metadata import texts
+from reference.manifests.neighbours import NAMESPACE_NAME, read_host_ports, read_neighbours, selected_keys
+from reference.manifests.objects import CORE
+from reference.manifests.pods import Pod
+from reference.manifests.priorities import Priorities
+from reference.manifests.requests import CONTAINER_STATUSES, effective_request, is_resize_infeasible
+from reference.parsing.document import Field, ManifestError
+
+_RULES: Final = ("affinity", "topologySpreadConstraints")
+
+
+@dataclass(frozen=True, slots=True)
+class Shape:
+    """One pod's request, without the pod count, and where it may run. ``priority`` is None if it states none."""
+
+    request: Resources
+    constraints: Constraints = ANYWHERE
+    neighbours: Neighbours = ALONE
+    priority: int | None = None
+
+    def at(self, constraints: Constraints) -> Shape:
+        """Return the same pod with another node selector and more tolerations added."""
+        own = self.constraints
+        selector = tuple(sorted({*own.node_selector, *constraints.node_selector}))
+        merged = replace(own, node_selector=selector, tolerations=own.tolerations + constraints.tolerations)
+        return replace(self, constraints=merged)
+
+
+class Shapes:
+    """Reads the shapes of an input's pods. Its methods raise ManifestError for an invalid spec."""
+
+    def __init__(self, pods: Sequence[Pod], index: Index, priorities: Priorities) -> None:
+        self._pods, self._notices, self._priorities = pods, index.notices, priorities
+        self.namespaces = {name: {NAMESPACE_NAME: name} for name in {pod.namespace for pod in pods}}
+        for each in index.of(CORE, "Namespace"):
+            self.namespaces[each.name] = {**each.labels().raw, NAMESPACE_NAME: each.name}
+        self._shapes: dict[Pod, Shape] = {}
+        self._requests: dict[str, tuple[Resources, tuple[HostPort, ...]]] = {}
+        self._constraints: dict[str, Constraints] = {}
+        self._neighbours: dict[str, Neighbours] = {}
+
+    def of(self, pod: Pod) -> Shape:
+        """Return the shape of a pod."""
+        if pod not in self._shapes:
+            shape = self._read(pod.spec, pod.source.get("status"), pod.labels.raw, pod.namespace)
+            if pod.is_template and (node := pod.spec.optional("nodeName", Field.string, "")):
+                pinned = ((Requirement(NODE_NAME, Operator.IN, (node,)),),)
+                shape = replace(shape, constraints=replace(shape.constraints, affinity_terms=pinned))
+            self._shapes[pod] = shape
+        return self._shapes[pod]
+
+    def of_template(self, template: Field, namespace: str) -> Shape:
+        """Return the shape of a PodTemplateSpec."""
+        labels = texts(template.get("metadata"), "labels").raw
+        return self._read(template.need("spec", "the spec of the pods"), None, labels, namespace)
+
+    def key(self, pod: Pod) -> Shape:
+        """Return a pod's shape without the labels that no selector reads. Equal keys mean interchangeable pods."""
+        shape = self.of(pod)
+        labels = tuple(pair for pair in shape.neighbours.labels if pair[0] in self._selected)
+        return replace(shape, neighbours=replace(shape.neighbours, labels=labels))
+
+    def common(self, pods: Sequence[Pod]) -> Shape:
+        """Return the shape of interchangeable pods, with the labels that all of them have."""
+        shape = self.of(pods[0])
+        labels = set(shape.neighbours.labels).intersection(*(self.of(pod).neighbours.labels for pod in pods))
+        return replace(shape, neighbours=replace(shape.neighbours, labels=tuple(sorted(labels))))
+
+    @cached_property
+    def _selected(self) -> set[str]:
+        keys: set[str] = set()
+        for pod in self._pods:
+            if pod.is_active and not pod.spec.mapping().keys().isdisjoint(_RULES):
+                with contextlib.suppress(ManifestError):  # reported when the pod's own gang is read
+                    keys.update(selected_keys(self.of(pod).neighbours))
+        return keys
+
+    def _read(self, spec: Field, status: Field | None, labels: dict[str, str], namespace: str) -> Shape:
+        raw = spec.mapping()
+        key = _request_key(spec, status)
+        if key not in self._requests:
+            self._requests[key] = effective_request(spec, status), read_host_ports(spec)
+        request, ports = self._requests[key]
+        key = repr((raw.get("nodeSelector"), raw.get("tolerations"), raw.get("affinity")))
+        if key not in self._constraints:
+            self._constraints[key] = read_constraints(spec, self._notices)
+        constraints = self._constraints[key]
+        key = repr((namespace, labels, ports, *map(raw.get, _RULES)))
+        if key not in self._neighbours:
+            members = {name: member for name in _RULES if (member := spec.get(name)) is not None}
+            rules = read_neighbours(members, labels, namespace, self.namespaces)
+            self._neighbours[key] = replace(rules, host_ports=ports) if ports else rules
+        return Shape(request, constraints, self._neighbours[key], self._priorities.of(spec))
+
+
+def _request_key(spec: Field, status: Field | None) -> str:
+    """Return everything that decides a pod's request and host ports, as text."""
+    raw = spec.mapping()
+    values: list[object] = [raw.get("resources"), raw.get("overhead"), raw.get("hostNetwork")]
+    for key in ("containers", "initContainers"):
+        containers = (each.mapping() for each in spec.list_of(key))
+        values.append([(c.get("name"), c.get("resources"), c.get("restartPolicy"), c.get("ports")) for c in containers])
+    if status is not None:
+        statuses = (each.mapping() for key in CONTAINER_STATUSES for each in status.list_of(key))
+        actual = [(each.get("name"), each.get("resources"), each.get("allocatedResources")) for each in statuses]
+        if any(resources or allocated for _, resources, allocated in actual):
+            values += [actual, is_resize_infeasible(status)]
+    return repr(values)

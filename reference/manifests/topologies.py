@@ -1,0 +1,27 @@
+"""Reads the Topology objects of Kueue and KAI."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+
+from reference.cluster import (
+    Topology,
+)
+from reference.manifests.notices import Notices
+from reference.manifests.objects import Object, by_name
+
+
+def read_topologies(objects: Iterable[Object], notices: Notices) -> tuple[Topology, ...]:
+    """Topology objects, sorted by name. Raises ManifestError."""
+    found: list[Topology] = []
+    for name, each in sorted(by_name(objects, namespaced=False).items()):
+        levels: list[str] = []
+        for level in each.spec.need("levels", "a list of levels").elements():
+            label = level.need("nodeLabel", "a node label")
+            if label.name("a node label") in levels:
+                raise label.error("each label once", f"{label.value!r} a second time")
+            levels.append(label.name())
+        if not levels:
+            raise each.spec.need("levels", "levels").error("at least one level")
+        found.append(Topology(name, tuple(levels)))
+    return tuple(found)
