@@ -56,7 +56,7 @@ class Collection:
         self.scheduler_configs: list[Field] = []
         """Bare KubeSchedulerConfiguration and volcano-scheduler.conf documents."""
         self.tables: list[Table] = []
-        self.dump = Dump()
+        self.dump: Dump = Dump()
         self.native: tuple[Field, Cluster] | None = None
         self.count = 0
         self._groups: dict[str, list[str]] = {}

@@ -7,7 +7,8 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
 from typing import Final
 
-from reference.cluster import CompositeGroup, TaskGroup, Topology, TopologyConstraint
+from reference.cluster import Application, CompositeGroup, TaskGroup, Topology, TopologyConstraint
+from reference.cluster.status import required_pods
 from reference.manifests.notices import Notices
 from reference.manifests.pods import Pod
 from reference.manifests.shapes import Shape, Shapes
@@ -92,15 +93,13 @@ def task_groups(
     """The task groups of ``parts`` and the gang's own minimum, in the plainest form that says the same.
 
     ``total`` is how many pods have to run in all, None for the sum of the parts' minima. Parts without pods are left
-    out; where every pod has to run no group is elastic. ``composites`` are flat, of parts that are whole or empty.
+    out; where every pod has to run no group is elastic.
     """
     kept = [part for part in parts if part.size]
     if composites:
-        optional = {child for composite in composites for child in composite.children}
-        sizes = {part.name: part.size for part in kept}
-        needed = sum(part.least for part in kept if part.name not in optional)
-        needed += sum(sum(sorted(sizes[c] for c in each.children)[: each.min_children]) for each in composites)
-        total = None if total is None or total <= needed else min(total, sum(sizes.values()))
+        rigid = tuple(TaskGroup(part.name, part.least, part.shape.request) for part in kept)
+        needed = required_pods(Application("", "", rigid, composites=tuple(composites)))
+        total = None if total is None or total <= needed else min(total, sum(part.size for part in kept))
     elif total is not None and total >= sum(part.size for part in kept):
         kept, total = [replace(part, least=part.size) for part in kept], None
     elif total is not None and len(kept) == 1:

@@ -11,6 +11,7 @@ from typing import Final
 from reference.cluster.neighbours import HostPort, Neighbours, PodAffinityTerm, Selector, SpreadConstraint
 from reference.cluster.node import Operator, Requirement
 from reference.manifests.constraints import read_requirement, read_weight
+from reference.manifests.metadata import texts
 from reference.manifests.objects import whole_number
 from reference.parsing.document import Field
 
@@ -70,7 +71,7 @@ def read_label_selector(selector: Field | None) -> Selector:
     """Read a LabelSelector. An absent one matches nothing, and an empty one matches everything."""
     if selector is None:
         return (_NOBODY,)
-    pairs = sorted(selector.optional("matchLabels", Field.string_map, {}).items())
+    pairs = sorted(texts(selector, "matchLabels").raw.items())
     equal = (Requirement(key, Operator.IN, (value,)) for key, value in pairs)
     return (*equal, *map(read_requirement, selector.list_of("matchExpressions")))
 

@@ -31,7 +31,7 @@ _Owner = tuple[str, str]
 def link_workloads(index: Index, pods: Sequence[Pod]) -> tuple[list[Pod], list[Workload]]:
     """Return ``pods`` with their workloads set, then template pods; and all top-level workloads."""
     objects = sorted((each for group, kind in ADAPTERS for each in index.of(group, kind)), key=lambda o: o.number)
-    owners = _Owners(objects, pods)
+    owners = _Owners(objects, pods, index.of("scheduling.volcano.sh", "PodGroup"))
     workloads = [workload for each in owners.top_level() for workload in _adapt(each, index)]
     finder = _Finder(workloads)
     members: dict[int, list[Pod]] = {id(each): [] for each in workloads}
@@ -89,7 +89,8 @@ def _matches(selector: Mapping[str, str], labels: Mapping[str, str]) -> bool:
 class _Owners:
     """Follows ownerReferences through the objects of the input."""
 
-    def __init__(self, objects: Sequence[Object], pods: Sequence[Pod]) -> None:
+    def __init__(self, objects: Sequence[Object], pods: Sequence[Pod], groups: Sequence[Object]) -> None:
+        self._groups = {(each.namespace, each.name): each.field for each in groups}
         self._objects = objects
         self._workloads = {(each.namespace, each.kind, each.name): each.field for each in objects}
         self._fields = self._workloads | {(pod.namespace, "Pod", pod.name): pod.source for pod in pods}
@@ -117,6 +118,9 @@ class _Owners:
         for label, kind in _OWNER_LABELS.items():
             if (name := pod.labels.raw.get(label)) and (kind, name) not in chain:
                 chain += self._chain(pod.namespace, (kind, name))
+        named = pod.annotations.raw.get("scheduling.k8s.io/group-name", "")
+        if not chain and (group := self._groups.get((pod.namespace, named))) is not None:
+            return self._chain(pod.namespace, _controller(group))
         return chain
 
     def _chain(self, namespace: str, first: _Owner | None) -> tuple[_Owner, ...]:

@@ -61,7 +61,9 @@ class PodGroup:
 def pod_groups(builder: ClusterBuilder, pods: Sequence[Pod]) -> list[PodGroup]:
     """Sort pods into PodGroups."""
     groups = Groups(builder.index.of(GROUP, "PodGroup"))
-    members, rest = groups.sort(pods, lambda pod: (named := pod.annotations.first(*GROUP_NAMES)) and named.string())
+    members, rest = groups.sort(
+        pods, lambda pod: named.string() if (named := pod.annotations.first(*GROUP_NAMES)) else None
+    )
     found: list[PodGroup] = []
     for name, own in members.items():
         if name in groups.objects:
