@@ -10,13 +10,14 @@ from typing import Any
 
 import pytest
 
-from reference.cluster import ALONE, Neighbours, Operator, PodAffinityTerm, Requirement, SpreadConstraint
+from reference.cluster import Neighbours, Operator, PodAffinityTerm, Requirement, SpreadConstraint
 from reference.manifests import LoadResult, ManifestError, load, to_native
 
 REQUIRED = "requiredDuringSchedulingIgnoredDuringExecution"
 NODE = {"kind": "Node", "metadata": {"name": "n"}, "status": {"allocatable": {"cpu": 8, "pods": 9}}}
 NS = "kubernetes.io/metadata.namespace"
 HERE = Requirement(NS, Operator.IN, ("ml",))
+MEMBER = ("scheduling.x-k8s.io/pod-group", "g")
 Read = Callable[..., LoadResult]
 
 
@@ -55,11 +56,12 @@ def neighbours(result: LoadResult) -> Neighbours:
 
 def test_labels_that_nobody_selects_leave_pods_alike(read: Read) -> None:
     """As those that a StatefulSet numbers its pods by."""
-    term = {"topologyKey": "zone", "labelSelector": {"matchLabels": {"index": "0"}}}
+    term = {"topologyKey": "zone", "labelSelector": {"matchLabels": {"app": "db"}}}
     wished = [{"weight": 1, "podAffinityTerm": term}]
     wish = {"podAntiAffinity": {"preferredDuringSchedulingIgnoredDuringExecution": wished}}
     result = read(GROUP, *(pod(f"p{i}", {"index": str(i)}, affinity=wish) for i in range(2)))
-    assert neighbours(result) == ALONE
+    assert neighbours(result).labels == ((NS, "ml"), MEMBER)
+    assert [weight for weight, _ in neighbours(result).preferred] == [-1]
     assert [group.min_member for app in result.cluster.applications for group in app.task_groups] == [2]
 
 
@@ -79,10 +81,11 @@ def test_terms_and_selectors(read: Read) -> None:
     db, web = (Requirement("app", Operator.IN, (name,)) for name in ("db", "web"))
     inside = Requirement(NS, Operator.IN, ("a", "b"))
     assert found == Neighbours(
-        (("app", "web"), (NS, "ml")),
+        (("app", "web"), (NS, "ml"), MEMBER),
         (PodAffinityTerm("zone", (db, Requirement("tier", Operator.EXISTS), inside)),),
         (PodAffinityTerm("zone", (web,)),),
         (SpreadConstraint("zone", 2, (web, HERE), 3),),
+        preferred_spread=(SpreadConstraint("rack", 1, (Requirement(NS, Operator.IN, ()),)),),
     )
 
 
@@ -102,8 +105,9 @@ def test_a_template_and_a_pod_that_runs(read: Read) -> None:
     bound["metadata"]["annotations"] = {"scheduling.k8s.io/group-name": "o"}
     result = read(job, other, bound)
     term = PodAffinityTerm("zone", (Requirement("app", Operator.IN, ("db",)), HERE))
-    assert neighbours(result) == Neighbours((("app", "db"), (NS, "ml")), anti_affinity=(term,))
-    assert [each.neighbours for each in result.cluster.running] == [Neighbours((("app", "db"), (NS, "ml")))]
+    assert neighbours(result).anti_affinity == (term,)
+    assert {("app", "db"), (NS, "ml"), ("volcano.sh/job-name", "j")} <= set(neighbours(result).labels)
+    assert [each.neighbours for each in result.cluster.running] == [Neighbours((("app", "db"), (NS, "ml"), MEMBER))]
 
 
 def test_a_task_group_of_yunikorn(read: Read, tmp_path: Path) -> None:
@@ -141,8 +145,8 @@ def test_what_is_wrong_is_told(members: dict[str, Any], where: str, says: str, r
     assert says in str(caught.value)
 
 
-def test_a_selector_of_namespaces_is_not_looked_at(read: Read) -> None:
+def test_a_namespace_selector_matches_the_labels_of_namespaces(read: Read) -> None:
     apart = affinity("podAntiAffinity", labelSelector={}, namespaceSelector={"matchLabels": {"team": "x"}})
-    result = read(GROUP, *(pod(f"p{i}", {}, affinity=apart) for i in range(2)))
-    assert any("a namespaceSelector is not looked at" in str(warning) for warning in result.warnings)
-    assert neighbours(result).anti_affinity == (PodAffinityTerm("zone", (HERE,)),)
+    namespace = {"kind": "Namespace", "metadata": {"name": "theirs", "labels": {"team": "x"}}}
+    result = read(GROUP, namespace, *(pod(f"p{i}", {}, affinity=apart) for i in range(2)))
+    assert neighbours(result).anti_affinity == (PodAffinityTerm("zone", (Requirement(NS, Operator.IN, ("theirs",)),)),)

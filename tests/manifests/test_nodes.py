@@ -59,7 +59,7 @@ def test_a_node_without_a_number_of_pods_is_remarked(load_objects: Callable[...,
 
 REFUSED: list[tuple[dict[str, Any], str, str]] = [
     ({"kind": "Node"}, "items[0].metadata", "found nothing"),
-    ({"kind": "Node", "metadata": {}}, "items[0].metadata.name", "expected the node's name"),
+    ({"kind": "Node", "metadata": {}}, "items[0].metadata.name", "expected the object's name"),
     ({"kind": "Node", "metadata": {"name": ""}}, "items[0].metadata.name", "found an empty text"),
     ({"kind": "Node", "metadata": {"name": 3}}, "items[0].metadata.name", "found 3"),
     ({"kind": "Node", "metadata": {"name": "n", "labels": 3}, "status": {"allocatable": {}}}, "labels", "found 3"),

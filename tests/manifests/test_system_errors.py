@@ -51,15 +51,11 @@ BAD: list[tuple[str, str, str]] = [
     (KQ + "spec: {resources: {cpu: {limit: true}}}\n", "document 2: spec.resources.cpu.limit", "found true, expected a number"),
     (KQ + "spec: {resources: {cpu: {overQuotaWeight: -1}}}\n", "spec.resources.cpu.overQuotaWeight", "found -1, expected a weight"),
     (KQ + "spec: {resources: {cpu: {quota: 5, limit: 1}}}\n", "document 2: spec.resources", "found a quota of vcore above its limit"),
-    (KQ + "spec: {parentQueue: p}\n", "document 2: spec.parentQueue", "found the unknown parent 'p'"),
-    (KG + "spec: {minMember: 1}\n", "document 2: spec", "found none, expected the name of a queue"),
-    (f"{KQ}---\n{KG}" + "spec: {queue: p}\n", "document 3: spec.queue", "found the queue 'p', which does not exist"),
     (KG + "spec: {queue: q, subGroups: [{name: a}, {name: a}]}\n", "spec.subGroups[1].name", "found 'a' a second time"),
     (KG + "spec: {queue: q, subGroups: [{name: a, parent: b}]}\n", "spec.subGroups[0].parent", "found 'b', which is not given"),
     (KG + "spec: {queue: q, subGroups: [{name: c}, {name: a, parent: b}, {name: b, parent: a}]}\n", "spec.subGroups[1]",
      "found 'a' inside itself"),
     (KG + "spec: {queue: q, minSubGroup: 2, subGroups: [{name: a}]}\n", "spec.minSubGroup", "found 2, expected 1 to 1, the subgroups"),
-    (f"{KG}spec: {{queue: q}}\n---\n{VQ}", "one system's queues and gangs", "KAI's beside Volcano's"),
     (VJ + "spec: {}\n", "6:7: document 2: spec.tasks", "found nothing, expected a list of tasks"),
     (VJ + "spec: {tasks: [{replicas: -1, " + POD + "}]}\n", "6:27: document 2: spec.tasks[0].replicas",
      "found -1, expected a whole number, 0 or more"),
@@ -75,7 +71,7 @@ BAD: list[tuple[str, str, str]] = [
     (VJ + "spec: {tasks: [{replicas: 4, partitionPolicy: {totalPartitions: 3, partitionSize: 2}, " + POD + "}]}\n",
      "6:47: document 2: spec.tasks[0].partitionPolicy", "found 3 partitions of 2 for 4 replicas, expected partitions"),
     (VJ + "spec: {tasks: [{replicas: 20002, partitionPolicy: {totalPartitions: 10001, partitionSize: 2}, " + POD + "}]}",
-     "6:16: document 2: spec.tasks[0]", "found 10001 slices, expected at most 10000 slices"),
+     "6:51: document 2: spec.tasks[0].partitionPolicy", "found 10001 slices, expected at most 10000 slices"),
     (VJ + "spec: {networkTopology: {mode: firm}, tasks: [{" + POD + "}]}\n",
      "6:32: document 2: spec.networkTopology.mode", "found 'firm', expected hard or soft"),
     (HN + "spec: {tier: 2, members: []}\n---\n" + VJ + "spec: {networkTopology: {highestTierAllowed: 1}, tasks: [{"
@@ -83,9 +79,6 @@ BAD: list[tuple[str, str, str]] = [
      "found 1, expected a tier that HyperNodes have (2)"),
     (HN + "spec: {tier: 2}\n---\n" + VJ + "spec: {networkTopology: {highestTierName: rack}, tasks: [{" + POD + "}]}\n",
      "11:43: document 3: spec.networkTopology.highestTierName", "found 'rack', expected the tierName of a HyperNode"),
-    (VJ + "spec: {queue: x, tasks: [{" + POD + "}]}\n---\n" + VQ, "6:15: document 2: spec.queue",
-     "found the queue 'x', which does not exist, expected a queue without others below (default, q)"),
-    (VQ + "spec: {parent: up}\n", "6:16: document 2: spec.parent", "found the unknown parent 'up', expected the name of"),
     (VQ + "spec: {parent: q}\n", "6:16: document 2: spec.parent",
      "found the queue 'q' inside itself, expected queues that lead to the root"),
     (VQ + "---\n" + VQ, "9:18: document 3: metadata.name", "found the Queue 'q' a second time (first at"),
@@ -96,8 +89,6 @@ BAD: list[tuple[str, str, str]] = [
      "found more than the queue's capability, expected no more than its capability"),
     (VQ + "spec: {capability: {cpu: 1Q}}\n", "6:26: document 2: spec.capability.cpu", "found '1Q' with the unknown suffix"),
     (VG + "spec: {minMember: two}\n", "6:19: document 2: spec.minMember", "found 'two', expected a whole number"),
-    (VG + "spec: {minTaskMember: {w: 1}}\n---\n{kind: Pod, metadata: {name: p, annotations: {scheduling.k8s.io/group-name: "
-     "g}}, spec: {containers: [{}]}}\n", "6:27: document 2: spec.minTaskMember.w", "found 1, expected 0 to 0, the pods"),
     (HN + "spec: {}\n", "6:7: document 2: spec.tier", "found nothing, expected the tier"),
     (HN + "spec: {tier: 1, members: [{type: Rack, selector: {}}]}\n", "6:34: document 2: spec.members[0].type",
      "found 'Rack', expected Node or HyperNode"),
@@ -112,12 +103,6 @@ BAD: list[tuple[str, str, str]] = [
      "11:27: document 3: spec.members[0]", "found the Node 'n' in 'h' and in 'i', expected each member in one HyperNode"),
     (HN + "spec: {tier: 1, tierName: x}\n---\n" + HN.replace("h}", "i}") + "spec: {tier: 2, tierName: x}\n",
      "11:27: document 3: spec.tierName", "found tier 2 beside 1, expected one tier for 'x'"),
-    (QUEUES + "partitions: [{name: default, queues: [{name: root}]}]\n", "3:1: document 2",
-     "found Kueue's beside YuniKorn's (at"),
-    (KW + "spec: {queueName: lq, podSets: []}\n", "6:19: document 2: spec.queueName",
-     "found the LocalQueue default/lq, which does not exist, expected a LocalQueue (there is none)"),
-    (LQ + "---\n" + KW + "spec: {queueName: lq, podSets: []}\n", "6:22: document 2: spec.clusterQueue",
-     "found the ClusterQueue 'a', which does not exist, expected a ClusterQueue (there is none)"),
     (QUEUES + KW + "spec: {queueName: lq}\n", "16:7: document 4: spec.podSets", "found nothing, expected a list of pod sets"),
     (QUEUES + KW + "spec: {queueName: lq, podSets: [{count: 2, minCount: 3, " + POD + "}]}\n",
      "16:54: document 4: spec.podSets[0].minCount", "found 3, expected 1 to 2, the count"),
@@ -153,17 +138,15 @@ BAD: list[tuple[str, str, str]] = [
      "found 0, expected a whole number from 1 to"),
     (PG + "spec: {schedulingPolicy: {basic: {}}, schedulingConstraints: {topology: [{key: a}, {key: b}]}}\n",
      "6:84: document 2: spec.schedulingConstraints.topology[1]", "found 2, expected at most one topology key"),
-    (PG + "spec: {schedulingPolicy: {basic: {}}, parentCompositePodGroupName: c}\n",
-     "6:68: document 2: spec.parentCompositePodGroupName", "found 'default/c', which is not given, expected the name of"),
     (tree("c"), "document 2: spec.parentCompositePodGroupName", "found 'default/c' deeper in, or inside itself, expected"),
     (CP + "spec: {}\n", "6:7: document 2: spec.schedulingPolicy", "found nothing, expected basic or gang"),
     (PODS + PG + "spec: {schedulingPolicy: {basic: {}}, priority: 1.5}\n", "8:49: document 3: spec.priority",
      "found 1.5, expected a priority, a whole number of 32 bits"),
     (EQ + "spec: {min: {cpu: 2}, max: {cpu: 1}}\n", "6:13: document 2: spec.min", "found more than max, expected no more than"),
-    (EQ + "---\n" + EQ, "9:18: document 3: metadata.name", "found the namespace 'default' has another one, expected one"),
+    (EQ + "---\n" + EQ.replace("q}", "r}"), "9:18: document 3: metadata.name", "found the namespace 'default' has another one, expected one"),
     (PC, "3:1: document 2: value", "found nothing, expected the priority, a whole number"),
     (PC + "value: 1\nglobalDefault: 2\n", "7:16: document 2: globalDefault", "found 2, expected true or false"),
-    (VG + "---\n" + VG, "9:18: document 3: metadata.name", "found the PodGroup 'default/g' a second time (first at"),
+    (VG + "---\n" + VG, "9:18: document 3: metadata.name", "found the PodGroup 'g' a second time (first at"),
 ]  # fmt: skip
 
 
@@ -179,6 +162,32 @@ def test_refused_with_place_and_reason(text: str, place: str, says: str, tmp_pat
     assert says in shown
     assert caught.value.line
     assert shown.isprintable()
+
+
+# the text after the node; why gangs are on hold; the number of findings
+UNTIDY = [
+    (KQ + "spec: {parentQueue: p}\n", [], 1),
+    (KG + "spec: {minMember: 1}\n", ["SHORT_OF_PODS"], 0),
+    (f"{KQ}---\n{KG}" + "spec: {queue: p}\n", ["MISSING_QUEUE"], 1),
+    (f"{KG}spec: {{queue: q}}\n---\n{VQ}", [], 0),
+    (VJ + "spec: {queue: x, tasks: [{" + POD + "}]}\n---\n" + VQ, ["MISSING_QUEUE"], 1),
+    (VQ + "spec: {parent: up}\n", [], 1),
+    (VG + "spec: {minTaskMember: {w: 1}}\n---\n{kind: Pod, metadata: {name: p, annotations: {scheduling.k8s.io/group-name: "
+     "g}}, spec: {containers: [{}]}}\n", ["SHORT_OF_PODS"], 0),
+    (QUEUES + "partitions: [{name: default, queues: [{name: root}]}]\n", [], 0),
+    (KW + "spec: {queueName: lq, podSets: []}\n", ["MISSING_QUEUE"], 1),
+    (LQ + "---\n" + KW + "spec: {queueName: lq, podSets: []}\n", ["MISSING_QUEUE"], 1),
+    (PG + "spec: {schedulingPolicy: {basic: {}}, parentCompositePodGroupName: c}\n", ["MISSING_OBJECT"], 1),
+]  # fmt: skip
+
+
+@pytest.mark.parametrize(("text", "holds", "findings"), UNTIDY, ids=range(len(UNTIDY)))
+def test_what_a_real_cluster_can_contain_is_answered(text, holds, findings, tmp_path):
+    path = tmp_path / "objects.yaml"
+    path.write_text(NODE + text, encoding="utf-8")
+    result = load(path)
+    assert [reason.code.name for reason in result.cluster.on_hold().values()] == holds
+    assert len([each for each in result.findings if each.line]) == findings
 
 
 CASES: list[dict[str, Any]] = yaml.safe_load((Path(__file__).parent / "data" / "systems" / "cases.yaml").read_text())

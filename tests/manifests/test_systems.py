@@ -41,6 +41,7 @@ def test_what_objects_are_read_as(case: dict[str, Any], read: Read) -> None:
     assert cluster.problems() == []
     assert {app.name: words.gang(app) for app in cluster.applications} == case["gangs"]
     assert {pod.name: words.running(pod) for pod in cluster.running} == case.get("running", {})
+    assert {name: why.code.value for name, why in cluster.on_hold().items()} == case.get("on_hold", {})
     if "queues" in case:
         found = {queue.name: words.queue(queue) for queue in cluster.queues}
         assert found == {name: text.replace("weight 1", "") if text == "weight 1" else text
@@ -61,7 +62,9 @@ def test_the_order_of_documents_does_not_matter(case: dict[str, Any], read: Read
     def facts(objects: list[Any]) -> dict[str, Any]:
         native = to_native(read(objects).cluster)
         native["applications"] = sorted(({**app, "submitted": 0} for app in native["applications"]), key=by_name)
-        for app in native["applications"]:
+        native["statuses"] = sorted(native.get("statuses", []), key=lambda each: by_name(each["definition"]))
+        for app in [*native["applications"], *(each["definition"] for each in native["statuses"])]:
+            app["submitted"] = 0
             app["task_groups"].sort(key=by_name)
             app["composites"] = sorted(
                 ({**c, "children": sorted(c["children"])} for c in app["composites"]), key=by_name

@@ -10,7 +10,6 @@
       tasks: [{name: m, replicas: 1, template: &one {spec: {containers: [{resources: {requests: {cpu: 1}}}]}}},
               {name: w, replicas: 4, template: *one}]}}
   gangs: {ns/j: "root.default; m 0/1 x 1000, w 0/4 x 1000; min 3"}
-  warns: [fewer pods than the minima of the roles come to]
 - id: volcano job whose roles have minima
   objects:
   - {apiVersion: batch.volcano.sh/v1alpha1, kind: Job, metadata: {name: j, namespace: ns}, spec: {minAvailable: 4,
@@ -23,7 +22,7 @@
   - {apiVersion: batch.volcano.sh/v1alpha1, kind: Job, metadata: {name: j, namespace: ns}, spec: {queue: q,
       tasks: [{replicas: 2, template: *one}], ttlSecondsAfterFinished: 5}}
   gangs: {ns/j: "root.q; default0 2 x 1000"}
-  warns: ["no Queue is given: 'q' is taken without limits", "not looked at in a Volcano Job: ttlSecondsAfterFinished"]
+  warns: ["no Queue is given: 'q' is taken without limits"]
 - id: volcano job with partitions
   objects:
   - &spines {kind: List, items: [
@@ -55,7 +54,6 @@
   gangs: {ns/g: "root.top.q; m 0/1 x 1000, w 1/2 x 1000; min 2"}
   queues: {root: "", root.default: "", root.top: "max 8000; deserved 2000; priority 3",
     root.top.q: "guaranteed 1000; reserved 1000; weight 4; not reclaimable"}
-  warns: ["not looked at in a Volcano PodGroup: minResources"]
 - id: volcano job that has started, with its pod group
   objects:
   - *job
@@ -66,7 +64,7 @@
       status: {phase: Running}}
   gangs: {}
   running: {ns/p0: n1 root.default ns/j w}
-  warns: ["gang 'ns/j' has started with part of its pods: the missing 2 are not placed"]
+  on_hold: {ns/j: short_of_pods}
 - id: volcano sub-groups
   objects:
   - *spines
@@ -159,14 +157,13 @@
   - {kind: Pod, metadata: {name: p2, namespace: ns}, spec: {schedulingGroup: {podGroupName: g},
       containers: [{resources: {requests: {cpu: 2}}}]}}
   gangs: {ns/g: "root.default; g-0 0/2 x 1000, g-1 0/1 x 2000; min 2; near rack; priority 9"}
-  warns: ["not looked at in a PodGroup: disruptionMode"]
 - id: kubernetes pod group without enough pods
   objects:
   - *group
   - {kind: Pod, metadata: {name: p0, namespace: ns}, spec: {schedulingGroup: {podGroupName: g},
       containers: [{resources: {requests: {cpu: 1}}}]}}
   gangs: {}
-  warns: ["a PodGroup with 1 of the 2 pods that it needs is passed over"]
+  on_hold: {ns/g: short_of_pods}
 - id: kubernetes basic group, policy from the template of its workload
   objects:
   - {apiVersion: scheduling.k8s.io/v1beta1, kind: Workload, metadata: {name: w, namespace: ns}, spec: {
@@ -202,7 +199,7 @@
   - {apiVersion: batch/v1, kind: Job, metadata: {name: b, namespace: ns}, spec: {parallelism: 2, template: {spec: {
       schedulingGroup: {podGroupName: b}, containers: [{resources: {requests: {cpu: 3}}}]}}}}
   gangs: {ns/top: "root.default; a 2 x 1000, b 1/2 x 3000; top = 2 of a in near zone; in = 1 of b"}
-  warns: ["a PodGroup with 0 of the 5 pods that it needs is passed over"]
+  warns: ["only 0 of the 5 required pods exist"]
 - id: coscheduling pod group
   objects:
   - {apiVersion: scheduling.x-k8s.io/v1alpha1, kind: PodGroup, metadata: {name: g, namespace: ns}, spec: {minMember: 2,
@@ -212,7 +209,6 @@
   - {kind: Pod, metadata: {name: p1, namespace: ns, labels: {scheduling.x-k8s.io/pod-group: g}}, spec: {priority: 6,
       containers: [{resources: {requests: {cpu: 1}}}]}}
   gangs: {ns/g: "root.default; g 2 x 1000; priority 6"}
-  warns: ["not looked at in a coscheduling PodGroup: scheduleTimeoutSeconds"]
 - id: ray cluster with autoscaling
   objects:
   - &ray {apiVersion: ray.io/v1, kind: RayCluster, metadata: {name: r, namespace: ns}, spec: {enableInTreeAutoscaling: true,
@@ -220,7 +216,6 @@
         {groupName: a, replicas: 2, minReplicas: 1, maxReplicas: 9, numOfHosts: 2, template: *one},
         {groupName: b, suspend: true, template: *one}]}}
   gangs: {ns/r: "root.default; headgroup 1 x 1000, a 2/4 x 1000"}
-  warns: [a worker group that is suspended has no pods]
 - id: ray cluster without autoscaling in a queue of kueue, beside pod groups that nobody manages
   objects:
   - {apiVersion: ray.io/v1, kind: RayCluster, metadata: {name: r, namespace: ns, labels: {kueue.x-k8s.io/queue-name: lq}},
@@ -293,7 +288,7 @@
   gangs: {ns/g: "root.dept.team_a; g 2/3 x 1000; priority 125"}
   queues: {root: "", root.dept: "", root.dept.team_a: "max 8000 2000000 1500; deserved 2000 1000000 500; weight 2; priority 90"}
   warns: ["overQuotaWeight differs by resource: 2 is taken for all",
-    "not looked at in a KAI Queue: preemptMinRuntime, reclaimMinRuntime", "a gang that is not preemptible may use no more"]
+    "not looked at in a KAI Queue: preemptMinRuntime, reclaimMinRuntime", "a gang that is not preemptible"]
 - id: KAI subgroups in a tree, each near itself
   objects:
   - {apiVersion: kai.scheduler/v1alpha1, kind: Topology, metadata: {name: net}, spec: {levels: [{nodeLabel: zone},
@@ -328,7 +323,8 @@
       labels: {kai.scheduler/subgroup-name: b}}, spec: *kai}
   gangs: {}
   running: {ns/k0: "n1 root.q ns/g g"}
-  warns: ["the subgroup 'a' has 1 of the 2 pods that it needs", "a pod outside of the leaves of its subgroups (a)"]
+  on_hold: {ns/h: short_of_pods}
+  warns: ["a pod outside of the leaves of its subgroups (a)"]
 - id: KAI subgroups of which one is enough
   objects:
   - {apiVersion: scheduling.run.ai/v2, kind: Queue, metadata: {name: q}, spec: {}}
@@ -339,4 +335,4 @@
   - {kind: Pod, metadata: {name: k2, namespace: ns, annotations: {pod-group-name: g},
       labels: {kai.scheduler/subgroup-name: b}}, spec: *kai}
   gangs: {ns/g: "root.q; a 1 x 1000, b 1 x 1000; g-subgroups = 1 of a b"}
-  warns: ["the subgroup 'c' has 0 of the 3 pods that it needs"]
+  warns: ["only 0 of the 3 required pods of subgroup c"]
