@@ -81,7 +81,7 @@ def test_cycles_that_skip_nothing_do_the_same(question: Cluster, case: Case) -> 
         partition.epoch += 1
         partition.predicates = lambda *_: True
         partition.nodes._no_room.clear()
-        partition.nodes._least_lacking.clear()
+        partition.nodes._to_reserve.clear()
         return Partition.schedule(partition)
 
     with pytest.MonkeyPatch.context() as patch:
@@ -99,10 +99,14 @@ def test_steps_are_named_as_actions_of_the_spec() -> None:
     ("style", "admitted", "reason"),
     [
         (GangStyle.HARD, ("small",), "placeholder timeout: 2 of 3 reserved; 0 of 1 nodes"),
-        (GangStyle.SOFT, (), "placeholder timeout, resumed without its gang (Soft): 2 of 3 pods run; 0 of 1 nodes"),
+        (
+            GangStyle.SOFT,
+            ("small",),
+            "placeholder timeout, resumed without its gang (Soft): 1 of 3 pods run; 0 of 1 nodes",
+        ),
     ],
 )
-def test_a_gang_that_times_out_frees_its_room_only_if_it_is_hard(
+def test_a_gang_that_times_out_leaves_its_room_to_those_that_wait(
     style: GangStyle, admitted: tuple[str, ...], reason: str
 ) -> None:
     large = replace(gang("large", "root.a", 3), style=style)
@@ -114,7 +118,7 @@ def test_a_gang_that_times_out_frees_its_room_only_if_it_is_hard(
 @pytest.mark.parametrize(
     ("queue", "reason"),
     [
-        (leaf("root.a", 1), "rejected: queue root.a: the gang is larger than the maximum"),
+        (leaf("root.a", 1), "rejected: the gang is larger than the maximum of queue root.a"),
         (leaf("root.a", policy=SortPolicy.FAIR), "unsupported sort type"),
         (leaf("root.a", 2), "one more pod of g0 exceeds the quota of queue root.a"),
         (leaf("root.a", most=1), "queue root.a runs as many gangs as maxapplications allows"),

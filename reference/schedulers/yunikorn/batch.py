@@ -11,7 +11,6 @@ from collections.abc import Iterator
 
 from reference.cluster import Assignment, Cluster, Placement
 from reference.cluster.features import Feature
-from reference.errors import one_line
 from reference.schedulers.limits import refuse_too_many_pods
 from reference.schedulers.neighbourhood import with_lasting_company
 from reference.schedulers.result import ScheduleResult
@@ -45,7 +44,7 @@ def _place(core: Core) -> tuple[ScheduleResult, dict[str, str]]:
         (name, pod.task_group, pod.node) for name in admitted for pod in core.applications[name].reals.values()
     )
     pending = {
-        name: one_line(app.reason or why_pending(core, app))
+        name: app.reason or why_pending(core, app)
         for name, app in sorted(core.applications.items())
         if name not in admitted
     }
@@ -90,7 +89,7 @@ def _real_pods(core: Core, app: TrackedApplication) -> Iterator[Record]:
 
 def _time_out(core: Core, app: TrackedApplication) -> Iterator[Record]:
     """The placeholder timer fires, and the shim confirms every release."""
-    app.reason = one_line(why_timed_out(core, app))
+    app.reason = why_timed_out(core, app)
     record = core.placeholder_timeout(app.name)
     yield record
     for key in record.ask_releases:

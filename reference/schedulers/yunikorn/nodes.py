@@ -2,14 +2,14 @@
 
 Order: YuniKorn scores a node by the mean of its used shares of vcore and memory; ``fair`` tries the lowest score first,
 ``binpacking`` the highest. Ties go by name, as the program has it.
-YuniKorn computes the score in floats; here it is an exact fraction.
+With ``weights`` the score is a float, rounded as upstream rounds it. Without, it is an exact fraction.
 """
 
 from __future__ import annotations
 
 import bisect
+import heapq
 import itertools
-import math
 from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import replace
@@ -22,7 +22,7 @@ from reference.schedulers.yunikorn.options import NodeOrder
 
 Pod = tuple[Resources, Constraints]
 """What decides where a pod may go."""
-Score = tuple[float, Fraction, str, int]
+Score = tuple[float, Fraction | int, str, int]
 """The score, rounded to the nearest double, and exact; then what breaks ties.
 
 Rounding keeps order, so comparing doubles first changes nothing but the time it takes.
@@ -34,7 +34,14 @@ Want = list[tuple[str, int]]
 class Nodes:
     """Free room per node, kept up to date, with the nodes sorted by score."""
 
-    def __init__(self, nodes: Iterable[Node], order: NodeOrder, running: Iterable[RunningPod] = ()) -> None:
+    def __init__(
+        self,
+        nodes: Iterable[Node],
+        order: NodeOrder,
+        running: Iterable[RunningPod] = (),
+        weights: tuple[tuple[str, int], ...] | None = None,
+    ) -> None:
+        self._weights = weights
         # labels and taints of each node; whether it is cordoned changes, and is kept beside them
         self.nodes: list[Node] = []
         self.index: dict[str, int] = {}
@@ -53,7 +60,11 @@ class Nodes:
         # them had been: room only shrinks else, so only the nodes after those need a second look
         self._given: list[str] = []
         self._no_room: dict[Pod, int] = {}
-        self._least_lacking: dict[Resources, list[str]] = {}
+        self._reserved: set[int] = set()
+        self._changed: list[int] = []
+        self._version: dict[int, int] = {}
+        self._to_reserve: dict[Resources, tuple[int, list[tuple[float, Score, int]]]] = {}
+        self._large_enough: dict[Resources, dict[str, int]] = {}
         self.around = Neighbourhood()
         self._awaited: set[Selector] = set()
         for node in nodes:
@@ -84,7 +95,7 @@ class Nodes:
         self._scores.append(self._score(i))
         bisect.insort(self._sorted, self._scores[i])
         self._allowed.clear()
-        self._least_lacking.clear()
+        self._forget_candidates()
         self._refusals.clear()
         self._no_room.clear()
 
@@ -92,7 +103,7 @@ class Nodes:
         """A node is gone, with what it has; its place in the tables stays empty."""
         i = self.index.pop(node)
         self.around.remove_node(node)
-        self._least_lacking.clear()
+        self._forget_candidates()
         del self._sorted[bisect.bisect_left(self._sorted, self._scores[i])]
         self.cordoned.discard(node)
         return self.nodes[i]
@@ -146,7 +157,7 @@ class Nodes:
         allowed, wants, frees, lists = self._admits(constraints), self._wanted(resources), self._free, self._lists_pods
         for score in self._sorted:
             i = score[-1]
-            if allowed[i]:
+            if allowed[i] and i not in self._reserved:
                 free = frees[i]
                 for name, amount in wants[lists[i]]:  # _has_room, without a call: this is the innermost loop
                     if amount > free.get(name, 0):
@@ -158,26 +169,63 @@ class Nodes:
         """The node that a pod goes to now, or None."""
         return next(self.choices(resources, constraints, neighbours), None)
 
-    def least_lacking(self, resources: Resources) -> list[str]:
-        """The open nodes that could hold a pod if they were empty, first those that lack least of it (FitInScore):
-        for each type the part that is missing. Upstream adds floats; here parts have one denominator."""
-        if resources not in self._least_lacking:
-            wants = self._wanted(resources)
-            whole = math.prod(amount for _, amount in wants[True])
-            lacking: dict[str, int] = {}
-            for score in self._sorted:
-                node, free, part = self.nodes[score[-1]], self._free[score[-1]], 0
-                for name, amount in wants[self._lists_pods[score[-1]]]:
-                    missing = amount - free.get(name, 0)
-                    if missing > 0:
-                        if amount > node.capacity.amount(name):
-                            break
-                        part += whole // amount * min(missing, amount)
-                else:
-                    if node.name not in self.cordoned:
-                        lacking[node.name] = part
-            self._least_lacking[resources] = sorted(lacking, key=lacking.__getitem__)
-        return self._least_lacking[resources]
+    @property
+    def changes(self) -> int:
+        """A counter that grows whenever a node's pods or reservation change."""
+        return len(self._changed)
+
+    def lacking(self, node: str, resources: Resources) -> dict[str, int]:
+        """Return how much ``node`` is short of each resource of a pod."""
+        i = self.index[node]
+        free, wants = self._free[i], self._wanted(resources)[self._lists_pods[i]]
+        return {name: short for name, amount in wants if (short := amount - free.get(name, 0)) > 0}
+
+    def large_enough(self, resources: Resources) -> Mapping[str, int]:
+        """Return the index of each schedulable node that could hold a pod if it were empty, in name order."""
+        if resources not in self._large_enough:
+            self._large_enough[resources] = {
+                name: i
+                for name, i in sorted(self.index.items())
+                if name not in self.cordoned and self.nodes[i].counted(resources).fits_in(self.nodes[i].capacity)
+            }
+        return self._large_enough[resources]
+
+    def reserve(self, node: str) -> None:
+        """Leave ``node`` out of ``choices`` and ``best_to_reserve``."""
+        self._reserved.add(self.index[node])
+        self._touch(self.index[node])
+
+    def unreserve(self, node: str) -> None:
+        """Undo ``reserve``."""
+        self._reserved.discard(self.index[node])
+        self._touch(self.index[node])
+        self._given.append(node)
+
+    def best_to_reserve(self, resources: Resources) -> str | None:
+        """Return the unreserved node with the lowest FitInScore, which sums the shares of its free resources that the
+        pod would leave unused. So upstream prefers a full node to one that lacks little."""
+        usable = self.large_enough(resources)
+        seen, heap = self._to_reserve.get(resources, (0, []))
+        if not seen or len(heap) + self.changes - seen > 3 * len(self.index):
+            changed, heap = set(usable.values()), []
+        else:
+            changed = set(self._changed[seen:])
+        for i in changed - self._reserved:
+            if self.nodes[i].name in usable:
+                spare = sum(max(n - resources.amount(name), 0) / n for name, n in self._free[i].items() if n > 0)
+                heapq.heappush(heap, (spare, self._scores[i], self._version.get(i, 0)))
+        self._to_reserve[resources] = self.changes, heap
+        while heap and heap[0][2] != self._version.get(heap[0][1][-1], 0):
+            heapq.heappop(heap)
+        return heap[0][1][-2] if heap else None
+
+    def _touch(self, i: int) -> None:
+        self._changed.append(i)
+        self._version[i] = len(self._changed)
+
+    def _forget_candidates(self) -> None:
+        self._to_reserve.clear()
+        self._large_enough.clear()
 
     def take(self, node: str, resources: Resources, neighbours: Neighbours = ALONE) -> bool:
         """A pod now runs on ``node``. True where that may open a node to a pod that has found none."""
@@ -203,13 +251,13 @@ class Nodes:
         """``node`` takes no new pods; those on it stay."""
         self.cordoned.add(node)
         self._allowed.clear()
-        self._least_lacking.clear()
+        self._forget_candidates()
 
     def uncordon(self, node: str) -> None:
         """``node`` takes pods again."""
         self.cordoned.discard(node)
         self._allowed.clear()
-        self._least_lacking.clear()
+        self._forget_candidates()
         self._no_room.clear()
 
     def why_not(self, node: str, resources: Resources, constraints: Constraints) -> str | None:
@@ -276,6 +324,13 @@ class Nodes:
 
     def _score(self, i: int) -> Score:
         node, free = self.nodes[i], self._free[i]
+        if self._weights is not None:
+            usage, weights = 0.0, 0
+            for name, weight in self._weights:
+                if (capacity := node.capacity.amount(name)) > 0:
+                    usage, weights = usage + (1 - free[name] / capacity) * weight, weights + weight
+            usage /= weights or 1
+            return (usage if self._sign > 0 else 1 - usage, 0, node.name, i)
         used, whole, types = 0, 1, 0  # the sum of shares is used / whole
         for name in (VCORE, MEMORY):
             capacity = node.capacity.get(name, 0)
@@ -288,7 +343,7 @@ class Nodes:
         return (parts[0] / parts[1], exact, node.name, i)
 
     def _sort_again(self, i: int) -> None:
-        self._least_lacking.clear()
+        self._touch(i)
         place = bisect.bisect_left(self._sorted, self._scores[i])
         if place == len(self._sorted) or self._sorted[place] != self._scores[i]:
             return  # the node is gone

@@ -52,6 +52,8 @@ class Shortage:
     resource: str
     needed: int
     limit: int
+    asked: int = 0
+    """The part of ``needed`` that is not in use yet."""
 
 
 class Queues:
@@ -181,4 +183,4 @@ def _over(
         amount = request.get(name, 0)
         needed = amount + used.get(name, 0) + owed.get(name, 0)
         if amount > 0 and needed > max(limit, 0):
-            yield Shortage(state.name, name, needed, limit)
+            yield Shortage(state.name, name, needed, limit, amount)

@@ -6,6 +6,7 @@ from collections import Counter
 from typing import TYPE_CHECKING
 
 from reference.cluster import Application, SortPolicy
+from reference.cluster.reasons import Reason, ReasonCode
 from reference.schedulers.amounts import show
 from reference.schedulers.yunikorn import cycle
 from reference.schedulers.yunikorn.queues import Shortage
@@ -16,65 +17,87 @@ if TYPE_CHECKING:
     from reference.schedulers.yunikorn.core import Core
 
 
-def why_rejected(core: Books, application: Application) -> str | None:
+def why_rejected(core: Books, application: Application) -> Reason | None:
     """Y5, Y6: the rule that refuses ``application`` at submission, or None."""
     leaf = core.queues.leaf(application.queue)
-    if core.options.reject_fair and core.policy(leaf) is SortPolicy.FAIR:
-        return f"rejected: queue {leaf.name} has sort policy FAIR, which cannot keep gangs whole"
+    if application.is_gang and core.options.reject_fair and core.policy(leaf) is SortPolicy.FAIR:
+        text = f"rejected: queue {leaf.name} has sort policy FAIR, which cannot keep gangs whole"
+        return Reason(text, ReasonCode.REJECTED, queue=leaf.name)
     large = core.queues.too_large(leaf.name, application.placeholder_ask)
     if large is not None:
-        return f"rejected: ask larger than the quota of queue {_over(large)}"
+        return exceeded("rejected: ask larger than the quota of", large, ReasonCode.REJECTED)
     return None
 
 
-def why_timed_out(core: Core, app: TrackedApplication) -> str:
-    """What a placeholder timeout says, asked before it happens: how far the gang came and what stopped it."""
-    members = app.application.members
-    return f"placeholder timeout: {len(app.placeholders)} of {members} reserved; {_why_no_placeholder(core, app)}"
+def why_timed_out(core: Core, app: TrackedApplication) -> Reason:
+    """Return how far a gang came and what stopped it. Call it before the timer fires."""
+    bound, members, cause = len(app.placeholders), app.application.members, _why_no_placeholder(core, app)
+    return timed_out(cause, f"placeholder timeout: {bound} of {members} reserved; {cause}", bound, members)
 
 
-def why_pending(core: Core, app: TrackedApplication) -> str:
-    """Why a live application cannot go on now."""
+def why_pending(core: Core, app: TrackedApplication) -> Reason:
+    """Return why a live application cannot proceed."""
     if app.state is ApplicationState.NEW:
-        return "no placeholder was asked for"
+        return Reason("no placeholder was asked for")
     ahead = cycle.ahead_of(core, app)
     if ahead is not None:
-        policy = core.policy(core.queues.leaf(app.leaf)).value
-        return f"waits behind {ahead.name} in queue {app.leaf} ({policy})"
+        text = f"waits behind {ahead.name} in queue {app.leaf} ({core.policy(core.queues.leaf(app.leaf)).value})"
+        return Reason(text, ReasonCode.QUEUE_ORDER, queue=app.leaf, holder=ahead.name)
     gate = cycle.stopped_by_gate(core, app)
     if gate is not None:
-        return f"cannot start: the whole gang does not fit what is free in queue {_over(gate)}"
+        return exceeded("cannot start: the whole gang does not fit what is free in", gate, ReasonCode.QUOTA)
     full = core.queues.full_of_applications(app.leaf)
     if full is not None and not app.counted:
-        most = full.queue.max_applications
-        return f"cannot start: queue {full.name} runs {full.begun} gangs, maxapplications is {most}"
+        most = full.queue.max_applications or 0
+        text = f"cannot start: queue {full.name} runs {full.begun} gangs, maxapplications is {most}"
+        return Reason(text, ReasonCode.MAX_APPLICATIONS, queue=full.name, limit=most)
     reserved = f"{len(app.placeholders)} of {app.application.members} reserved; " if app.begun else ""
-    return f"{reserved}{_why_no_placeholder(core, app)}"
+    cause = _why_no_placeholder(core, app)
+    return extended(cause, f"{reserved}{cause}")
 
 
-def _why_no_placeholder(core: Core, app: TrackedApplication) -> str:
-    """What stops the first pending placeholder."""
+def _why_no_placeholder(core: Core, app: TrackedApplication) -> Reason:
     ask = next(iter(app.placeholder_asks.values()), None)
     if ask is None:
-        return "no placeholder ask is pending"
+        return Reason("no placeholder ask is pending")
     shortage = core.queues.shortage(app.leaf, ask.resources)
     if shortage is not None:
         return why_no_quota(ask.task_group, shortage)
     return why_no_node(ask.task_group, core.nodes.why_none(ask.resources, ask.constraints, ask.neighbours))
 
 
-def why_no_quota(group: str, shortage: Shortage) -> str:
-    """Which quota has no room for a pod of the task group."""
-    return f"one more pod of {group} exceeds the quota of queue {_over(shortage)}"
+def why_no_quota(group: str, shortage: Shortage) -> Reason:
+    """Name the quota that has no room for a pod of the task group."""
+    return exceeded(f"one more pod of {group} exceeds the quota of", shortage, ReasonCode.QUOTA)
 
 
-def why_no_node(group: str, reasons: Counter[str | None]) -> str:
-    """What nodes lack, counted: ``0 of 3 nodes can take a pod of workers: 2 not enough vcore, 1 node is cordoned``."""
+def why_no_node(group: str, reasons: Counter[str | None]) -> Reason:
+    """Count the nodes by what keeps a pod of the task group off them."""
     told = sorted((-count, reason) for reason, count in reasons.items() if reason)
     text = "".join((", " if i else ": ") + f"{-count} {reason}" for i, (count, reason) in enumerate(told))
-    return f"{reasons[None]} of {reasons.total()} nodes can take a pod of {group}{text}"
+    text = f"{reasons[None]} of {reasons.total()} nodes can take a pod of {group}{text}"
+    return Reason(text, ReasonCode.NO_NODE_FITS, task_group=group, nodes=reasons.total())
 
 
-def _over(shortage: Shortage) -> str:
-    needed, limit = (show(shortage.resource, amount) for amount in (shortage.needed, shortage.limit))
-    return f"{shortage.queue}: {shortage.resource} {needed} > {limit}"
+def exceeded(opening: str, shortage: Shortage, code: ReasonCode) -> Reason:
+    """Return ``opening`` followed by the queue and the figures of ``shortage``."""
+    total, limit = (show(shortage.resource, amount) for amount in (shortage.needed, shortage.limit))
+    return Reason(
+        f"{opening} queue {shortage.queue}: {shortage.resource} {total} > {limit}",
+        code,
+        queue=shortage.queue,
+        resource=shortage.resource,
+        needed=shortage.asked,
+        available=max(shortage.limit - shortage.needed + shortage.asked, 0),
+        limit=shortage.limit,
+    )
+
+
+def timed_out(cause: Reason, text: str, bound: int, minimum: int) -> Reason:
+    """Return a placeholder timeout that keeps the code and figures of its ``cause``."""
+    return extended(cause, text, ReasonCode.PLACEHOLDER_TIMEOUT, cause=cause.code.value, bound=bound, minimum=minimum)
+
+
+def extended(reason: Reason, text: str, code: ReasonCode | None = None, /, **details: int | str) -> Reason:
+    """Return ``reason`` with another text and more details."""
+    return Reason(text, code or reason.code, **{**reason.details, **details})

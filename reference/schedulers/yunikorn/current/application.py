@@ -8,6 +8,7 @@ application itself; the books of nodes, queues and users are kept by ``books.py`
 from __future__ import annotations
 
 import bisect
+import enum
 from dataclasses import dataclass, field
 from typing import Final
 
@@ -19,6 +20,19 @@ from reference.schedulers.yunikorn.current.states import ApplicationEvent, Appli
 DEFAULT_TIMEOUT_MS: Final = 15 * 60 * 1000
 COMPLETING_TIMEOUT_MS: Final = 30 * 1000
 TERMINATED_TIMEOUT_MS: Final = 72 * 60 * 60 * 1000
+
+
+class Obstacle(enum.Enum):
+    """Why preemption does not place an ask."""
+
+    DISABLED = "preemption is disabled"
+    NO_GUARANTEE = "no preemption: its queue has no guaranteed resources"
+    NEVER = "no preemption: its preemptionPolicy is Never"
+    GUARANTEE_USED = "no preemption: its queue would exceed its guarantee"
+    NO_VICTIMS = "no preemption: guarantees, priorities or fences protect the pods of other queues"
+    NO_NODE = "no preemption: no unreserved node has enough eligible victims"
+    SHORTFALL = "no preemption: the eligible victims hold less than the pod requests"
+    ALREADY_PREEMPTED = "it preempted without getting room, and a pod preempts only once"
 
 
 @dataclass(slots=True, eq=False)
@@ -49,6 +63,14 @@ class Request:
     link: Request | None = None
     reserved_since: int = 0
     triggered_preemption: bool = False
+    preemptable: bool = True
+    can_preempt: bool = True
+    preemption_checked: int | None = None
+    obstacle: Obstacle | None = None
+    preemptor: str = ""
+    """The key of the ask that this allocation is evicted for."""
+    shape: int = 0
+    """Equal for pending asks that fit the same nodes."""
 
     @property
     def id(self) -> tuple[str, str]:
@@ -58,8 +80,7 @@ class Request:
     @property
     def kind(self) -> tuple[object, ...]:
         """Equal for asks of an application that a cycle cannot tell apart."""
-        where = (self.required_node, self.constraints, self.neighbours)
-        return (self.task_group, self.placeholder, self.resources, self.created, where)
+        return (self.shape, self.task_group, self.placeholder, self.created)
 
     def mark_released(self) -> bool:
         """SetReleased: False where it is preempted already."""
@@ -95,6 +116,8 @@ class Request:
             self.originator,
             self.constraints,
             self.neighbours,
+            self.preemptable,
+            self.can_preempt,
         )
 
 
@@ -149,9 +172,13 @@ class Application:
 
     @property
     def order(self) -> tuple[int, int, int]:
-        """In a fifo leaf: the highest priority of its asks first, then the oldest."""
-        highest = self.waiting[0].priority if self.waiting else 0
-        return (-highest, self.submitted, self.arrival)
+        """Its place in a FIFO leaf: by priority, unless the leaf disables that, then by age."""
+        return (-self.priority if self.queue.config.priority_sort else 0, self.submitted, self.arrival)
+
+    @property
+    def priority(self) -> int:
+        """The highest priority of its pending asks."""
+        return self.waiting[0].priority if self.waiting else 0
 
     @property
     def wants_placeholders(self) -> bool:

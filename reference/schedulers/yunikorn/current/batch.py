@@ -1,35 +1,34 @@
-"""One run of today's core over a whole cluster: submit everything, run cycles until nothing moves, time out what is
-stuck.
+"""Predict what the current core does with a snapshot: run it on a virtual clock until nothing changes any more.
 
-The clock stands still, so no node is kept for an ask that has waited. Placeholder timers fire one by one, the shortest
-first, with cycles between them.
+No pod finishes, and an evicted pod is not created again.
 """
 
 from __future__ import annotations
 
 from collections import Counter
+from collections.abc import Iterable
 from typing import Final
 
 from reference.cluster import Assignment, Cluster, Placement
 from reference.cluster.features import Feature
-from reference.errors import InputError, one_line
+from reference.errors import InputError
 from reference.schedulers.limits import refuse_too_many_pods
 from reference.schedulers.neighbourhood import with_lasting_company
 from reference.schedulers.result import ScheduleResult
-from reference.schedulers.yunikorn.current.gangs import Gang, Gangs, StepKind
-from reference.schedulers.yunikorn.current.reasons import why_waiting
+from reference.schedulers.yunikorn.current.gangs import Gang
+from reference.schedulers.yunikorn.current.snapshot import start
 from reference.schedulers.yunikorn.options import NodeOrder, Options
 
 NAME: Final = "yunikorn-current"
-KNOWS: Final = frozenset({Feature.POD_AFFINITY, Feature.SPREAD, Feature.PRIORITY, Feature.USER_LIMITS})
+KNOWS: Final = frozenset({Feature.POD_AFFINITY, Feature.SPREAD, Feature.PRIORITY, Feature.USER_LIMITS, Feature.ELASTIC})
 """What of a cluster is read beyond plain gangs."""
 
 
 def schedule(cluster: Cluster, **options: object) -> ScheduleResult:
     """Place the gangs of ``cluster``; the one option, ``node_order``, replaces the cluster's node sort policy.
 
-    A gang is admitted when all of its real pods run. One that times out fails if it is Hard. If it is Soft its pods are
-    scheduled one by one: those that find room keep it from other gangs, but are in the placement only if all do.
+    A gang is admitted if its minimum of real pods runs at the end. A Hard gang that times out fails. The pods of a Soft
+    one are then scheduled one by one, and those that find room are in ``Placement.partial``.
 
     Raises InputError for a bad option, and for too many pods (``reference.schedulers.limits``).
     """
@@ -41,27 +40,22 @@ def schedule(cluster: Cluster, **options: object) -> ScheduleResult:
 
 
 def _run(cluster: Cluster, order: NodeOrder) -> tuple[ScheduleResult, dict[str, str]]:
-    run = Gangs(cluster, order)
-    for node in cluster.nodes:
-        run.partition.add_node(node)
-    for app in sorted(cluster.applications, key=lambda app: (app.submitted, app.name)):
-        run.submit(app)
-    run.decide()
-    while run.fire():
-        run.decide()
-    pending = {step.application: step.reason for step in run.steps if step.kind in (StepKind.REJECT, StepKind.FAILED)}
-    pending |= {name: _why(run, gang) for name, gang in run.gangs.items() if len(gang.bound) < gang.application.members}
-    admitted = sorted(run.gangs.keys() - pending.keys())
-    cells = Counter((name, pod.task_group, pod.node) for name in admitted for pod in run.gangs[name].bound.values())
-    assignments = tuple(Assignment(*cell, count) for cell, count in sorted(cells.items()))
-    placement = Placement(assignments, tuple(admitted), {name: one_line(why) for name, why in pending.items()})
-    timed_out = {step.application: one_line(step.reason) for step in run.steps if step.kind is StepKind.TIMEOUT}
-    return ScheduleResult(NAME, placement, tuple(run.steps)), timed_out
+    run = start(cluster, order)
+    run.finish()
+    gangs = dict(sorted((run.ended | run.gangs).items()))
+    admitted = tuple(name for name, gang in gangs.items() if gang.is_running)
+    pending = {name: run.why(name) for name, gang in gangs.items() if not gang.is_running}
+    placement = Placement(
+        _assignments(gangs[name] for name in admitted),
+        admitted,
+        pending,
+        evictions=tuple(sorted(run.evictions)),
+        partial=_assignments(gangs[name] for name in pending),
+    )
+    lost = {name: why for name, gang in gangs.items() if (why := gang.timed_out or gang.preempted)}
+    return ScheduleResult(NAME, placement, tuple(run.steps)), {**lost}
 
 
-def _why(run: Gangs, gang: Gang) -> str:
-    waits = why_waiting(run.partition, run.partition.applications[gang.application.name])
-    if not gang.timed_out:
-        return waits
-    pods = f"{len(gang.bound)} of {gang.application.members} pods run"
-    return f"placeholder timeout, resumed without its gang (Soft): {pods}; {waits}"
+def _assignments(gangs: Iterable[Gang]) -> tuple[Assignment, ...]:
+    cells = Counter((gang.application.name, pod.task_group, pod.node) for gang in gangs for pod in gang.new_pods())
+    return tuple(Assignment(*cell, count) for cell, count in sorted(cells.items()))

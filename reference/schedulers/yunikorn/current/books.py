@@ -12,10 +12,12 @@ from collections.abc import Callable, Iterable
 from dataclasses import dataclass, replace
 
 from reference.cluster import NOTHING, Resources, total
+from reference.cluster.settings.yunikorn import DEFAULT_WEIGHTS
 from reference.schedulers.yunikorn.current.application import (
     COMPLETING_TIMEOUT_MS,
     TERMINATED_TIMEOUT_MS,
     Application,
+    Obstacle,
     Request,
     StateTimer,
 )
@@ -51,6 +53,8 @@ class PartitionOptions:
     node_order: NodeOrder = NodeOrder.FAIR
     root_maximum_from_nodes: bool = True
     repaired: bool = False
+    preemption: bool = False
+    resource_weights: tuple[tuple[str, int], ...] = DEFAULT_WEIGHTS
 
 
 class Books:
@@ -60,13 +64,16 @@ class Books:
         self.options = options or PartitionOptions()
         self.now = 0
         self.queues = build(queues)
-        self.nodes = Nodes((), self.options.node_order)
+        self.nodes = Nodes((), self.options.node_order, weights=self.options.resource_weights)
         self.on_node: dict[str, dict[RequestId, Request]] = {}
         """What is on each node: allocations, and real pods parked on another node than their placeholder."""
         self.node_reservations: dict[str, dict[RequestId, Request]] = {}
         self.reservations_made = 0
-        self.not_kept: dict[Resources, str] = {}
-        """By the size of an ask, the node that would be kept for it if its predicates had passed."""
+        self.refused: dict[int, tuple[Request, str, set[Application]]] = {}
+        """By shape: an ask whose predicates refused the best node to reserve, that node, and who has such asks."""
+        self.failed_preemptions: dict[object, tuple[object, Obstacle]] = {}
+        """The last failure of each kind of attempt, with the state in which it failed."""
+        self._shapes: dict[object, int] = {}
         self.users = UserGroupManager()
         self.configure_limits()
         self.applications: dict[str, Application] = {}
@@ -118,6 +125,15 @@ class Books:
         releases = tuple(AllocationRelease(r.application, r.key, type_, why) for r in requests)
         if releases:
             self.tell(AllocationResponse(released=releases))
+
+    def evict(self, victims: list[Request], ask: Request) -> None:
+        """Ask the shim to release ``victims`` for ``ask``, which never preempts again."""
+        for victim in victims:
+            victim.mark_preempted()
+            victim.preemptor = ask.key
+            self.applications[victim.application].queue.change_preempting(victim.resources)
+        ask.triggered_preemption = True
+        self.ask_for(victims, TerminationType.PREEMPTED_BY_SCHEDULER, f"preempted for {ask.key}")
 
     # --- states ---
 
@@ -182,6 +198,8 @@ class Books:
 
     def make_pending(self, app: Application, request: Request) -> None:
         """``request`` waits for an allocation."""
+        shape = (request.resources, request.required_node, request.constraints, request.neighbours)
+        request.shape = self._shapes.setdefault(shape, len(self._shapes))
         app.add_waiting(request)
         app.pending = app.pending + request.resources
         app.queue.change_pending(request.resources)
@@ -210,6 +228,11 @@ class Books:
 
     def reserve(self, app: Application, request: Request, node: str) -> None:
         """``node`` is kept for a pending ask."""
+        if app.reservations.get(request.key) == node:
+            return
+        self.unreserve(app, request.key)
+        self.nodes.reserve(node)
+        app.queue.untried_reserved.add(app)
         app.reservations[request.key] = node
         self.node_reservations.setdefault(node, {})[request.id] = request
         app.queue.reserved[app.id] = app.queue.reserved.get(app.id, 0) + 1
@@ -225,11 +248,13 @@ class Books:
         del kept[app.id, key]
         if not kept:
             del self.node_reservations[node]
+            self.nodes.unreserve(node)
         left = app.queue.reserved[app.id] - 1
         if left:
             app.queue.reserved[app.id] = left
         else:
             del app.queue.reserved[app.id]
+            app.queue.untried_reserved.discard(app)
         self.epoch += 1
 
     # --- allocations ---
@@ -347,5 +372,7 @@ class Books:
         """A queue is configured anew; KeyError for an unknown one."""
         state = self.queues[queue]
         state.config = replace(state.config, **changes)  # type: ignore[arg-type]  # fields of QueueConfig
+        for each in self.queues.values():
+            each.reorder()
         self.configure_limits()
         self.epoch += 1

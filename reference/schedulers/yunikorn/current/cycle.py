@@ -4,7 +4,7 @@ Source: apache/yunikorn-core at be3bb487, pkg/scheduler/context.go (schedule), p
 (TryAllocate and its sisters), application.go (tryAllocate, tryPlaceholderAllocate). There is no gate for a whole gang:
 placeholders are allocated one by one, of all applications.
 
-Not here: preemption between queues by their guaranteed share, and the back-off for asks that cannot be scheduled.
+The back-off for unschedulable asks is not modelled.
 """
 
 from __future__ import annotations
@@ -16,8 +16,15 @@ from reference.schedulers.yunikorn.current.allocate import allocate, park
 from reference.schedulers.yunikorn.current.application import Application, Request
 from reference.schedulers.yunikorn.current.books import Books
 from reference.schedulers.yunikorn.current.messages import AllocationResponse, TerminationType
+from reference.schedulers.yunikorn.current.preemption import can_preempt, try_preemption
 from reference.schedulers.yunikorn.current.queue import QueueState
-from reference.schedulers.yunikorn.current.reservations import candidate, reconsider, required_node, reserved_allocation
+from reference.schedulers.yunikorn.current.reservations import (
+    can_take,
+    candidate,
+    reconsider,
+    required_node,
+    reserved_allocation,
+)
 from reference.schedulers.yunikorn.current.result import Result, ResultType
 from reference.schedulers.yunikorn.current.room import choices, first_node, fits, may_start, passes, user_room
 from reference.schedulers.yunikorn.current.states import ApplicationState
@@ -45,6 +52,20 @@ def try_normal(books: Books) -> Result | None:
     return _announced(books, _first(books, books.root, _allocation))
 
 
+def try_ask(books: Books, request: Request, node: str = "") -> Result | None:
+    """Allocate one ask out of turn, on ``node`` or on the best node. Every limit applies."""
+    app = books.applications[request.application]
+    if app.state is ApplicationState.ACCEPTED and not may_start(books, app):
+        return None
+    if app.can_replace(request) or not fits(request, user_room(books, app), app.queue.head_room()):
+        return None
+    chosen = node or first_node(books, request)
+    if chosen is None or not can_take(books, request, chosen):
+        return None
+    allocate(books, app, request, chosen)
+    return _announced(books, Result(ResultType.ALLOCATED, request, chosen))
+
+
 def _announced(books: Books, result: Result | None) -> Result | None:
     if result is None:
         return None
@@ -52,6 +73,8 @@ def _announced(books: Books, result: Result | None) -> Result | None:
     app = books.applications[request.application]
     if result.type is ResultType.RESERVED:
         books.reserve(app, request, result.node)
+        if app.state is ApplicationState.ACCEPTED:
+            app.queue.set_allocating(app.id)  # a reservation alone counts against maxapplications
         return None
     books.unreserve(app, request.key)
     books.tell(AllocationResponse(new=(request.message(),)))
@@ -73,22 +96,18 @@ def _first(books: Books, queue: QueueState, of_leaf: OfLeaf) -> Result | None:
 
 
 def _allocation(books: Books, leaf: QueueState) -> Result | None:
-    room = leaf.head_room()
-    if leaf.config.sort_policy is SortPolicy.FAIR:
-        for app in leaf.by_fairness(leaf.waiting):
-            result = _of_application(books, app, room)
-            if result is not None:
-                return result
-        return None
-    # what was tried in vain need not be tried again before something is given back
+    # An application that was tried in vain is skipped until something is released.
     if leaf.epoch != books.epoch:
         leaf.untried.become(leaf.waiting)
         leaf.epoch = books.epoch
-    while (first := leaf.untried.first()) is not None:
-        result = _of_application(books, first, room)
+    if leaf.untried.first() is None:
+        return None
+    room, fair = leaf.head_room(), leaf.config.sort_policy is SortPolicy.FAIR
+    for app in leaf.by_fairness(leaf.untried) if fair else iter(leaf.untried.first, None):
+        result = _of_application(books, app, room)
         if result is not None:
             return result
-        leaf.untried.discard(first)
+        leaf.untried.discard(app)
     return None
 
 
@@ -96,18 +115,18 @@ def _of_application(books: Books, app: Application, room: Resources | None) -> R
     if app.state is ApplicationState.ACCEPTED and not may_start(books, app):
         return None
     limit = user_room(books, app)
+    preempts = can_preempt(books, app.queue)
     tried: object = None
+    allowed = has_quota = False
     for request in app.waiting:
-        kind = (request.kind, request.key in app.reservations)
-        if kind == tried and books.predicates is None:  # it would fare as the one before it
-            continue
-        tried = kind
-        if app.can_replace(request) or not fits(request, limit, room):
-            continue
-        if request.required_node:
-            result = required_node(books, app, request)
-        else:
-            result = _on_some_node(books, app, request)
+        kind, result = (request.kind, request.key in app.reservations), None
+        if kind != tried or books.predicates is not None:  # otherwise it fails like the previous ask
+            tried = kind
+            allowed, has_quota = not app.can_replace(request) and fits(request, limit), fits(request, room)
+            if allowed and has_quota:
+                result = (required_node if request.required_node else _on_some_node)(books, app, request)
+        if result is None and allowed and preempts:
+            result = try_preemption(books, app.queue, request, nodes_tried=has_quota)
         if result is not None:
             return result
     return None

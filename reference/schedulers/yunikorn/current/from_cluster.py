@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from dataclasses import replace
+from dataclasses import asdict, replace
 
 from reference.cluster import NOTHING, PODS, Cluster, Node, Queue, Resources, RunningPod, total
+from reference.cluster.settings.yunikorn import DEFAULT_PROPERTIES, QueueProperties, YuniKornSettings
 from reference.schedulers.yunikorn.current.books import PartitionOptions
 from reference.schedulers.yunikorn.current.partition import Partition
 from reference.schedulers.yunikorn.current.queue import ROOT, QueueConfig
@@ -20,22 +21,32 @@ class ClusterPartition(Partition):
     or the cluster's own where that is less.
     """
 
-    def __init__(self, cluster: Cluster, node_order: NodeOrder) -> None:
+    def __init__(self, cluster: Cluster, node_order: NodeOrder, preemption: bool = False) -> None:
+        settings = cluster.settings.yunikorn or YuniKornSettings()
+        properties = dict(settings.queues)
         root = cluster.queues.root
         named = list(_named(root, ROOT))
-        configs = [_config(queue, name) for queue, name in named]
+        configs = [_config(queue, name, properties.get(queue.name, DEFAULT_PROPERTIES)) for queue, name in named]
         self.queue_names = {queue.name: name for queue, name in named}
         if root.is_leaf:  # YuniKorn's root runs no applications
             configs.append(QueueConfig(f"{ROOT}.default", sort_policy=root.sort_policy))
             self.queue_names[root.name] = configs[-1].name
-        super().__init__(configs, PartitionOptions(node_order))
+        options = PartitionOptions(node_order, preemption=preemption, resource_weights=settings.resource_weights)
+        super().__init__(configs, options)
+        by_queue: dict[str, list[RunningPod]] = {}
+        for pod in cluster.running:
+            by_queue.setdefault(pod.queue, []).append(pod)
+        applications: dict[str, set[str]] = {name: set() for _, name in named}
+        for own, pods in by_queue.items():
+            path = [name for queue, name in reversed(named) if f"{own}.".startswith(f"{queue.name}.")]
+            used = total(pod.resources for pod in pods)
+            for name in path:
+                self.queues[name].allocated += used
+                applications[name].update(pod.application for pod in pods if pod.application)
+            for pod in pods if self.users.has_limits else ():
+                self.users.add_lasting(path, pod.application, pod.user.name, pod.user.groups, pod.resources)
         for queue, name in named:
-            state = self.queues[name]
-            state.allocated = cluster.queue_usage(queue.name)
-            state.running = len(cluster.running_applications(queue.name)) + (queue.max_applications == 0)
-        for pod in cluster.running if self.users.has_limits else ():
-            path = [name for queue, name in reversed(named) if f"{pod.queue}.".startswith(f"{queue.name}.")]
-            self.users.add_lasting(path, pod.application, pod.user.name, pod.user.groups, pod.resources)
+            self.queues[name].running = len(applications[name]) + (queue.max_applications == 0)
         self._own_maximum, self._size = root.maximum, NOTHING
         self._without_pod_limit = 0
         self._first = {node.name: node for node in cluster.nodes}
@@ -80,9 +91,15 @@ def _named(queue: Queue, name: str) -> Iterator[tuple[Queue, str]]:
         yield from _named(child, f"{name}.{own}")
 
 
-def _config(queue: Queue, name: str) -> QueueConfig:
+def _config(queue: Queue, name: str, properties: QueueProperties) -> QueueConfig:
     """To YuniKorn maxapplications 0 is no limit: a queue that takes none has one place, which is taken."""
     most = 0 if queue.max_applications is None else max(queue.max_applications, 1)
     return QueueConfig(
-        name, queue.maximum or None, queue.guaranteed, queue.sort_policy, max_applications=most, limits=queue.limits
+        name,
+        queue.maximum or None,
+        NOTHING if queue.guaranteed.is_zero() else queue.guaranteed,
+        queue.sort_policy,
+        max_applications=most,
+        limits=queue.limits,
+        **asdict(properties),
     )

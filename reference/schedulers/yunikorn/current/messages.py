@@ -60,6 +60,9 @@ class Allocation:
     originator: bool = False
     constraints: Constraints = ANYWHERE
     neighbours: Neighbours = ALONE
+    preemptable: bool = True
+    """allowPreemptSelf. A pod that opts out is still a victim of last resort."""
+    can_preempt: bool = True
 
 
 @dataclass(frozen=True, slots=True)

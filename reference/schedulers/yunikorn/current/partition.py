@@ -9,6 +9,7 @@ shim; the books are right after every event.
 from __future__ import annotations
 
 from reference.cluster import Node
+from reference.cluster.reasons import Reason, ReasonCode
 from reference.schedulers.yunikorn.current import cycle, releases, timers
 from reference.schedulers.yunikorn.current.allocate import place, recover
 from reference.schedulers.yunikorn.current.application import Application, Request
@@ -26,6 +27,8 @@ from reference.schedulers.yunikorn.current.messages import (
 from reference.schedulers.yunikorn.current.releases import Removed
 from reference.schedulers.yunikorn.current.result import Result
 from reference.schedulers.yunikorn.current.states import ApplicationEvent, ApplicationState
+from reference.schedulers.yunikorn.queues import Shortage
+from reference.schedulers.yunikorn.reasons import exceeded
 
 
 class Partition(Books):
@@ -63,7 +66,7 @@ class Partition(Books):
 
     def add_application(self, message: AddApplication) -> bool:
         """An application comes: into its leaf, if it is one and can ever hold the whole gang; else it is rejected."""
-        reason = self._why_rejected(message)
+        reason = self.why_rejected(message)
         if reason is not None:
             self.tell(RejectedApplication(message.application, reason))
             return False
@@ -86,20 +89,23 @@ class Partition(Books):
             next(self._arrivals),
         )
 
-    def _why_rejected(self, message: AddApplication) -> str | None:
-        """What refuses an application, or None. What a queue uses now does not count, nor how large the cluster is."""
+    def why_rejected(self, message: AddApplication) -> Reason | None:
+        """Return why the core refuses an application, or None. Current usage and cluster size do not count."""
         if message.application in self.applications:
-            return f"application {message.application} is there already"
-        queue = self.queues.get(message.queue)
+            return Reason(f"application {message.application} is there already", ReasonCode.REJECTED)
+        queue, ask = self.queues.get(message.queue), message.placeholder_ask
         if queue is None or not queue.is_leaf:
-            return f"{message.queue} is not a leaf queue"
-        if message.placeholder_ask.is_zero():
+            return Reason(f"{message.queue} is not a leaf queue", ReasonCode.MISSING_QUEUE, queue=message.queue)
+        if ask.is_zero():
             return None
         if not queue.supports_task_groups():
-            return f"queue {message.queue} cannot run a gang: unsupported sort type"
-        limit = queue.max_set()
-        if limit is not None and not message.placeholder_ask.fits_in_limit(limit):
-            return f"queue {message.queue}: the gang is larger than the maximum of the queue"
+            text = f"queue {queue.name} cannot run a gang: unsupported sort type fair"
+            return Reason(text, ReasonCode.REJECTED, queue=queue.name)
+        for level in queue.path()[:-1]:
+            for name, limit in (level.config.maximum or {}).items():
+                if ask.amount(name) > max(limit, 0):
+                    shortage = Shortage(level.name, name, ask[name], limit, ask[name])
+                    return exceeded("the gang is larger than the maximum of", shortage, ReasonCode.REJECTED)
         return None
 
     def remove_application(self, name: str) -> tuple[Request, ...]:
@@ -162,6 +168,8 @@ class Partition(Books):
             message.originator,
             message.constraints,
             message.neighbours,
+            preemptable=message.preemptable,
+            can_preempt=message.can_preempt,
         )
 
     def _ask(self, app: Application, request: Request) -> None:

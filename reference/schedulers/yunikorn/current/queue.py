@@ -1,8 +1,8 @@
 """Queues: what each level uses, what is left below a maximum, how many applications run, and who is next.
 
 Source: apache/yunikorn-core at be3bb487, pkg/scheduler/objects/queue.go and sorters.go. Head room goes over the whole
-path; the gate for a gang (``max_set``) leaves out the root. Upstream compares shares as floats; here they are exact
-fractions.
+path; the gate for a gang (``max_set``) leaves out the root. Shares of queues are floats, as upstream: they decide
+only the order.
 """
 
 from __future__ import annotations
@@ -11,14 +11,18 @@ import bisect
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field
 from fractions import Fraction
+from itertools import groupby, islice
 from typing import TYPE_CHECKING, Final
 
 from reference.cluster import NOTHING, Limit, Resources, SortPolicy
+from reference.cluster.settings.yunikorn import DEFAULT_PROPERTIES, PreemptionPolicy
 
 if TYPE_CHECKING:
     from reference.schedulers.yunikorn.current.application import Application
 
 ROOT: Final = "root"
+_SMALL_MAP: Final = 8
+"""Go iterates a map of up to this size in insertion order, from a random start."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -35,6 +39,10 @@ class QueueConfig:
     priority_sort: bool = True
     max_applications: int = 0
     limits: tuple[Limit, ...] = ()
+    priority_offset: int = 0
+    priority_fence: bool = False
+    preemption_policy: PreemptionPolicy = PreemptionPolicy.DEFAULT
+    preemption_delay_ms: int = DEFAULT_PROPERTIES.preemption_delay_ms
 
 
 class InOrder:
@@ -96,6 +104,11 @@ class QueueState:
     untried: InOrder = field(default_factory=InOrder)
     replacing: InOrder = field(default_factory=InOrder)
     epoch: int = 0
+    untried_reserved: set[Application] = field(default_factory=set)
+    """The same as ``untried``, for asks with a reservation and since ``reserved_epoch``."""
+    reserved_epoch: int = 0
+    _rank: tuple[float, float] | None = None
+    _sorted: list[QueueState] | None = None
 
     @property
     def name(self) -> str:
@@ -114,6 +127,12 @@ class QueueState:
             queue = queue.parent
             found.append(queue)
         return found
+
+    def walk(self) -> Iterator[QueueState]:
+        """Yield this queue and all below it."""
+        yield self
+        for child in self.children:
+            yield from child.walk()
 
     # --- quotas ---
 
@@ -146,16 +165,19 @@ class QueueState:
         """``resources`` are allocated, here and above."""
         for queue in self.path():
             queue.allocated = queue.allocated + resources
+            queue.reorder()
 
     def decrease(self, resources: Resources) -> None:
         """``resources`` are given back, here and above."""
         for queue in self.path():
             queue.allocated = queue.allocated - resources
+            queue.reorder()
 
     def change_pending(self, delta: Resources) -> None:
         """So much more is pending, here and above."""
         for queue in self.path():
             queue.pending = queue.pending + delta
+            queue.reorder()
 
     def change_preempting(self, delta: Resources) -> None:
         """So much more is wanted back from victims, here and above."""
@@ -194,6 +216,8 @@ class QueueState:
 
     def index(self, app: Application) -> None:
         """What ``app`` asks for or holds has changed: its place among those that a cycle looks at."""
+        if app.reservations:
+            self.untried_reserved.add(app)
         for listed, belongs in (
             (self.waiting, app.pends),
             (self.untried, app.pends),
@@ -213,29 +237,64 @@ class QueueState:
         for listed in (self.waiting, self.untried, self.replacing):
             listed.discard(app)
 
+    def reorder(self) -> None:
+        """Drop the cached order after a change of usage, pending asks or configuration."""
+        self._rank = self._sorted = None
+
     def sorted_children(self) -> list[QueueState]:
-        """Children with something pending: parents sort fairly, the smallest share first, ties by name.
+        """Return the children with pending asks: by priority, then smallest share, then more pending.
 
-        Between shares that are equal upstream takes the queue with more pending first, and then the order of a map,
-        which is random.
+        Upstream's insertion sort starts from the order of a Go map. This starts from the most likely one.
         """
-        pending = [child for child in self.children if not child.pending.is_zero()]
-        if len(pending) < 2:
-            return pending
-        return sorted(pending, key=lambda child: (child._priority(), child.share(), child.name))
+        if self._sorted is None:
+            children = [child for child in self.children if not child.pending.is_zero()]
+            if len(self.children) > _SMALL_MAP:
+                children.sort(key=self._cached_rank)
+                self._sorted = [
+                    child for _, tied in groupby(children, self._cached_rank) for child in _by_pending(tied)
+                ]
+            else:
+                self._sorted = self._insertion_sort(children) if len(children) > 1 else children
+        return self._sorted
 
-    def _priority(self) -> int:
-        """The highest priority of an ask here or below, negated."""
-        below = [child._priority() for child in self.children]
-        first = self.waiting.first()
-        return min([*below, *([first.order[0]] if first is not None else [])], default=0)
+    def _insertion_sort(self, children: list[QueueState]) -> list[QueueState]:
+        # Upstream swaps the queues but not their maxima, so a queue that has moved is measured by a sibling's.
+        maxima = [child.fair_maximum() for child in children]
+        for end in range(1, len(children)):
+            for i in range(end, 0, -1):
+                later, earlier = children[i], children[i - 1]
+                rank, other = self._rank_of(later, maxima[i]), self._rank_of(earlier, maxima[i - 1])
+                more_pending = earlier.pending.fits_in(later.pending) and not later.pending.fits_in(earlier.pending)
+                if not (rank < other or (rank == other and more_pending)):
+                    break
+                children[i - 1], children[i] = later, earlier
+        return children
 
-    def share(self) -> Fraction:
-        """The largest of what is used, over what is guaranteed or else the fair maximum, per type."""
-        fair = self.fair_maximum()
-        shares = [_share_of(amount, _denominator(name, self.config.guaranteed, fair))
-                  for name, amount in self.allocated.items() if amount >= 0]  # fmt: skip
-        return max(shares, default=Fraction(0))
+    def _cached_rank(self, child: QueueState) -> tuple[float, float]:
+        if child._rank is None:
+            child._rank = self._rank_of(child, child.fair_maximum())
+        return child._rank
+
+    def _rank_of(self, child: QueueState, maximum: Resources) -> tuple[float, float]:
+        priority, share = -child.priority(), child.share(maximum)
+        return (priority, share) if self.config.priority_sort else (share, priority)
+
+    def shifted(self, priority: int) -> int:
+        """Return a priority inside this queue as its parent sees it."""
+        return self.config.priority_offset + (0 if self.config.priority_fence else priority)
+
+    def priority(self) -> int:
+        """Return the highest priority of a pending ask here or below, as the parent sees it."""
+        below = [child.priority() for child in self.children if not child.pending.is_zero()]
+        below += [app.priority for app in islice(self.waiting, 1 if self.config.priority_sort else None)]
+        return min(max(self.shifted(max(below, default=0)), -(2**31)), 2**31 - 1)
+
+    def share(self, maximum: Resources | None = None) -> float:
+        """Return the dominant share: usage over the guarantee, or else over ``maximum`` (default: the fair maximum)."""
+        wholes = dict((self.fair_maximum() if maximum is None else maximum).items())
+        wholes.update(self.config.guaranteed.items())
+        used = ((amount, wholes[name]) for name, amount in self.allocated.items() if amount > 0 and name in wholes)
+        return max((amount / whole if whole > 0 else 1.0 for amount, whole in used), default=0.0)
 
     def fair_maximum(self) -> Resources:
         """GetFairMaxResource: the root's maximum, of each type the lowest level's that lists it."""
@@ -251,8 +310,8 @@ class QueueState:
     def by_fairness(self, apps: Iterable[Application]) -> list[Application]:
         """Applications of a fair leaf: priority first, then the smaller shares of what is guaranteed."""
 
-        def key(app: Application) -> tuple[int, list[Fraction], tuple[int, int, int]]:
-            return (app.order[0], self._shares(app.allocated), app.order)
+        def key(app: Application) -> tuple[int, list[Fraction], int, tuple[int, int, int]]:
+            return (app.order[0], self._shares(app.allocated), -app.priority, app.order)
 
         return sorted(apps, key=key)
 
@@ -264,16 +323,9 @@ class QueueState:
         return sorted(shares, reverse=True)
 
 
-def _denominator(name: str, guaranteed: Resources, fair: Resources) -> int | None:
-    return guaranteed[name] if name in guaranteed else fair.get(name)
-
-
-def _share_of(amount: int, denominator: int | None) -> Fraction:
-    if denominator is None:
-        return Fraction(0)
-    if denominator <= 0:
-        return Fraction(0 if amount <= 0 else 1)
-    return Fraction(amount, denominator)
+def _by_pending(queues: Iterable[QueueState]) -> list[QueueState]:
+    tied = list(queues)
+    return tied if len(tied) == 1 else sorted(tied, key=lambda queue: -sum(queue.pending.values()))
 
 
 def build(configs: Iterable[QueueConfig]) -> dict[str, QueueState]:

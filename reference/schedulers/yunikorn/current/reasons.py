@@ -1,46 +1,103 @@
-"""Why an application of today's core waits, in one line."""
+"""Why an application of the current core waits."""
 
 from __future__ import annotations
 
+from collections import Counter
+from collections.abc import Iterable
+
 from reference.cluster import NOTHING
-from reference.schedulers.amounts import show
-from reference.schedulers.yunikorn.current.application import Application, Request
+from reference.cluster.reasons import Reason, ReasonCode
+from reference.errors import sample
+from reference.schedulers.yunikorn.current.application import Application, Obstacle, Request
 from reference.schedulers.yunikorn.current.books import Books
+from reference.schedulers.yunikorn.current.preemption import can_preempt
+from reference.schedulers.yunikorn.current.queue import QueueState
+from reference.schedulers.yunikorn.current.room import passes
 from reference.schedulers.yunikorn.current.states import ApplicationState
 from reference.schedulers.yunikorn.queues import Shortage
-from reference.schedulers.yunikorn.reasons import why_no_node, why_no_quota
+from reference.schedulers.yunikorn.reasons import exceeded, extended, why_no_node, why_no_quota
 
 
-def why_waiting(books: Books, app: Application) -> str:
-    """What stops its first pending ask: maxapplications, a limit of its user or group, a quota, or the nodes."""
-    if not app.waiting:
-        return "the others were lost with their nodes"
-    ask = app.waiting[0]
+def why_waiting(books: Books, app: Application, ask: Request) -> Reason:
+    """Return what stops ``ask``: maxapplications, a user limit, a quota, or the nodes."""
     if app.state is ApplicationState.ACCEPTED:
         for queue in reversed(app.queue.path()):
             if not queue.can_run(app.id):
-                return f"cannot start: queue {queue.name} runs as many gangs as maxapplications allows"
-    if limited := _why_limited(books, app, ask):
+                text = f"cannot start: queue {queue.name} runs as many gangs as maxapplications allows"
+                return Reason(text, ReasonCode.MAX_APPLICATIONS, queue=queue.name)
+    group = ask.task_group
+    if limited := _why_limited(books, app, ask, group):
         return limited
+    reason = _why_no_room(books, app, ask, group)
+    obstacle = _obstacle(books, app, ask)
+    if obstacle is None:
+        return reason
+    return extended(reason, f"{reason}; {obstacle.value}", preemption=obstacle.name.lower())
+
+
+def _why_no_room(books: Books, app: Application, ask: Request, group: str) -> Reason:
+    *queues, root = app.queue.path()
+    if quota := _why_no_quota(app, ask, group, queues):
+        return quota
     nodes = books.nodes.why_none(ask.resources, ask.constraints, ask.neighbours)
-    # the root's maximum is the size of the nodes, of which they themselves say more
-    for queue in app.queue.path() if None in nodes else app.queue.path()[:-1]:
+    # The root's maximum is the sum of the nodes, so the nodes give the better reason.
+    if None not in nodes:
+        return why_no_node(group, nodes)
+    if quota := _why_no_quota(app, ask, group, [root]):
+        return quota
+    holders = {
+        other.application
+        for node, asks in books.node_reservations.items()
+        if not books.nodes.lacking(node, ask.resources) and passes(books, ask, node)
+        for other in asks.values()
+    }
+    if not holders:
+        return Reason(f"a pod of {group} waits for its turn", ReasonCode.QUEUE_ORDER, queue=app.queue.name)
+    text = f"every node with room for a pod of {group} is reserved for a pending pod of {sample(sorted(holders))}"
+    return Reason(text, ReasonCode.NODE_RESERVED, task_group=group, holder=min(holders))
+
+
+def _why_no_quota(app: Application, ask: Request, group: str, queues: Iterable[QueueState]) -> Reason | None:
+    for queue in queues:
         for name, limit in (queue.config.maximum or {}).items():
-            needed = queue.allocated.amount(name) + ask.resources.amount(name)
-            if ask.resources.amount(name) and needed > limit:
-                return why_no_quota(ask.task_group, Shortage(queue.name, name, needed, limit))
-    kept = "; those that can are reserved for other asks" if None in nodes else ""
-    return why_no_node(ask.task_group, nodes) + kept
+            asked = ask.resources.amount(name)
+            needed = queue.allocated.amount(name) + asked
+            if asked and needed > limit:
+                reason = why_no_quota(group, Shortage(queue.name, name, needed, limit, asked))
+                others = (other for below in queue.walk() for other in below.waiting if other is not app)
+                held = +Counter({other.id: other.allocated_placeholder.amount(name) for other in others})
+                if needed - held.total() > limit:
+                    return reason
+                holders = [holder for holder, _ in held.most_common()]
+                text = f"{reason}, held by placeholders of {sample(holders)}"
+                return extended(reason, text, ReasonCode.QUOTA_HELD, holder=holders[0])
+    return None
 
 
-def _why_limited(books: Books, app: Application, ask: Request) -> str | None:
+def _obstacle(books: Books, app: Application, ask: Request) -> Obstacle | None:
+    """Return why preemption does not help, or None if no other queue has a pod to lose."""
+    if ask.triggered_preemption:
+        return Obstacle.ALREADY_PREEMPTED
+    if (books.root.allocated - app.queue.allocated).is_zero():
+        return None
+    if not books.options.preemption:
+        return Obstacle.DISABLED
+    if not can_preempt(books, app.queue):
+        return Obstacle.NO_GUARANTEE
+    return ask.obstacle if ask.can_preempt else Obstacle.NEVER
+
+
+def _why_limited(books: Books, app: Application, ask: Request, group: str) -> Reason | None:
     for who, queue, limit, tracker in books.users.limits_on(books.path_names(app), app.id, app.user, app.groups):
         running = tracker.running.get(queue, set())
         if app.state is ApplicationState.ACCEPTED and app.id not in running and 0 < limit.applications <= len(running):
-            return f"cannot start: {who} has reached maxapplications {limit.applications} in queue {queue}"
+            text = f"cannot start: {who} has reached maxapplications {limit.applications} in queue {queue}"
+            return Reason(text, ReasonCode.USER_LIMIT, queue=queue, limit=limit.applications)
         needed = tracker.usage.get(queue, NOTHING) + ask.resources
         for name, most in () if limit.resources.is_zero() else limit.resources.items():
             if ask.resources.amount(name) and needed[name] > most:
-                over = f"{name} {show(name, needed[name])} > {show(name, most)}"
-                return f"one more pod of {ask.task_group} exceeds the limit of {who} in queue {queue}: {over}"
+                shortage = Shortage(queue, name, needed[name], most, ask.resources[name])
+                return exceeded(
+                    f"one more pod of {group} exceeds the limit of {who} in", shortage, ReasonCode.USER_LIMIT
+                )
     return None

@@ -1,50 +1,61 @@
-"""Nodes that are kept for asks: for those that have waited, and for pods that can run on one node only.
+"""Node reservations, for asks that have waited and for pods that require one node.
 
 Source: apache/yunikorn-core at be3bb487, pkg/scheduler/objects/application.go (tryNodes, tryRequiredNode,
-tryReservedAllocate) and required_node_preemptor.go. A node is kept for an ask that is older than two seconds and would
-fit the node if it were empty; the least wanting one is taken. A pod with a required node may have victims there,
-placeholders among them: whatever is neither released nor preempted, nor bound to the node, nor of a higher priority.
+tryReservedAllocate) and required_node_preemptor.go. An ask that fits nowhere reserves a node after two seconds. A pod
+with a required node may evict pods there, placeholders included, unless they have a higher priority.
 """
 
 from __future__ import annotations
 
-from itertools import filterfalse
 from typing import Final
 
 from reference.cluster import NOTHING, Resources
 from reference.schedulers.yunikorn.current.allocate import allocate
 from reference.schedulers.yunikorn.current.application import Application, Request
 from reference.schedulers.yunikorn.current.books import Books
-from reference.schedulers.yunikorn.current.messages import TerminationType
 from reference.schedulers.yunikorn.current.queue import QueueState
 from reference.schedulers.yunikorn.current.result import Result, ResultType
 from reference.schedulers.yunikorn.current.room import choices, fits, is_kept, may_start, passes, user_room
 from reference.schedulers.yunikorn.current.states import ApplicationState
 
 RESERVATION_DELAY_MS: Final = 2000
+RESERVATION_TIMEOUT_MS: Final = 2 * 60 * 60 * 1000
+"""Upstream's timeout is 60 minutes, and it is applied twice."""
 
 
 def candidate(books: Books, app: Application, request: Request) -> str | None:
     """The node to keep for an ask that no node can take now, or None."""
     if request.key in app.reservations or books.now - request.created <= RESERVATION_DELAY_MS:
         return None
-    best = _to_keep(books, request.resources)
+    best = books.nodes.best_to_reserve(request.resources)
+    # Upstream runs the predicates on the best node only.
     if best is not None and not passes(books, request, best):
-        books.not_kept[request.resources] = best
+        books.refused.setdefault(request.shape, (request, best, set()))[2].add(app)
         return None
     return best
 
 
-def _to_keep(books: Books, resources: Resources) -> str | None:
-    """Upstream's iterator leaves out the nodes that are kept already; the predicates are asked of the best one only."""
-    return next(filterfalse(books.node_reservations.__contains__, books.nodes.least_lacking(resources)), None)
-
-
 def reconsider(books: Books) -> None:
-    """Less room helps an ask whose predicates refused the best node to keep: another node may be the best now."""
-    if any(_to_keep(books, resources) != node for resources, node in books.not_kept.items()):
-        books.not_kept.clear()
-        books.epoch += 1
+    """Retry the asks whose predicates refused the best node to reserve, if they accept the one that is best now."""
+    for shape, (request, node, apps) in list(books.refused.items()):
+        best = books.nodes.best_to_reserve(request.resources)
+        if best == node:
+            continue
+        if best is not None and not passes(books, request, best):
+            books.refused[shape] = request, best, apps
+            continue
+        del books.refused[shape]
+        for app in apps:
+            if app.pends:
+                app.queue.untried.add(app)
+
+
+def cancel_if_stale(books: Books, node: str, preemptor: Request) -> None:
+    """Cancel the reservation of an ask that has waited for hours and has a lower priority than ``preemptor``."""
+    for other in list(books.node_reservations[node].values()):
+        stale = books.now - other.created > RESERVATION_TIMEOUT_MS + RESERVATION_DELAY_MS
+        if stale and other.priority < preemptor.priority and not (other.required_node or other.triggered_preemption):
+            books.unreserve(books.applications[other.application], other.key)
 
 
 def required_node(books: Books, app: Application, request: Request) -> Result | None:
@@ -75,14 +86,16 @@ def can_take(books: Books, request: Request, node: str) -> bool:
 
 def reserved_allocation(books: Books, leaf: QueueState) -> Result | None:
     """An ask of this leaf for which a node is kept: on that node, or on another one."""
-    room = leaf.head_room()
-    for name in sorted(leaf.reserved, key=lambda name: leaf.applications[name].order):
-        app = leaf.applications[name]
-        if app.state is ApplicationState.ACCEPTED and not may_start(books, app):
-            continue
-        result = _of_application(books, app, room)
-        if result is not None:
-            return result
+    if leaf.reserved_epoch != books.epoch:
+        leaf.untried_reserved = {leaf.applications[name] for name in leaf.reserved}
+        leaf.reserved_epoch = books.epoch
+    room = leaf.head_room() if leaf.untried_reserved else None
+    for app in sorted(leaf.untried_reserved, key=lambda app: app.order):
+        if app.state is not ApplicationState.ACCEPTED or may_start(books, app):
+            result = _of_application(books, app, room)
+            if result is not None:
+                return result
+        leaf.untried_reserved.discard(app)
     return None
 
 
@@ -91,11 +104,10 @@ def _of_application(books: Books, app: Application, room: Resources | None) -> R
     for key, node in list(app.reservations.items()):
         request = app.requests[key]
         if not fits(request, limit, room):
-            # upstream asks for the wait twice over: since a moment that lies one wait after the reservation
-            if books.now - request.reserved_since > 2 * RESERVATION_DELAY_MS:
+            if books.now - request.reserved_since > RESERVATION_TIMEOUT_MS:
                 books.unreserve(app, key)
             continue
-        if request.required_node and not request.resources.fits_in(Resources(books.nodes.free(node))):
+        if request.required_node and books.nodes.lacking(node, request.resources):
             if not request.triggered_preemption:
                 preempt_for_required_node(books, request, node)
             continue
@@ -131,16 +143,14 @@ def preempt_for_required_node(books: Books, request: Request, node: str) -> list
     ]
     victims: list[Request] = []
     freed = NOTHING
-    for other in sorted(possible, key=lambda o: (o.originator, o.priority, -o.created, -o.arrival)):
+    for other in sorted(
+        possible, key=lambda o: (2 if o.originator else not o.preemptable, o.priority, -o.created, -o.arrival)
+    ):
         if request.resources.fits_in(freed):
             break
         freed = freed + other.resources
         victims.append(other)
     if not victims or not request.resources.fits_in(freed + Resources(books.nodes.free(node))):
         return []
-    for victim in victims:
-        victim.mark_preempted()
-        books.applications[victim.application].queue.change_preempting(victim.resources)
-    request.triggered_preemption = True
-    books.ask_for(victims, TerminationType.PREEMPTED_BY_SCHEDULER, f"preempted for {request.key}")
+    books.evict(victims, request)
     return victims

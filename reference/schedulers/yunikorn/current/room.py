@@ -39,9 +39,9 @@ def is_kept(books: Books, request: Request, node: str) -> bool:
 
 
 def choices(books: Books, request: Request) -> Iterator[str]:
-    """The nodes that can take ``request`` now, in node order."""
+    """Yield the unreserved nodes that can take ``request``, in node order."""
     for node in books.nodes.choices(request.resources, request.constraints, request.neighbours):
-        if not is_kept(books, request, node) and (books.predicates is None or books.predicates(request, node)):
+        if books.predicates is None or books.predicates(request, node):
             yield node
 
 

@@ -1,0 +1,269 @@
+"""Queue preemption: an ask of a queue below its guarantee evicts pods of queues above theirs.
+
+Source: apache/yunikorn-core at be3bb487, pkg/scheduler/objects/preemption.go, predicates.go and queue.go
+(FindEligiblePreemptionVictims). Gangs get no special treatment: each placeholder preempts for itself, at most once,
+and any member of a running gang can be a victim.
+"""
+
+from __future__ import annotations
+
+import itertools
+import math
+from collections import Counter, defaultdict
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass
+from typing import Final
+
+from reference.cluster import NOTHING, Resources
+from reference.cluster.settings.yunikorn import PreemptionPolicy
+from reference.schedulers.yunikorn.current.application import Obstacle, Request
+from reference.schedulers.yunikorn.current.books import Books
+from reference.schedulers.yunikorn.current.queue import QueueState
+from reference.schedulers.yunikorn.current.reservations import cancel_if_stale
+from reference.schedulers.yunikorn.current.result import Result, ResultType
+from reference.schedulers.yunikorn.current.room import is_kept, passes
+
+RETRY_MS: Final = 15_000
+_BATCH: Final = 10
+"""The core compares this many nodes at a time, and stops at the first batch with a node that needs no penalty."""
+_ORIGINATOR, _OPTED_OUT, _NO_VICTIMS = 1, 2, 4
+
+
+def can_preempt(books: Books, leaf: QueueState) -> bool:
+    """Return whether any ask of ``leaf`` can ever preempt."""
+    return books.options.preemption and any(queue.config.guaranteed for queue in leaf.path())
+
+
+def next_attempt(leaf: QueueState, ask: Request, earliest: int) -> int | None:
+    """Return the first time from ``earliest`` on at which ``ask`` tries to preempt, or None if it never does."""
+    if not ask.can_preempt or ask.triggered_preemption or ask.required_node:
+        return None
+    if ask.preemption_checked is None:
+        return max(earliest, ask.created + leaf.config.preemption_delay_ms)
+    # The virtual clock skips the attempts that would fail like the last one, but they keep their period.
+    return max(earliest + (ask.preemption_checked - earliest) % RETRY_MS, ask.preemption_checked + RETRY_MS)
+
+
+def try_preemption(books: Books, leaf: QueueState, ask: Request, nodes_tried: bool) -> Result | None:
+    """Evict victims for ``ask`` if an attempt is due. The result reserves the node for it."""
+    if next_attempt(leaf, ask, books.now) != books.now:
+        return None
+    ask.preemption_checked = books.now
+    key, state = (leaf, ask.shape, ask.priority), (books.epoch, books.nodes.changes)
+    known = books.failed_preemptions.get(key)
+    plan = known[1] if known and known[0] == state else _Search(books, leaf, ask).plan(nodes_tried)
+    if isinstance(plan, Obstacle):
+        ask.obstacle = plan
+        books.failed_preemptions[key] = state, plan
+        return None
+    books.evict(plan.victims, ask)
+    return Result(ResultType.RESERVED, ask, plan.node)
+
+
+@dataclass(frozen=True, slots=True)
+class _Plan:
+    node: str
+    victims: list[Request]
+    penalty: int = 0
+
+
+class _Guarantees:
+    """The unused guarantees of the queues after hypothetical moves, as seen from the leaf that asks."""
+
+    def __init__(self, asking: QueueState) -> None:
+        self._asking = asking
+        self._moved: defaultdict[QueueState, Counter[str]] = defaultdict(Counter)
+
+    def move(self, leaf: QueueState, resources: Resources, sign: int) -> None:
+        for queue in leaf.path():
+            for name in queue.config.guaranteed:
+                self._moved[queue][name] += sign * resources.amount(name)
+
+    def remaining(self, queue: QueueState) -> dict[str, int]:
+        """Return guaranteed minus used by resource. It is empty if no guarantee applies."""
+        above = self.remaining(queue.parent) if queue.parent else {}
+        own = {
+            name: amount - queue.allocated.amount(name) + queue.preempting.amount(name) - self._moved[queue][name]
+            for name, amount in queue.config.guaranteed.items()
+        }
+        if queue is self._asking:
+            return above | own
+        # Upstream tests for an ancestor by string prefix, so root.a loses its guarantee against root.ab too.
+        if own and self._asking.config.guaranteed and self._asking.name.startswith(queue.name):
+            return {}
+        return above | {name: min(amount, above.get(name, amount)) for name, amount in own.items()}
+
+    def is_exceeded(self, queue: QueueState, ask: Resources) -> bool:
+        """Return whether ``queue`` has no guarantee, or exceeds it in a resource of ``ask``."""
+        left = self.remaining(queue)
+        return not left or any(left.get(name, 0) < 0 for name in ask)
+
+    def covers(self, resources: Resources) -> bool:
+        """Return whether the asking leaf stays within its guarantee with ``resources`` more."""
+        left = self.remaining(self._asking)
+        return all(amount <= left.get(name, amount) for name, amount in resources.items())
+
+
+class _Search:
+    """One attempt of one ask."""
+
+    def __init__(self, books: Books, leaf: QueueState, ask: Request) -> None:
+        self._books, self._leaf, self._ask = books, leaf, ask
+        self._priorities: dict[QueueState, int] = {}
+        priority = ask.priority
+        for fence in leaf.path():
+            priority = self._priorities[fence] = fence.shifted(priority)
+            full = not (fence.allocated + ask.resources).fits_in_limit(fence.max_set() or NOTHING)
+            full = full or not (fence.allocated + ask.resources).fits_in_limit(books.root.config.maximum or NOTHING)
+            if full or fence.config.preemption_policy is PreemptionPolicy.FENCE:
+                break
+        self._ceilings = dict(self._victim_leaves(fence, priority, fenced=False))
+
+    def plan(self, nodes_tried: bool) -> _Plan | Obstacle:
+        if not self._is_within_guarantee():
+            return Obstacle.GUARANTEE_USED
+        for node in list(self._books.node_reservations):
+            cancel_if_stale(self._books, node, self._ask)
+        if next(self._all_victims(), None) is None:
+            return Obstacle.NO_VICTIMS
+        best = self._best_node(nodes_tried)
+        if best is None:
+            return Obstacle.NO_NODE
+        additional = self._additional_victims(best.victims)
+        if additional is None:
+            return Obstacle.GUARANTEE_USED
+        victims: list[Request] = []
+        freed = NOTHING
+        for victim in best.victims + additional:
+            if best.victims and victim.node != best.node:
+                continue
+            victims.append(victim)
+            freed += victim.resources
+            if not _falls_short(freed, self._ask.resources):
+                return _Plan(best.node, victims)
+        return Obstacle.SHORTFALL
+
+    def _victim_leaves(self, queue: QueueState, priority: int, fenced: bool) -> Iterator[tuple[QueueState, float]]:
+        """Yield each leaf that may lose pods, with the highest priority of a victim there."""
+        if queue.is_leaf and queue is not self._leaf:
+            left = _Guarantees(self._leaf).remaining(queue)
+            if queue.config.preemption_policy is not PreemptionPolicy.DISABLED and min(left.values(), default=-1) < 0:
+                yield queue, math.inf if fenced else priority
+        for child in queue.children:
+            if child in self._priorities:
+                yield from self._victim_leaves(child, self._priorities[child], fenced)
+            elif not child.config.priority_fence:
+                yield from self._victim_leaves(child, priority - child.config.priority_offset, fenced)
+            elif child.config.priority_offset <= priority:
+                yield from self._victim_leaves(child, priority, fenced=True)
+
+    def _queue_of(self, pod: Request) -> QueueState:
+        return self._books.applications[pod.application].queue
+
+    def _is_eligible(self, pod: Request) -> bool:
+        return (
+            pod.priority <= self._ceilings.get(self._queue_of(pod), -math.inf)
+            and not (pod.required_node or pod.released or pod.preempted or pod.link)
+            and any(name in pod.resources for name in self._ask.resources)
+        )
+
+    def _all_victims(self) -> Iterator[Request]:
+        for leaf in self._ceilings:
+            for app in leaf.applications.values():
+                yield from filter(self._is_eligible, app.allocations.values())
+
+    def _is_within_guarantee(self) -> bool:
+        """A guarantee inherited from a parent may be freed by victims below that parent."""
+        guarantees, leaf, ask = _Guarantees(self._leaf), self._leaf, self._ask.resources
+        if guarantees.covers(ask):
+            return True
+        for victim in () if leaf.config.guaranteed else self._all_victims():
+            guarantees.move(self._queue_of(victim), victim.resources, -1)
+            if guarantees.covers(ask):
+                return True
+        return False
+
+    def _best_node(self, nodes_tried: bool) -> _Plan | None:
+        passed: list[_Plan] = []
+        plans = self._node_plans(nodes_tried)
+        while all(plan.penalty for plan in passed) and (batch := list(itertools.islice(plans, _BATCH))):
+            passed += [plan for plan in batch if passes(self._books, self._ask, plan.node)]
+        return min(passed, key=lambda plan: (plan.penalty, len(plan.victims)), default=None)
+
+    def _node_plans(self, nodes_tried: bool) -> Iterator[_Plan]:
+        """Yield a plan for each node that can make room, by number of victims and then by name."""
+        books, ask = self._books, self._ask
+        usable = [node for node in books.nodes.large_enough(ask.resources) if not is_kept(books, ask, node)]
+        for node in () if nodes_tried else usable:
+            if not books.nodes.lacking(node, ask.resources):
+                yield _Plan(node, [], 0 if any(map(self._is_eligible, books.on_node[node].values())) else _NO_VICTIMS)
+        larger: list[_Plan] = []
+        for plan in filter(None, map(self._plan_on, usable)):
+            if len(plan.victims) == 1:
+                yield plan
+            else:
+                larger.append(plan)
+        yield from sorted(larger, key=lambda plan: len(plan.victims))
+
+    def _plan_on(self, node: str) -> _Plan | None:
+        lacking = self._books.nodes.lacking(node, self._ask.resources)
+        if not lacking:
+            return None
+        candidates = sorted(filter(self._is_eligible, self._books.on_node[node].values()), key=_victim_order)
+        guarantees, victims = _Guarantees(self._leaf), []
+        for victim in self._affordable(candidates, guarantees):
+            if any(map(victim.resources.amount, lacking)):
+                self._transfer(victim, guarantees)
+                victims.append(victim)
+                lacking = {
+                    n: rest for n, amount in lacking.items() if (rest := amount - victim.resources.amount(n)) > 0
+                }
+                if not lacking:
+                    # Upstream scores the first candidates, whether or not they are the victims.
+                    scored = candidates[: len(victims)]
+                    penalty = _ORIGINATOR * any(pod.originator for pod in scored)
+                    return _Plan(node, victims, penalty + _OPTED_OUT * any(not pod.preemptable for pod in scored))
+        return None
+
+    def _affordable(self, candidates: list[Request], guarantees: _Guarantees) -> Iterator[Request]:
+        """Yield the candidates of queues above their guarantee, until one is too large for the asking queue's."""
+        for victim in candidates:
+            queue = self._queue_of(victim)
+            if guarantees.is_exceeded(queue, self._ask.resources):
+                guarantees.move(queue, victim.resources, -1)
+                covered = guarantees.covers(victim.resources)
+                guarantees.move(queue, victim.resources, 1)
+                if not covered:
+                    return
+                yield victim
+
+    def _transfer(self, victim: Request, guarantees: _Guarantees) -> None:
+        guarantees.move(self._queue_of(victim), victim.resources, -1)
+        guarantees.move(self._leaf, victim.resources, 1)
+
+    def _additional_victims(self, chosen: list[Request]) -> list[Request] | None:
+        """Return victims on any node that free quota, or None if the asking queue ends above its guarantee."""
+        guarantees, ask, freed = _Guarantees(self._leaf), self._ask.resources, NOTHING
+        for victim in chosen:
+            guarantees.move(self._queue_of(victim), victim.resources, -1)
+            freed += victim.resources
+        if not _falls_short(freed, ask) and not guarantees.is_exceeded(self._leaf, ask):
+            return []
+        guaranteed = guarantees.remaining(self._leaf)
+        candidates = sorted((pod for pod in self._all_victims() if pod not in chosen), key=_victim_order)
+        victims = []
+        for victim in self._affordable(candidates, guarantees):
+            if any(map(victim.resources.amount, guaranteed)):
+                self._transfer(victim, guarantees)
+                victims.append(victim)
+        return None if victims and guarantees.is_exceeded(self._leaf, ask) else victims
+
+
+def _victim_order(pod: Request) -> tuple[bool, bool, int, int]:
+    return not pod.preemptable, pod.originator, -pod.created, -pod.arrival
+
+
+def _falls_short(freed: Mapping[str, int], ask: Resources) -> bool:
+    """Upstream stops once the victims exceed the ask in any resource. As ``pods`` is one, it takes two at most."""
+    gaps = [amount - freed[name] for name, amount in ask.items() if name in freed]
+    return not gaps or (min(gaps) >= 0 and max(gaps) > 0)
