@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
-from pathlib import Path
 from typing import Final
 
 from reference.cluster import Caveat
@@ -16,14 +15,13 @@ from reference.manifests.native.read import MARK, read_native
 from reference.manifests.nodes import read_node
 from reference.manifests.notices import Notices
 from reference.manifests.objects import CORE, Object
-from reference.manifests.openb import NODE_COLUMNS, POD_COLUMNS, Table, recognise
+from reference.manifests.openb import Table
 from reference.manifests.pods import Pod, read_pod
 from reference.manifests.systems import QUEUE_SYSTEMS
 from reference.manifests.workloads import ADAPTERS, SUPPORTING_KINDS
 from reference.manifests.yunikorn.dump import Dump, read_dump_node
 from reference.manifests.yunikorn.queue_source import carried_config
-from reference.parsing.document import Field, ManifestError, json_field, yaml_fields
-from reference.parsing.files import format_of, read_text
+from reference.parsing.document import Field
 
 _ANYTHING: Final = "a Kubernetes object (kind), queues.yaml (partitions) or a gangproof cluster (gangproof)"
 _NESTED_LISTS: Final = 4
@@ -32,6 +30,12 @@ _COMMON_KINDS: Final = (
     ("scheduling.k8s.io", "PriorityClass"),
     ("policy", "PodDisruptionBudget"),
 )
+_CLUSTER_INFO: Final = (
+    "`kubectl cluster-info dump` omits queues, PodGroups, Jobs and ConfigMaps, and without --all-namespaces most pods; "
+    "`gangproof snapshot` collects them"
+)
+NOT_COLLECTED: Final = "gangproof.dev/not-collected"
+"""The key in a List's metadata under which ``gangproof snapshot`` records what it could not list."""
 SCHEDULER_CONFIGURATION: Final = "KubeSchedulerConfiguration"
 
 
@@ -74,29 +78,6 @@ class Collection:
             )
         return pods
 
-    def add_file(self, path: Path, is_named: bool) -> None:
-        """Reads one file. One that is no manifest is an error if the user named it, else passed over with a warning."""
-        text, file = read_text(path), str(path)
-        match format_of(path, text):
-            case "csv":
-                table = recognise(file, text, is_named)
-                if table is not None:
-                    self.tables.append(table)
-                elif is_named:
-                    columns = f"{', '.join(NODE_COLUMNS)}; or {', '.join(POD_COLUMNS)}"
-                    expected = f"the columns of openb's node list or pod list in the first line: {columns}"
-                    raise ManifestError("other columns", expected, file, 1)
-                else:
-                    self.notices.add_general("not an openb node list or pod list: passed over", file)
-            case "json":
-                self._add_root(json_field(text, file), is_named)
-            case _:
-                roots = yaml_fields(text, file)
-                if not roots:
-                    raise ManifestError("an empty file", "a manifest", file)
-                for root in roots:
-                    self._add_root(root, is_named)
-
     def add_node(self, node: Node, source: Field) -> None:
         """A node, whose name must be new."""
         if node.name in self.nodes:
@@ -106,7 +87,8 @@ class Collection:
             raise place.error("each node once", f"the node {node.name!r} a second time (first at {first.location})")
         self.nodes[node.name], self.node_fields[node.name] = node, source
 
-    def _add_root(self, root: Field, is_named: bool) -> None:
+    def add_document(self, root: Field, is_named: bool) -> None:
+        """Add one document. One that is not a manifest is an error only if the user named its file."""
         content = root.value
         if isinstance(content, dict) and MARK in content and "kind" not in content:
             if self.native is not None:
@@ -125,10 +107,24 @@ class Collection:
             kind = root.need("kind", _ANYTHING).name("the kind of object")
             for obj, own, version in _objects(root, kind, _version(root, ""), self._spellings):
                 self._add_object(obj, own, version.rpartition("/")[0], is_named)
+            if kind == "List":
+                self._note_not_collected(root)
+            elif kind == "EventList":
+                self.notices.caveat(root, Caveat("cluster-info dump", _CLUSTER_INFO))
+        elif isinstance(content, list) and content and all(map(_is_object, content)):
+            for each in root.elements():  # the output of `jq .items`
+                self.add_document(each, is_named)
         elif is_named:
             raise root.error(_ANYTHING)
         else:
-            self.notices.add(root, f"this is not {_ANYTHING}: passed over")
+            self.notices.add(root, "skipping a document that is not a manifest", "not a manifest")
+
+    def _note_not_collected(self, root: Field) -> None:
+        metadata = root.get("metadata")
+        missing = metadata.get(NOT_COLLECTED) if metadata else None
+        if missing is not None:
+            names = ", ".join(f"{resource} ({reason})" for resource, reason in missing.string_map().items())
+            self.notices.caveat(root, Caveat("snapshot", f"the snapshot could not list {names}"))
 
     def _add_dump(self, root: Field) -> bool:
         """Takes an answer of a running YuniKorn; False where it is none."""
@@ -184,6 +180,10 @@ class Collection:
         if obj.field.value != first.field.value:
             text = f"{obj.kind} {name} is defined more than once: the one at {first.field.location} is used"
             self.notices.caveat(obj.field, Caveat("duplicate object", text))
+
+
+def _is_object(value: object) -> bool:
+    return isinstance(value, dict) and "kind" in value and "metadata" in value
 
 
 def _has_containers(value: object) -> bool:

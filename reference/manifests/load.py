@@ -1,4 +1,4 @@
-"""The front door: users' files in, a ``Cluster`` and warnings out."""
+"""Loads input files into a ``Cluster``."""
 
 from __future__ import annotations
 
@@ -14,10 +14,13 @@ from reference.manifests.native.read import note_places
 from reference.manifests.notices import Place, PlaceOf
 from reference.manifests.openb import Table, choose, read_gangs, read_nodes
 from reference.manifests.queue_system import System
+from reference.manifests.sources import read_files
 from reference.manifests.systems import read_cluster
 from reference.manifests.yunikorn.queues import DEFAULT_QUEUE
 from reference.parsing.document import ManifestError
 from reference.parsing.files import find_files
+from reference.parsing.memory import collector_paused
+from reference.parsing.progress import Progress
 
 
 @dataclass(frozen=True, slots=True)
@@ -37,6 +40,7 @@ class LoadResult:
     """The warnings that are faults of the cluster itself, such as a pod on a deleted node."""
 
 
+@collector_paused()
 def load(
     paths: Sequence[Path | str] | Path | str,
     *,
@@ -46,27 +50,27 @@ def load(
     shared_gpus: bool = False,
     system: System | str | None = None,
 ) -> LoadResult:
-    """Reads files and directories into one cluster.
+    """Read files, directories or ``-`` (standard input) into one cluster. Raise ManifestError for unusable input.
 
-    ``paths`` may mix ``kubectl get -o json|yaml`` output, queues.yaml (bare or in its ConfigMap) and openb tables, or
-    name one native file. ``gang_seed`` is for openb, which has no gangs, and so is ``shared_gpus``: whether its pods
-    that share a GPU do, or take a whole one. With ``require_applications``, a cluster in which no gang waits is an
-    error; with ``require_nodes``, so is one without nodes. Raises ManifestError (an InputError) with place and reason
-    for whatever cannot be used. Applications are numbered (``submitted``) by creationTimestamp, then in file order.
+    ``paths`` may mix kubectl output, manifests, scheduler configuration and openb tables, or name one native file.
+    ``require_applications`` makes it an error that no gang waits, and ``require_nodes`` that there is no node.
+    For openb, ``gang_seed`` groups the pods into gangs and ``shared_gpus`` allows fractional GPU requests.
     ``system`` names the scheduler to read the cluster for, by default the one with waiting gangs.
+    Gangs are numbered (``submitted``) by creationTimestamp, then in file order.
     """
     files = find_files([paths] if isinstance(paths, (str, Path)) else list(paths))
     collection = Collection()
     first = str(files[0][0])
     try:
-        for path, is_named in files:
-            collection.add_file(path, is_named)
-        node_table = choose([t for t in collection.tables if t.is_nodes], "gpu_node", collection.notices)
-        pod_table = choose([t for t in collection.tables if not t.is_nodes], "default", collection.notices)
-        named = _system(system)
-        cluster = _native(collection, named) or _assembled(
-            collection, named, node_table, pod_table, gang_seed, shared_gpus
-        )
+        with Progress() as progress:
+            read = read_files(files, collection, progress)
+            progress.stage("Grouping pods into gangs")
+            node_table = choose([t for t in collection.tables if t.is_nodes], "gpu_node", collection.notices)
+            pod_table = choose([t for t in collection.tables if not t.is_nodes], "default", collection.notices)
+            named = _system(system)
+            cluster = _native(collection, named) or _assembled(
+                collection, named, node_table, pod_table, gang_seed, shared_gpus
+            )
         if require_nodes and not cluster.nodes:
             raise ManifestError("no node", "at least one Node, such as kubectl get nodes -o yaml prints them", first)
         if require_applications and not cluster.applications:
@@ -76,7 +80,7 @@ def load(
         error.warnings = collection.notices.result()
         raise
     unread = {t.file for t in collection.tables if t is not node_table and t is not pod_table}
-    sources = tuple(str(path) for path, _ in files if str(path) not in unread)
+    sources = tuple(file for file in read if file not in unread)
     notices = collection.notices
     return LoadResult(
         cluster,

@@ -7,7 +7,7 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, replace
 
 from reference.cluster import Caveat
-from reference.errors import InputError, InputWarning
+from reference.errors import InputWarning
 from reference.parsing.document import Field
 
 
@@ -29,6 +29,26 @@ class Place:
 
     def __str__(self) -> str:
         return f"{self.file}:{self.line}" if self.line is not None else self.file
+
+
+class _Places(Mapping[tuple[PlaceOf, str], Place]):
+    """Finds the line of a place when it is looked up. Most commands look up none."""
+
+    def __init__(self, fields: Mapping[tuple[PlaceOf, str], Field]) -> None:
+        self._fields = {key: replace(field, value=None) for key, field in fields.items()}
+
+    def __getitem__(self, key: tuple[PlaceOf, str]) -> Place:
+        found = self._fields[key].warning("")
+        return Place(found.file, found.line, found.where)
+
+    def __iter__(self) -> Iterator[tuple[PlaceOf, str]]:
+        return iter(self._fields)
+
+    def __len__(self) -> int:
+        return len(self._fields)
+
+    def __reduce__(self) -> tuple[type, tuple[object, ...]]:
+        return dict, (dict(self),)  # without the text of the files
 
 
 @dataclass(slots=True)
@@ -71,28 +91,8 @@ class Notices:
         self._places.setdefault((of, name), field)
 
     def places(self) -> Mapping[tuple[PlaceOf, str], Place]:
-        """Return the positions that were noted."""
+        """Return the recorded places."""
         return _Places(self._places)
-
-    def finding(self, field: Field, text: str, kind: str | None = None) -> None:
-        """Report a fault of the cluster itself, such as a reference to a missing object. It is also a warning."""
-        self.add(field, text, kind or text)
-        self._entries[kind or text].is_finding = True
-
-    def skipped(self, field: Field, what: str, error: InputError) -> str:
-        """Report an object of a live cluster that cannot be read. Return the message."""
-        text = (
-            f"{what} cannot be read and is not counted: {error.where}: found {error.found}, expected {error.expected}"
-        )
-        self.finding(field, text, f"unreadable {error.expected}")
-        self.caveats[Caveat("unreadable object", text)] = None
-        return text
-
-    def caveat(self, field: Field, caveat: Caveat) -> None:
-        """Attach a caveat to the answer. It is also a warning."""
-        if caveat not in self.caveats:
-            self.caveats[caveat] = None
-            self.add(field, caveat.text, f"caveat {caveat.subject}")
 
     def add(self, field: Field, text: str, kind: str | None = None, *, of_key: bool = False) -> None:
         """A warning about ``field``. Warnings of one ``kind`` are counted after the first; without one, all stand."""

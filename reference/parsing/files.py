@@ -34,6 +34,10 @@ _JSON: Final = re.compile(r'\s*(\[\s*)?\{\s*["}]')
 _CSV_HEADER: Final = re.compile(r'^"?\w+"?( *[,;\t] *"?[\w./ -]*"?){2,}\r?$', re.MULTILINE)
 
 
+class EmptyFileError(ManifestError):
+    """The file holds no document."""
+
+
 def find_files(paths: Sequence[Path | str]) -> list[tuple[Path, bool]]:
     """The files that ``paths`` name, each once, and whether it was named itself or found in a directory.
 
@@ -97,7 +101,7 @@ def read_bytes(path: Path) -> bytes:
         raise _unreadable(path, error) from None
     data = _as_utf8(data, str(path))
     if not data or data.isspace():
-        raise ManifestError("empty standard input" if path == STDIN else "an empty file", "a manifest", str(path))
+        raise EmptyFileError("empty standard input" if path == STDIN else "an empty file", "a manifest", str(path))
     return data
 
 

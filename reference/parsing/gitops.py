@@ -13,6 +13,7 @@ from reference.parsing.files import read_text
 
 _KUSTOMIZATIONS: Final = ("kustomization.yaml", "kustomization.yml", "Kustomization")
 _PATCH_LISTS: Final = ("patches", "patchesStrategicMerge", "patchesJson6902", "replacements", "transformers")
+_TRANSFORMS: Final = re.compile(rb"^(patches\w*|replicas|namespace|labels|common\w+|helmCharts):", re.MULTILINE)
 _TEMPLATE_ACTION: Final = re.compile(rb"""^[^"'#\n]*\{[{%]""", re.MULTILINE)
 
 
@@ -22,8 +23,12 @@ class Unrendered(enum.Enum):
     HELM_TEMPLATE = "Helm template", "Helm templates", "helm template"
     HELM_CHART = "Helm chart or values file", "Helm chart or values files", ""
     TEMPLATE = "Go or Jinja template", "Go or Jinja templates", ""
-    KUSTOMIZATION = "kustomization", "kustomizations", ""
+    KUSTOMIZATION = "kustomization", "kustomizations", "kubectl kustomize"
     PATCH = "kustomize patch", "kustomize patches", "kubectl kustomize"
+
+    def changes_objects(self, data: bytes) -> bool:
+        """Return whether a file of this sort, with this content, modifies the objects of other files."""
+        return self is Unrendered.PATCH or (self is Unrendered.KUSTOMIZATION and bool(_TRANSFORMS.search(data)))
 
     def message(self, count: int) -> str:
         """Return the warning about ``count`` such files."""

@@ -8,7 +8,7 @@ from __future__ import annotations
 from typing import Any, Final
 
 _LAST_APPLIED: Final = "kubectl.kubernetes.io/last-applied-configuration"
-_CONTAINER: Final = (
+CONTAINER_RUNTIME_FIELDS: Final = (
     "env", "envFrom", "args", "command", "volumeMounts", "livenessProbe", "readinessProbe", "startupProbe", "lifecycle",
     "securityContext", "terminationMessagePath", "terminationMessagePolicy", "imagePullPolicy", "workingDir",
 )  # fmt: skip
@@ -37,7 +37,7 @@ def prune(obj: Any, kind: str = "") -> Any:
 
 def _prune_pod(spec: Any, status: Any) -> None:
     for container in _listed(spec, "containers") + _listed(spec, "initContainers"):
-        _drop(container, _CONTAINER)
+        _drop(container, CONTAINER_RUNTIME_FIELDS)
     for volume in _listed(spec, "volumes"):
         for source in volume if type(volume) is dict else ():
             if source in _LOCAL_VOLUMES:

@@ -4,9 +4,11 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from reference.parsing.document import Field, ManifestError
-from reference.parsing.files import format_of
+from reference.parsing.document import Field
+from reference.parsing.files import EmptyFileError, format_of
+from reference.parsing.json_stream import json_documents
 from reference.parsing.progress import Progress
+from reference.parsing.yaml_stream import yaml_documents
 
 
 def format_of_bytes(path: Path, data: bytes) -> str:
@@ -16,11 +18,10 @@ def format_of_bytes(path: Path, data: bytes) -> str:
 
 def read_documents(path: Path, data: bytes, progress: Progress | None = None) -> list[Field]:
     """Return the pruned documents in ``data``, the result of ``read_bytes(path)``. Raise ManifestError."""
-    from reference.parsing.json_stream import json_documents
-    from reference.parsing.yaml_stream import yaml_documents
-
-    read = json_documents if format_of_bytes(path, data) == "json" else yaml_documents
-    roots = list(read(data, str(path), progress or Progress()))
+    if format_of_bytes(path, data) == "json":
+        roots = list(json_documents(data, str(path), progress or Progress()))
+    else:
+        roots = yaml_documents(data, str(path), progress or Progress())
     if not roots:
-        raise ManifestError("an empty file", "a manifest", str(path))
+        raise EmptyFileError("an empty file", "a manifest", str(path))
     return roots

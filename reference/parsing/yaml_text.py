@@ -7,7 +7,6 @@ schema, numbers exactly: int or Decimal. Merge keys (``<<``) are honoured, as ku
 
 from __future__ import annotations
 
-import gc
 import re
 from collections.abc import Callable
 from dataclasses import dataclass, field
@@ -16,6 +15,7 @@ from typing import Any, Final
 
 import yaml
 
+from reference.parsing.memory import collector_paused
 from reference.parsing.position import NO_CHILDREN, NO_KEYS, Position, Spot, SyntaxProblem, position_of
 
 MAX_DEPTH: Final = 200
@@ -59,6 +59,7 @@ class AliasError(Exception):
     """The text has an alias, and the caller allowed none."""
 
 
+@collector_paused()
 def parse_yaml(text: str, *, first_line: int = 1, aliases: bool = True) -> list[tuple[object, Spot]]:
     """Return the non-empty documents of ``text``. Raise SyntaxProblem.
 
@@ -67,8 +68,6 @@ def parse_yaml(text: str, *, first_line: int = 1, aliases: bool = True) -> list[
     """
     builder = _Builder(text, first_line, aliases)
     take = builder.takers
-    collecting = gc.isenabled()
-    gc.disable()  # millions of small objects, none of them garbage: collecting would double the time
     try:
         for event in yaml.parse(text, Loader=_LOADER):
             if (handler := take.get(type(event))) is not None:
@@ -81,9 +80,6 @@ def parse_yaml(text: str, *, first_line: int = 1, aliases: bool = True) -> list[
     except yaml.reader.ReaderError as error:
         at = position_of(text, error.position).after(Position(first_line, 1))
         raise SyntaxProblem(f"bad YAML ({error.reason})", "printable characters", at) from None
-    finally:
-        if collecting:
-            gc.enable()
     return builder.documents
 
 

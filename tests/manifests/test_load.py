@@ -140,11 +140,11 @@ BAD_FILES: list[tuple[str, str | bytes, str]] = [
     ("x.json", "  \n", "found an empty file"),
     ("x.yaml", "# nothing\n---\n", "found an empty file"),
     ("x.yaml", b"a: \xff\n", "x.yaml:1: found the byte 0xff"),
-    ("x.yaml", b"\xff\xfea\x00", "found UTF-16"),
+    ("x.yaml", b"\xff\xfea", "x.yaml:1: invalid UTF-16"),
     ("x.yaml", "a: 1\nb: [\n", "x.yaml:3:1: found bad YAML"),
     ("x.json", '{"kind": "List",\n "items": [}', "x.json:2:12: found bad JSON"),
     ("x.yaml", "- 1\n", "x.yaml:1:1: found a list, expected a Kubernetes object"),
-    ("x.yaml", "hello\n", "found 'hello', expected a Kubernetes object"),
+    ("x.yaml", "hello\n", "found a value (not shown), expected a Kubernetes object"),
     ("x.json", "3", "found 3, expected a Kubernetes object"),
     ("x.json", "null", "found nothing, expected a Kubernetes object"),
     ("x.yaml", "a: 1\n", "found a mapping, expected a Kubernetes object"),
@@ -186,15 +186,15 @@ def test_what_is_no_manifest_is_passed_over_in_a_directory(write: Write, tmp_pat
     write("objects.json", {"kind": "List", "items": [node(), gang()]})
     write("values.yaml", "replicas: 3\n")
     write("list.json", [1, 2])
-    remarks = [w for w in load(tmp_path).warnings if "passed over" in w.text]
-    assert [Path(w.file).name for w in remarks] == ["list.json", "values.yaml"]
+    [remark] = [w for w in load(tmp_path).warnings if "not a manifest" in w.text]
+    assert Path(remark.file).name == "list.json"
+    assert "1 more" in remark.text
 
 
-def test_a_large_yaml_file_is_refused_with_advice(write: Write) -> None:
+def test_a_file_above_the_limit_is_refused(write: Write) -> None:
     path = write("big.yaml", "")
-    os.truncate(path, 33 * 2**20)
-    path.write_bytes(b"#" * 33 * 2**20)
-    with pytest.raises(ManifestError, match="at most 32 MiB; JSON may be larger"):
+    os.truncate(path, 9 * 2**30)
+    with pytest.raises(ManifestError, match="at most 8192 MiB"):
         load(path)
 
 

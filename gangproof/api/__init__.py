@@ -1,0 +1,1 @@
+"""The logic behind the commands, as typed functions."""

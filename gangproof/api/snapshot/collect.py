@@ -1,0 +1,87 @@
+"""Lists every kind that the loader reads and that the cluster serves."""
+
+from __future__ import annotations
+
+import contextlib
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Any, Final
+
+import msgspec
+
+from gangproof.api.snapshot.kubectl import Kubectl, KubectlError
+from gangproof.api.snapshot.redact import redact
+from reference.errors import InputError
+from reference.manifests.collect import NOT_COLLECTED, known_kinds
+from reference.manifests.objects import CORE
+from reference.manifests.systems import QUEUE_SYSTEMS
+from reference.parsing.progress import Progress
+
+# Pods come first, so that the node, owner and PodGroup of a pod exist by the time that they are listed.
+_ESSENTIAL: Final = {(CORE, "Pod"): "pods", (CORE, "Node"): "nodes"}
+
+
+@dataclass(frozen=True, slots=True)
+class Missing:
+    """A resource that could not be listed. ``reason`` is Forbidden if RBAC denied it; ``message`` is kubectl's."""
+
+    resource: str
+    reason: str
+    message: str
+
+
+@dataclass(frozen=True, slots=True)
+class Snapshot:
+    """The redacted objects of a cluster, by resource."""
+
+    objects: Mapping[str, list[dict[str, Any]]]
+    missing: tuple[Missing, ...] = ()
+
+    def lines(self) -> Iterator[str]:
+        """Yield the snapshot as a Kubernetes List in JSON, with one object on each line."""
+        encode = msgspec.json.Encoder(decimal_format="number").encode
+        metadata = {NOT_COLLECTED: {each.resource: each.reason for each in self.missing}} if self.missing else {}
+        yield f'{{"apiVersion":"v1","kind":"List","metadata":{encode(metadata).decode()},"items":['
+        for number, obj in enumerate(obj for listed in self.objects.values() for obj in listed):
+            yield (",\n" if number else "\n") + encode(obj).decode()
+        yield "\n]}\n"
+
+
+def take_snapshot(
+    context: str | None = None, *, kubeconfig: Path | str | None = None, timeout: float = 600
+) -> Snapshot:
+    """Collect a snapshot. Raise InputError if kubectl cannot reach the cluster or list its nodes and pods."""
+    kubectl = Kubectl(context, kubeconfig, timeout)
+    served, broken = kubectl.resources()
+    served |= _ESSENTIAL
+    objects: dict[str, list[dict[str, Any]]] = {}
+    missing: list[Missing] = []
+    with Progress() as progress:
+        for group, kind in dict.fromkeys((*_ESSENTIAL, *known_kinds())):
+            resource = served.get((group, kind))
+            if resource is None:
+                if group in broken:
+                    missing.append(Missing(f"{kind}.{group}", "Failed", "API discovery failed"))
+                continue
+            progress.stage(f"Listing {resource}")
+            try:
+                listed = kubectl.objects(resource, progress)
+            except KubectlError as error:
+                if (group, kind) in _ESSENTIAL:
+                    raise InputError(f"cannot list {resource}, which every review needs: {error}", "") from None
+                missing.append(Missing(resource, error.reason, str(error)))
+                listed = _config_maps_by_namespace(kubectl, objects["pods"], progress) if kind == "ConfigMap" else []
+            objects[resource] = [redacted for obj in listed if (redacted := redact(obj)) is not None]
+    return Snapshot(objects, tuple(missing))
+
+
+def _config_maps_by_namespace(kubectl: Kubectl, pods: list[dict[str, Any]], progress: Progress) -> list[dict[str, Any]]:
+    """A user who may not list all ConfigMaps can often list those in the scheduler's namespace."""
+    names = ("scheduler", *(each.system.value for each in QUEUE_SYSTEMS))
+    namespaces = {pod["metadata"]["namespace"] for pod in pods if any(n in pod["metadata"]["name"] for n in names)}
+    found: list[dict[str, Any]] = []
+    for namespace in sorted(namespaces):
+        with contextlib.suppress(KubectlError):  # ConfigMaps are reported as missing already
+            found += kubectl.objects("configmaps", progress, namespace)
+    return found

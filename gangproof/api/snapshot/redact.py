@@ -1,0 +1,92 @@
+"""Removes the parts of an object that may hold credentials and that no scheduler reads."""
+
+from __future__ import annotations
+
+import re
+from typing import Any, Final
+
+from reference.manifests.workloads import ADAPTERS
+from reference.parsing.pruning import CONTAINER_RUNTIME_FIELDS
+
+_REMOVED: Final = frozenset({
+    *CONTAINER_RUNTIME_FIELDS, "managedFields", "imagePullSecrets", "hostAliases", "dnsConfig", "ephemeralContainers",
+    # Node
+    "addresses", "nodeInfo", "providerID", "podCIDR", "podCIDRs", "volumesAttached", "volumesInUse",
+    # Ray
+    "entrypoint", "runtimeEnvYAML", "runtimeEnv", "serveConfigV2", "gcsFaultToleranceOptions",
+    # Spark
+    "arguments", "envVars", "envSecretKeyRefs", "secrets", "javaOptions", "hadoopConf", "deps", "mainApplicationFile",
+    "monitoring", "errorMessage",
+    # Kubeflow
+    "storageUri", "rdzvConf",
+})  # fmt: skip
+_USER_KEYS: Final = re.compile(r"(?i).*(labels|selector)")
+"""Mappings with keys that users choose. A label may be called ``env``."""
+_ANNOTATION: Final = re.compile(
+    r"([\w.-]+\.)?(volcano\.sh|yunikorn\.apache\.org|x-k8s\.io|sigs\.k8s\.io|scheduling\.k8s\.io|kai\.scheduler|run\.ai"
+    r"|ray\.io|gangproof\.dev|(batch|deployment|scheduler\.alpha)\.kubernetes\.io)/.*"
+    r"|kubernetes\.io/config\.(mirror|source)|gpu-(fraction|memory).*|pod-group-name"
+)
+_KEPT_SETTINGS: Final = {
+    "sparkConf": re.compile(
+        r"spark\.((kubernetes\.)?((driver|executor)\.)?(pyspark\.|request\.|limit\.)?"
+        r"(memory|minMemory|cores|instances|resource\.|label\.|node\.selector\.|scheduler\.|podTemplate"
+        rf"|annotation\.({_ANNOTATION.pattern}))|dynamicAllocation\.).*"
+    ),
+    "rayStartParams": re.compile(r"num-(cpus|gpus)|(object-store-)?memory|resources|labels"),
+    "metadata": re.compile(
+        r"name|generateName|namespace|uid|resourceVersion|generation|labels|annotations|ownerReferences|finalizers"
+        r"|(creation|deletion)Timestamp"
+    ),
+}
+_KEPT_VOLUME_FIELDS: Final = ("name", "persistentVolumeClaim", "ephemeral")
+_CONFIGURATION: Final = re.compile(
+    r"""^["']?actions["']?:.*allocate|kubescheduler\.config\.k8s\.io/|config\.kueue\.x-k8s\.io/""", re.MULTILINE
+)
+
+
+def redact(obj: dict[str, Any]) -> dict[str, Any] | None:
+    """Return a redacted copy of an object, or None for a ConfigMap that configures no scheduler."""
+    group, kind = obj.get("apiVersion", "").rpartition("/")[0], obj.get("kind", "")
+    if kind == "ConfigMap":
+        return _config_map(obj)
+    # A workload's status messages quote its logs and its command line. Other messages come from the scheduler.
+    is_workload = (group, kind) in ADAPTERS and kind != "Pod"
+    return _mapping(obj, _REMOVED | {"message"} if is_workload else _REMOVED)
+
+
+def _mapping(mapping: dict[str, Any], removed: frozenset[str]) -> dict[str, Any]:
+    return {key: _value(key, value, removed) for key, value in mapping.items() if key not in removed}
+
+
+def _value(key: str, value: Any, removed: frozenset[str]) -> Any:
+    if isinstance(value, list):
+        return [_value(key, each, removed) for each in value]
+    if not isinstance(value, dict) or _USER_KEYS.fullmatch(key):
+        return value
+    if key in ("minTaskMember", "taskStatusCount"):  # Volcano's mappings by task name
+        return value
+    if key == "plugins":  # Volcano's ssh plugin takes a private key as an argument
+        return {name: [] if name == "ssh" else arguments for name, arguments in value.items()}
+    if key == "volumes":
+        value = {name: each if name in _KEPT_VOLUME_FIELDS else type(each)() for name, each in value.items()}
+    elif kept := _ANNOTATION if key.lower().endswith("annotations") else _KEPT_SETTINGS.get(key):
+        value = {name: each for name, each in value.items() if kept.fullmatch(name)}
+    return _mapping(value, removed)
+
+
+def _config_map(obj: dict[str, Any]) -> dict[str, Any] | None:
+    is_yunikorn = obj["metadata"]["name"] in ("yunikorn-configs", "yunikorn-defaults")
+
+    def is_configuration(key: str, text: str) -> bool:
+        if key.startswith("queues.yaml"):
+            return is_yunikorn or key.endswith(".gz") or "partitions" in text
+        if is_yunikorn:
+            return key.startswith(("service.", "admissionController."))
+        return key.startswith("volcano-scheduler") or _CONFIGURATION.search(text) is not None
+
+    parts = {
+        part: {key: text for key, text in (obj.get(part) or {}).items() if is_configuration(key, text)}
+        for part in ("data", "binaryData")
+    }
+    return _mapping(obj, _REMOVED) | parts if is_yunikorn or any(parts.values()) else None

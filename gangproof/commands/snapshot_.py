@@ -1,0 +1,60 @@
+"""``gangproof snapshot``: collect a live cluster into one file."""
+
+from __future__ import annotations
+
+import shlex
+import sys
+from pathlib import Path
+
+import click
+
+from gangproof.files import check_file, write_text
+from gangproof.output import paragraph, table, warn
+
+
+@click.command("snapshot")
+@click.option(
+    "-o",
+    "--output",
+    required=True,
+    metavar="FILE",
+    type=click.Path(dir_okay=False, allow_dash=True, path_type=Path),
+    help="Write JSON to FILE, or to standard output for -.",
+)
+@click.option("--context", metavar="NAME", help="Use this kubectl context instead of the current one.")
+@click.option("--kubeconfig", type=click.Path(exists=True, dir_okay=False, path_type=Path), help="Use this kubeconfig.")
+@click.option(
+    "--timeout",
+    type=click.IntRange(1, 86400),
+    default=600,
+    show_default=True,
+    metavar="SECONDS",
+    help="Limit each kubectl call.",
+)
+def command(output: Path, context: str | None, kubeconfig: Path | None, timeout: int) -> None:
+    """Collect nodes, pods, workloads, queues and scheduler configuration with kubectl, read-only.
+
+    Environment values, arguments and unrelated annotations are removed. Secrets are never requested. A resource that
+    you may not list is reported, and becomes a caveat of every answer about the snapshot.
+
+    Exit status: 0 written, 2 the cluster is unreachable or its nodes or pods cannot be listed.
+    """
+    from gangproof.api.snapshot import take_snapshot
+
+    to_stdout = output == Path("-")
+    if output.suffix.lower() in (".gz", ".csv"):
+        raise click.BadParameter("a snapshot is plain JSON; to compress it, use `-o - | gzip`", param_hint="--output")
+    if not to_stdout:
+        check_file(output, [kubeconfig] if kubeconfig else [])
+    snapshot = take_snapshot(context, kubeconfig=kubeconfig, timeout=timeout)
+    if denied := [each.resource for each in snapshot.missing if each.reason == "Forbidden"]:
+        warn([paragraph(f"RBAC denied listing {', '.join(denied)}", 71, "  ")])
+    warn([f"cannot list {each.resource}: {each.message}" for each in snapshot.missing if each.resource not in denied])
+    if to_stdout:
+        sys.stdout.buffer.writelines(line.encode() for line in snapshot.lines())
+        return
+    write_text(output, snapshot.lines())
+    counts = {resource: len(listed) for resource, listed in snapshot.objects.items() if listed}
+    click.echo(table(["resource", "objects"], list(counts.items())))
+    click.echo(f"\nWrote {sum(counts.values())} objects. Names, labels and image names are not anonymized.")
+    click.echo(f"Next: gangproof review {shlex.quote(str(output))} -o report.html")

@@ -1,0 +1,101 @@
+"""Reads the input files into a ``Collection``. A named file must be readable; a folder may hold other things too."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Sequence
+from pathlib import Path
+from typing import Final
+
+from reference.cluster import Caveat
+from reference.manifests.collect import SCHEDULER_CONFIGURATION, Collection, known_kinds
+from reference.manifests.openb import NODE_COLUMNS, POD_COLUMNS, recognise
+from reference.parsing.document import ManifestError
+from reference.parsing.files import EmptyFileError, decode, read_bytes
+from reference.parsing.gitops import Folders, Unrendered, is_template
+from reference.parsing.progress import Progress
+from reference.parsing.reading import format_of_bytes, read_documents
+
+_KIND: Final = re.compile(rb"""\bkind["']?\s*:\s*["']?(\w+?)(?:List)?\b""")
+_INPUT_KEY: Final = re.compile(rb"""\b(items|partitions?|tiers|gangproof|nodeID|applicationID|queuename)["']?\s*:""")
+
+
+def read_files(files: Sequence[tuple[Path, bool]], collection: Collection, progress: Progress) -> list[str]:
+    """Read the result of ``find_files``, and return the files that were not skipped. Raise ManifestError."""
+    reader = _Reader(collection, Folders(path for path, is_named in files if not is_named), progress)
+    try:
+        return [str(path) for path, is_named in files if reader.read(path, is_named)]
+    finally:
+        reader.report_skipped()
+
+
+class _Reader:
+    def __init__(self, collection: Collection, folders: Folders, progress: Progress) -> None:
+        self._collection, self._notices = collection, collection.notices
+        self._folders, self._progress = folders, progress
+        self._kinds = {SCHEDULER_CONFIGURATION, "List", *(kind for _, kind in known_kinds())}
+        self._skipped: dict[Unrendered, list[str]] = {}
+        self._relevant: set[Unrendered] = set()
+
+    def read(self, path: Path, is_named: bool) -> bool:
+        self._progress.stage(f"Reading {path}")
+        try:
+            return self._read(path, read_bytes(path), is_named)
+        except EmptyFileError:
+            if is_named:
+                raise
+            text = f"skipping the empty file {path.name}"  # a failed `kubectl get > FILE` leaves one
+            self._notices.add_general(text, str(path))
+            if not path.stat().st_size:
+                self._notices.caveats[Caveat("skipped files", text)] = None
+            return False
+
+    def report_skipped(self) -> None:
+        for why, files in self._skipped.items():
+            self._notices.add_general(why.message(len(files)), files[0])
+            if why in self._relevant:
+                self._notices.caveats[Caveat("skipped files", why.message(len(files)))] = None
+
+    def _read(self, path: Path, data: bytes, is_named: bool) -> bool:
+        file = str(path)
+        if not is_named and (why := self._folders.classify(path, data)):
+            return self._skip(file, data, why)
+        if format_of_bytes(path, data) == "csv":
+            return self._read_table(file, decode(data, file), is_named)
+        try:
+            roots = read_documents(path, data, self._progress)
+        except ManifestError as error:
+            if is_template(data, error):
+                if not is_named:
+                    return self._skip(file, data, Unrendered.TEMPLATE)
+                message = "this is a template: render it first, for example with `helm template`"
+                raise ManifestError(message, "", file, error.line, error.column) from None
+            # Skipping a truncated list of pods would give a wrong answer.
+            if is_named or isinstance(error, EmptyFileError) or self._bears_on_scheduling(data):
+                raise
+            self._notices.add_general(f"skipping a file that does not parse: {error}")
+            return False
+        self._progress.stage(f"Indexing {path}")
+        for root in roots:
+            self._collection.add_document(root, is_named)
+        return True
+
+    def _read_table(self, file: str, text: str, is_named: bool) -> bool:
+        table = recognise(file, text, is_named)
+        if table is not None:
+            self._collection.tables.append(table)
+        elif is_named:
+            columns = f"{', '.join(NODE_COLUMNS)}; or {', '.join(POD_COLUMNS)}"
+            raise ManifestError("other columns", f"the columns of openb's node list or pod list: {columns}", file, 1)
+        else:
+            self._notices.add_general("skipping a table that is not an openb node list or pod list", file)
+        return table is not None
+
+    def _skip(self, file: str, data: bytes, why: Unrendered) -> bool:
+        self._skipped.setdefault(why, []).append(file)
+        if why.changes_objects(data) or self._bears_on_scheduling(data):
+            self._relevant.add(why)
+        return False
+
+    def _bears_on_scheduling(self, data: bytes) -> bool:
+        return bool(_INPUT_KEY.search(data)) or any(kind[1].decode() in self._kinds for kind in _KIND.finditer(data))
