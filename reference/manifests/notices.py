@@ -4,10 +4,11 @@ from __future__ import annotations
 
 import enum
 from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, replace
 
 from reference.cluster import Caveat
-from reference.errors import InputWarning
+from reference.errors import InputError, InputWarning
 from reference.parsing.document import Field
 
 
@@ -93,6 +94,26 @@ class Notices:
     def places(self) -> Mapping[tuple[PlaceOf, str], Place]:
         """Return the recorded places."""
         return _Places(self._places)
+
+    def finding(self, field: Field, text: str, kind: str | None = None) -> None:
+        """Report a fault of the cluster itself, such as a reference to a missing object. It is also a warning."""
+        self.add(field, text, kind or text)
+        self._entries[kind or text].is_finding = True
+
+    def skipped(self, field: Field, what: str, error: InputError) -> str:
+        """Report an object of a live cluster that cannot be read. Return the message."""
+        text = (
+            f"{what} cannot be read and is not counted: {error.where}: found {error.found}, expected {error.expected}"
+        )
+        self.finding(field, text, f"unreadable {error.expected}")
+        self.caveats[Caveat("unreadable object", text)] = None
+        return text
+
+    def caveat(self, field: Field, caveat: Caveat) -> None:
+        """Attach a caveat to the answer. It is also a warning."""
+        if caveat not in self.caveats:
+            self.caveats[caveat] = None
+            self.add(field, caveat.text, f"caveat {caveat.subject}")
 
     def add(self, field: Field, text: str, kind: str | None = None, *, of_key: bool = False) -> None:
         """A warning about ``field``. Warnings of one ``kind`` are counted after the first; without one, all stand."""

@@ -151,7 +151,7 @@ def decode(data: bytes, file: str, first_line: int = 1) -> str:
 
 
 def log_end(data: bytes, start: int, file: str) -> int:
-    """Return where the container log ends that ``kubectl cluster-info dump`` began at ``start``. Raise ManifestError."""
+    """Return the end of the container log at ``start`` in a ``cluster-info dump``. Raise ManifestError."""
     closing = data[start : start + 1024].splitlines()[0].replace(b"START", b"END", 1)
     found = data.find(closing, start)
     if found < 0:
