@@ -7,11 +7,13 @@
 #   make test-clusters  sweeps on real local Ray and Dask clusters, which get an environment of their own
 #   make test-reports   JUnit and SARIF against their published schemas, the workflow by actionlint (npm, actionlint)
 #   make test-page  the review page in the Chromium on the PATH: fails where there is none
+#   make test-snapshot  `gangproof snapshot` against a real API server on loopback (micromamba, openssl)
 #   make notebooks  runs the notebooks and stores their outputs
 #   make drills     malformed inputs, kill -9, no memory, a full disk, a read-only home, no fonts, a shared cache
 #   make mutants    every mutant of every spec: each must break the property that it names
 #   make bench      the speed benchmark
 #   make bench-explore  the explorer against Spin and TLC (TLC_JAR=tla2tools.jar), as ratios
+#   make bench-load     `schedule` on large JSON and YAML dumps, as a ratio to json.load
 #   make bench-prove    proofs for every depth, and traces by bounded search
 #   make bench-specs    what a check of each shipped spec costs
 #   make peer-ray       Ray, in environments of its own: the tests then hold the reference against the real scheduler
@@ -43,6 +45,7 @@ PYTHON ?= $(shell for p in python3.11 python3 python; do \
 .PHONY: crosswise help venv review test test-slow test-peers test-page notebooks peer-ray features-ray mutants bench bench-explore bench-prove bench-specs \
 	bench-schedule bench-place small-scope lint docs format clean
 .PHONY: test-clusters test-reports drills
+.PHONY: test-snapshot bench-load
 .DELETE_ON_ERROR:
 
 help:
@@ -93,6 +96,15 @@ crosswise: $(READY) $(TLC_JAR)
 
 test-page: $(READY)
 	GANGPROOF_BROWSER=required $(BIN)/python -m pytest -q tests/review/test_page_in_browser.py
+
+# Set KUBERNETES_BIN to a directory with your own etcd, kube-apiserver and kubectl to install nothing.
+KUBERNETES_BIN ?= $(VENV)/kubernetes/bin
+
+$(VENV)/kubernetes/bin/kubectl: | $(READY)
+	micromamba create -q -y -p $(abspath $(VENV))/kubernetes -c conda-forge kubernetes-server=1.34 kubernetes-client=1.34 etcd
+
+test-snapshot: $(READY) $(KUBERNETES_BIN)/kubectl
+	GANGPROOF_KUBERNETES_BIN=$(abspath $(KUBERNETES_BIN)) $(BIN)/python -m pytest -q tests/snapshot
 
 notebooks: $(READY)
 	$(BIN)/python tests/notebooks/executed.py notebooks/*.ipynb
@@ -155,6 +167,9 @@ mutants: $(READY)
 bench: $(READY)
 	$(BIN)/python bench/run.py
 	$(BIN)/python bench/prove.py
+
+bench-load: $(READY)
+	$(BIN)/python bench/load.py
 
 bench-prove: $(READY)
 	$(BIN)/python bench/prove.py

@@ -8,11 +8,10 @@ from __future__ import annotations
 
 import enum
 import itertools
-import os
+import re
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from fractions import Fraction
-from pathlib import Path
 
 from reference.cluster import (
     PODS,
@@ -27,6 +26,8 @@ from reference.cluster import (
 )
 from reference.errors import InputWarning
 from reference.manifests import LoadResult, Place, PlaceOf, System, load
+from reference.parsing.files import small_files
+from reference.parsing.pipes import pipes_read_once
 from reference.schedulers.amounts import show
 from reference.schedulers.domains import room_by_domain, together
 from reference.schedulers.ray.cluster_files import RayNodes, read_files
@@ -74,6 +75,7 @@ class Linted:
     warnings: tuple[InputWarning, ...]
 
 
+@pipes_read_once()
 def lint(paths: Sequence[str]) -> Linted:
     """Every finding in these files: manifests, queues, native JSON, or a Ray cluster's own. Raises InputError."""
     if _is_cluster_yaml(paths):
@@ -94,8 +96,7 @@ def cluster_findings(result: LoadResult, file: str) -> tuple[Finding, ...]:
 
 def _is_cluster_yaml(paths: Sequence[str]) -> bool:
     """Whether a file is one of Ray's cluster launcher, which is no manifest."""
-    files = [p for path in map(Path, paths) for p in ([path] if path.is_file() else sorted(path.glob("*.y*ml")))]
-    return any(b"available_node_types:" in p.read_bytes() for p in files if p.is_file() and os.access(p, os.R_OK))
+    return any(re.search(rb"^available_node_types:", data, re.MULTILINE) for data in small_files(paths))
 
 
 def ray_findings(nodes: RayNodes) -> Iterator[Finding]:

@@ -93,7 +93,7 @@ class _Reader:
 
     def _skip(self, file: str, data: bytes, why: Unrendered) -> bool:
         self._skipped.setdefault(why, []).append(file)
-        if why.changes_objects(data) or self._bears_on_scheduling(data):
+        if why.changes_objects(data) or (why is not Unrendered.HELM_CHART and self._bears_on_scheduling(data)):
             self._relevant.add(why)
         return False
 

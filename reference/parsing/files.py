@@ -10,7 +10,7 @@ import os
 import re
 import sys
 import zlib
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import IO, Final
 
@@ -24,6 +24,7 @@ MAX_BYTES: Final = 8 * 2**30
 LOG_START: Final = b"==== START logs for "
 
 _MAX_COMPRESSION: Final = 300  # dumps compress up to a hundredfold, a gzip bomb a thousandfold
+_SMALL_BYTES: Final = 2**24
 _FREE_BYTES: Final = 2**26
 _ENCODINGS: Final = (
     ((codecs.BOM_UTF32_LE, codecs.BOM_UTF32_BE), "UTF-32"),
@@ -103,6 +104,15 @@ def read_bytes(path: Path) -> bytes:
     if not data or data.isspace():
         raise EmptyFileError("empty standard input" if path == STDIN else "an empty file", "a manifest", str(path))
     return data
+
+
+def small_files(paths: Sequence[Path | str]) -> Iterator[bytes]:
+    """Yield the content of each readable input of up to 16 MiB, so that a command can choose a reader by content."""
+    for path, _ in find_files(paths):
+        if not (path.is_file() and path.stat().st_size > _SMALL_BYTES):
+            with contextlib.suppress(ManifestError):  # the chosen reader reports it
+                if len(data := read_bytes(path)) <= _SMALL_BYTES:
+                    yield data
 
 
 def _stored_bytes(path: Path) -> bytes:

@@ -25,8 +25,9 @@ from reference.errors import InputWarning
 from reference.manifests.notices import Notices
 from reference.manifests.objects import unread
 from reference.manifests.quantity import INT64_MAX, QuantityError, parse_quantity
-from reference.parsing.document import Field, ManifestError, embedded_json, json_field, yaml_fields
+from reference.parsing.document import Field, ManifestError, embedded_json, yaml_fields
 from reference.parsing.files import find_files, format_of, read_text
+from reference.parsing.reading import read_documents
 from reference.schedulers.ray.arithmetic import DOUBLES, Amount, Arithmetic
 from reference.schedulers.ray.request import Instance, NodeKind, NodeTypeConfig
 from reference.schedulers.ray.status_text import is_status, read_status
@@ -76,7 +77,7 @@ def read_files(paths: Sequence[Path | str], arithmetic: Arithmetic = DOUBLES) ->
             statuses.append((text, file))
             continue
         is_json = format_of(path, text) == "json"
-        for root in [json_field(text, file)] if is_json else yaml_fields(text, file):
+        for root in read_documents(path, text.encode()) if is_json else yaml_fields(text, file):
             for each in _items(root):
                 _take(each, found, arithmetic)
     for text, file in statuses:

@@ -1,0 +1,132 @@
+"""`gangproof snapshot` with a fake kubectl."""
+
+from __future__ import annotations
+
+import json
+import os
+from pathlib import Path
+from typing import Any
+
+import pytest
+from live_objects import live_objects, make, template
+
+from gangproof.api.snapshot import take_snapshot
+from gangproof.api.snapshot.redact import redact
+from gangproof.cli import run
+from reference.errors import InputError
+from reference.manifests import load
+from reference.manifests.workloads import ADAPTERS
+
+KUBECTL = """#!/bin/sh
+cd "$(dirname "$0")"
+echo "$*" >> calls
+[ "$1" = get ] && shift
+[ -f "$1.out" ] && cat "$1.out"
+[ ! -f "$1.err" ] || { cat "$1.err" >&2; exit 1; }
+"""
+FORBIDDEN = 'Error from server (Forbidden): it is forbidden: User "CANARY" cannot list it\n'
+
+
+@pytest.fixture
+def server(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
+    """The directory of a fake kubectl, which prints RESOURCE.out and fails with RESOURCE.err."""
+    listed: dict[str, list[Any]] = {}
+    rows = set()
+    for obj in [*live_objects(), make("example.test/v1", "Sweep", "s", "ml")]:
+        plural = obj["kind"].lower() + "s"
+        listed.setdefault(f"{plural}.{obj['apiVersion'].rpartition('/')[0]}".rstrip("."), []).append(obj)
+        rows.add(f"{plural}  {'po,p' if plural == 'pods' else ''}  {obj['apiVersion']}  true  {obj['kind']}\n")
+    for resource, items in listed.items():
+        (tmp_path / f"{resource}.out").write_text(json.dumps({"kind": "List", "items": items}))
+    (tmp_path / "api-resources.out").write_text("".join(rows))
+    (tmp_path / "kubectl").write_text(KUBECTL)
+    (tmp_path / "kubectl").chmod(0o755)
+    monkeypatch.setenv("PATH", str(tmp_path), prepend=os.pathsep)
+    return tmp_path
+
+
+def test_a_snapshot_has_no_secret_and_loads_as_the_same_cluster(server: Path) -> None:
+    file, whole = server / "snapshot.json", server / "whole.json"
+    assert run(["snapshot", "-o", str(file), "--context", "a;b"]) == 0
+    assert "CANARY" not in file.read_text()
+    whole.write_text(json.dumps(live_objects()))
+    assert load(file).cluster == load(whole).cluster
+    assert set(load(file).cluster.gangs()) == {"ml/half", "ml/big"}
+    calls = [line.split() for line in (server / "calls").read_text().splitlines()]
+    assert {(call[0], call[-1]) for call in calls} == {("api-resources", "--context=a;b"), ("get", "--context=a;b")}
+    assert not any("secrets" in call for call in calls)
+
+
+def test_a_registered_kind_is_collected(server: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    assert "sweeps.example.test" not in take_snapshot().objects
+    monkeypatch.setitem(ADAPTERS, ("example.test", "Sweep"), lambda obj, index: [])
+    assert len(take_snapshot().objects["sweeps.example.test"]) == 1
+
+
+def test_a_denied_resource_becomes_a_caveat(server: Path, capsys: pytest.CaptureFixture[str]) -> None:
+    (server / "queues.scheduling.volcano.sh.err").write_text(FORBIDDEN)
+    assert run(["snapshot", "-o", "-"]) == 0
+    out, err = capsys.readouterr()
+    assert "RBAC denied listing queues.scheduling.volcano.sh" in err
+    assert "CANARY" not in out
+    (server / "s.json").write_text(out)
+    [caveat] = [each for each in load(server / "s.json").cluster.caveats if each.subject == "snapshot"]
+    assert "queues.scheduling.volcano.sh (Forbidden)" in caveat.text
+
+
+@pytest.mark.parametrize("resource", ["pods", "nodes", "api-resources"])
+def test_no_file_without_nodes_and_pods(resource: str, server: Path, capsys: pytest.CaptureFixture[str]) -> None:
+    (server / f"{resource}.out").unlink()
+    (server / f"{resource}.err").write_text(FORBIDDEN)
+    assert run(["snapshot", "-o", str(server / "s.json")]) == 2
+    assert "Forbidden" in capsys.readouterr().err
+    assert not (server / "s.json").exists()
+
+
+def test_failed_discovery_matters_only_for_groups_that_are_read(server: Path) -> None:
+    (server / "api-resources.err").write_text("error: incomplete: metrics.k8s.io/v1beta1: stale, policy/v1: stale\n")
+    assert [each.resource for each in take_snapshot().missing] == ["PodDisruptionBudget.policy"]
+
+
+def test_kubectl_that_hangs_or_is_missing(server: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    (server / "kubectl").write_text("#!/bin/sh\nexec sleep 60\n")
+    with pytest.raises(InputError, match="--timeout"):
+        take_snapshot(timeout=0.05)
+    monkeypatch.setenv("PATH", str(server / "nowhere"))
+    with pytest.raises(InputError, match="not on the PATH"):
+        take_snapshot()
+
+
+SPARK = {
+    "type": "Python",
+    "arguments": ["CANARY"],
+    "hadoopConf": {"fs.s3a.secret.key": "CANARY"},
+    "sparkConf": {"spark.executorEnv.KEY": "CANARY", "spark.executor.pyspark.memory": "1g"},
+    "driver": {"cores": 1, "memory": "1g", "envVars": {"KEY": "CANARY"}, "javaOptions": "-Dkey=CANARY"},
+    "executor": {"instances": 2, "cores": 1, "memory": "1g", "labels": {"env": "prod"}},
+}
+RAY = {
+    "entrypoint": "run CANARY",
+    "runtimeEnvYAML": "env_vars: {KEY: CANARY}",
+    "metadata": {"token": "CANARY"},
+    "rayClusterSpec": {"headGroupSpec": {"rayStartParams": {"redis-password": "CANARY"}, "template": template("x")}},
+}
+
+
+@pytest.mark.parametrize(
+    "workload",
+    [
+        make("sparkoperator.k8s.io/v1beta2", "SparkApplication", "x", "ml", spec=SPARK),
+        make("ray.io/v1", "RayJob", "x", "ml", spec=RAY, status={"message": "last log lines: CANARY"}),
+        make("batch/v1", "CronJob", "x", "ml", spec={"jobTemplate": {"spec": {"template": template("x")}}}),
+    ],
+    ids=lambda workload: workload["kind"],
+)
+def test_redaction_keeps_the_pods_of_a_workload(workload: dict[str, Any], tmp_path: Path) -> None:
+    whole, redacted = tmp_path / "whole.json", tmp_path / "redacted.json"
+    whole.write_text(json.dumps(workload))
+    redacted.write_text(json.dumps(redact(workload)))
+    assert "CANARY" not in redacted.read_text()
+    expected = load(whole, require_nodes=False).cluster
+    assert expected.gangs()
+    assert load(redacted, require_nodes=False).cluster == expected
