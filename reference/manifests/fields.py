@@ -1,21 +1,222 @@
-"""Fields that bear on scheduling and are not modelled."""
+"""The fields of each kind: modelled, irrelevant to scheduling, or not modelled.
+
+A gang that uses a field that is not modelled, or that this table does not know, carries a caveat.
+"""
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+import functools
+import re
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass
+from typing import Final
 
 from reference.cluster import Caveat
-from reference.manifests.objects import Object
+from reference.manifests.objects import CORE, Object
+from reference.manifests.templates import (
+    section,
+)
+from reference.manifests.workloads.kubeflow import REPLICA_SPECS
 from reference.parsing.document import Field
 
 
+@dataclass(frozen=True, slots=True)
+class Fields:
+    """Paths below ``spec``, separated by spaces. A path passes through lists.
+
+    ``not_modelled`` gives the consequence of each path. ``PATH=VALUE`` applies to that value alone.
+    """
+
+    modelled: str
+    irrelevant: str
+    not_modelled: Mapping[str, str]
+
+    def names(self) -> frozenset[str]:
+        """Return the members of ``spec`` that the row covers."""
+        return _first_steps(" ".join((self.modelled, self.irrelevant, *self.not_modelled)))
+
+
+_CLAIMS: Final = "the claimed devices are assumed to be available on every node"
+_VOLUMES: Final = "the volume claim is assumed to be bound and reachable from every node"
+_ORDER: Final = "all pods are assumed to be created at once"
+_SHARED_GPU: Final = "the share of a GPU is not counted"
+_KUBEFLOW: Final = (
+    "nprocPerNode successPolicy enableDynamicWorker jobMode slotsPerWorker sshAuthMountPath mpiImplementation "
+    "runLauncherAsWorker cleanPodPolicy mainContainer"
+)
+_ROLLOUT: Final = "minReadySeconds revisionHistoryLimit"
+_RAY_CLUSTER: Final = {"historyServerOptions": "the collector container is not counted"}
+
+TABLE: Final[dict[tuple[str, str], Fields]] = {
+    (CORE, "Pod"): Fields(
+        "containers initContainers resources overhead nodeName nodeSelector affinity tolerations hostNetwork "
+        "topologySpreadConstraints schedulerName priority priorityClassName preemptionPolicy runtimeClassName "
+        "schedulingGates schedulingGroup workloadRef",
+        "ephemeralContainers restartPolicy terminationGracePeriodSeconds activeDeadlineSeconds dnsPolicy dnsConfig "
+        "serviceAccountName serviceAccount automountServiceAccountToken hostPID hostIPC hostUsers hostAliases os "
+        "shareProcessNamespace securityContext imagePullSecrets hostname hostnameOverride subdomain "
+        "setHostnameAsFQDN readinessGates enableServiceLinks evictionResponders",
+        {
+            "resourceClaims": _CLAIMS,
+            "volumes.persistentVolumeClaim": _VOLUMES,
+            "volumes.ephemeral": _VOLUMES,
+            **{
+                f"volumes.{disk}": "attachment limits and conflicts are ignored"
+                for disk in ("awsElasticBlockStore", "gcePersistentDisk", "azureDisk", "cinder", "iscsi", "rbd")
+            },
+            "topologySpreadConstraints.nodeAffinityPolicy=Ignore": "only nodes that the pod selects are counted",
+            "topologySpreadConstraints.nodeTaintsPolicy=Honor": "tainted nodes are counted too",
+        },
+    ),
+    ("batch", "Job"): Fields(
+        "template parallelism completions suspend scheduling",
+        "activeDeadlineSeconds podFailurePolicy successPolicy backoffLimit backoffLimitPerIndex maxFailedIndexes "
+        "selector manualSelector ttlSecondsAfterFinished completionMode podReplacementPolicy",
+        {"scheduling.resourceClaims": _CLAIMS, "managedBy=kueue.x-k8s.io/multikueue": "it is placed in this cluster"},
+    ),
+    ("apps", "Deployment"): Fields(
+        "template replicas selector", f"strategy paused progressDeadlineSeconds {_ROLLOUT}", {}
+    ),
+    ("apps", "ReplicaSet"): Fields("template replicas selector", _ROLLOUT, {}),
+    ("apps", "StatefulSet"): Fields(
+        "template replicas selector",
+        f"serviceName updateStrategy ordinals persistentVolumeClaimRetentionPolicy {_ROLLOUT}",
+        {"volumeClaimTemplates": _VOLUMES, "podManagementPolicy=OrderedReady": _ORDER},
+    ),
+    ("batch.volcano.sh", "Job"): Fields(
+        "tasks schedulerName minAvailable queue priorityClassName networkTopology",
+        "policies plugins maxRetry minSuccess runningEstimate ttlSecondsAfterFinished",
+        {"volumes": _VOLUMES, "tasks.dependsOn": _ORDER, "tasks.topologyPolicy": "NUMA topology is ignored"},
+    ),
+    ("jobset.x-k8s.io", "JobSet"): Fields(
+        "replicatedJobs suspend",
+        "network successPolicy failurePolicy coordinator managedBy ttlSecondsAfterFinished",
+        {
+            "volumeClaimPolicies": _VOLUMES,
+            "replicatedJobs.dependsOn": _ORDER,
+            "startupPolicy.startupPolicyOrder=InOrder": _ORDER,
+        },
+    ),
+    ("leaderworkerset.x-k8s.io", "LeaderWorkerSet"): Fields(
+        "replicas leaderWorkerTemplate startupPolicy",
+        "rolloutStrategy networkConfig",
+        {"leaderWorkerTemplate.volumeClaimTemplates": _VOLUMES},
+    ),
+    ("ray.io", "RayCluster"): Fields(
+        "headGroupSpec workerGroupSpecs suspend enableInTreeAutoscaling autoscalerOptions",
+        "rayVersion managedBy headServiceAnnotations gcsFaultToleranceOptions authOptions tlsOptions upgradeStrategy "
+        "networkPolicy",
+        _RAY_CLUSTER,
+    ),
+    ("ray.io", "RayJob"): Fields(
+        "rayClusterSpec submitterPodTemplate submissionMode clusterSelector suspend",
+        "entrypoint entrypointNumCpus entrypointNumGpus entrypointResources runtimeEnvYAML jobId metadata managedBy "
+        "activeDeadlineSeconds preRunningDeadlineSeconds backoffLimit submitterConfig deletionStrategy deletionPolicy "
+        "shutdownAfterJobFinishes ttlSecondsAfterFinished",
+        {f"rayClusterSpec.{path}": text for path, text in _RAY_CLUSTER.items()},
+    ),
+    ("ray.io", "RayService"): Fields(
+        "rayClusterConfig",
+        "serveConfigV2 serveService upgradeStrategy excludeHeadPodFromServeSvc rayClusterDeletionDelaySeconds "
+        "serviceUnhealthySecondThreshold deploymentUnhealthySecondThreshold managedBy",
+        {f"rayClusterConfig.{path}": text for path, text in _RAY_CLUSTER.items()},
+    ),
+    ("sparkoperator.k8s.io", "SparkApplication"): Fields(
+        "driver executor type mode sparkConf nodeSelector volumes memoryOverheadFactor dynamicAllocation suspend "
+        "batchScheduler batchSchedulerOptions",
+        "sparkVersion proxyUser image imagePullPolicy imagePullSecrets mainClass mainApplicationFile arguments deps "
+        "hadoopConf hadoopConfigMap restartPolicy failureRetries retryInterval pythonVersion monitoring "
+        "timeToLiveSeconds sparkUIOptions driverIngressOptions driverPodDisruptionBudget",
+        {"sparkConfigMap": "its settings do not change the size of the pods"},
+    ),
+    **{
+        ("kubeflow.org", kind): Fields(
+            f"{replicas} runPolicy",
+            _KUBEFLOW,
+            {"elasticPolicy": "the job keeps its replicas", "launcherCreationPolicy=WaitForWorkersReady": _ORDER},
+        )
+        for kind, replicas in REPLICA_SPECS.items()
+    },
+    ("trainer.kubeflow.org", "TrainJob"): Fields(
+        "runtimeRef trainer runtimePatches podTemplateOverrides podSpecOverrides suspend",
+        "activeDeadlineSeconds managedBy labels annotations",
+        {"initializer": _ORDER},
+    ),
+    ("workload.codeflare.dev", "AppWrapper"): Fields("components suspend", "managedBy", {}),
+    ("scheduling.volcano.sh", "PodGroup"): Fields(
+        "minMember minTaskMember minResources queue priorityClassName networkTopology subGroupPolicy", "", {}
+    ),
+    **{
+        ("scheduling.k8s.io", kind): Fields(
+            "schedulingPolicy schedulingConstraints priority priorityClassName preemptionPolicy disruptionMode "
+            "workloadRef podGroupTemplateRef parentCompositePodGroupName",
+            "",
+            {"resourceClaims": _CLAIMS},
+        )
+        for kind in ("PodGroup", "CompositePodGroup")
+    },
+    ("scheduling.x-k8s.io", "PodGroup"): Fields(
+        "minMember", "scheduleTimeoutSeconds", {"minResources": "only the requests of the pods are checked"}
+    ),
+    ("kueue.x-k8s.io", "Workload"): Fields(
+        "podSets queueName priority priorityClassName priorityClassRef priorityClassSource active",
+        "maximumExecutionTimeSeconds",
+        {},
+    ),
+    ("scheduling.run.ai", "PodGroup"): Fields(
+        "minMember minSubGroup subGroups queue priorityClassName preemptibility topologyConstraint",
+        "markUnschedulable schedulingBackoff parallelism completions backoffLimit",
+        {},
+    ),
+}
+"""By API group and kind. A CronJob has the fields of its Job."""
+
+ANNOTATIONS: Final = {
+    "gpu-fraction": _SHARED_GPU,
+    "gpu-memory": _SHARED_GPU,
+    "gpu-fraction-num-devices": _SHARED_GPU,
+    "volcano.sh/numa-topology-policy": "NUMA topology is ignored",
+    "volcano.sh/task-topology-affinity": "it does not steer placement",
+    "volcano.sh/task-topology-anti-affinity": "it does not steer placement",
+    "leaderworkerset.sigs.k8s.io/subgroup-exclusive-topology": "subgroups may share or span domains",
+    "alpha.jobset.sigs.k8s.io/node-selector": "the jobs may take any domain",
+}
+"""Annotations of pods and workloads that are not modelled."""
+
+
 def pod_caveats(pod: Field) -> Iterator[Caveat]:
-    """Yield the caveats of a pod or a template."""
-    if pod.need("spec", "the pod's spec").list_of("resourceClaims"):
-        yield Caveat("spec.resourceClaims", "spec.resourceClaims is not modelled")
+    """Yield the caveats of a pod or a pod template."""
+    return _caveats(pod, TABLE[CORE, "Pod"])
 
 
 def object_caveats(obj: Object) -> Iterator[Caveat]:
-    """Yield the caveats of a workload or a PodGroup."""
-    if any(task.get("dependsOn") for task in obj.spec.list_of("tasks")):
-        yield Caveat("spec.tasks.dependsOn", "spec.tasks.dependsOn is not modelled")
+    """Yield the caveats of a workload, a PodGroup or a queue."""
+    return _caveats(obj.field, TABLE.get((obj.group, obj.kind.replace("CronJob", "Job"))))
+
+
+def _caveats(obj: Field, row: Fields | None) -> Iterator[Caveat]:
+    for key in sorted(ANNOTATIONS.keys() & section(obj, "metadata", "annotations").mapping().keys()):
+        yield Caveat(key, f"the annotation {key} is not modelled: {ANNOTATIONS[key]}")
+    if row is None:
+        return
+    spec = section(obj, "spec").mapping()
+    for rule, consequence in row.not_modelled.items():
+        path, _, value = rule.partition("=")
+        if _is_set(spec, path.split("."), value):
+            yield Caveat(f"spec.{path}", f"spec.{rule} is not modelled: {consequence}")
+    for key in sorted(spec.keys() - row.names()):
+        if spec[key]:
+            yield Caveat(f"spec.{key}", f"spec.{key} is not a known field and is ignored")
+
+
+def _is_set(value: object, path: Sequence[str], wanted: str) -> bool:
+    if not path:
+        return value == wanted if wanted else bool(value)
+    if isinstance(value, list):
+        return any(_is_set(each, path, wanted) for each in value if isinstance(each, dict) and path[0] in each)
+    return isinstance(value, dict) and _is_set(value.get(path[0]), path[1:], wanted)
+
+
+@functools.cache
+def _first_steps(paths: str) -> frozenset[str]:
+    return frozenset(re.split("[.=]", path)[0] for path in paths.split())

@@ -75,7 +75,7 @@ def workload_parts(pods: Sequence[Pod], shapes: Shapes) -> tuple[list[Part], int
     """Return the parts of the one workload that ``pods`` belong to, and how many of its pods must run."""
     workload = pods[0].workload
     assert workload is not None
-    minima = {each.name: each.count if each.minimum is None else each.minimum for each in workload.pod_sets}
+    minima = {each.name: each.required for each in workload.pod_sets}
     roles: dict[str, list[Pod]] = {name: [] for name in minima}
     for pod in pods:
         if pod.is_active:

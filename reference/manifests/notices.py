@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import enum
 from collections.abc import Iterator, Mapping
-from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, replace
 
 from reference.cluster import Caveat

@@ -70,7 +70,8 @@ def _expected(workload: Workload, pods: Sequence[Pod], index: Index) -> Iterator
         text = f"{source.kind} {source.full_name} reports running pods that are not in the input: they count as waiting"
         workload = replace(workload, caveats=(*workload.caveats, Caveat("status", text)))
     for pod_set in workload.pod_sets:
-        if pod_set.count and pod_set.name not in present:
+        # In a live cluster a late pod set is not due yet, or has come and gone.
+        if pod_set.count and pod_set.name not in present and not (present and pod_set.starts_late):
             yield template_pod(workload, pod_set, admitted(pod_set.template, source.namespace, index))
 
 

@@ -1,23 +1,88 @@
-"""Applies to a pod template what a controller or a webhook adds."""
+"""Applies to a pod template what a controller or a webhook adds. Messages still point to the original."""
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
+from typing import Final
 
 from reference.parsing.document import Field
 
+_REQUIRED: Final = "requiredDuringSchedulingIgnoredDuringExecution"
+
+
+def at(field: Field, *path: str) -> Field | None:
+    """Return the value at ``path``, or None if a step is absent."""
+    return section(field, *path[:-1]).get(path[-1])
+
+
+def section(field: Field, *path: str) -> Field:
+    """Return the mapping at ``path``, which is empty if a step is absent."""
+    for key in path:
+        field = field.get(key) or field.child(key, {})
+    return field
+
+
+def text_at(field: Field, *path: str) -> str:
+    """Return the text at ``path``, or the empty string."""
+    found = at(field, *path)
+    return found.string() if found else ""
+
 
 def patched(field: Field, **members: object) -> Field:
-    """Return a copy of a mapping with these members set. Messages still point to the original."""
+    """Return a copy of a mapping with these members set."""
     return Field(field.document, field.path, {**field.mapping(), **members})
 
 
-def pod_template(owner: Field, labels: Mapping[str, str] | None = None, scheduler: str = "") -> Field:
-    """Return ``owner.template`` with more labels, and with ``scheduler`` unless it names one."""
-    template = owner.need("template", "a pod template")
+def merged(field: Field, patch: Mapping[str, object]) -> Field:
+    """Apply a strategic merge patch: mappings merge, lists of named items merge by name, other values replace."""
+    result = dict(field.mapping())
+    for key, value in patch.items():
+        old = field.get(key)
+        if old is not None and isinstance(value, dict):
+            result[key] = merged(old, value).value
+        elif old is not None and isinstance(value, list) and all(isinstance(v, dict) and "name" in v for v in value):
+            new = {str(each["name"]): each for each in value}
+            kept = [merged(each, new.pop(text_at(each, "name"), {})).value for each in old.elements()]
+            result[key] = [*kept, *new.values()]
+        elif value is not None:
+            result[key] = value
+    return Field(field.document, field.path, result)
+
+
+def extended(field: Field, path: Sequence[str], items: Sequence[object]) -> Field:
+    """Return a copy with ``items`` appended to the list at ``path``."""
+    key, *below = path
+    if below:
+        return patched(field, **{key: extended(section(field, key), below, items).value})
+    return patched(field, **{key: [*(each.value for each in field.list_of(key)), *items]}) if items else field
+
+
+def with_labels(template: Field, labels: Mapping[str, str], **defaults: str) -> Field:
+    """Return a template with more labels. ``defaults`` fill the fields of its spec that are empty."""
     spec = template.need("spec", "the spec of the pods")
-    metadata = template.get("metadata") or template.child("metadata", {})
-    metadata = patched(metadata, labels={**metadata.optional("labels", Field.string_map, {}), **(labels or {})})
-    if scheduler and not spec.optional("schedulerName", Field.string, ""):
-        spec = patched(spec, schedulerName=scheduler)
-    return patched(template, metadata=metadata.value, spec=spec.value)
+    unset = {key: value for key, value in defaults.items() if value and not text_at(spec, key)}
+    return merged(template, {"metadata": {"labels": dict(labels)}, "spec": unset})
+
+
+def pod_template(owner: Field, labels: Mapping[str, str] | None = None, **defaults: str) -> Field:
+    """Return ``owner.template`` through ``with_labels``."""
+    return with_labels(owner.need("template", "a pod template"), labels or {}, **defaults)
+
+
+def exclusive(template: Field, topology_key: str, label: str, group: str, *, all_namespaces: bool = False) -> Field:
+    """Give the pods of ``group`` one topology domain to themselves, as JobSet and LeaderWorkerSet do."""
+
+    def term(*rules: Mapping[str, object]) -> dict[str, object]:
+        selector = {"matchExpressions": [{"key": label, **rule} for rule in rules]}
+        return {
+            "topologyKey": topology_key,
+            "labelSelector": selector,
+            "namespaceSelector": {} if all_namespaces else None,
+        }
+
+    together = term({"operator": "In", "values": [group]})
+    apart = term({"operator": "Exists"}, {"operator": "NotIn", "values": [group]})
+    template = extended(
+        with_labels(template, {label: group}), ("spec", "affinity", "podAffinity", _REQUIRED), [together]
+    )
+    return extended(template, ("spec", "affinity", "podAntiAffinity", _REQUIRED), [apart])

@@ -35,6 +35,13 @@ def _claims(collection: Collection) -> Callable[[Pod], bool]:
     return claims
 
 
+def _is_grouped_by_pod(pod: Pod) -> bool:
+    """KAI's pod grouper gives each pod of a Deployment or a plain Job its own PodGroup."""
+    if pod.workload is None or pod.annotation("kai.scheduler/batch-min-member"):
+        return False
+    return pod.workload.independent or (pod.workload.source.group, pod.workload.source.kind) == ("batch", "Job")
+
+
 def _read(builder: ClusterBuilder, pods: Sequence[Pod]) -> None:
     index = builder.index
     # Early releases of KAI use Kueue's Topology kind.
@@ -58,7 +65,7 @@ def _read(builder: ClusterBuilder, pods: Sequence[Pod]) -> None:
                 )
     for (namespace, _, name), own in by_workload(rest).items():
         with builder.isolated(own[0], f"{namespace}/{name}", own):
-            if own[0].workload is not None and own[0].workload.independent:
+            if _is_grouped_by_pod(own[0]):
                 for pod in (one for each in own for one in replicas(each)):
                     gangs.implied(pod.full_name, [pod])
             else:

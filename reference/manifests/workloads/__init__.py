@@ -1,6 +1,17 @@
 """One adapter per workload kind. To add a kind, write a module and register it in ``ADAPTERS``."""
 
-from reference.manifests.workloads import apps, job, ray, volcano
+from reference.manifests.workloads import (
+    app_wrapper,
+    apps,
+    job,
+    jobset,
+    kubeflow,
+    leader_worker_set,
+    ray,
+    spark,
+    train_job,
+    volcano,
+)
 from reference.manifests.workloads.base import Adapter, GangRequest, PodSet, Workload
 
 ADAPTERS: dict[tuple[str, str], Adapter] = {
@@ -10,10 +21,24 @@ ADAPTERS: dict[tuple[str, str], Adapter] = {
     ("apps", "ReplicaSet"): apps.replicated,
     ("apps", "StatefulSet"): apps.replicated,
     ("batch.volcano.sh", "Job"): volcano.job,
+    ("batch.volcano.sh", "CronJob"): volcano.cron_job,
+    ("jobset.x-k8s.io", "JobSet"): jobset.job_set,
+    ("leaderworkerset.x-k8s.io", "LeaderWorkerSet"): leader_worker_set.leader_worker_set,
     ("ray.io", "RayCluster"): ray.cluster,
+    ("ray.io", "RayJob"): ray.job,
+    ("ray.io", "RayService"): ray.service,
+    ("sparkoperator.k8s.io", "SparkApplication"): spark.application,
+    **{("kubeflow.org", kind): kubeflow.training_job for kind in kubeflow.REPLICA_SPECS},
+    (train_job.GROUP, "TrainJob"): train_job.train_job,
+    ("workload.codeflare.dev", "AppWrapper"): app_wrapper.app_wrapper,
 }
 """Adapters by API group and kind."""
-SUPPORTING_KINDS = (("node.k8s.io", "RuntimeClass"),)
+SUPPORTING_KINDS = (
+    ("node.k8s.io", "RuntimeClass"),
+    ("", "LimitRange"),
+    (train_job.GROUP, "TrainingRuntime"),
+    (train_job.GROUP, "ClusterTrainingRuntime"),
+)
 """The kinds that adapters and admission look up."""
 
 __all__ = ["ADAPTERS", "SUPPORTING_KINDS", "Adapter", "GangRequest", "PodSet", "Workload"]

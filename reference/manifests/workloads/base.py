@@ -4,11 +4,16 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass, field
+from typing import Final
 
-from reference.cluster import Caveat, Reason, Resources
+from reference.cluster import Caveat, Reason, Resources, total
 from reference.manifests.index import Index
 from reference.manifests.objects import Object
+from reference.manifests.requests import effective_request
 from reference.parsing.document import Field
+
+MAX_GROUPS: Final = 100_000
+"""The most groups or child Jobs that one object may have."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -25,6 +30,13 @@ class PodSet:
     """Labels that tell this set's pods from the other pods of the same object."""
     partition_policy: Field | None = None
     """Volcano's partitionPolicy."""
+    starts_late: bool = False
+    """Whether the controller creates these pods only after others run."""
+
+    @property
+    def required(self) -> int:
+        """How many of the pods must run."""
+        return self.count if self.minimum is None else self.minimum
 
 
 @dataclass(frozen=True, slots=True)
@@ -70,3 +82,21 @@ class Workload:
 
 Adapter = Callable[[Object, Index], Iterable[Workload]]
 """Reads one object. Raises ManifestError if the object is invalid."""
+
+
+def unique(pod_sets: Iterable[tuple[Field, PodSet]], what: str) -> tuple[PodSet, ...]:
+    """Return the pod sets, each given with its position. Raises ManifestError if two have the same name."""
+    found: dict[str, PodSet] = {}
+    for position, each in pod_sets:
+        if found.setdefault(each.name, each) is not each:
+            raise position.error(f"each {what} once", f"the {what} {each.name!r} a second time")
+    return tuple(found.values())
+
+
+def requests_of(counts: Iterable[tuple[PodSet, int]], most: int = 2**62) -> Resources:
+    """Sum the requests of so many pods of each pod set, stopping after ``most`` pods."""
+    amounts: list[Resources] = []
+    for pod_set, count in counts:
+        amounts.append(effective_request(pod_set.template.need("spec", "the spec of the pods")) * min(count, most))
+        most -= min(count, most)
+    return total(amounts)

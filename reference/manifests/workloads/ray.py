@@ -1,38 +1,124 @@
-"""KubeRay's RayCluster."""
+"""KubeRay's RayCluster, RayJob and RayService, with the containers that the operator adds."""
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+import re
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+from typing import Final
 
 from reference.manifests.index import Index
 from reference.manifests.objects import Object, whole_number
-from reference.manifests.templates import pod_template
-from reference.manifests.workloads.base import GangRequest, PodSet, Workload
+from reference.manifests.templates import (
+    at,
+    extended,
+    pod_template,
+    text_at,
+    with_labels,
+)
+from reference.manifests.workloads.base import GangRequest, PodSet, Workload, requests_of, unique
 from reference.parsing.document import Field
+
+_YUNIKORN_LABELS: Final = ("yunikorn.apache.org/app-id", "yunikorn.apache.org/queue")
+_AUTOSCALER: Final = {"requests": {"cpu": "500m", "memory": "512Mi"}}
+_SUBMITTER: Final = {"name": "ray-job-submitter", "resources": {"requests": {"cpu": "500m", "memory": "200Mi"}}}
+_WAIT_FOR_HEAD: Final = {"name": "wait-gcs-ready", "resources": {"requests": {"cpu": "200m", "memory": "256Mi"}}}
+_SYSTEMS: Final = {
+    "volcano": "volcano",
+    "yunikorn": "yunikorn",
+    "kai-scheduler": "kai",
+    "scheduler-plugins": "coscheduling",
+}
 
 
 def cluster(obj: Object, index: Index) -> Iterator[Workload]:
     """Read the head and a pod set for each worker group. With autoscaling only ``minReplicas`` must run."""
-    spec, selector = obj.spec, {"ray.io/cluster": obj.name}
-    passed_on = {key: text for key, text in obj.labels().raw.items() if key.startswith("yunikorn.apache.org/")}
+    yield _workload(obj, obj.spec, obj.name)
 
-    def pod_set(name: str, group: Field, count: int, minimum: int | None) -> PodSet:
-        role = {"ray.io/group": name}
-        return PodSet(name, count, pod_template(group, passed_on | selector | role), minimum, role)
 
-    elastic = spec.optional("enableInTreeAutoscaling", Field.boolean, False)
-    pod_sets = [pod_set("headgroup", spec.need("headGroupSpec", "the head's group"), 1, None)]
+def service(obj: Object, index: Index) -> Iterator[Workload]:
+    """Read the cluster of a RayService."""
+    names = (text_at(obj.status, key, "rayClusterName") for key in ("activeServiceStatus", "pendingServiceStatus"))
+    yield _workload(obj, obj.spec.need("rayClusterConfig", "a cluster"), next(filter(None, names), obj.name))
+
+
+def job(obj: Object, index: Index) -> Iterator[Workload]:
+    """Read the cluster of a RayJob and its submitter, which starts when the cluster is ready."""
+    spec, mode = obj.spec.get("rayClusterSpec"), text_at(obj.spec, "submissionMode") or "K8sJobMode"
+    if spec is not None and mode == "SidecarMode":
+        spec = extended(spec, ("headGroupSpec", "template", "spec", "containers"), [_SUBMITTER])
+    submitters: list[PodSet] = []
+    if mode == "K8sJobMode":
+        default = obj.spec.child("submitterPodTemplate", {"spec": {"containers": [_SUBMITTER]}})
+        template = with_labels(obj.spec.get("submitterPodTemplate") or default, _inherited(obj))
+        is_reserved = spec is None or _system(obj) == "yunikorn"
+        submitters.append(PodSet("submitter", 1, template, int(is_reserved), starts_late=True))
+    if spec is None:
+        workload = Workload(obj, obj.name, tuple(submitters))
+    else:
+        workload = _workload(obj, spec, text_at(obj.status, "rayClusterName") or obj.name, submitters)
+    finished = text_at(obj.status, "jobDeploymentStatus") in ("Complete", "Failed", "ValidationFailed")
+    yield replace(workload, suspended=obj.spec.optional("suspend", Field.boolean, False), finished=finished)
+
+
+def _workload(obj: Object, spec: Field, name: str, submitters: Sequence[PodSet] = ()) -> Workload:
+    selector, system = {"ray.io/cluster": name}, _system(obj)
+    autoscales = spec.optional("enableInTreeAutoscaling", Field.boolean, False)
+
+    def pod_set(group_name: str, node_type: str, group: Field, count: int, minimum: int | None) -> PodSet:
+        role = {"ray.io/group": group_name}
+        labels = {**_inherited(obj), **selector, **role, "ray.io/node-type": node_type, "ray.io/is-ray-node": "yes"}
+        return PodSet(group_name, count, pod_template(group, labels), minimum, role)
+
+    found = [(spec, pod_set("headgroup", "head", spec.need("headGroupSpec", "the head's group"), 1, None))]
     for group in spec.list_of("workerGroupSpecs"):
-        name = group.need("groupName", "the group's name")
-        if any(name.name() == each.name for each in pod_sets):
-            raise name.error("each group once", f"the group {name.value!r} a second time")
-        if not group.optional("suspend", Field.boolean, False):
-            hosts, fewest = whole_number(group.get("numOfHosts"), 1, 1), whole_number(group.get("minReplicas"), 0)
-            wanted = min(whole_number(group.get("replicas"), fewest), whole_number(group.get("maxReplicas"), 2**31))
-            pod_sets.append(
-                pod_set(name.name(), group, max(wanted, fewest) * hosts, fewest * hosts if elastic else None)
+        group_name = group.need("groupName", "the group's name")
+        hosts = 0 if group.optional("suspend", Field.boolean, False) else whole_number(group.get("numOfHosts"), 1) or 1
+        least, most = whole_number(group.get("minReplicas"), 0), whole_number(group.get("maxReplicas"), 2**31)
+        replicas = max(min(whole_number(group.get("replicas"), least), most), least)
+        is_elastic = system == "yunikorn" or (autoscales and system != "coscheduling")
+        found.append(
+            (
+                group_name,
+                pod_set(group_name.name(), "worker", group, replicas * hosts, least * hosts if is_elastic else None),
             )
-    gang = GangRequest(priority_class=obj.labels().first("ray.io/priority-class-name"))
-    yield Workload(
-        obj, obj.name, tuple(pod_sets), gang, selector, suspended=spec.optional("suspend", Field.boolean, False)
+        )
+    pod_sets = unique([*found, *((spec, each) for each in submitters)], "group")
+    head, *workers = pod_sets[: len(found)]
+    # The operator sizes the PodGroup before it adds its own containers.
+    resources = requests_of((each, each.count if each.starts_late else each.required) for each in pod_sets)
+    if autoscales:
+        stated = at(spec, "autoscalerOptions", "resources")
+        head = _with(head, "containers", {"name": "autoscaler", "resources": stated.value if stated else _AUTOSCALER})
+    if "kueue.x-k8s.io/queue-name" not in obj.labels():  # Kueue charges no quota for this container
+        workers = [_with(each, "initContainers", _WAIT_FOR_HEAD) for each in workers]
+    priority = obj.labels().first("ray.io/priority-class-name")
+    is_gang = system != "yunikorn" or "ray.io/gang-scheduling-enabled" in obj.labels().raw
+    return Workload(
+        obj,
+        obj.name,
+        (head, *workers, *submitters),
+        GangRequest(system, None, None, priority, resources, _topology(obj)) if is_gang else None,
+        selector,
+        suspended=spec.optional("suspend", Field.boolean, False),
     )
+
+
+def _with(pod_set: PodSet, key: str, container: object) -> PodSet:
+    return replace(pod_set, template=extended(pod_set.template, ("spec", key), [container]))
+
+
+def _inherited(obj: Object) -> dict[str, str]:
+    return {key: text for key, text in obj.labels().raw.items() if key in _YUNIKORN_LABELS}
+
+
+def _system(obj: Object) -> str:
+    """The batch scheduler is a flag of the operator, so it is inferred from the labels."""
+    return "yunikorn" if _inherited(obj) else _SYSTEMS.get(obj.labels().raw.get("ray.io/scheduler-name", ""), "")
+
+
+def _topology(obj: Object) -> Field | None:
+    mode = obj.labels().first("volcano.sh/network-topology-mode")
+    tier = obj.labels().raw.get("volcano.sh/network-topology-highest-tier-allowed", "")
+    highest = int(tier) if re.fullmatch("[0-9]{1,9}", tier) else tier or None
+    return Field(mode.document, mode.path, {"mode": mode.value, "highestTierAllowed": highest}) if mode else None

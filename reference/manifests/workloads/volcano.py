@@ -1,14 +1,21 @@
-"""Volcano's Job."""
+"""Volcano's Job and CronJob, with the defaults of its admission webhook."""
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from typing import Final
 
+from reference.cluster import Resources
 from reference.manifests.index import Index
 from reference.manifests.objects import Object, whole_number
-from reference.manifests.templates import pod_template
-from reference.manifests.workloads.base import GangRequest, PodSet, Workload
+from reference.manifests.priorities import number
+from reference.manifests.templates import (
+    at,
+    pod_template,
+    text_at,
+)
+from reference.manifests.workloads.base import GangRequest, PodSet, Workload, requests_of, unique
+from reference.manifests.workloads.job import next_run
 from reference.parsing.document import Field
 
 _ENDED: Final = ("Completed", "Completing", "Aborted", "Aborting", "Terminated", "Terminating", "Failed")
@@ -16,22 +23,57 @@ _ENDED: Final = ("Completed", "Completing", "Aborted", "Aborting", "Terminated",
 
 def job(obj: Object, index: Index) -> Iterator[Workload]:
     """Read a pod set for each task."""
-    spec, selector = obj.spec, {"volcano.sh/job-name": obj.name}
-    scheduler = spec.optional("schedulerName", Field.string, "") or "volcano"
-    pod_sets: dict[str, PodSet] = {}
-    for i, task in enumerate(spec.need("tasks", "a list of tasks").elements()):
-        name, count = task.optional("name", Field.name, f"default{i}"), whole_number(task.get("replicas"), 1)
-        if name in pod_sets:
-            raise task.error("each task once", f"the task {name!r} a second time")
-        stated, role = task.get("minAvailable"), {"volcano.sh/task-spec": name}
-        least = stated.integer(0, count, f"0 to {count}, the replicas") if stated else None
-        template = pod_template(task, selector | role, scheduler)
-        pod_sets[name] = PodSet(name, count, template, least, role, task.get("partitionPolicy"))
-    stated, size = spec.get("minAvailable"), sum(each.count for each in pod_sets.values())
-    least = stated.integer(1, max(size, 1), f"1 to {size}, the pods of all tasks") if stated else None
+    spec, tasks = obj.spec, obj.spec.need("tasks", "a list of tasks").elements()
+    pod_sets = unique(((task, _task(obj, task, i)) for i, task in enumerate(tasks)), "task")
+    stated, size = spec.get("minAvailable"), sum(each.count for each in pod_sets)
+    if stated is not None and stated.value != 0:
+        minimum = stated.integer(1, max(size, 1), f"1 to {size}, the pods of all tasks")
+    else:
+        minimum = sum(
+            whole_number(task.get("minAvailable"), each.count) for task, each in zip(tasks, pod_sets, strict=True)
+        )
+    resources = min_resources(pod_sets, minimum, index)
     gang = GangRequest(
-        "volcano", least, spec.get("queue"), spec.get("priorityClassName"), None, spec.get("networkTopology")
+        "volcano", minimum, spec.get("queue"), spec.get("priorityClassName"), resources, spec.get("networkTopology")
     )
-    state = obj.status.get("state")
-    finished = state is not None and state.optional("phase", Field.string, "") in _ENDED
-    yield Workload(obj, obj.name, tuple(pod_sets.values()), gang, selector, finished=finished)
+    finished = text_at(obj.status, "state", "phase") in _ENDED
+    yield Workload(obj, obj.name, pod_sets, gang, {"volcano.sh/job-name": obj.name}, finished=finished)
+
+
+def cron_job(obj: Object, index: Index) -> Iterator[Workload]:
+    """Read the next run of a CronJob."""
+    for run in next_run(obj):
+        yield from job(run, index)
+
+
+def min_resources(pod_sets: Sequence[PodSet], minimum: int, index: Index) -> Resources:
+    """Sum the requests of ``minimum`` pods: those of the highest priority, and each role's minimum first if all fit."""
+
+    def priority(pod_set: PodSet) -> int:
+        named = index.find("scheduling.k8s.io", "PriorityClass", text_at(pod_set.template, "spec", "priorityClassName"))
+        return named.field.optional("value", number, 0) if named else 0
+
+    order = sorted(pod_sets, key=priority, reverse=True)
+    if minimum < sum(each.required for each in order):
+        return requests_of(((each, each.count) for each in order), minimum)
+    extra = [(each, each.count - each.required) for each in order]
+    return requests_of([*((each, each.required) for each in order), *extra], minimum)
+
+
+def _task(obj: Object, task: Field, position: int) -> PodSet:
+    name, count = text_at(task, "name") or f"default{position}", whole_number(task.get("replicas"), 1)
+    minimum = None
+    if (stated := task.get("minAvailable")) is not None:
+        minimum = stated.integer(0, count, f"0 to {count}, the replicas")
+    elif partitions := whole_number(at(task, "partitionPolicy", "minPartitions"), 0):
+        minimum = min(partitions * whole_number(at(task, "partitionPolicy", "partitionSize"), 1), count)
+    role = {"volcano.sh/task-spec": name}
+    labels = {
+        **role,
+        "volcano.sh/job-name": obj.name,
+        "volcano.sh/job-namespace": obj.namespace,
+        "volcano.sh/queue-name": text_at(obj.spec, "queue") or "default",
+    }
+    scheduler, priority = text_at(obj.spec, "schedulerName") or "volcano", text_at(obj.spec, "priorityClassName")
+    template = pod_template(task, labels, schedulerName=scheduler, priorityClassName=priority)
+    return PodSet(name, count, template, minimum, role, task.get("partitionPolicy"))

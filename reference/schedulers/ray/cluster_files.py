@@ -15,6 +15,8 @@ say, all of them idle. What is taken, and what is assumed where a field is absen
 
 from __future__ import annotations
 
+import math
+import re
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
 from decimal import Decimal
@@ -22,6 +24,7 @@ from pathlib import Path
 from typing import Final
 
 from reference.errors import InputWarning
+from reference.manifests.metadata import texts
 from reference.manifests.notices import Notices
 from reference.manifests.objects import unread
 from reference.manifests.quantity import INT64_MAX, QuantityError, parse_quantity
@@ -38,6 +41,15 @@ _MOST: Final = 1_000_000
 _FINEST: Final = 10_000
 _WORKERS: Final = 2
 _NAMES: Final = {"cpu": "CPU", "memory": "memory", "google.com/tpu": "TPU"}
+_TPUS: Final = {
+    "tpu-v4-podslice": ("v4", 2),
+    "tpu-v5-lite-device": ("v5litepod", 1),
+    "tpu-v5-lite-podslice": ("v5litepod", 1),
+    "tpu-v5p-slice": ("v5p", 2),
+    "tpu-v6e-slice": ("v6e", 1),
+    "tpu7x": ("v7x", 2),
+}
+"""The generation and the cores per chip of each GKE accelerator."""
 _EXPECTED: Final = "a RayCluster (kind), a cluster YAML (available_node_types) or the JSON of a request"
 
 
@@ -205,6 +217,8 @@ class _Reader:
                 elif key != gpu:
                     text = f"Ray counts one kind of GPU in a container, here {gpu}: {key} is passed over"
                     self._notices.add(quantity, text, f"second GPU {key}")
+        if "TPU" in found and (head := _tpu_head(texts(template.get("spec"), "nodeSelector").raw)):
+            found[head] = 1
         return found
 
     # The cluster launcher
@@ -286,3 +300,12 @@ def _count(each: Field) -> int:
 
 def _at_least(least: int, what: str) -> Callable[[Field], int]:
     return lambda each: each.integer(least, _MOST, f"a whole number, at least {what} ({least})")
+
+
+def _tpu_head(selector: dict[str, str]) -> str:
+    """Return the resource that Ray derives from GKE's node selectors, such as TPU-v4-32-head."""
+    accelerator, topology = (selector.get(f"cloud.google.com/gke-tpu-{key}", "") for key in ("accelerator", "topology"))
+    if accelerator not in _TPUS or not re.fullmatch("[0-9]{1,4}(x[0-9]{1,4}){0,2}", topology):
+        return ""
+    generation, cores = _TPUS[accelerator]
+    return f"TPU-{generation}-{cores * math.prod(map(int, topology.split('x')))}-head"

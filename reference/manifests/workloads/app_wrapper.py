@@ -1,0 +1,59 @@
+"""AppWrapper: several components that are admitted together."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+from dataclasses import replace
+from typing import Final
+
+from reference.manifests import workloads
+from reference.manifests.index import Index
+from reference.manifests.objects import Object, whole_number
+from reference.manifests.templates import (
+    merged,
+    text_at,
+    with_labels,
+)
+from reference.manifests.workloads.base import PodSet, Workload
+from reference.parsing.document import Field
+
+_LABEL: Final = "workload.codeflare.dev/appwrapper"
+
+
+def app_wrapper(obj: Object, index: Index) -> Iterator[Workload]:
+    """Read the pod sets of all components as one workload."""
+    selector = {_LABEL: obj.name}
+    found = [each for component in obj.spec.list_of("components") for each in _pod_sets(obj, component, index)]
+    pod_sets = tuple(
+        replace(each, name=f"{obj.name}-{i}", template=with_labels(each.template, selector))
+        for i, each in enumerate(found)
+    )
+    suspended = obj.spec.optional("suspend", Field.boolean, False)
+    finished = text_at(obj.status, "phase") in ("Succeeded", "Failed")
+    yield Workload(obj, obj.name, pod_sets, None, selector, suspended=suspended, finished=finished)
+
+
+def _pod_sets(obj: Object, component: Field, index: Index) -> Iterator[PodSet]:
+    template = merged(component.need("template", "an object"), {"metadata": {"namespace": obj.namespace}})
+    group, kind = text_at(template, "apiVersion").rpartition("/")[0], text_at(template, "kind")
+    if kind == "Pod":
+        yield PodSet("", 1, template)
+    elif (adapter := workloads.ADAPTERS.get((group, kind))) is not None:
+        for workload in adapter(Object(template, kind, group, obj.number), index):
+            yield from (replace(each, selector={**workload.selector, **each.selector}) for each in workload.pod_sets)
+    else:
+        for declared in component.list_of("podSets"):
+            yield PodSet(
+                "", whole_number(declared.get("replicas"), 1), _follow(component, declared.need("path", "a path"))
+            )
+
+
+def _follow(field: Field, path: Field) -> Field:
+    """Return the value at a path such as ``template.spec.groups[0].template``."""
+    for position, key in re.findall(r"\[([0-9]{1,9})\]|([^.\[]+)", path.string()):
+        step = field.get(key) if key else next(iter(field.elements()[int(position) :]), None)
+        if step is None:
+            raise path.error("the path of a pod template in the component")
+        field = step
+    return field

@@ -1,0 +1,57 @@
+"""JobSet."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import replace
+from typing import Final
+
+from reference.manifests.index import Index
+from reference.manifests.objects import Object
+from reference.manifests.templates import (
+    exclusive,
+    pod_template,
+    section,
+    text_at,
+)
+from reference.manifests.workloads.base import MAX_GROUPS, PodSet, Workload, unique
+from reference.manifests.workloads.job import job_labels, parallel_pods
+from reference.parsing.document import Field
+
+NAME: Final = "jobset.sigs.k8s.io/jobset-name"
+_EXCLUSIVE: Final = "alpha.jobset.sigs.k8s.io/exclusive-topology"
+
+
+def job_set(obj: Object, index: Index) -> Iterator[Workload]:
+    """Read a pod set for each replicated job."""
+    finished = bool(text_at(obj.status, "terminalState")) or any(map(obj.has_condition, ("Completed", "Failed")))
+    suspended = obj.spec.optional("suspend", Field.boolean, False)
+    yield Workload(
+        obj, obj.name, replicated_jobs(obj, obj.field), None, {NAME: obj.name}, suspended=suspended, finished=finished
+    )
+
+
+def replicated_jobs(obj: Object, definition: Field) -> tuple[PodSet, ...]:
+    """Return the pod sets of ``definition``, which is a JobSet or the JobSet template of ``obj``."""
+    spec = section(definition, "spec")
+    in_order = text_at(spec, "startupPolicy", "startupPolicyOrder") == "InOrder"
+    found: list[tuple[Field, PodSet]] = []
+    for position, each in enumerate(spec.need("replicatedJobs", "a list of replicated jobs").elements()):
+        name, job = each.need("name", "a name").name(), section(each, "template", "spec")
+        replicas, size = each.optional("replicas", lambda f: f.integer(0, MAX_GROUPS), 1), parallel_pods(job)
+        role = {"jobset.sigs.k8s.io/replicatedjob-name": name}
+        first = job_labels(f"{obj.name}-{name}-0") if replicas == 1 else {}
+        template = pod_template(job, {NAME: obj.name, **role, **first})
+        is_late = bool(each.list_of("dependsOn")) or (in_order and position > 0)
+        pods = PodSet(name, replicas * size, template, selector=role, starts_late=is_late)
+        path = ("metadata", "annotations", _EXCLUSIVE)
+        if not (key := text_at(each, "template", *path) or text_at(definition, *path)):
+            found.append((each, pods))
+            continue
+        for i in range(replicas):
+            own = exclusive(
+                template, key, "jobset.sigs.k8s.io/job-key", f"{obj.full_name}-{name}-{i}", all_namespaces=True
+            )
+            selector = {**role, "jobset.sigs.k8s.io/job-index": str(i)}
+            found.append((each, replace(pods, name=f"{name}-{i}", count=size, template=own, selector=selector)))
+    return unique(found, "replicated job")

@@ -1,0 +1,56 @@
+"""Kubeflow's PyTorchJob, TFJob, XGBoostJob, PaddleJob, JAXJob, MXJob and MPIJob."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import Final
+
+from reference.manifests.amounts import kubernetes_resources
+from reference.manifests.index import Index
+from reference.manifests.objects import Object, whole_number
+from reference.manifests.templates import (
+    at,
+    pod_template,
+    section,
+    text_at,
+)
+from reference.manifests.workloads.base import GangRequest, PodSet, Workload, unique
+from reference.manifests.workloads.volcano import min_resources
+from reference.parsing.document import Field
+
+REPLICA_SPECS: Final = {
+    "PyTorchJob": "pytorchReplicaSpecs",
+    "TFJob": "tfReplicaSpecs",
+    "XGBoostJob": "xgbReplicaSpecs",
+    "PaddleJob": "paddleReplicaSpecs",
+    "JAXJob": "jaxReplicaSpecs",
+    "MXJob": "mxReplicaSpecs",
+    "MPIJob": "mpiReplicaSpecs",
+}
+_PREFIX: Final = "training.kubeflow.org/"
+
+
+def training_job(obj: Object, index: Index) -> Iterator[Workload]:
+    """Read a pod set for each replica type, and the gang of ``runPolicy.schedulingPolicy``."""
+    selector, is_mpi = {_PREFIX + "job-name": obj.name}, obj.kind == "MPIJob"
+    role_label = "job-role" if is_mpi and text_at(obj.field, "apiVersion") != "kubeflow.org/v1" else "replica-type"
+    found: list[tuple[Field, PodSet]] = []
+    for kind, replica in obj.spec.need(REPLICA_SPECS[obj.kind], "the replica types").members():
+        name = kind.lower()
+        role = {_PREFIX + role_label: name}
+        count = whole_number(replica.get("replicas"), 0 if is_mpi and name == "worker" else 1)
+        found.append((replica, PodSet(name, count, pod_template(replica, selector | role), selector=role)))
+    pod_sets = unique(sorted(found, key=lambda pair: pair[1].name), "replica type")
+    policy = section(obj.spec, "runPolicy", "schedulingPolicy")
+    minimum = whole_number(policy.get("minAvailable"), sum(each.count for each in pod_sets))
+    classes = (at(each.template, "spec", "priorityClassName") for each in pod_sets if is_mpi)
+    gang = GangRequest(
+        "volcano" if text_at(policy, "queue") else "",
+        minimum,
+        policy.get("queue"),
+        policy.get("priorityClass") or next(filter(None, classes), None),
+        policy.optional("minResources", kubernetes_resources, None) or min_resources(pod_sets, minimum, index),
+    )
+    suspended = section(obj.spec, "runPolicy").optional("suspend", Field.boolean, False)
+    finished = any(map(obj.has_condition, ("Succeeded", "Failed")))
+    yield Workload(obj, obj.name, pod_sets, gang, selector, suspended=suspended, finished=finished)

@@ -1,0 +1,38 @@
+"""LeaderWorkerSet."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import Final
+
+from reference.manifests.index import Index
+from reference.manifests.objects import Object, whole_number
+from reference.manifests.templates import (
+    exclusive,
+    text_at,
+    with_labels,
+)
+from reference.manifests.workloads.base import MAX_GROUPS, GangRequest, PodSet, Workload, requests_of
+
+_PREFIX: Final = "leaderworkerset.sigs.k8s.io/"
+
+
+def leader_worker_set(obj: Object, index: Index) -> Iterator[Workload]:
+    """Read one workload for each group of a leader and its workers."""
+    group = obj.spec.need("leaderWorkerTemplate", "the templates of a group")
+    workers, size = group.need("workerTemplate", "a pod template"), whole_number(group.get("size"), 1, 1)
+    leader, first = group.get("leaderTemplate") or workers, {_PREFIX + "worker-index": "0"}
+    is_late = text_at(obj.spec, "startupPolicy") == "LeaderReady"
+    topology_key = obj.annotations().raw.get(_PREFIX + "exclusive-topology")
+    for i in range(obj.spec.optional("replicas", lambda f: f.integer(0, MAX_GROUPS), 1)):
+        name, selector = f"{obj.name}-{i}", {_PREFIX + "name": obj.name, _PREFIX + "group-index": str(i)}
+        labels = {**selector, _PREFIX + "group-key": name}
+        templates = [with_labels(leader, labels | first), with_labels(workers, labels)]
+        if topology_key:
+            templates = [exclusive(each, topology_key, _PREFIX + "group-key", name) for each in templates]
+        pod_sets = (
+            PodSet("leader", 1, templates[0], selector=first),
+            PodSet("worker", size - 1, templates[1], 0 if is_late else None, starts_late=is_late),
+        )
+        gang = GangRequest(min_resources=requests_of((each, each.count) for each in pod_sets))
+        yield Workload(obj, name, pod_sets, gang, selector)

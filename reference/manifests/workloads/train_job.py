@@ -1,0 +1,79 @@
+"""Kubeflow Trainer's TrainJob: the JobSet of its runtime, with the job's overrides."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import replace
+from typing import Final
+
+from reference.cluster import Reason, ReasonCode
+from reference.manifests.amounts import kubernetes_resources
+from reference.manifests.index import Index
+from reference.manifests.objects import Object, whole_number
+from reference.manifests.templates import (
+    at,
+    merged,
+    patched,
+    section,
+    text_at,
+)
+from reference.manifests.workloads.base import GangRequest, Workload
+from reference.manifests.workloads.jobset import NAME, replicated_jobs
+from reference.parsing.document import Field
+
+GROUP: Final = "trainer.kubeflow.org"
+
+
+def train_job(obj: Object, index: Index) -> Iterator[Workload]:
+    """Read a TrainJob. It is on hold if its runtime is not in the input."""
+    reference = obj.spec.need("runtimeRef", "a reference to a runtime")
+    kind, name = text_at(reference, "kind") or "ClusterTrainingRuntime", reference.need("name", "a name").name()
+    runtime = (
+        index.find(GROUP, kind, name, obj.namespace) if kind == "TrainingRuntime" else index.find(GROUP, kind, name)
+    )
+    finished = any(map(obj.has_condition, ("Complete", "Failed")))
+    suspended = obj.spec.optional("suspend", Field.boolean, False)
+    workload = Workload(obj, obj.name, (), None, {NAME: obj.name}, suspended=suspended, finished=finished)
+    if runtime is None:
+        missing = Reason(f"{kind} {name} is not in the input", ReasonCode.MISSING_OBJECT, name=name)
+        yield replace(workload, hold=None if finished else missing)
+        return
+    job_set = runtime.spec.need("template", "a JobSet template")
+    for patch in obj.spec.list_of("runtimePatches"):
+        job_set = merged(job_set, section(patch, "trainingRuntimeSpec", "template").mapping())
+    spec = section(job_set, "spec")
+    jobs = [_overridden(each, obj, runtime).value for each in spec.list_of("replicatedJobs")]
+    pod_sets = replicated_jobs(obj, patched(job_set, spec=patched(spec, replicatedJobs=jobs).value))
+    gang = None
+    if (volcano := at(runtime.spec, "podGroupPolicy", "volcano")) is not None:
+        queue = at(job_set, "metadata", "annotations", "scheduling.volcano.sh/queue-name")
+        classes = (at(each.template, "spec", "priorityClassName") for each in pod_sets)
+        gang = GangRequest(
+            "volcano", None, queue, next(filter(None, classes), None), None, volcano.get("networkTopology")
+        )
+    elif at(runtime.spec, "podGroupPolicy", "coscheduling") is not None:
+        gang = GangRequest("coscheduling")
+    yield replace(workload, pod_sets=pod_sets, gang=gang)
+
+
+def _overridden(job: Field, obj: Object, runtime: Object) -> Field:
+    """Return a replicated job with the TrainJob's number of nodes, resources and pod overrides."""
+    name, trainer, mpi = text_at(job, "name"), section(obj.spec, "trainer"), at(runtime.spec, "mlPolicy", "mpi")
+    is_trainer = text_at(job, "template", "metadata", "labels", f"{GROUP}/trainjob-ancestor-step") == "trainer"
+    launcher_is_node = mpi is not None and mpi.optional("runLauncherAsNode", Field.boolean, False)
+    spec = section(job, "template", "spec")
+    nodes = whole_number(trainer.get("numNodes") or at(runtime.spec, "mlPolicy", "numNodes"), 1)
+    if name == "node" if mpi else is_trainer:
+        count = max(nodes - 1, 1) if launcher_is_node else nodes
+        spec = patched(spec, parallelism=count, completions=count)
+    pod = spec.need("template", "a pod template")
+    if (resources := trainer.get("resourcesPerNode")) and (is_trainer or (launcher_is_node and name == "node")):
+        for key in ("requests", "limits"):
+            kubernetes_resources(resources.get(key))  # an error points to the job, not to the runtime
+        pod = merged(pod, {"spec": {"containers": [{"name": "node", "resources": resources.value}]}})
+    for key in ("podTemplateOverrides", "podSpecOverrides"):
+        for override in obj.spec.list_of(key):
+            if any(text_at(target, "name") == name for target in override.list_of("targetJobs")):
+                values = {member: each.value for member, each in override.members() if member != "targetJobs"}
+                pod = merged(pod, values if key == "podTemplateOverrides" else {"spec": values})
+    return patched(job, template=patched(section(job, "template"), spec=patched(spec, template=pod.value).value).value)
