@@ -7,8 +7,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Final
 
-from reference.manifests.yunikorn.queue_parts import only_keys
-from reference.parsing.document import Field, json_field
+from reference.parsing.document import Field, json_field, only_keys
 from reference.parsing.files import read_text
 
 YUNIKORN: Final = "yunikorn"

@@ -41,6 +41,8 @@ class UndersizedGroup:
     gang: str
     task_group: str
     min_resource: Resources
+    placeholders: tuple[str, ...] = ()
+    """Its bound placeholders. They hold no place for a pod, so their ``RunningPod.task_group`` is empty."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -1,96 +1,237 @@
-"""YuniKorn's applications: the pods with one application ID, and the gang that their task groups define."""
+"""YuniKorn's applications: the pods with one application ID, and the gang that their task groups define.
+
+The oldest pod decides queue, user and task groups. Without task groups, each waiting pod is a gang of one.
+"""
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import replace
-from typing import Final
+from functools import reduce
 
-from reference.cluster import (
-    Application,
-    QueueTree,
-    Reason,
-)
-from reference.manifests.builder import DEFAULT_QUEUE, ClusterBuilder
-from reference.manifests.gangs import Part, workload_parts
+from reference.cluster import Application, Caveat, Constraints, Operator, Reason, TaskGroup, User
+from reference.cluster.settings.yunikorn import UndersizedGroup
+from reference.manifests.amounts import largest
+from reference.manifests.builder import ClusterBuilder, replicas
+from reference.manifests.constraints import NODE_NAME
+from reference.manifests.gangs import Part, pod_count, split_by_shape, workload_parts
+from reference.manifests.metadata import is_stored
 from reference.manifests.pods import Pod, PodState
 from reference.manifests.queue_system import without_created
-from reference.manifests.queue_tree import NamedQueues
 from reference.manifests.shapes import Shape
+from reference.manifests.yunikorn.labels import (
+    ALLOW_PREEMPTION,
+    POLICY,
+    TASK_GROUPS,
+    application_id,
+    is_placeholder,
+    queue_label,
+    task_group_name,
+)
+from reference.manifests.yunikorn.namespaces import Namespace, read_namespace
+from reference.manifests.yunikorn.placement import PlacementManager, Submission
 from reference.manifests.yunikorn.task_groups import read_policy, read_task_groups
 from reference.manifests.yunikorn.users import user_of
-from reference.parsing.document import Field
-
-DOMAIN: Final = "yunikorn.apache.org/"
-TASK_GROUPS: Final = DOMAIN + "task-groups"
-TASK_GROUP_NAME: Final = DOMAIN + "task-group-name"
 
 
-def application_id(pod: Pod) -> Field | None:
-    """Return the application ID that a pod states."""
-    key = DOMAIN + "app-id"
-    return (
-        pod.labels.first(key) or pod.annotations.first(key) or pod.labels.first("applicationId", "spark-app-selector")
-    )
+class ApplicationReader:
+    """Adds applications to a builder. ``options`` are the boolean keys of YuniKorn's ConfigMaps."""
+
+    def __init__(self, builder: ClusterBuilder, queues: PlacementManager, options: Mapping[str, bool]) -> None:
+        self._builder, self._notices, self._queues = builder, builder.notices, queues
+        self._has_gangs = not options.get("service.disableGangScheduling")
+        self._unique_ids = options.get("admissionController.filtering.generateUniqueAppId", False)
+        self._namespaces: dict[str, Namespace] = {}
+        self._definitions: dict[tuple[str, str], tuple[TaskGroup, ...]] = {}
+        self._narrower: dict[tuple[Constraints, Constraints], bool] = {}
+        classes = builder.index.of("scheduling.k8s.io", "PriorityClass")
+        self._opted_out = {each.name for each in classes if each.annotations().raw.get(ALLOW_PREEMPTION) == "false"}
+        self.names: set[str] = set()
+        self.undersized: list[UndersizedGroup] = []
+        self.required_nodes: dict[str, str] = {}
+
+    def read(self, pods: Sequence[Pod]) -> None:
+        """Add the applications of ``pods``, oldest first."""
+        members: dict[str, list[Pod]] = {}
+        for pod in pods:
+            if stated := application_id(pod):
+                name = stated.string()
+            elif pod.workload and pod.workload.gang:
+                name = pod.workload.full_name
+            else:
+                name = "" if self._unique_ids else f"yunikorn-{pod.namespace}-autogen"
+            if name and not name.endswith("-uniqueautogen"):
+                members.setdefault(name, []).append(pod)
+            else:
+                members |= {f"{one.namespace}-{one.name}": [one] for one in replicas(pod)}
+        self.names.update(members)
+        for name, own in sorted(members.items(), key=lambda item: min(map(_age, item[1]))):
+            with self._builder.isolated(own[0], name, own):
+                self._application(name, sorted(own, key=_age))
+
+    def _application(self, name: str, pods: list[Pod]) -> None:
+        builder, active = self._builder, [pod for pod in pods if pod.is_active]
+        origin = self._origin(name, pods)
+        if origin is None and not active:
+            return
+        user = user_of(pods[0], self._notices)
+        header = Application(name, self._queue(name, pods, user), (), user=user)
+        if origin is not None:
+            self._gang(header, origin, without_created(pods))
+        for pod in active:
+            if origin is None and pod.is_bound:
+                builder.run(pod, header.queue, header)
+            elif origin is None:
+                self._single(header, pod)
+            if pod.is_bound and pod.full_name in builder.running:
+                self._amend(pod)
+
+    def _origin(self, name: str, pods: list[Pod]) -> Pod | None:
+        """Return the pod that defines the gang, or None for an application without one."""
+        if not self._has_gangs:
+            return None
+        first, defining = pods[0], [pod for pod in pods if TASK_GROUPS in pod.annotations and self._groups(pod)]
+        if not defining:
+            return first if first.workload and first.workload.gang else None
+        origin = defining[0]
+        is_late = first.created and origin.created and first.created < origin.created
+        if is_late and first.is_active and not any(map(is_placeholder, pods)):
+            text = f"YuniKorn ignores the task groups of {name}: its first pod, {first.full_name}, has none"
+            self._notices.finding(origin.annotations[TASK_GROUPS], text)
+            return None
+        for other in defining:
+            if self._groups(other) != self._groups(origin):
+                text = f"the pods of {name} define different task groups: YuniKorn uses those of {origin.full_name}"
+                self._notices.finding(other.annotations[TASK_GROUPS], text)
+        return origin
+
+    def _groups(self, pod: Pod) -> tuple[TaskGroup, ...]:
+        key = pod.namespace, pod.annotations.raw[TASK_GROUPS]
+        if key not in self._definitions:
+            self._definitions[key] = read_task_groups(pod.annotations[TASK_GROUPS], pod.namespace, self._notices)
+        return self._definitions[key]
+
+    def _queue(self, name: str, pods: list[Pod], user: User) -> str | Reason:
+        first = pods[0]
+        # Timestamps have a resolution of one second, so any pod of that second may have been the first.
+        label = next(filter(None, (queue_label(pod) for pod in pods if pod.created == first.created)), None)
+        asked = label.string() if label else ""
+        for other in filter(None, map(queue_label, pods)):
+            if other.value != asked:
+                self._notices.add(other, "ignoring this queue: the application's first pod decides", "other queue")
+        if first.namespace not in self._namespaces:
+            self._namespaces[first.namespace] = read_namespace(first.namespace, self._builder.index)
+        namespace = self._namespaces[first.namespace]
+        queue = self._queues.place(Submission(asked, user, namespace))
+        if isinstance(queue, Reason):
+            if not any(pod.is_bound for pod in pods):
+                return queue
+            recovery = self._queues.recovery_queue()
+            self._notices.finding(label or first.source, f"application {name} is counted in {recovery}: {queue}")
+            return recovery
+        if label and not f".{queue}".endswith(f".{asked.lower()}"):
+            text = f"application {name} asks for queue {asked}, but the placement rules put it in {queue}"
+            self._notices.add(label, text, "placed elsewhere")
+        if queue in self._queues.dynamic and not namespace.is_known and is_stored(first.source):
+            text = "Namespace objects are missing from the input: their quota annotations would limit dynamic queues"
+            self._notices.caveat(first.source, Caveat("Namespace", text))
+        return queue
+
+    def _single(self, header: Application, pod: Pod) -> None:
+        name, priority = f"{header.name}/{pod.name}", self._builder.priorities.value(pod.spec)
+        single = replace(header, name=name, priority=priority, is_gang=False, application_id=header.name)
+        with self._builder.isolated(pod, name, [pod]):
+            self._builder.add_singly(pod, single)
+            for term in self._builder.shapes.of(pod).constraints.affinity_terms if _is_daemon(pod) else ():
+                for each in term:
+                    if each.key == NODE_NAME and each.operator is Operator.IN and each.values:
+                        self.required_nodes[name] = each.values[0]
+
+    def _amend(self, pod: Pod) -> None:
+        bound = self._builder.running[pod.full_name]
+        stated = pod.annotations.raw.get(ALLOW_PREEMPTION)
+        preemptable = stated == "true" or (stated != "false" and bound.priority_class not in self._opted_out)
+        if is_placeholder(pod) or not preemptable:
+            self._builder.running[bound.name] = replace(
+                bound, is_placeholder=is_placeholder(pod), preemptable=preemptable
+            )
+        if _is_daemon(pod):
+            self.required_nodes[bound.name] = pod.node
+
+    def _gang(self, header: Application, origin: Pod, pods: list[Pod]) -> None:
+        builder = self._builder
+        policy = next(filter(None, (pod.annotations.first(POLICY) for pod in (origin, *pods))), None)
+        style, timeout = read_policy(policy, self._notices)
+        active = [pod for pod in pods if pod.is_active]
+        real = [pod for pod in pods if not is_placeholder(pod) and not pod.is_terminating]
+        runs = any(pod.is_bound for pod in real)
+        # Once a real pod has had a node, the shim creates no more placeholders.
+        started = runs or (bool(active) and any(pod.state is PodState.SUCCEEDED for pod in real))
+        header = replace(
+            header,
+            style=style,
+            placeholder_timeout_seconds=timeout,
+            priority=builder.priorities.value(origin.spec),
+            is_gang=runs or not started,
+        )
+        if TASK_GROUPS in origin.annotations:
+            members: dict[str, list[Pod]] = {}
+            for pod in active:
+                if not pod.is_terminating:
+                    members.setdefault(task_group_name(pod), []).append(pod)
+            parts = [self._part(header, group, members.pop(group.name, []), started) for group in self._groups(origin)]
+            others = [pod for own in members.values() for pod in own if pod.is_waiting and not is_placeholder(pod)]
+            for pod in filter(task_group_name, others):
+                text = f"{header.name} does not define the task group {task_group_name(pod)!r}: it has no placeholders"
+                self._notices.finding(pod.source, text)
+            parts += split_by_shape("(no task group)", others, 0, builder.shapes)
+        else:
+            parts, _ = workload_parts(pods, builder.shapes)
+        builder.add(pods[0], header, parts, active, finished=all(pod.is_terminating for pod in active))
+
+    def _part(self, gang: Application, group: TaskGroup, pods: list[Pod], started: bool) -> Part:
+        """A bound placeholder stands for the pod that will replace it, unless it is too small for that pod."""
+        real = [pod for pod in pods if not is_placeholder(pod)]
+        placeholders = [pod for pod in pods if is_placeholder(pod) and pod.is_bound]
+        waiting = [pod for pod in real if pod.is_waiting]
+        shapes = [self._builder.shapes.of(pod) for pod in waiting or real]
+        requests = {each.request for each in shapes}
+        shape = Shape(group.min_resource, group.constraints, group.neighbours)
+        if not all(request.fits_in(group.min_resource) for request in requests):
+            released = tuple(pod.full_name for pod in placeholders) if waiting else ()
+            self.undersized.append(UndersizedGroup(gang.name, group.name, group.min_resource, released))
+            shape = replace(shape, request=reduce(largest, requests, group.min_resource))
+            placeholders = [] if waiting else placeholders
+        if waiting and started and not placeholders:
+            shape = replace(shapes[0], request=reduce(largest, requests))
+        if waiting:
+            self._note_differences(gang.name, group.name, shape, waiting)
+        size = pod_count(real) + max(len(placeholders) - pod_count(waiting), 0)
+        size = size if started else max(size, group.min_member)
+        return Part(group.name, min(group.min_member, size), size, shape, pods=(*placeholders, *real))
+
+    def _note_differences(self, gang: str, group: str, assumed: Shape, waiting: list[Pod]) -> None:
+        for pod in waiting:
+            shape = self._builder.shapes.of(pod)
+            if not assumed.request.fits_in(shape.request):
+                text = f"pods of {group} request less than their task group: the difference is not counted as free"
+                self._notices.caveats[Caveat("minResource", text, gang)] = None
+            own, stated = shape.neighbours, assumed.neighbours
+            adds_rules = (own.minds_others and not stated.minds_others) or own.host_ports != stated.host_ports
+            if adds_rules or self._is_narrower(shape.constraints, assumed.constraints):
+                text = f"pods of {group} have placement constraints that their task group lacks: these are not checked"
+                self._notices.caveat(pod.source, Caveat(TASK_GROUPS, text, gang))
+
+    def _is_narrower(self, own: Constraints, assumed: Constraints) -> bool:
+        if (own, assumed) not in self._narrower:
+            nodes = self._builder.nodes.values()
+            self._narrower[own, assumed] = any(node.admits(assumed) and not node.admits(own) for node in nodes)
+        return self._narrower[own, assumed]
 
 
-def queue_label(pod: Pod) -> Field | None:
-    """Return the queue that a pod states."""
-    return pod.labels.first(DOMAIN + "queue") or pod.annotations.first(DOMAIN + "queue") or pod.labels.first("queue")
+def _age(pod: Pod) -> tuple[bool, bool, bool, int]:
+    return pod.is_template, is_placeholder(pod), pod.created is None, pod.created or 0
 
 
-def read_applications(builder: ClusterBuilder, pods: Sequence[Pod]) -> None:
-    """Add the applications of ``pods``."""
-    members: dict[str, list[Pod]] = {}
-    for pod in pods:
-        stated, workload = application_id(pod), pod.workload
-        generated = workload.full_name if workload and workload.gang else f"yunikorn-{pod.namespace}-autogen"
-        members.setdefault(stated.string() if stated else generated, []).append(pod)
-    for name, own in members.items():
-        with builder.isolated(own[0], name, own):
-            _application(builder, name, without_created(own))
-
-
-def _application(builder: ClusterBuilder, name: str, pods: list[Pod]) -> None:
-    first = min(pods, key=lambda p: (p.is_template, _is_placeholder(p), p.created is None, p.created or 0))
-    origin = next((pod for pod in pods if TASK_GROUPS in pod.annotations), first)
-    policies = (pod.annotations.first(DOMAIN + "schedulingPolicyParameters") for pod in (origin, *pods))
-    style, timeout = read_policy(next(filter(None, policies), None), builder.notices)
-    header = Application(
-        name,
-        _queue(builder.queues, pods),
-        (),
-        style=style,
-        placeholder_timeout_seconds=timeout,
-        priority=builder.priorities.value(origin.spec),
-        user=user_of(first, builder.notices),
-    )
-    parts: list[Part] = []
-    if TASK_GROUPS in origin.annotations:
-        for group in read_task_groups(origin.annotations[TASK_GROUPS], origin.namespace, builder.notices):
-            own = [pod for pod in pods if pod.annotations.raw.get(TASK_GROUP_NAME) == group.name]
-            counted = tuple(pod for pod in own if pod.is_active or pod.state is PodState.SUCCEEDED)
-            shape = Shape(group.min_resource, group.constraints, group.neighbours)
-            parts.append(Part(group.name, group.min_member, group.min_member, shape, pods=counted))
-    elif origin.workload is not None and origin.workload.gang is not None:
-        parts, _ = workload_parts(pods, builder.shapes)
-    if parts:
-        builder.add(first, header, parts, pods, finished=not any(pod.is_active for pod in pods))
-    for pod in pods:
-        if parts and _is_placeholder(pod) and pod.full_name in builder.running:
-            builder.running[pod.full_name] = replace(builder.running[pod.full_name], is_placeholder=True)
-        elif not parts and pod.is_bound and not isinstance(header.queue, Reason):
-            builder.run(pod, header.queue, header)
-        elif not parts and pod.is_waiting:
-            priority = builder.priorities.value(pod.spec)
-            builder.add_singly(pod, replace(header, name=f"{name}/{pod.name}", priority=priority, is_gang=False))
-
-
-def _is_placeholder(pod: Pod) -> bool:
-    return pod.annotations.raw.get("internal." + DOMAIN + "placeholder") in ("1", "t", "T", "true", "TRUE", "True")
-
-
-def _queue(queues: QueueTree, pods: Sequence[Pod]) -> str | Reason:
-    text = next((label.string().lower() for pod in pods if (label := queue_label(pod))), DEFAULT_QUEUE)
-    name = text if "." in text or text == "root" else f"root.{text}"
-    return NamedQueues(queues, {name: name}).resolve(name)
+def _is_daemon(pod: Pod) -> bool:
+    return bool(pod.owners) and pod.owners[0][0] == "DaemonSet"

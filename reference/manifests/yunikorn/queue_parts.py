@@ -1,45 +1,46 @@
-"""Parts of queues.yaml that are checked as YuniKorn checks them but have no place in ``Cluster``: placement rules,
-access control, child templates, and properties other than the sort policy.
+"""Values of queues.yaml: resources, counts, flags, queue properties and child templates.
 
-Source: core's configs package (config.go for the keys, configvalidator.go for the rules).
+Source: apache/yunikorn-core at be3bb487, pkg/common/configs and pkg/scheduler/objects/queue.go.
 """
 
 from __future__ import annotations
 
+import dataclasses
 import re
+from collections.abc import Mapping
+from fractions import Fraction
 from typing import Final
 
-from reference.cluster.resources import Resources
+from reference.cluster import NOTHING, Caveat, Resources, SortPolicy
+from reference.cluster.settings.yunikorn import DEFAULT_PROPERTIES, PreemptionPolicy, QueueProperties
 from reference.manifests.notices import Notices
 from reference.manifests.quantity import INT64_MAX, QuantityError, yunikorn_amount
-from reference.parsing.document import Field
+from reference.parsing.document import Field, only_keys
 
 SORT_POLICY: Final = "application.sort.policy"
 UINT64_MAX: Final = 2 * INT64_MAX + 1
+QUEUE_NAME: Final = re.compile(r"[a-zA-Z0-9_:#/@-]{1,64}")
 
-_FENCE: Final = ("default", "fence")
+_BACKOFF: Final = "application.unschedasks.backoff"
 _CHOICES: Final[dict[str, tuple[str, ...]]] = {
     SORT_POLICY: ("fifo", "fair", "stateaware"),
     "application.sort.priority": ("enabled", "disabled"),
-    "application.unschedasks.backoff": (),
-    "application.unschedasks.backoff.delay": (),
-    "priority.policy": _FENCE,
-    "priority.offset": (),
-    "preemption.policy": (*_FENCE, "disabled"),
-    "preemption.delay": (),
-    "quota.preemption.delay": (),
+    "priority.policy": ("default", "fence"),
+    "preemption.policy": ("default", "fence", "disabled"),
 }
-_DURATION: Final = re.compile(r"[-+]?(0|([0-9]+(\.[0-9]*)?|\.[0-9]+)(ns|us|µs|ms|s|m|h))+")
-_INTEGER: Final = re.compile(r"[-+]?[0-9]{1,10}")
-_RULE: Final = re.compile(r"[_a-zA-Z][a-zA-Z0-9_]*")
+_DELAYS: Final = ("preemption.delay", "quota.preemption.delay", f"{_BACKOFF}.delay")
+_NANOSECONDS: Final = {"ns": 1, "us": 10**3, "µs": 10**3, "ms": 10**6, "s": 10**9, "m": 60 * 10**9, "h": 3600 * 10**9}
+_DURATION: Final = re.compile(rf"([0-9]{{1,19}}(?:\.[0-9]{{0,19}})?|\.[0-9]{{1,19}})({'|'.join(_NANOSECONDS)})")
 
 
-def only_keys(field: Field, *known: str) -> None:
-    """Refuses other members: YuniKorn decodes its configuration strictly."""
-    for key in field.mapping():
-        if key not in known:
-            expected = f"one of {', '.join(known)}"
-            raise field.child(key, None).error(expected, f"the unknown key {key!r}", of_key=True)
+@dataclasses.dataclass(frozen=True, slots=True)
+class ChildTemplate:
+    """The settings of the dynamic leaf queues below a parent."""
+
+    maximum: Resources = NOTHING
+    guaranteed: Resources = NOTHING
+    applications: int = 0
+    properties: Mapping[str, str] = dataclasses.field(default_factory=dict)
 
 
 def queue_resources(field: Field | None, notices: Notices) -> Resources:
@@ -73,81 +74,71 @@ def flag(field: Field | None) -> bool:
     return text in ("true", "yes", "on", "y")
 
 
+def int32(text: str) -> int | None:
+    """Parse a decimal integer of 32 bits, or return None."""
+    return int(text) if re.fullmatch(r"[-+]?[0-9]{1,10}", text) and -(2**31) <= int(text) < 2**31 else None
+
+
+def duration_ms(text: str) -> int:
+    """Parse a Go duration such as ``1m30s``, rounded up. Return 0 unless it is valid and positive."""
+    if _DURATION.sub("", text.removeprefix("+")):
+        return 0
+    return -(-sum(Fraction(number) * _NANOSECONDS[unit] for number, unit in _DURATION.findall(text)) // 10**6)
+
+
 def read_properties(field: Field | None, notices: Notices) -> dict[str, str]:
-    """The properties of a queue; an unknown name or value is an error."""
+    """Read a queue's own properties. An invalid value becomes empty, which selects the default, as in the core."""
     result: dict[str, str] = {}
     for name, value in field.members() if field else ():
-        if name not in _CHOICES:
-            raise value.error(f"one of {', '.join(_CHOICES)}", f"the unknown queue property {name!r}", of_key=True)
         text = value.scalar("text")
-        _check_property(name, text, value)
-        if name != SORT_POLICY and text not in ("default", "0", "0s"):
-            notices.add(value, f"the property {name} is not modelled: dropped", name)
-        result[name] = text
+        if name in _CHOICES:
+            text = text if name == SORT_POLICY else text.lower()
+            is_valid, expected = text in _CHOICES[name], f"one of {', '.join(_CHOICES[name])}"
+        elif name in _DELAYS:
+            is_valid, expected = duration_ms(text) > 0, "a positive duration such as 30s"
+        elif name in ("priority.offset", _BACKOFF):
+            is_valid, expected = int32(text) is not None, "a whole number"
+        else:
+            notices.add(value, f"YuniKorn ignores the unknown queue property {name!r}", name, of_key=True)
+            is_valid, expected = True, ""
+        if not is_valid:
+            notices.add(value, f"{name} is {text!r}, not {expected}: YuniKorn uses the default")
+        elif name == _BACKOFF and int(text) > 0:
+            notices.caveat(value, Caveat(name, f"{name} is not modelled: every pending pod is tried in each cycle"))
+        result[name] = text if is_valid else ""
     return result
 
 
-def _check_property(name: str, text: str, value: Field) -> None:
-    choices = _CHOICES[name]
-    if choices and text.lower() not in choices:
-        raise value.error(f"{', '.join(choices[:-1])} or {choices[-1]}")
-    if name.endswith("delay") and not _DURATION.fullmatch(text):
-        raise value.error("a duration such as 30s")
-    if name in ("priority.offset", "application.unschedasks.backoff") and not _INTEGER.fullmatch(text):
-        raise value.error("a whole number")
+def inherited(properties: Mapping[str, str]) -> dict[str, str]:
+    """Return the properties that a configured child inherits: all but fences and the priority offset."""
+    return {name: text for name, text in properties.items() if name != "priority.offset" and text != "fence"}
 
 
-def check_placement_rules(rules: Field | None, notices: Notices) -> None:
-    """Placement rules: checked, then dropped; an application goes where its queue label says."""
-    for rule in rules.elements() if rules else []:
-        _check_rule(rule)
-    if rules and rules.elements():
-        notices.add(rules, "placement rules are not modelled: the queue that a pod names is taken", "placementrules")
+def sort_policy(properties: Mapping[str, str]) -> SortPolicy:
+    """Return the order of applications that the properties select."""
+    return SortPolicy(properties.get(SORT_POLICY) or "fifo")
 
 
-def _check_rule(rule: Field) -> None:
-    for _ in range(100):
-        only_keys(rule, "name", "create", "filter", "parent", "value")
-        name = rule.need("name", "the name of a placement rule")
-        if not _RULE.fullmatch(name.string()):
-            raise name.error("the name of a placement rule")
-        flag(rule.get("create"))
-        chosen = rule.get("filter")
-        if chosen:
-            only_keys(chosen, "type", "users", "groups")
-            kind = chosen.get("type")
-            if kind and kind.string().lower() not in ("", "allow", "deny"):
-                raise kind.error("allow or deny")
-        value, parent = rule.get("value"), rule.get("parent")
-        if value:
-            value.scalar("text")
-        if parent is None:
-            return
-        rule = parent
-    raise rule.error("fewer than 100 nested parent rules", "deeper ones")
+def queue_properties(properties: Mapping[str, str]) -> QueueProperties:
+    """Return the priority and preemption settings that the properties select."""
+    return QueueProperties(
+        properties.get("application.sort.priority") != "disabled",
+        int(properties.get("priority.offset") or 0),
+        properties.get("priority.policy") == "fence",
+        PreemptionPolicy(properties.get("preemption.policy") or "default"),
+        duration_ms(properties.get("preemption.delay", "")) or DEFAULT_PROPERTIES.preemption_delay_ms,
+    )
 
 
-def check_access(queue: Field, notices: Notices) -> None:
-    """adminacl and submitacl: ``*``, or users and groups separated by one space; others than ``*`` are dropped."""
-    for kind in ("adminacl", "submitacl"):
-        acl = queue.get(kind)
-        words = acl.scalar("text").split() if acl else []
-        if acl and len(words) > 2:
-            raise acl.error("users and groups, separated by a single space")
-        if acl and words not in ([], ["*"]):
-            notices.add(acl, f"{kind} is not modelled: everyone may use the queue", kind)
-
-
-def check_child_template(template: Field | None, notices: Notices) -> None:
-    """childtemplate: the settings of queues made at run time, which ``Cluster`` does not have."""
+def read_child_template(template: Field | None, notices: Notices) -> ChildTemplate | None:
+    """Read ``childtemplate``. Return None for an empty one, so that the parent's applies."""
     if template is None:
-        return
+        return None
     only_keys(template, "maxapplications", "properties", "resources")
-    count_of(template.get("maxapplications"))
-    read_properties(template.get("properties"), notices)
     resources = template.get("resources")
     if resources:
         only_keys(resources, "guaranteed", "max")
-        queue_resources(resources.get("guaranteed"), notices)
-        queue_resources(resources.get("max"), notices)
-    notices.add(template, "childtemplate is not modelled: queues made at run time are not known", "childtemplate")
+    stated = [queue_resources(resources.get(key) if resources else None, notices) for key in ("max", "guaranteed")]
+    maximum, guaranteed = (NOTHING if each.is_zero() else each for each in stated)
+    count, properties = count_of(template.get("maxapplications")), read_properties(template.get("properties"), notices)
+    return ChildTemplate(maximum, guaranteed, count, properties) if any(stated) or count or properties else None

@@ -11,7 +11,9 @@ import binascii
 import zlib
 from typing import Final
 
+from reference.manifests.index import Index
 from reference.manifests.notices import Notices
+from reference.manifests.objects import CORE
 from reference.manifests.yunikorn.queues import QueueConfig, default_queues, read_queue_config
 from reference.parsing.document import Field, embedded_yaml
 from reference.parsing.files import decode
@@ -32,7 +34,7 @@ def carried_config(config_map: Field) -> Field | None:
 
 
 def find_queues(configs: list[Field], config_maps: list[Field], notices: Notices) -> QueueConfig:
-    """The queues of bare configurations and of ConfigMaps that carry one; one queue without limits where there is none.
+    """The queues of bare configurations and of ConfigMaps that carry one; the stock configuration if there is none.
 
     Raises ManifestError where there are several.
     """
@@ -43,12 +45,22 @@ def find_queues(configs: list[Field], config_maps: list[Field], notices: Notices
             notices.add(config_maps[0], f"of several ConfigMaps with queues.yaml, {CONFIG_MAP} is taken")
     sources = configs + config_maps
     if not sources:
-        notices.add_general("no queues.yaml: one queue without limits, root.default, is taken")
+        notices.add_general("no queues.yaml: assuming YuniKorn's default, a queue without limits for each namespace")
         return default_queues()
     if len(sources) > 1:
         files = f"{sources[0].document.file} and {sources[1].document.file}"
         raise sources[1].error("one queues.yaml", f"a second queue configuration ({files})")
     return read_queue_config(configs[0] if configs else _unpacked(config_maps[0]), notices)
+
+
+def shim_options(index: Index) -> dict[str, bool]:
+    """Return whether each key of YuniKorn's ConfigMaps is true."""
+    options: dict[str, bool] = {}
+    for name in ("yunikorn-defaults", CONFIG_MAP):
+        for each in index.of(CORE, "ConfigMap"):
+            if each.name == name and (data := each.field.get("data")):
+                options |= {key: str(value).lower() in ("1", "t", "true") for key, value in data.mapping().items()}
+    return options
 
 
 def _unpacked(config_map: Field) -> Field:

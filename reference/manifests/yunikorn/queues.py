@@ -1,47 +1,62 @@
 """The queue hierarchy from YuniKorn's queues.yaml, bare or inside its ConfigMap.
 
 Keys, validation rules and defaults are those of core's configs package (config.go, configvalidator.go): a root queue is
-inserted where it is missing, names compare without case and are kept in lower case, ``application.sort.policy`` is
+inserted where it is missing, names compare without case and are kept in lower case, properties are
 inherited, unknown keys are errors.
 """
 
 from __future__ import annotations
 
-import re
+import math
+from collections.abc import Mapping
 from dataclasses import dataclass, field
 from decimal import Decimal
+from fractions import Fraction
 from typing import Final
 
-from reference.cluster.queue import Queue, QueueTree, SortPolicy
+from reference.cluster.queue import Queue, QueueTree
+from reference.cluster.reasons import Caveat
 from reference.cluster.resources import NOTHING, Resources, total
+from reference.cluster.settings.yunikorn import DEFAULT_WEIGHTS, QueueProperties, YuniKornSettings
 from reference.manifests.notices import Notices, PlaceOf
+from reference.manifests.yunikorn.placement_rules import PlacementRule, Principals, RuleKind, read_acls, read_rule
 from reference.manifests.yunikorn.queue_parts import (
-    SORT_POLICY,
-    check_access,
-    check_child_template,
-    check_placement_rules,
+    QUEUE_NAME,
+    ChildTemplate,
     count_of,
     flag,
-    only_keys,
+    inherited,
+    queue_properties,
     queue_resources,
+    read_child_template,
     read_properties,
+    sort_policy,
 )
 from reference.manifests.yunikorn.users import Inherited, Stated, check_nesting, read_limits
-from reference.parsing.document import Field
+from reference.parsing.document import Field, only_keys
 
 ROOT: Final = "root"
 DEFAULT_QUEUE: Final = "root.default"
 _DEFAULT_PARTITION: Final = "default"
-_MAX_DEPTH: Final = 50
-_NAME: Final = re.compile(r"[a-zA-Z0-9_:#/@-]{1,64}")
+MAX_DEPTH: Final = 50
+QUOTA_PREEMPTION: Final = Caveat(
+    "quotapreemptionenabled", "quota preemption is not modelled: a queue above its max keeps its pods"
+)
 
 
 @dataclass(frozen=True, slots=True)
 class QueueConfig:
-    """What queues.yaml says: the tree, and the partition's order of nodes (``fair`` or ``binpacking``)."""
+    """A partition of queues.yaml. ``acls`` and ``templates`` are by full queue name."""
 
     tree: QueueTree
     node_sort_policy: str = "fair"
+    settings: YuniKornSettings = field(default_factory=YuniKornSettings)
+    rules: tuple[PlacementRule, ...] = ()
+    acls: Mapping[str, tuple[Principals, ...]] = field(default_factory=dict)
+    """If it is empty, everyone may submit."""
+    templates: Mapping[str, ChildTemplate] = field(default_factory=dict)
+    dynamic: tuple[str, ...] = ()
+    """The leaves of ``tree`` that a placement rule has created."""
 
 
 @dataclass(slots=True)
@@ -54,7 +69,9 @@ class _Declared:
     maximum: Resources = NOTHING
     guaranteed: Resources = NOTHING
     max_applications: int = 0
-    sort_policy: str | None = None
+    properties: dict[str, str] = field(default_factory=dict)
+    acls: tuple[Principals, ...] = ()
+    template: ChildTemplate | None = None
     children: list[_Declared] = field(default_factory=list)
     limits: Stated = field(default_factory=dict)
 
@@ -67,8 +84,9 @@ class _Declared:
 
 
 def default_queues() -> QueueConfig:
-    """The queues without a configuration: everyone shares ``root.default``."""
-    return QueueConfig(QueueTree(Queue(ROOT, children=(Queue(DEFAULT_QUEUE),), is_parent=True)))
+    """Return the stock configuration, which creates a queue for each namespace, with the one for ``default``."""
+    tree = QueueTree(Queue(ROOT, children=(Queue(DEFAULT_QUEUE),), is_parent=True))
+    return QueueConfig(tree, rules=(PlacementRule(RuleKind.TAG, "namespace", create=True),), dynamic=(DEFAULT_QUEUE,))
 
 
 def read_queue_config(config: Field, notices: Notices) -> QueueConfig:
@@ -86,15 +104,30 @@ def read_queue_config(config: Field, notices: Notices) -> QueueConfig:
         raise root.place("limits").error("the limits of the partition, or none", "other limits on the root queue")
     root.limits = root.limits or limits
     _check_limits(root, {})
-    check_placement_rules(partition.get("placementrules"), notices)
-    _check_preemption(partition.get("preemption"), notices)
-    tree = QueueTree(_build(root, "", "fifo", notices))
+    rules = tuple(read_rule(rule, notices) for rule in partition.list_of("placementrules"))
+    built: dict[str, tuple[_Declared, QueueProperties]] = {}
+    tree = QueueTree(_build(root, "", {}, notices, built))
+    acls = {name: queue.acls for name, (queue, _) in built.items() if queue.acls}
+    if not acls:
+        text = "no queue has a submitacl or adminacl, so YuniKorn rejects every application: assuming submitacl '*'"
+        notices.caveats[Caveat("submitacl", text)] = None
     resolver = partition.get("usergroupresolver")
     if resolver:
         only_keys(resolver, "type")
-        if resolver.optional("type", Field.string, "") and any(each.groups for q in tree for each in q.limits):
-            notices.add(resolver, "usergroupresolver is not asked: users are in the groups that their pods name")
-    return QueueConfig(tree, _node_sort_policy(partition, notices))
+        if resolver.optional("type", Field.string, ""):
+            text = "usergroupresolver is not queried: users are in the groups that their pods name"
+            notices.caveat(resolver, Caveat("usergroupresolver", text))
+    policy = partition.get("nodesortpolicy")
+    if policy:
+        only_keys(policy, "type", "resourceweights")
+    settings = YuniKornSettings(
+        _preemption(partition.get("preemption"), notices),
+        tuple((name, properties) for name, (_, properties) in built.items()),
+        resource_weights(policy.get("resourceweights") if policy else None),
+    )
+    templates = {name: queue.template for name, (queue, _) in built.items() if queue.template}
+    order = policy.optional("type", node_sort_type, "fair") if policy else "fair"
+    return QueueConfig(tree, order, settings, rules, acls, templates)
 
 
 def _default_partition(partitions: Field, notices: Notices) -> Field:
@@ -110,7 +143,7 @@ def _default_partition(partitions: Field, notices: Notices) -> Field:
         raise partitions.error("a partition named 'default', the one Kubernetes uses", found)
     for other, partition in by_name.items():
         if other != _DEFAULT_PARTITION:
-            notices.add(partition, f"the partition {other!r} is passed over: Kubernetes uses 'default'")
+            notices.add(partition, f"skipping partition {other!r}: Kubernetes uses 'default'")
     return by_name[_DEFAULT_PARTITION]
 
 
@@ -132,8 +165,8 @@ def _root(partition: Field, notices: Notices) -> _Declared:
 
 
 def _declare(queue: Field, notices: Notices, depth: int) -> _Declared:
-    if depth > _MAX_DEPTH:
-        raise queue.error(f"at most {_MAX_DEPTH} levels of queues", "a deeper one")
+    if depth > MAX_DEPTH:
+        raise queue.error(f"at most {MAX_DEPTH} levels of queues", "a deeper one")
     only_keys(
         queue, "name", "parent", "resources", "maxapplications", "properties", "adminacl", "submitacl", "childtemplate",
         "queues", "limits",
@@ -142,15 +175,16 @@ def _declare(queue: Field, notices: Notices, depth: int) -> _Declared:
     text = name.scalar("the queue's name")
     if "." in text:
         raise name.error("one name without dots, listed below its parent queue", f"the path {text!r}")
-    if not _NAME.fullmatch(text):
+    if not QUEUE_NAME.fullmatch(text):
         raise name.error("1 to 64 letters, digits and any of - _ : # / @")
-    properties = read_properties(queue.get("properties"), notices)
     result = _Declared(
         queue,
         text.lower(),
         is_parent=flag(queue.get("parent")),
         max_applications=count_of(queue.get("maxapplications")),
-        sort_policy=properties[SORT_POLICY].lower() if SORT_POLICY in properties else None,
+        properties=read_properties(queue.get("properties"), notices),
+        acls=read_acls(queue),
+        template=read_child_template(queue.get("childtemplate"), notices),
         children=[_declare(child, notices, depth + 1) for child in queue.list_of("queues")],
     )
     resources = queue.get("resources")
@@ -159,8 +193,6 @@ def _declare(queue: Field, notices: Notices, depth: int) -> _Declared:
         result.guaranteed = queue_resources(resources.get("guaranteed"), notices)
         result.maximum = queue_resources(resources.get("max"), notices)
     _refuse_repeats(result.children)
-    check_access(queue, notices)
-    check_child_template(queue.get("childtemplate"), notices)
     result.limits = read_limits(queue.get("limits"), notices, result.maximum, result.max_applications)
     return result
 
@@ -214,21 +246,28 @@ def _check_limits(queue: _Declared, above: Inherited) -> None:
         _check_limits(child, below)
 
 
-def _build(queue: _Declared, above: str, policy: str, notices: Notices) -> Queue:
+def _build(
+    queue: _Declared,
+    above: str,
+    defaults: dict[str, str],
+    notices: Notices,
+    built: dict[str, tuple[_Declared, QueueProperties]],
+) -> Queue:
     name = f"{above}.{queue.name}" if above else queue.name
-    policy = queue.sort_policy or policy
+    properties = defaults | queue.properties
+    built[name] = queue, queue_properties(properties)
     maximum = queue.maximum
     notices.place(PlaceOf.QUEUE, name, queue.source)
     if maximum and maximum.is_zero():
-        notices.add(queue.place("resources", "max"), "a max of only zeros is no limit: YuniKorn passes it over")
+        notices.add(queue.place("resources", "max"), "a max of only zeros is no limit: YuniKorn ignores it")
         maximum = NOTHING
     return Queue(
         name=name,
         maximum=maximum,
         guaranteed=queue.guaranteed,
-        sort_policy=SortPolicy(policy),
+        sort_policy=sort_policy(properties),
         max_applications=queue.max_applications or None,
-        children=tuple(_build(child, name, policy, notices) for child in queue.children),
+        children=tuple(_build(child, name, inherited(properties), notices, built) for child in queue.children),
         is_parent=queue.is_parent,
         limits=tuple(queue.limits),
     )
@@ -236,33 +275,30 @@ def _build(queue: _Declared, above: str, policy: str, notices: Notices) -> Queue
 
 def node_sort_type(kind: Field) -> str:
     """The name of a node sort policy. Raises ManifestError for another one."""
-    if kind.string() not in ("fair", "binpacking"):
+    if kind.string() not in ("", "fair", "binpacking"):
         raise kind.error("fair or binpacking")
-    return kind.string()
+    return kind.string() or "fair"
 
 
-def _node_sort_policy(partition: Field, notices: Notices) -> str:
-    policy = partition.get("nodesortpolicy")
-    if policy is None:
-        return "fair"
-    only_keys(policy, "type", "resourceweights")
-    kind, weights = policy.get("type"), policy.get("resourceweights")
-    for _, weight in weights.members() if weights else ():
+def resource_weights(weights: Field | None) -> tuple[tuple[str, int], ...]:
+    """Read the weights of a node sort policy, scaled to integers."""
+    exact: dict[str, Fraction] = {}
+    for name, weight in weights.members() if weights else ():
         number = weight.value
-        if isinstance(number, bool) or not isinstance(number, (int, Decimal)) or number < 0:
+        if isinstance(number, bool) or not isinstance(number, (int, float, Decimal)) or not 0 <= number <= 10**9:
             raise weight.error("a number, 0 or more")
-    if weights is not None:
-        notices.add(weights, "resourceweights are not modelled: vcore and memory weigh the same", "resourceweights")
-    return node_sort_type(kind) if kind else "fair"
+        exact[name] = Fraction(round(number * 10**9), 10**9)
+    scale = math.lcm(*(each.denominator for each in exact.values()))
+    return tuple(sorted((name, int(each * scale)) for name, each in exact.items())) or DEFAULT_WEIGHTS
 
 
-def _check_preemption(preemption: Field | None, notices: Notices) -> None:
+def _preemption(preemption: Field | None, notices: Notices) -> bool:
     if preemption is None:
-        return
+        return True
     only_keys(preemption, "enabled", "quotapreemptionenabled")
-    enabled = [flag(preemption.get(key)) for key in ("enabled", "quotapreemptionenabled")]
-    if any(enabled):
-        notices.add(preemption, "preemption is not modelled: running pods stay", "preemption")
+    if flag(preemption.get("quotapreemptionenabled")):
+        notices.caveat(preemption, QUOTA_PREEMPTION)
+    return preemption.optional("enabled", flag, True)
 
 
 def _show(resources: Resources) -> str:

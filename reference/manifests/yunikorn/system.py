@@ -3,22 +3,21 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import TYPE_CHECKING, Final
+from dataclasses import replace
+from typing import Final
 
+from reference.cluster import Caveat
+from reference.cluster.settings.yunikorn import DEFAULT_PROPERTIES
 from reference.manifests.builder import ClusterBuilder
 from reference.manifests.pods import Pod
 from reference.manifests.queue_system import QueueSystem, System
-from reference.manifests.yunikorn.applications import (
-    TASK_GROUPS,
-    application_id,
-    queue_label,
-    read_applications,
-)
-from reference.manifests.yunikorn.dump import read_dump_applications, read_dump_queues
-from reference.manifests.yunikorn.queue_source import find_queues
-
-if TYPE_CHECKING:
-    pass
+from reference.manifests.yunikorn.applications import ApplicationReader
+from reference.manifests.yunikorn.dump import read_dump_queues
+from reference.manifests.yunikorn.dump_applications import DumpReader
+from reference.manifests.yunikorn.labels import TASK_GROUPS, application_id, queue_label
+from reference.manifests.yunikorn.placement import PlacementManager
+from reference.manifests.yunikorn.queue_source import find_queues, shim_options
+from reference.manifests.yunikorn.queues import QueueConfig
 
 
 def _claims(pod: Pod) -> bool:
@@ -27,15 +26,33 @@ def _claims(pod: Pod) -> bool:
     return bool(application_id(pod) or queue_label(pod) or TASK_GROUPS in pod.annotations)
 
 
+def _configuration(builder: ClusterBuilder, pods: Sequence[Pod]) -> QueueConfig:
+    c, notices = builder.collection, builder.notices
+    is_given = bool(c.configs or c.config_maps)
+    if c.dump and (c.dump.queues or not is_given):
+        return read_dump_queues(c.dump, notices, find_queues(c.configs, c.config_maps, notices) if is_given else None)
+    if pods and not is_given:
+        text = "the input has no queues.yaml: assuming YuniKorn's default, a queue without limits for each namespace"
+        notices.caveats[Caveat("queues.yaml", text)] = None
+    return find_queues(c.configs, c.config_maps, notices)
+
+
 def _read(builder: ClusterBuilder, pods: Sequence[Pod]) -> None:
-    c = builder.collection
-    if c.dump and (c.configs or c.config_maps):
-        text = "queues.yaml is passed over: the answer of the running YuniKorn has its queues"
-        builder.notices.add((c.configs or c.config_maps)[0], text)
-    config = read_dump_queues(c.dump) if c.dump else find_queues(c.configs, c.config_maps, builder.notices)
-    builder.queues, builder.node_sort_policy = config.tree, config.node_sort_policy
-    read_dump_applications(c.dump, builder)
-    read_applications(builder, pods)
+    config = _configuration(builder, pods)
+    queues = PlacementManager(config)
+    from_pods = ApplicationReader(builder, queues, shim_options(builder.index))
+    from_pods.read(pods)
+    from_dump = DumpReader(builder, queues)
+    from_dump.read(builder.collection.dump, from_pods.names)
+    builder.queues, builder.node_sort_policy = queues.tree(), config.node_sort_policy
+    settings = replace(
+        config.settings,
+        queues=tuple(each for each in queues.properties.items() if each[1] != DEFAULT_PROPERTIES),
+        undersized=(*from_pods.undersized, *from_dump.undersized),
+        required_nodes=tuple((from_pods.required_nodes | from_dump.required_nodes).items()),
+    )
+    if builder.system or pods:
+        builder.settings = replace(builder.settings, yunikorn=settings)
 
 
 YUNIKORN: Final = QueueSystem(

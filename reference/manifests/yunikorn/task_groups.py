@@ -1,7 +1,7 @@
 """The gang definition in a pod's annotations: task groups and scheduling policy.
 
 Source: the k8shim's task group and gang parsers (cache/utils.go, gang_utils.go). The task-groups annotation is a JSON
-list, decoded as Go does: member names compare without case, unknown members are passed over.
+list, decoded as Go does: member names compare without case, unknown members are ignored.
 """
 
 from __future__ import annotations
@@ -75,7 +75,7 @@ def _members(element: Field, notices: Notices) -> dict[str, Field]:
     for key, member in element.members("a task group, a JSON object"):
         name = _CANONICAL.get(key.lower())
         if name is None:
-            notices.add(member, f"YuniKorn does not know {key!r} in a task group: passed over", key, of_key=True)
+            notices.add(member, f"YuniKorn ignores the unknown key {key!r} in a task group", key, of_key=True)
         elif name in found:
             raise member.error(f"{name} once", f"{name} in two spellings", of_key=True)
         else:
@@ -126,6 +126,6 @@ def read_policy(annotation: Field | None, notices: Notices) -> tuple[GangStyle, 
                 text = f"the timeout {value!r} is not a number of seconds: {DEFAULT_TIMEOUT_SECONDS} is taken"
                 notices.add(annotation, text, "timeout")
         elif part:
-            text = f"YuniKorn does not know the parameter {part!r}: passed over"
+            text = f"YuniKorn ignores the unknown parameter {part!r}"
             notices.add(annotation, text, f"parameter {key}")
     return style, timeout

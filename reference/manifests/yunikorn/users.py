@@ -15,8 +15,8 @@ from reference.cluster import NOBODY, NOTHING, Limit, Resources, User
 from reference.cluster.queue import WILDCARD
 from reference.manifests.notices import Notices
 from reference.manifests.pods import Pod
-from reference.manifests.yunikorn.queue_parts import count_of, only_keys, queue_resources
-from reference.parsing.document import Field, ManifestError, embedded_json
+from reference.manifests.yunikorn.queue_parts import count_of, queue_resources
+from reference.parsing.document import Field, ManifestError, embedded_json, only_keys
 
 USER_INFO: Final = "yunikorn.apache.org/user.info"
 USER_LABEL: Final = "yunikorn.apache.org/username"

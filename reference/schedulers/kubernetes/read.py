@@ -14,8 +14,7 @@ from reference.cluster.neighbours import PodAffinityTerm, Selector
 from reference.manifests.amounts import kubernetes_resources
 from reference.manifests.constraints import read_constraints, read_effect, read_requirement
 from reference.manifests.notices import Notices
-from reference.manifests.yunikorn.queue_parts import only_keys
-from reference.parsing.document import Field
+from reference.parsing.document import Field, only_keys
 from reference.schedulers.kubernetes.api import (
     DEFAULT_SCHEDULER,
     NO_AFFINITY,

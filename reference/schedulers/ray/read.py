@@ -30,8 +30,7 @@ from typing import Final
 
 from reference.errors import InputWarning
 from reference.manifests.quantity import INT64_MAX
-from reference.manifests.yunikorn.queue_parts import only_keys
-from reference.parsing.document import Field, ManifestError, json_field
+from reference.parsing.document import Field, ManifestError, json_field, only_keys
 from reference.parsing.files import read_text
 from reference.schedulers.ray.arithmetic import DOUBLES, Amount, Arithmetic
 from reference.schedulers.ray.cluster_files import RayNodes, read_files

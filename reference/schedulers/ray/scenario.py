@@ -21,8 +21,7 @@ from collections.abc import Mapping
 from decimal import Decimal
 from typing import Any, Final
 
-from reference.manifests.yunikorn.queue_parts import only_keys
-from reference.parsing.document import Field, value_field
+from reference.parsing.document import Field, only_keys, value_field
 from reference.schedulers.ray.arithmetic import DOUBLES
 from reference.schedulers.ray.edition import Edition
 from reference.schedulers.ray.node import Need, NodeStatus, Rules, SchedulingNode, Source, try_schedule

@@ -25,8 +25,7 @@ from decimal import Decimal
 from typing import Any, Final
 
 from reference.errors import sample
-from reference.manifests.yunikorn.queue_parts import only_keys
-from reference.parsing.document import Field
+from reference.parsing.document import Field, only_keys
 from reference.schedulers.ray.arithmetic import DOUBLES
 from reference.schedulers.ray.autoscaler import Autoscaler, Loop
 from reference.schedulers.ray.edition import Edition

@@ -27,8 +27,7 @@ from typing import Final
 from reference.cluster import Constraints, Node, Resources, total
 from reference.errors import InputError
 from reference.manifests.amounts import kubernetes_resources
-from reference.manifests.yunikorn.queue_parts import only_keys
-from reference.parsing.document import Field, value_field
+from reference.parsing.document import Field, only_keys, value_field
 from reference.schedulers.volcano.api import (
     ALLOCATED_STATUS,
     ROOT,

@@ -18,8 +18,7 @@ from typing import Final
 
 from reference.cluster import GangStyle, Node, Resources, SortPolicy
 from reference.errors import InputError
-from reference.manifests.yunikorn.queue_parts import only_keys
-from reference.parsing.document import Field, value_field
+from reference.parsing.document import Field, only_keys, value_field
 from reference.schedulers.yunikorn.current import (
     AddApplication,
     Allocation,

@@ -14,8 +14,7 @@ import json
 from collections.abc import Callable, Mapping
 
 from reference.cluster import NOTHING, Resources
-from reference.manifests.yunikorn.queue_parts import only_keys
-from reference.parsing.document import Field
+from reference.parsing.document import Field, only_keys
 from reference.schedulers.yunikorn.current import Application, Partition, PlaceholderData
 from reference.schedulers.yunikorn.current.queue import QueueState
 from reference.schedulers.yunikorn.current.users import Tracker

@@ -13,8 +13,7 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping
 
 from reference.cluster import GangStyle, Resources, TaskGroup
-from reference.manifests.yunikorn.queue_parts import only_keys
-from reference.parsing.document import Field
+from reference.parsing.document import Field, only_keys
 from reference.schedulers.yunikorn.current import Partition
 from reference.schedulers.yunikorn.current.shim import Shim, ShimApplication, Task, TaskState
 from reference.schedulers.yunikorn.current.shim.restart import restart

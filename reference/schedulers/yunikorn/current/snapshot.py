@@ -50,13 +50,16 @@ def _split(cluster: Cluster, settings: YuniKornSettings) -> tuple[dict[str, list
     evicts = (settings.preemption and guaranteed) or any(app.name in pinned for app in cluster.applications)
     leaves = {queue.name for queue in cluster.queues.leaves()}
     queue_of = dict(waiting)
+    groups = {name: each.task_group for each in settings.undersized for name in each.placeholders}
     recovered: dict[str, list[RunningPod]] = {}
     fixed: list[RunningPod] = []
     for pod in cluster.running:
         name = pod.application
         needed = name and (evicts or name in waiting) and pod.queue in leaves and not pod.is_terminating
         if needed and queue_of.setdefault(name, pod.queue) == pod.queue:
-            recovered.setdefault(name, []).append(pod)
+            recovered.setdefault(name, []).append(
+                replace(pod, task_group=groups[pod.name]) if pod.name in groups else pod
+            )
         else:
             fixed.append(pod)
     return recovered, tuple(replace(p, application="") if queue_of.get(p.application) == p.queue else p for p in fixed)
