@@ -88,7 +88,7 @@ func create(client *fake.Clientset, batch []json.RawMessage) {
 		metadata.SetResourceVersion("1")
 		metadata.SetUID(types.UID(metadata.GetNamespace() + "/" + metadata.GetName()))
 		utilruntime.Must(client.Tracker().Add(object))
-		time.Sleep(time.Millisecond)
+		time.Sleep(time.Microsecond)
 	}
 }
 
@@ -123,10 +123,14 @@ func run(input request) map[string]string {
 	sched.SchedulingQueue.Run(klog.Background())
 	go func() {
 		for ctx.Err() == nil {
-			sched.ScheduleOne(ctx)
-			time.Sleep(cycleTime) // the virtual clock only moves while every goroutine waits
+			// Polling keeps a cycle from starting while a batch is half created.
+			if len(sched.SchedulingQueue.PodsInActiveQ()) > 0 {
+				sched.ScheduleOne(ctx)
+			}
+			time.Sleep(cycleTime)
 		}
 	}()
+	time.Sleep(cycleTime / 2)
 	for _, batch := range input.Batches[1:] {
 		create(client, batch)
 		settle(ctx, client, batchInterval)

@@ -1,0 +1,103 @@
+"""Run a case on the real scheduler. A driver returns the node of every pod that is left, "" if it is pending."""
+
+from __future__ import annotations
+
+import json
+import subprocess
+import time
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
+
+from bench.peers.kubernetes.clusters import Case, Object
+from bench.peers.kubernetes.control_plane import ControlPlane, find_program
+
+Driver = Callable[[Case], dict[str, str]]
+PODS = "/api/v1/pods"
+
+
+@contextmanager
+def in_process() -> Iterator[Driver]:
+    """Drive the scheduler package on a fake API client and a virtual clock."""
+    program = find_program("kube-scheduler-inprocess")
+    if program is None:
+        raise FileNotFoundError("kube-scheduler-inprocess not found: run `make peer-kubernetes`")
+    pipe, environment = subprocess.PIPE, {"GOGC": "800", "GOMAXPROCS": "1"}
+    with subprocess.Popen([program], stdin=pipe, stdout=pipe, text=True, env=environment) as process:
+
+        def run(case: Case) -> dict[str, str]:
+            request = {"configuration": case.configuration, "batches": [case.existing, *case.waiting]}
+            print(json.dumps(request), file=process.stdin, flush=True)
+            return json.loads(process.stdout.readline())
+
+        try:
+            yield run
+        finally:
+            process.kill()
+
+
+@contextmanager
+def on_control_plane() -> Iterator[Driver]:
+    """Drive the kube-scheduler program through a real API server."""
+    with ControlPlane() as plane:
+
+        def run(case: Case) -> dict[str, str]:
+            for each in case.existing:
+                create(plane, each)
+            start_scheduler(plane, **case.configuration)
+            for batch in case.waiting:
+                for each in batch:
+                    create(plane, each)
+                settle(plane, 1.5)
+            nodes = settle(plane, 2.5)
+            plane.stop("kube-scheduler")
+            for each in case.objects:
+                if each["kind"].endswith("PodGroup"):
+                    plane.request("PATCH", path_of(each), {"metadata": {"finalizers": None}})
+                if each["kind"] != "Pod" or full_name(each) in nodes:
+                    plane.request("DELETE", path_of(each))
+            return nodes
+
+        yield run
+
+
+def full_name(pod: Object) -> str:
+    """Return namespace/name."""
+    return "{namespace}/{name}".format(**pod["metadata"])
+
+
+def path_of(each: Object) -> str:
+    """Return the API path of an object."""
+    api, kind, metadata = each["apiVersion"], each["kind"].lower(), each["metadata"]
+    scope = f"/namespaces/{metadata['namespace']}" if "namespace" in metadata else ""
+    plural = kind + ("es" if kind.endswith("s") else "s")
+    return f"/{'api' if api == 'v1' else 'apis'}/{api}{scope}/{plural}/{metadata['name']}"
+
+
+def create(plane: ControlPlane, each: Object) -> None:
+    """Create an object, and write the status that a kubelet or controller would."""
+    plane.request("POST", path_of(each).rpartition("/")[0] + "?fieldValidation=Strict", each)
+    if each["kind"] != "Node" and each.get("status") not in (None, {"phase": "Pending"}):
+        plane.request("PATCH", path_of(each) + "/status", {"status": each["status"]})
+
+
+def start_scheduler(plane: ControlPlane, **configuration: object) -> None:
+    """Start kube-scheduler with one-second backoffs, and wait until it has rejected a pod that fits nowhere."""
+    plane.start_scheduler(podMaxBackoffSeconds=1, **configuration)
+    spec = {"containers": [{"name": "main", "image": "app"}], "nodeSelector": {"no-such": "node"}}
+    probe = {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "probe", "namespace": "default"}, "spec": spec}
+    create(plane, probe)
+    while "conditions" not in plane.request("GET", path_of(probe))["status"]:
+        plane.check_running()
+        time.sleep(0.3)
+    plane.request("DELETE", path_of(probe))
+
+
+def settle(plane: ControlPlane, quiet: float) -> dict[str, str]:
+    """Wait until no pod has been bound or deleted for `quiet` seconds."""
+    before = None
+    while True:
+        nodes = {full_name(pod): pod["spec"].get("nodeName", "") for pod in plane.request("GET", PODS)["items"]}
+        if nodes == before:
+            return nodes
+        before = nodes
+        time.sleep(quiet)
