@@ -303,7 +303,7 @@ class Subject:
     def _observed_cycle(self) -> dict[str, Value]:
         scheduler, running = self.scheduler, self.scheduler.running
         snapshot = scheduler.snapshot
-        used = {n: snapshot.by_name[n].requested for n in self.nodes if running}
+        used = {n: {r: snapshot.by_name[n].used(r) for r in ("vcore", "memory")} for n in self.nodes if running}
         memory = {
             f"memory_snapshot[{n}]": used.get(n, {}).get("memory", 0) for n in self.nodes if self.parameters["memory"]
         }

@@ -19,6 +19,7 @@ from typing import Any
 
 from bench.peers.kubernetes.clusters import Case, random_case
 from bench.peers.kubernetes.drivers import Driver, full_name, in_process, on_control_plane
+from reference.framework import get_policy
 from reference.manifests import load
 from reference.validate import validate
 

@@ -24,7 +24,8 @@ from reference.schedulers.kubernetes.api import (
 from reference.schedulers.kubernetes.batch import KNOWS, schedule
 from reference.schedulers.kubernetes.events import EventName, Outcome, Record
 from reference.schedulers.kubernetes.groups import Phase, TrackedPod
-from reference.schedulers.kubernetes.options import DEFAULT_WEIGHTS, Edition, Options, Plugin, ScoringStrategy
+from reference.schedulers.kubernetes.options import DEFAULT_WEIGHTS, Edition, Options, Plugin
+from reference.cluster.settings.kubernetes import ScoringStrategy
 from reference.schedulers.kubernetes.queue import Place
 from reference.schedulers.kubernetes.scheduler import Scheduler
 

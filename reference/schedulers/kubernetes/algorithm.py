@@ -12,14 +12,15 @@ import enum
 from collections.abc import Sequence
 from dataclasses import dataclass, field
 
-from reference.cluster import MEMORY, VCORE
+from reference.cluster import Reason, ReasonCode
+from reference.framework.scores import MAX_SCORE
 from reference.schedulers.kubernetes.api import Pod
-from reference.schedulers.kubernetes.findnode import find_node, why_unschedulable
+from reference.schedulers.kubernetes.findnode import find_node, reworded, why_unschedulable
 from reference.schedulers.kubernetes.groups import Group
 from reference.schedulers.kubernetes.index import Index
 from reference.schedulers.kubernetes.nodeinfo import NodeInfo
-from reference.schedulers.kubernetes.options import Edition, Options, Plugin, ScoringStrategy
-from reference.schedulers.kubernetes.scores import MAX_SCORE, fit_score
+from reference.schedulers.kubernetes.options import Edition, Options, Plugin
+from reference.schedulers.kubernetes.scores import placement_score
 from reference.schedulers.kubernetes.snapshot import Snapshot
 
 
@@ -110,7 +111,7 @@ class Algorithm:
             return self._simulate(group, parent)
         domains, problem = self._domains(group, self.snapshot.infos if parent is None else parent)
         if problem:
-            return Result(Code.ERROR, reason=problem)
+            return Result(Code.ERROR, reason=Reason(problem, ReasonCode.NO_TOPOLOGY_DOMAIN, key=group.topology_key))
         candidates: list[Candidate] = []
         failed = Result(Code.UNSCHEDULABLE, reason=f"no node has a label {group.topology_key}")
         for name, nodes in domains:
@@ -127,7 +128,9 @@ class Algorithm:
                 failed = result
         if not candidates:
             self.tried.append(Tried(group.name, "", is_choice=True))
-            reason = f"0/{len(domains)} placements are available, the last one: {failed.reason}"
+            key = group.topology_key
+            text = f"0/{len(domains)} domains of {key} are available; in {domains[-1][0]}: " if domains else ""
+            reason = reworded(failed.reason, text + failed.reason, ReasonCode.NO_TOPOLOGY_DOMAIN, key=key)
             return Result(Code.UNSCHEDULABLE, reason=reason, steps=failed.steps)
         self._score(group, candidates)
         most = max(candidate.score for candidate in candidates)
@@ -165,7 +168,8 @@ class Algorithm:
         counts = [scheduled + len(candidate.result.assignments) for candidate in candidates]
         most = max(counts)
         for candidate, count in zip(candidates, counts, strict=True):
-            packed = bin_packing_score(candidate.nodes, [pod for pod, _ in candidate.result.assignments])
+            specs = [pod.spec for pod, _ in candidate.result.assignments]
+            packed = placement_score(candidate.nodes, specs, self.options.profile)
             candidate.score = weights[Plugin.POD_GROUP_PODS_COUNT] * (MAX_SCORE * count // most if most else 0)
             candidate.score += weights[Plugin.PLACEMENT_BIN_PACKING] * packed
 
@@ -199,10 +203,11 @@ class Algorithm:
                 scheduled += 1
             elif not missing:
                 all_nodes = self.snapshot.infos if nodes is None else nodes
-                missing = f"pod {pod.name}: {why_unschedulable(self.snapshot, pod, all_nodes)}"
+                missing = why_unschedulable(self.snapshot, pod, all_nodes)
             status = placement_feasible(group.least, remaining, scheduled)
             if status is Code.UNSCHEDULABLE:
-                reason = f"{_too_few(group.least, remaining, scheduled)}; {missing}"
+                few = _too_few(group.least, remaining, scheduled)
+                reason = reworded(missing, f"{few}; {missing}" if pod.pod_group else missing) if missing else few
                 return Result(Code.UNSCHEDULABLE, reason=reason, steps=tuple(steps))
         if not group.pods:  # nothing is pending, so nothing was asked: what is scheduled decides
             status = placement_feasible(group.least, 0, scheduled)
@@ -217,7 +222,7 @@ class Algorithm:
         assignments: list[Assignment] = []
         names: set[str] = set()
         steps: list[tuple[Pod, str]] = []
-        missing = ""
+        missing = leftover = ""
         for child in group.children:
             result = self.place(child, nodes)
             if result.code is Code.ERROR:
@@ -228,14 +233,15 @@ class Algorithm:
                 feasible += 1
                 assignments += result.assignments
                 names |= result.feasible
+                leftover = leftover or result.reason
             elif not missing:
-                missing = f"group {child.name}: {result.reason}"
+                missing = reworded(result.reason, f"group {child.name.rpartition('|')[2]}: {result.reason}")
             if placement_feasible(group.least, remaining, feasible) is Code.UNSCHEDULABLE:
-                reason = f"minGroupCount {group.least} cannot be met; {missing}"
+                reason = reworded(missing, f"minGroupCount {group.least} cannot be met; {missing}")
                 return Result(Code.UNSCHEDULABLE, reason=reason, steps=tuple(steps))
         if placement_feasible(group.least, 0, feasible) is not Code.SUCCESS:
             return Result(Code.UNSCHEDULABLE, reason=f"minGroupCount {group.least} cannot be met: no children")
-        return Result(Code.SUCCESS, tuple(assignments), frozenset(names), missing, tuple(steps))
+        return Result(Code.SUCCESS, tuple(assignments), frozenset(names), missing or leftover, tuple(steps))
 
     def find(self, pod: Pod, nodes: Sequence[NodeInfo] | None) -> NodeInfo | None:
         """The node for one pod: by the index where it answers, else by the plain rule."""
@@ -245,14 +251,6 @@ class Algorithm:
         return find_node(self.snapshot, pod, self.root, everywhere, self.options)
 
 
-def bin_packing_score(nodes: Sequence[NodeInfo], pods: Sequence[Pod]) -> int:
-    """PlacementBinPacking: MostAllocated of the sums over the nodes of a placement, ``pods`` added."""
-    cpu = sum(info.cpu for info in nodes) + sum(pod.spec.non_zero[0] for pod in pods)
-    memory = sum(info.memory for info in nodes) + sum(pod.spec.non_zero[1] for pod in pods)
-    cpus = sum(info.allocatable.get(VCORE, 0) for info in nodes)
-    memories = sum(info.allocatable.get(MEMORY, 0) for info in nodes)
-    return fit_score(ScoringStrategy.MOST_ALLOCATED, ((cpu, cpus), (memory, memories)))
-
-
-def _too_few(least: int, remaining: int, scheduled: int) -> str:
-    return f"minCount ({least}) cannot be satisfied: {scheduled} scheduled, {remaining} remaining"
+def _too_few(least: int, remaining: int, scheduled: int) -> Reason:
+    text = f"minCount ({least}) cannot be satisfied: {scheduled} scheduled, {remaining} remaining"
+    return Reason(text, ReasonCode.SHORT_OF_PODS, needed=least, available=scheduled + remaining)

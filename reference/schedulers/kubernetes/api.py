@@ -8,22 +8,16 @@ from __future__ import annotations
 
 import enum
 from collections.abc import Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from functools import cached_property
 
 from reference.cluster import ANYWHERE, MEMORY, PODS, VCORE, Constraints, PodAffinityTerm, Requirement, Resources
-from reference.cluster.neighbours import Selector
+from reference.cluster.neighbours import HostPort, Neighbours, Selector, SpreadConstraint
+from reference.framework.node_state import non_zero
 
 DEFAULT_SCHEDULER = "default-scheduler"
 MOST_LEVELS = 4
 """Levels that a hierarchy of groups may have (``WorkloadMaxTreeDepth``)."""
-NON_ZERO_CPU, NON_ZERO_MEMORY = 100, 200 * 2**20
-"""What a pod counts for in LeastAllocated and MostAllocated where it names no request (milli-cores, bytes)."""
-
-
-def selects(selector: Selector, labels: Mapping[str, str]) -> bool:
-    """Whether a pod with ``labels`` is one that ``selector`` is about."""
-    return all(requirement.matches(labels) for requirement in selector)
 
 
 @dataclass(frozen=True, slots=True)
@@ -103,6 +97,49 @@ class PodSpec:
     priority: int = 0
     scheduler_name: str = DEFAULT_SCHEDULER
     preemption_policy: PreemptionPolicy = PreemptionPolicy.PREEMPT_LOWER_PRIORITY
+    host_ports: tuple[HostPort, ...] = ()
+    is_terminating: bool = False
+
+    @cached_property
+    def neighbours(self) -> Neighbours:
+        """Its labels and rules between pods, as the shared filters take them."""
+
+        def spread(kind: WhenUnsatisfiable) -> tuple[SpreadConstraint, ...]:
+            rules = (each for each in self.topology_spread_constraints if each.when_unsatisfiable is kind)
+            return tuple(SpreadConstraint(r.topology_key, r.max_skew, r.selector, r.min_domains) for r in rules)
+
+        near, apart = self.pod_affinity, self.pod_anti_affinity
+        return Neighbours(
+            tuple(sorted(self.labels.items())),
+            near.required,
+            apart.required,
+            spread(WhenUnsatisfiable.DO_NOT_SCHEDULE),
+            self.host_ports,
+            (*((t.weight, t.term) for t in near.preferred), *((-t.weight, t.term) for t in apart.preferred)),
+            spread(WhenUnsatisfiable.SCHEDULE_ANYWAY),
+        )
+
+    @cached_property
+    def node_rules(self) -> Constraints:
+        """``constraints`` together with ``preferred_node_affinity``."""
+        own = self.constraints
+        terms = tuple((term.weight, term.requirements) for term in self.preferred_node_affinity)
+        return replace(own, preferred_terms=own.preferred_terms + terms) if terms else own
+
+    @cached_property
+    def resources(self) -> Resources:
+        """``request`` and one of ``pods``."""
+        return Resources({**self.request, PODS: 1})
+
+    @cached_property
+    def demand(self) -> dict[str, int]:
+        """``amounts`` by resource."""
+        return dict(self.amounts)
+
+    @cached_property
+    def scored_request(self) -> dict[str, int]:
+        """``demand`` with the defaults of ``non_zero``."""
+        return self.demand | dict(zip((VCORE, MEMORY), self.non_zero, strict=True))
 
     @cached_property
     def has_affinity(self) -> bool:
@@ -112,7 +149,7 @@ class PodSpec:
     @cached_property
     def minds_others(self) -> bool:
         """Whether where it goes depends on which pods are where, beyond what they take."""
-        return self.has_affinity or bool(self.topology_spread_constraints)
+        return self.has_affinity or bool(self.topology_spread_constraints or self.host_ports)
 
     @cached_property
     def amounts(self) -> tuple[tuple[str, int], ...]:
@@ -122,7 +159,7 @@ class PodSpec:
     @cached_property
     def non_zero(self) -> tuple[int, int]:
         """CPU and memory as the scores count them: a request that is not named is not nothing."""
-        return self.request.get(VCORE, NON_ZERO_CPU), self.request.get(MEMORY, NON_ZERO_MEMORY)
+        return non_zero(self.request)
 
 
 @dataclass(frozen=True, slots=True)
@@ -149,6 +186,8 @@ class PodGroup:
     parent: str = ""
     disruption_mode: DisruptionMode = DisruptionMode.SINGLE
     preemption_policy: PreemptionPolicy = PreemptionPolicy.PREEMPT_LOWER_PRIORITY
+    created: int = 0
+    """Siblings are tried oldest first, then by name."""
 
     @property
     def least(self) -> int:
@@ -167,6 +206,8 @@ class CompositePodGroup:
     parent: str = ""
     disruption_mode: DisruptionMode = DisruptionMode.SINGLE
     preemption_policy: PreemptionPolicy = PreemptionPolicy.PREEMPT_LOWER_PRIORITY
+    created: int = 0
+    """Siblings are tried oldest first, then by name."""
 
     @property
     def least(self) -> int:

@@ -1,74 +1,69 @@
-"""One run over a whole cluster: every gang is created, by priority and then in the order of submission, and has its
-cycle.
+"""Predicts what kube-scheduler does with a snapshot.
 
-What a gang is as PodGroups is in ``plan``. Kubernetes has no queues: a queue's maximum is what a ResourceQuota is,
-which lets a gang's pods be created or not; ``maxapplications`` counts gangs. Pods that run are not preempted.
-In a snapshot nothing ends, so a gang that is unschedulable once stays so: it is deleted, and gives its quota back.
+Gangs are tried by priority, then by age. Each has cycles until it makes no more progress, and its victims leave at
+once. Gangs that stay pending are tried again after a change that may help them.
 """
 
 from __future__ import annotations
 
+import itertools
 from collections import Counter
-from collections.abc import Iterator
-from dataclasses import replace
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass, field, replace
 from typing import Final
 
 from reference.cluster import (
-    ANYWHERE,
-    PODS,
-    Application,
-    Assignment,
-    Cluster,
-    Placement,
-    Queue,
-    Resources,
-    total,
+    Application, Assignment, Caveat, Cluster, Eviction, EvictionRule, Placement, Reason, ReasonCode, RunningPod,
 )
-from reference.cluster.features import Feature, features
-from reference.errors import InputError, one_line
-from reference.schedulers.amounts import show
-from reference.schedulers.domains import labelled
-from reference.schedulers.kubernetes.api import MOST_LEVELS, Pod
+from reference.cluster.features import Feature, gang_features, reduce_to
+from reference.cluster.settings.kubernetes import KubernetesSettings
+from reference.cluster.status import is_whole
+from reference.errors import InputError
+from reference.schedulers.kubernetes.api import MOST_LEVELS
+from reference.schedulers.kubernetes.bound_pods import load_cluster
 from reference.schedulers.kubernetes.events import Outcome, Record
+from reference.schedulers.kubernetes.findnode import reworded
 from reference.schedulers.kubernetes.options import Options
-from reference.schedulers.kubernetes.plan import Plan, keys_of, plan_of, pod_spec
+from reference.schedulers.kubernetes.plan import Member, Plan, is_pooled, keys_of, plain_pods, plan_of
+from reference.schedulers.kubernetes.quotas import Quotas
 from reference.schedulers.kubernetes.scheduler import Scheduler
 from reference.schedulers.limits import refuse_too_many_pods
-from reference.schedulers.names import group_name, part
+from reference.schedulers.names import group_name
 from reference.schedulers.result import ScheduleResult
 
 KNOWS: Final = frozenset(
     {
         Feature.TOPOLOGY,
         Feature.ELASTIC,
+        Feature.MIN_MEMBERS,
         Feature.COMPOSITE,
         Feature.PRIORITY,
         Feature.POD_AFFINITY,
         Feature.SPREAD,
     }
 )
-"""What of a cluster is read beyond plain gangs. A minimum of the whole gang above those of its groups is nothing that
-PodGroups can say; a wish for a domain neither. A gang that has to be in one domain, and looks at pods outside it, is
-pending: see ``_blind``."""
+"""The supported cluster features."""
+ALWAYS_SCORED_NODES: Final = 100
 
 
 def schedule(cluster: Cluster, **options: object) -> ScheduleResult:
-    """Place the gangs of ``cluster`` by priority, then in the order of submission; ``options`` as in ``Options``.
+    """Place the gangs of ``cluster``. ``options`` are those of ``Options``, and override the cluster's configuration.
 
     Raises InputError for a bad option, and for too many pods (``reference.schedulers.limits``).
     """
     refuse_too_many_pods(cluster)
     _check_names(cluster)
-    run = _Run(cluster, Options.parse(**options))
-    order = sorted(cluster.applications, key=lambda a: (-a.priority, a.submitted, a.name))
-    log = [record for app in order for record in run.gang(app)]
-    assignments = tuple(Assignment(*cell, count) for cell, count in sorted(run.cells.items()))
-    pending = {name: one_line(reason) for name, reason in sorted(run.pending.items())}
-    return ScheduleResult("kubernetes", Placement(assignments, tuple(sorted(run.admitted)), pending), tuple(log))
+    settings = cluster.settings.kubernetes or KubernetesSettings()
+    run = _Run(cluster, settings, Options.of(settings.profile, options))
+    for _, level in itertools.groupby(run.gangs, key=lambda gang: gang.app.priority):
+        run.settle(list(level))
+    run.stop_preempting()
+    run.settle(run.gangs)
+    return ScheduleResult("kubernetes", run.placement(), tuple(run.log), tuple(_caveats(cluster)))
 
 
 def _check_names(cluster: Cluster) -> None:
-    """InputError where a gang is called what the group of another one is called here."""
+    """Raise InputError if a gang has the name that a group of another gang gets here."""
     gangs = {app.name for app in cluster.applications}
     for app in cluster.applications:
         for each in [*(g.name for g in app.task_groups), *(c.name for c in app.composites)]:
@@ -78,132 +73,201 @@ def _check_names(cluster: Cluster) -> None:
                 )
 
 
-NEVER_PREEMPTED: Final = 2**31
-"""A priority above all: pods that run are pods here only where some pod looks at others."""
+def _caveats(cluster: Cluster) -> Iterator[Caveat]:
+    settings = cluster.settings.kubernetes
+    if settings and not settings.profile.scores_all_nodes and len(cluster.nodes) > ALWAYS_SCORED_NODES:
+        text = "kube-scheduler scores only a sample of a cluster this large, so it may choose other nodes"
+        yield Caveat("percentageOfNodesToScore", text)
+    for app in cluster.applications:
+        if _has_two_minima(app) and app.min_members != 1:
+            text = "PodGroups cannot state a total minimum beside those of roles: the first roles' minima are raised"
+            yield Caveat("minimum", text, app.name)
+
+
+def _has_two_minima(app: Application) -> bool:
+    return app.min_members is not None and Feature.MIN_MEMBERS in gang_features(app) and not is_pooled(app)
+
+
+@dataclass(slots=True)
+class _Gang:
+    """A gang, with the pods of each of its roots that still wait. ``placed`` counts new pods by task group and node."""
+
+    app: Application
+    roots: list[tuple[Plan, list[Member]]]
+    nominated: dict[str, str] = field(default_factory=dict)
+    placed: Counter[tuple[str, str]] = field(default_factory=Counter)
+    reason: str = ""
+    tried_at: tuple[int, int] | None = None
+
+    @property
+    def depends_on_arrivals(self) -> bool:
+        """Whether new pods can help it: through a rule between pods, or by changing the greedy choice of nodes."""
+        first, *others = self.app.task_groups
+        return bool(others or first.neighbours.affinity or first.neighbours.spread)
+
+    def is_whole(self, more: Sequence[Member] = ()) -> bool:
+        counts = Counter(group for group, _ in self.placed.elements()) + Counter(group.name for _, group in more)
+        return bool(counts) and is_whole(self.app, counts)
+
+    def assignments(self) -> Iterator[Assignment]:
+        return (Assignment(self.app.name, *cell, count) for cell, count in self.placed.items())
 
 
 class _Run:
-    """The scheduler, the quotas, and what came out."""
-
-    def __init__(self, cluster: Cluster, options: Options) -> None:
+    def __init__(self, cluster: Cluster, settings: KubernetesSettings, options: Options) -> None:
         self.cluster = cluster
         self.scheduler = Scheduler(options)
-        self.used = {queue.name: cluster.queue_usage(queue.name) for queue in cluster.queues if queue.maximum}
-        self.groups = Counter({queue.name: len(cluster.running_applications(queue.name)) for queue in cluster.queues})
-        self.cells: Counter[tuple[str, str, str]] = Counter()
-        self.admitted: list[str] = []
-        self.pending: dict[str, str] = {}
-        demands = [pod.neighbours for pod in cluster.running]
-        demands += [group.neighbours for app in cluster.applications for group in app.task_groups]
-        self.keeps_apart = any(each.anti_affinity for each in demands)
-        minds = bool(features(cluster) & {Feature.POD_AFFINITY, Feature.SPREAD})
-        held: dict[str, list[Resources]] = {}
-        for pod in cluster.running:
-            if not minds:
-                held.setdefault(pod.node, []).append(pod.resources)
-        keys = sorted({keys for app in cluster.applications for keys in keys_of(app)})
-        for node in cluster.nodes:
-            occupied = node.occupied + total(held.get(node.name, ()))
-            self.scheduler.add_node(labelled(replace(node, occupied=occupied), keys))
-        for pod in cluster.running:
-            if minds:
-                request = Resources({name: amount for name, amount in pod.resources.items() if name != PODS})
-                spec = pod_spec(request, pod.neighbours, ANYWHERE, NEVER_PREEMPTED)
-                self.scheduler.create_pod(Pod(f"|{part(pod.name)}", spec), pod.node)
+        self.quotas = Quotas(cluster)
+        self.log: list[Record] = []
+        self.evictions: list[Eviction] = []
+        self.bindings = 0
+        self.lost_to: dict[str, str] = {}
+        self.pod_groups: dict[str, str] = {}
+        """The PodGroup of each bound pod that counts towards a minCount."""
+        self.statuses = cluster.gangs()
+        bound, orders = cluster.pods_by_gang(), {each.gang: each.pods for each in settings.waiting}
+        gangs = [self._gang(app, bound.get(app.name, ()), orders.get(app.name, ())) for app in cluster.applications]
+        # A nomination holds its node against gangs of the same priority.
+        self.gangs = sorted(gangs, key=lambda g: (-g.app.priority, not g.nominated, g.app.submitted, g.app.name))
+        self.bound = load_cluster(self.scheduler, cluster, self.statuses, self.pod_groups)
 
-    def gang(self, app: Application) -> Iterator[Record]:
-        """Creates one gang, and what its cycle says."""
-        path = self.cluster.queues.path(app.queue)
-        refusal = self._blind(app) or self._too_many(path) or self._over_quota(app.placeholder_ask, path)
-        if refusal is not None:
-            self.pending[app.name] = refusal
-            return
-        plan = plan_of(app)
-        record = self._cycle(plan, path)
-        if record is None:
-            self.pending[app.name] = f"its groups are in more than {MOST_LEVELS} levels, or never ready"
-            return
-        yield record
-        if record.outcome is not Outcome.SCHEDULED:
-            self.pending[app.name] = record.reason
-            return
-        self.admitted.append(app.name)
-        for queue in path:
-            self.groups[queue.name] += 1
-        yield from self._bind(app, plan, record)
-        for each in plan.later:
-            record = self._cycle(each, path)
-            if record is not None:
-                yield record
-                if record.outcome is Outcome.SCHEDULED:
-                    yield from self._bind(app, each, record)
+    def _gang(self, app: Application, bound: Sequence[RunningPod], order: Sequence[tuple[str, str]]) -> _Gang:
+        """Register the gang's groups, and sort its waiting pods by ``order``."""
+        plan = self._plan(app, bound)
+        left = {group.name: group.most for group in app.task_groups}
+        stated: dict[str, list[tuple[int, str]]] = {}
+        for position, (name, node) in reversed(list(enumerate(order))):
+            stated.setdefault(name, []).append((position, node))
+        gang = _Gang(app, [])
+        for root in (plan, *plan.later):
+            for each in root.groups:
+                self.scheduler.create_pod_group(each)
+            waiting: list[tuple[int, Member]] = []
+            for pod, group in (*root.least, *root.extra):
+                if left.get(group.name):
+                    left[group.name] -= 1
+                    position, node = stated[group.name].pop() if stated.get(group.name) else (len(order), "")
+                    waiting.append((position, (pod, group)))
+                    if node:
+                        gang.nominated[pod.name] = node
+            gang.roots.append((root, [member for _, member in sorted(waiting, key=lambda each: each[0])]))
+        return gang
 
-    def _cycle(self, plan: Plan, path: tuple[Queue, ...]) -> Record | None:
-        """Creates a root with its pods and runs its cycle; what is not scheduled then is deleted. None where it is
-        never ready. A ResourceQuota lets pods beyond the minimum be created as long as they fit, one by one."""
+    def _plan(self, app: Application, bound: Sequence[RunningPod]) -> Plan:
+        """Plan a partly placed gang whole, so that bound pods count for minCount only until they are preempted."""
+        if not app.is_gang and not app.composites and not any(keys_of(app)):
+            return plain_pods(app)
+        whole, counts = self.statuses[app.name].definition, Counter(pod.task_group for pod in bound)
+        missing = {group.name: group.most - counts[group.name] for group in whole.task_groups}
+        is_remainder = all(missing.get(group.name) == group.most for group in app.task_groups)
+        if bound and is_remainder and not self.statuses[app.name].succeeded and not _has_two_minima(whole):
+            plan = plan_of(replace(whole, priority=app.priority, can_preempt=app.can_preempt))
+            leaves = {g.name: pod.pod_group for root in (plan, *plan.later) for pod, g in (*root.least, *root.extra)}
+            self.pod_groups.update((pod.name, leaves[pod.task_group]) for pod in bound if pod.task_group in leaves)
+            return plan
+        if _has_two_minima(app):
+            alone = Cluster((), self.cluster.queues, (app,))
+            (app,) = reduce_to(alone, KNOWS - {Feature.MIN_MEMBERS}, "kubernetes")[0].applications
+        return plan_of(app)
+
+    def stop_preempting(self) -> None:
+        """Keep later retries from evicting pods that this run has placed, which a placement cannot express."""
+        self.scheduler.registry.lowest = None
+        self.scheduler.preempts = False
+
+    def settle(self, gangs: Sequence[_Gang]) -> None:
+        """Try the gangs in order until nothing changes."""
+        before = None
+        while before != (self.bindings, len(self.evictions)):
+            before = self.bindings, len(self.evictions)
+            for gang in gangs:
+                if any(waiting for _, waiting in gang.roots) and gang.tried_at != self._progress(gang):
+                    self._try(gang)
+                    gang.tried_at = self._progress(gang)
+
+    def _progress(self, gang: _Gang) -> tuple[int, int]:
+        return len(self.evictions), self.bindings if gang.depends_on_arrivals else 0
+
+    def _try(self, gang: _Gang) -> None:
+        for plan, waiting in gang.roots:
+            allowed, refusal = self.quotas.allow(gang.app, waiting)
+            if refusal and not gang.is_whole(allowed):
+                gang.reason = gang.reason or refusal
+                return
+            placed = self._cycles(gang, plan.root, allowed) if plan.root else self._one_by_one(gang, allowed)
+            waiting[:] = [member for member in waiting if member[0].name not in placed]
+            if waiting and not gang.is_whole():
+                return
+
+    def _one_by_one(self, gang: _Gang, members: Sequence[Member]) -> set[str]:
+        placed, failed = set[str](), set[str]()
+        for pod, group in members:
+            if group.name not in failed and self._cycles(gang, pod.name, [(pod, group)]):
+                placed.add(pod.name)
+            else:
+                failed.add(group.name)
+        return placed
+
+    def _cycles(self, gang: _Gang, root: str, members: Sequence[Member]) -> set[str]:
+        """Run cycles for one root while they bind or evict, and return the pods that were bound."""
         scheduler = self.scheduler
-        for group in plan.groups:
-            scheduler.create_pod_group(group)
-        created: list[Pod] = []
-        charged = dict(self.used)
-        for pod, task_group in plan.least:
-            created.append(pod)
-            self._charge(task_group.pod_resource, path)
-        for pod, task_group in plan.extra:
-            if self._over_quota(task_group.pod_resource, path) is None:
-                created.append(pod)
-                self._charge(task_group.pod_resource, path)
-        for pod in created:
+        waiting = {pod.name: group for pod, group in members}
+        for pod, _ in members:
             scheduler.create_pod(pod)
-        record = scheduler.cycle()
-        assert record is None or record.name == plan.root, f"{plan.root} was not popped, but {record}"
-        is_scheduled = record is not None and record.outcome is Outcome.SCHEDULED
-        placed = {pod.name for pod, _ in record.assumed} if record is not None and is_scheduled else set()
-        for pod in created:
-            if pod.name not in placed:
-                scheduler.delete_pod(pod.name)
-        if not is_scheduled:
-            self.used = charged
-            for group in reversed(plan.groups):
-                scheduler.delete_pod_group(group.name)
-        return record
+            if node := gang.nominated.pop(pod.name, ""):
+                scheduler.registry.nominated[pod.name] = node
+        while waiting:
+            record = scheduler.cycle()
+            if record is None:
+                gang.reason = gang.reason or self._why_not_queued(gang.app.name)
+                break
+            self.log.append(record)
+            for pod, node in record.assumed:
+                self.log.append(scheduler.bind_succeeded(pod.name))
+                group = waiting.pop(pod.name)
+                gang.placed[group.name, node] += 1
+                self.quotas.charge(gang.app, group.pod_resource)
+                self.bindings += 1
+            for name in record.evicted:
+                self._evict(name, gang.app.name)
+            if not record.assumed and not record.evicted:
+                gang.reason = gang.reason or record.reason
+                break
+            if waiting:
+                scheduler.queue.activate(scheduler.queue.entries[root], scheduler.registry.shape(root))
+        for name in waiting:
+            scheduler.delete_pod(name)
+        return {pod.name for pod, _ in members} - waiting.keys()
 
-    def _bind(self, app: Application, plan: Plan, record: Record) -> Iterator[Record]:
-        group_of = {pod.name: group.name for pod, group in (*plan.least, *plan.extra)}
-        for pod, node in record.assumed:
-            yield self.scheduler.bind_succeeded(pod.name)
-            self.cells[app.name, group_of[pod.name], node] += 1
+    def _evict(self, name: str, preemptor: str) -> None:
+        victim = self.bound[name]
+        self.scheduler.delete_pod(name)
+        self.quotas.release(victim)
+        self.evictions.append(Eviction(victim.name, preemptor, EvictionRule.PREEMPT))
+        self.lost_to[victim.application] = preemptor
 
-    def _charge(self, amount: Resources, path: tuple[Queue, ...]) -> None:
-        for queue in path:
-            if queue.name in self.used:
-                self.used[queue.name] += amount
+    def _why_not_queued(self, gang: str) -> Reason:
+        if preemptor := self.lost_to.get(gang):
+            text = f"{preemptor} preempts its bound pods, and too few pods are left for its minimum"
+            return Reason(text, ReasonCode.PREEMPTED, preemptor=preemptor)
+        return Reason(f"its groups are in more than {MOST_LEVELS} levels, or never ready", ReasonCode.REJECTED)
 
-    def _blind(self, app: Application) -> str | None:
-        """A cycle that tries domains sees the pods of the one it tries alone, as upstream: what is demanded of others
-        would not be kept where the label is wider than the domain."""
-        if not any(keys_of(app)):
-            return None
-        looks = any(group.neighbours.affinity or group.neighbours.spread for group in app.task_groups)
-        if looks or self.keeps_apart:
-            return "it has to be in one domain, and there Kubernetes does not see the pods of other domains"
-        return None
-
-    def _too_many(self, path: tuple[Queue, ...]) -> str | None:
-        """Why a quota on the count of groups does not let one more be created, or None."""
-        for queue in path:
-            if queue.max_applications is not None and self.groups[queue.name] >= queue.max_applications:
-                return f"quota of {queue.name}: {queue.max_applications} groups, the most it may have, are there"
-        return None
-
-    def _over_quota(self, ask: Resources, path: tuple[Queue, ...]) -> str | None:
-        """Why a ResourceQuota does not let pods that ask for so much be created, or None."""
-        for queue in path:
-            for name, limit in queue.maximum.items():
-                used, want = self.used[queue.name].amount(name), ask.amount(name)
-                if want > 0 and used + want > max(limit, 0):
-                    return (
-                        f"quota of {queue.name}: {name} {show(name, want)} asked, "
-                        f"{show(name, used)} of {show(name, limit)} used"
-                    )
-        return None
+    def placement(self) -> Placement:
+        """Return the result."""
+        leaving = sum(pod.is_terminating for pod in (*self.cluster.running, *self.cluster.foreign))
+        pending: dict[str, str] = {}
+        for gang in self.gangs:
+            if not gang.is_whole():
+                reason = Reason.of(gang.reason)
+                if leaving and reason.code in (ReasonCode.NO_NODE_FITS, ReasonCode.NO_TOPOLOGY_DOMAIN):
+                    text = f"{reason}; terminating pods ({leaving}) still hold resources"
+                    reason = reworded(reason, text, terminating=leaving)
+                pending[gang.app.name] = reason
+        assignments = sorted(each for gang in self.gangs for each in gang.assignments())
+        return Placement(
+            tuple(each for each in assignments if each.application not in pending),
+            tuple(sorted(gang.app.name for gang in self.gangs if gang.app.name not in pending)),
+            dict(sorted(pending.items())),
+            evictions=tuple(sorted(self.evictions)),
+            partial=tuple(each for each in assignments if each.application in pending),
+        )

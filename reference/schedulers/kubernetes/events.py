@@ -63,6 +63,8 @@ class Record:
     steps: tuple[tuple[Pod, str], ...] = ()
     tried: tuple[Tried, ...] = ()
     reason: str = ""
+    lost: tuple[str, ...] = ()
+    """Pods of a successful cycle whose node was deleted while it ran."""
 
     def __str__(self) -> str:
         told = [f"{self.event.value} {self.name}".strip(), self.outcome.value]

@@ -1,119 +1,115 @@
-"""One pod, one node: the filters, the scores, and the best node. The plain rule, in the order of kube-scheduler.
+"""Finds the node for one pod by running every filter and score. ``index.py`` gives the same answer faster.
 
-``index.py`` gives the same answer faster for pods that do not mind where others are.
+Rules between pods see the whole cluster, even while only the nodes of one topology domain are tried.
 """
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Sequence
 
-from reference.schedulers.kubernetes.affinity import AffinityFilter, affinity_scores
+from reference.cluster import VCORE, Reason, ReasonCode
+from reference.framework.node_state import short_of
+from reference.framework.scores import (
+    intolerable_taints,
+    node_affinity_weight,
+    normalised,
+    pod_affinity_scores,
+    topology_spread_scores,
+)
 from reference.schedulers.kubernetes.api import Pod
 from reference.schedulers.kubernetes.nodeinfo import NodeInfo
 from reference.schedulers.kubernetes.options import Options, Plugin
-from reference.schedulers.kubernetes.scores import (
-    balanced_score,
-    intolerable_taints,
-    node_fit_score,
-    normalised,
-    preferred_affinity,
-)
-from reference.schedulers.kubernetes.snapshot import Nominated, Snapshot
-from reference.schedulers.kubernetes.spread import SpreadFilter, spread_scores
+from reference.schedulers.kubernetes.scores import balanced_score, node_fit_score
+from reference.schedulers.kubernetes.snapshot import Snapshot
 
 Placement = Sequence[NodeInfo]
-"""Nodes that a group may use: a candidate placement, or the whole snapshot."""
+"""The nodes that a group may use: one topology domain, or the whole snapshot."""
 
 
 class Filters:
-    """PreFilter over a placement, and Filter for each of its nodes."""
+    """The filters for one pod, valid until the snapshot changes. ``between_pods=False`` skips rules between pods."""
 
-    def __init__(self, snapshot: Snapshot, pod: Pod, nodes: Placement) -> None:
-        self.spec = pod.spec
-        minds = pod.spec.has_affinity or snapshot.with_affinity > 0
-        self.affinity = AffinityFilter(pod.spec, nodes) if minds else None
-        self.spread = SpreadFilter(pod.spec, nodes) if pod.spec.topology_spread_constraints else None
+    def __init__(self, snapshot: Snapshot, pod: Pod, between_pods: bool = True) -> None:
+        self.snapshot, self.pod, self.between_pods = snapshot, pod, between_pods
+        self.around = snapshot.around.filter(pod.spec.neighbours, pod.spec.constraints) if between_pods else None
 
-    def why_not(self, info: NodeInfo) -> str | None:
-        """The first filter that keeps the pod off the node: NodeUnschedulable, NodeAffinity, TaintToleration,
-        NodeResourcesFit, PodTopologySpread, InterPodAffinity; None where it may run."""
-        reason = info.node.why_not(self.spec.constraints)
-        if reason is not None:
-            return reason
-        if not info.has_room(self.spec):
-            return f"insufficient {info.short_of(self.spec)}"
-        reason = self.spread.why_not(info) if self.spread else None
-        if reason is None and self.affinity is not None:
-            reason = self.affinity.why_not(info)
-        return reason
+    def accept(self, info: NodeInfo) -> bool:
+        """Return whether the node passes as it is."""
+        spec, node = self.pod.spec, info.node
+        return info.has_room(spec) and node.admits(spec.constraints) and not (self.around and self.around.why_not(node))
 
-
-def feasible_nodes(snapshot: Snapshot, pod: Pod, root: str, nodes: Placement) -> list[NodeInfo]:
-    """The nodes that pass all filters, also next to the pods that are nominated there."""
-    filters = Filters(snapshot, pod, nodes)
-    found = [info for info in nodes if filters.why_not(info) is None]
-    return [
-        i for i in found if i.node.name not in snapshot.nominated or _leaves_nominated(snapshot, pod, root, nodes, i)
-    ]
+    def accept_with_nominated(self, info: NodeInfo, root: str) -> bool:
+        """Return whether it also passes with the nominated pods of other roots that have at least this priority."""
+        snapshot = self.snapshot
+        passes = self.accept(info)
+        if passes and (nominated := snapshot.nominated.get(info.node.name)):
+            mark = snapshot.mark()
+            for each in nominated:
+                counts = each.root != root and each.pod.spec.priority >= self.pod.spec.priority
+                if counts and each.pod.name not in info.pods:
+                    snapshot.assume(each.pod, each.node)
+            passes = Filters(snapshot, self.pod, self.between_pods).accept(info)
+            snapshot.rollback(mark)
+        return passes
 
 
-def nominated_before(snapshot: Snapshot, pod: Pod, root: str, node: str) -> list[Nominated]:
-    """Pods of other groups, of the same priority or a higher one, that wait for room on the node."""
-    here = snapshot.nominated.get(node, [])
-    return [n for n in here if n.root != root and n.pod.spec.priority >= pod.spec.priority]
-
-
-def _leaves_nominated(snapshot: Snapshot, pod: Pod, root: str, nodes: Placement, info: NodeInfo) -> bool:
-    """Whether the node passes with those pods on it, too."""
-    mark = snapshot.mark()
-    for each in nominated_before(snapshot, pod, root, info.node.name):
-        if each.pod.name not in info.pods:
-            snapshot.assume(each.pod, each.node)
-    passes = Filters(snapshot, pod, nodes).why_not(info) is None
-    snapshot.rollback(mark)
-    return passes
-
-
-def total_scores(snapshot: Snapshot, pod: Pod, nodes: Placement, feasible: Placement, options: Options) -> list[int]:
-    """The weighted sum of all score plugins, for each feasible node."""
-    spec, weights = pod.spec, options.weights
-    taints = [intolerable_taints(spec.constraints.tolerations, info.node) for info in feasible]
-    wishes = [preferred_affinity(spec, info.node) for info in feasible]
+def total_scores(snapshot: Snapshot, pod: Pod, feasible: Placement, options: Options) -> list[int]:
+    """Return the weighted sum of all score plugins for each feasible node."""
+    spec, profile, around = pod.spec, options.profile, snapshot.around
+    nodes = [info.node for info in feasible]
+    taints = [intolerable_taints(spec.constraints.tolerations, node) for node in nodes]
+    wishes = [node_affinity_weight(spec.node_rules, node) for node in nodes]
     most_taints, most_wishes = max(taints, default=0), max(wishes, default=0)
     parts = {
         Plugin.TAINT_TOLERATION: [normalised(n, most_taints, True) for n in taints],
         Plugin.NODE_AFFINITY: [normalised(n, most_wishes, False) for n in wishes],
-        Plugin.NODE_RESOURCES_FIT: [node_fit_score(options.scoring_strategy, spec, info) for info in feasible],
-        Plugin.BALANCED_ALLOCATION: [balanced_score(spec, info) for info in feasible],
+        Plugin.NODE_RESOURCES_FIT: [node_fit_score(options.scoring_strategy, spec, i, profile) for i in feasible],
+        Plugin.BALANCED_ALLOCATION: [balanced_score(spec, info, profile) for info in feasible],
     }
-    if spec.topology_spread_constraints:
-        parts[Plugin.POD_TOPOLOGY_SPREAD] = spread_scores(spec, nodes, feasible)
-    if spec.has_affinity or snapshot.with_affinity:
-        parts[Plugin.INTER_POD_AFFINITY] = affinity_scores(spec, nodes, feasible)
-    return [sum(weights[plugin] * scores[i] for plugin, scores in parts.items()) for i in range(len(feasible))]
+    if around.affects_score(spec.neighbours):
+        parts[Plugin.POD_TOPOLOGY_SPREAD] = topology_spread_scores(around, spec.neighbours, spec.constraints, nodes)
+        parts[Plugin.INTER_POD_AFFINITY] = pod_affinity_scores(around, spec.neighbours, nodes)
+    weighted = [(options.weights[plugin], scores) for plugin, scores in parts.items()]
+    return [sum(weight * scores[i] for weight, scores in weighted) for i in range(len(feasible))]
 
 
 def find_node(snapshot: Snapshot, pod: Pod, root: str, nodes: Placement, options: Options) -> NodeInfo | None:
-    """The node for ``pod``, which is scheduled as one with the group ``root``: the one it is nominated for if that
-    passes, else of those that pass one with the highest score; None where none passes."""
-    feasible = feasible_nodes(snapshot, pod, root, nodes)
-    own = snapshot.nominated_node.get(pod.name)
-    for info in feasible:
-        if info.node.name == own:
-            return info
+    """Return the pod's nominated node if that passes, or else the feasible node with the highest score."""
+    filters = Filters(snapshot, pod)
+    own = snapshot.by_name.get(snapshot.nominated_node.get(pod.name, ""))
+    if own is not None and own in nodes and filters.accept_with_nominated(own, root):
+        return own
+    feasible = [info for info in nodes if filters.accept_with_nominated(info, root)]
     if not feasible:
         return None
-    totals = total_scores(snapshot, pod, nodes, feasible, options)
-    best = max(range(len(feasible)), key=lambda i: (totals[i], -feasible[i].rank))
-    return feasible[best]
+    totals = total_scores(snapshot, pod, feasible, options)
+    return feasible[max(range(len(feasible)), key=lambda i: (totals[i], -feasible[i].rank))]
 
 
-def why_unschedulable(snapshot: Snapshot, pod: Pod, nodes: Placement) -> str:
-    """One line: how many nodes there are, and what keeps the pod off how many of them."""
-    filters = Filters(snapshot, pod, nodes)
-    counts: dict[str, int] = {}
+def why_unschedulable(snapshot: Snapshot, pod: Pod, nodes: Placement) -> Reason:
+    """Count the nodes that each filter rejects. The figures are those of the resource that most nodes lack."""
+    spec, around = pod.spec, Filters(snapshot, pod).around
+    counts: Counter[str] = Counter()
+    lacking: dict[str, list[int]] = {}
     for info in nodes:
-        reason = filters.why_not(info) or "room is kept for a nominated pod"
-        counts[reason] = counts.get(reason, 0) + 1
-    found = ", ".join(f"{n} {reason}" for reason, n in sorted(counts.items(), key=lambda item: (-item[1], item[0])))
-    return f"0/{len(nodes)} nodes are available" + (f": {found}" if found else "")
+        if rule := info.node.why_not(spec.constraints):
+            counts[rule] += 1
+        elif resource := short_of(spec.demand, info.free):
+            lacking.setdefault(resource, []).append(info.free.get(resource, 0))
+        else:
+            counts[(around.why_not(info.node) if around else None) or "reserved for a nominated pod"] += 1
+    details: dict[str, int | str] = {"nodes": len(nodes)}
+    for resource, free in sorted(lacking.items(), key=lambda item: (len(item[1]), item[0])):
+        shown = "cpu" if resource == VCORE else resource
+        counts[f"insufficient {shown}"] = len(free)
+        details |= {"resource": shown, "needed": spec.demand[resource], "available": max(0, *free)}
+    found = ", ".join(f"{n} {rule}" for rule, n in sorted(counts.items(), key=lambda item: (-item[1], item[0])))
+    text = f"0/{len(nodes)} nodes are available" + (f": {found}" if found else "")
+    return Reason(text, ReasonCode.NO_NODE_FITS, **details)
+
+
+def reworded(cause: str, text: str, code: ReasonCode | None = None, **details: int | str) -> Reason:
+    """Return ``text`` with the code and figures of ``cause``."""
+    inner = Reason.of(cause)
+    return Reason(text, code or inner.code, **{**inner.details, **details})

@@ -9,7 +9,11 @@ import enum
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 
+from typing import NamedTuple
+
+from reference.cluster import DisruptionBudget
 from reference.schedulers.kubernetes.api import (
+    DisruptionMode,
     MOST_LEVELS,
     CompositePodGroup,
     Pod,
@@ -66,6 +70,22 @@ class Group:
             yield from child.walk()
 
 
+class UnitKind(enum.IntEnum):
+    """At equal priority, lower kinds are preempted first. A single member of a group counts as a PodGroup."""
+
+    POD = 1
+    POD_GROUP = 2
+    COMPOSITE = 3
+
+
+class Unit(NamedTuple):
+    """What is preempted as one: a pod, or all pods below a group with ``disruptionMode: all``."""
+
+    name: str
+    kind: UnitKind
+    priority: int
+
+
 Shape = tuple[tuple[str, str], ...]
 """A hierarchy's groups and their parents, sorted: what a cycle compares with what the queue had."""
 
@@ -86,6 +106,9 @@ class Registry:
     nominated: dict[str, str] = field(default_factory=dict)
     terminating: set[str] = field(default_factory=set)
     lowest: int | None = None
+    budgets: tuple[DisruptionBudget, ...] = ()
+    units: dict[str, Unit] = field(default_factory=dict)
+    """The units of the bound pods of a snapshot, whose groups need not be registered."""
 
     # ---- objects
 
@@ -149,6 +172,22 @@ class Registry:
             name, parent = parent, self.composites[parent].parent
         return None
 
+    def is_group(self, name: str) -> bool:
+        """Return whether ``name`` is a PodGroup or a CompositePodGroup."""
+        return name in self.groups or name in self.composites
+
+    def unit_of(self, pod: Pod) -> Unit:
+        """Return the unit that ``pod`` is preempted with. It has the priority of the root."""
+        if pod.name in self.units:
+            return self.units[pod.name]
+        name, kind, priority = f"pod {pod.name}", UnitKind.POD_GROUP if pod.pod_group else UnitKind.POD, pod.spec.priority
+        group: PodGroup | CompositePodGroup | None = self.groups.get(pod.pod_group)
+        while group is not None:
+            if group.disruption_mode is DisruptionMode.ALL:
+                name, kind = group.name, UnitKind.POD_GROUP if isinstance(group, PodGroup) else UnitKind.COMPOSITE
+            priority, group = group.priority, self.composites.get(group.parent)
+        return Unit(name, kind, priority)
+
     def key_of(self, pod: Pod) -> str | None:
         """The root that ``pod`` is scheduled with: its own name where it has no group."""
         return self.root_of(pod.pod_group) if pod.pod_group else pod.name
@@ -160,8 +199,9 @@ class Registry:
         return [leaf for child in self.children_of(root) for leaf in self.leaves_of(child)]
 
     def children_of(self, composite: str) -> list[str]:
-        """Its children, by name: the fixed order in which they are judged."""
-        return sorted(self.children.get(composite, ()))
+        """Return its children in the order in which they are tried: oldest first, then by name."""
+        names = self.children.get(composite, ())
+        return sorted(names, key=lambda name: ((self.groups.get(name) or self.composites[name]).created, name))
 
     # ---- readiness
 
@@ -239,7 +279,7 @@ class Registry:
         return None
 
     def never_preempts(self, root: str) -> bool:
-        """Whether preemptionPolicy says so."""
-        found = self.groups.get(root) or self.composites.get(root)
-        policy = found.preemption_policy if found else self.pods[root].pod.spec.preemption_policy
-        return policy is PreemptionPolicy.NEVER
+        """Return whether the root or one of its pending pods has ``preemptionPolicy: Never``."""
+        group = self.groups.get(root) or self.composites.get(root)
+        stated = [tracked.pod.spec.preemption_policy for tracked in self.pending(root)]
+        return PreemptionPolicy.NEVER in (*stated, group and group.preemption_policy)

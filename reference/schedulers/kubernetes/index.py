@@ -16,13 +16,8 @@ import heapq
 from reference.schedulers.kubernetes.api import Pod, PodSpec
 from reference.schedulers.kubernetes.nodeinfo import NodeInfo
 from reference.schedulers.kubernetes.options import Options, Plugin
-from reference.schedulers.kubernetes.scores import (
-    balanced_score,
-    intolerable_taints,
-    node_fit_score,
-    normalised,
-    preferred_affinity,
-)
+from reference.schedulers.kubernetes.scores import balanced_score, node_fit_score
+from reference.framework.scores import intolerable_taints, node_affinity_weight, normalised
 from reference.schedulers.kubernetes.snapshot import Snapshot
 
 Bucket = tuple[int, int]
@@ -47,7 +42,7 @@ class Kind:
             bucket = None
             if info.node.admits(spec.constraints):
                 tolerations = spec.constraints.tolerations
-                bucket = intolerable_taints(tolerations, info.node), preferred_affinity(spec, info.node)
+                bucket = intolerable_taints(tolerations, info.node), node_affinity_weight(spec.node_rules, info.node)
             self.buckets.append(bucket)
             self.scores.append(None)
             if bucket is not None:
@@ -55,7 +50,7 @@ class Kind:
 
     def look_at(self, info: NodeInfo, options: Options) -> None:
         """The node may have changed."""
-        rank, amounts = info.rank, info.amounts
+        rank, amounts = info.rank, info.key
         bucket = self.buckets[rank]
         if bucket is None:
             return
@@ -76,11 +71,12 @@ class Kind:
         score = None
         if info.has_room(self.spec):
             weights = options.weights
-            score = weights[Plugin.NODE_RESOURCES_FIT] * node_fit_score(options.scoring_strategy, self.spec, info)
-            score += weights[Plugin.BALANCED_ALLOCATION] * balanced_score(self.spec, info)
+            fit = node_fit_score(options.scoring_strategy, self.spec, info, options.profile)
+            score = weights[Plugin.NODE_RESOURCES_FIT] * fit
+            score += weights[Plugin.BALANCED_ALLOCATION] * balanced_score(self.spec, info, options.profile)
         if len(self.known) >= 4 * len(self.buckets) + 1024:
             self.known.clear()
-        self.known[info.amounts] = score
+        self.known[info.key] = score
         return score
 
     def _current(self, bucket: Bucket) -> list[tuple[int, int]]:
@@ -129,7 +125,10 @@ class Index:
 
     def answers(self, pod: Pod) -> bool:
         """Whether the index may be asked."""
-        return not (pod.spec.minds_others or self.snapshot.with_affinity or self.snapshot.nominated)
+        if pod.spec.minds_others or self.snapshot.nominated:
+            return False
+        around, own = self.snapshot.around, pod.spec.neighbours
+        return not (around.anti_affinity.selecting(own) or around.affects_score(own))
 
     def find(self, pod: Pod) -> NodeInfo | None:
         """The node that the plain rule finds among all nodes of the snapshot."""

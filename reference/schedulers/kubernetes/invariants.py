@@ -94,12 +94,12 @@ def _overfull(scheduler: Scheduler, record: Record) -> Iterator[str]:
         asked = {what for pod, node in record.assumed if node == name for what, n in pod.spec.amounts if n > 0}
         for what in sorted(asked):
             most = info.allocatable.get(what, 0)
-            if info.requested.get(what, 0) > most and (what != PODS or PODS in info.allocatable):
-                yield f"node {name}: {what} {info.requested[what]} given away, it has {most}"
+            if info.used(what) > most:
+                yield f"node {name}: {what} {info.used(what)} given away, it has {most}"
 
 
 def _partial(scheduler: Scheduler, record: Record) -> Iterator[str]:
-    if record.reason.startswith("nodes are gone"):
+    if record.lost:
         return
     groups = scheduler.registry.groups
     for group in sorted({pod.pod_group for pod, _ in record.assumed} & set(groups)):

@@ -4,10 +4,11 @@ from __future__ import annotations
 
 import enum
 from collections.abc import Mapping
-from dataclasses import dataclass, field, fields
+from dataclasses import dataclass, field, fields, replace
 from types import MappingProxyType
 from typing import Final, Self
 
+from reference.cluster.settings.kubernetes import Profile, ScoringStrategy
 from reference.errors import InputError
 
 
@@ -18,13 +19,6 @@ class Edition(enum.Enum):
     """The documentation page of the PodGroup scheduling cycle."""
     CURRENT = "current"
     """The scheduler's code of mid 2026."""
-
-
-class ScoringStrategy(enum.Enum):
-    """``scoringStrategy.type`` of NodeResourcesFit."""
-
-    LEAST_ALLOCATED = "LeastAllocated"
-    MOST_ALLOCATED = "MostAllocated"
 
 
 class Plugin(enum.Enum):
@@ -54,8 +48,7 @@ DEFAULT_WEIGHTS: Final[Mapping[Plugin, int]] = MappingProxyType(
         Plugin.PLACEMENT_BIN_PACKING: 1,
     }
 )
-"""The weights that kube-scheduler has by default; those of placements are taken to be equal. Images and volumes are not
-modelled."""
+"""kube-scheduler's default weights. Images and volumes are not modelled."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -79,6 +72,16 @@ class Options:
     backoff_max: int = 10
     unschedulable_timeout: int = 300
     indexed: bool = True
+    profile: Profile = field(default_factory=Profile)
+
+    @classmethod
+    def of(cls, profile: Profile, given: Mapping[str, object]) -> Self:
+        """Return the options of a configured profile, overridden by the keywords of ``parse``."""
+        configured = {plugin: weight for name, weight in profile.weights for plugin in Plugin if plugin.value == name}
+        if "scoring_strategy" in given:
+            profile = replace(profile, shape=())
+        options = cls._parse({"scoring_strategy": profile.strategy, **given}, {**DEFAULT_WEIGHTS, **configured})
+        return replace(options, profile=profile)
 
     @classmethod
     def parse(cls, **given: object) -> Self:
@@ -87,10 +90,13 @@ class Options:
 
         Raises InputError that names the option, what was found and what is expected.
         """
-        known = [field.name for field in fields(cls)]
+        return cls.of(Profile(), given)
+
+    @classmethod
+    def _parse(cls, given: Mapping[str, object], weights: dict[Plugin, int]) -> Self:
+        known = [field.name for field in fields(cls) if field.name != "profile"]
         kinds: dict[str, type[enum.Enum]] = {"edition": Edition, "scoring_strategy": ScoringStrategy}
         parsed: dict[str, object] = {}
-        weights = dict(DEFAULT_WEIGHTS)
         for name, value in given.items():
             where = f"option {name}"
             option, dot, plugin = name.partition(".")

@@ -6,10 +6,11 @@ minimum, or a domain, of their own is a CompositePodGroup with a PodGroup for ea
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+import functools
+from collections.abc import Mapping, Iterator, Sequence
 from dataclasses import dataclass
 
-from reference.cluster import Application, Constraints, Neighbours, Resources, TaskGroup, TopologyConstraint
+from reference.cluster import Application, CompositeGroup, Constraints, Neighbours, Resources, TaskGroup, TopologyConstraint
 from reference.schedulers.domains import Keys, label_of, together
 from reference.schedulers.kubernetes.api import (
     CompositePodGroup,
@@ -19,6 +20,8 @@ from reference.schedulers.kubernetes.api import (
     PodSpec,
     TopologySpreadConstraint,
     WhenUnsatisfiable,
+    WeightedPodAffinityTerm,
+    PreemptionPolicy,
 )
 from reference.schedulers.names import group_name, pod_name
 
@@ -43,6 +46,9 @@ def plan_of(app: Application) -> Plan:
     A task group that may be empty and is in no composite waits for the rest of the gang; it has to wait for good where
     the whole gang has a domain, which a root of its own would not know.
     """
+    if is_pooled(app):
+        pool = PodGroup(app.name, app.min_members, app.priority, label_of(together(app.topology)))
+        return Plan(app.name, (pool,), *_members(app, app.task_groups, app.name))
     optional = [group for group in app.task_groups if _may_be_empty(app, group)]
     needed = [group for group in app.task_groups if group not in optional]
     plain = not app.composites and not any(map(_is_its_own, needed))
@@ -59,23 +65,50 @@ def plan_of(app: Application) -> Plan:
     return Plan(root.root, root.groups, root.least, root.extra, tuple(_later(app, group) for group in may_wait))
 
 
-def pod_spec(request: Resources, neighbours: Neighbours, constraints: Constraints, priority: int) -> PodSpec:
-    """What a pod asks for, and demands of where it and others are."""
-    spread = (
-        TopologySpreadConstraint(
-            each.max_skew, each.topology_key, WhenUnsatisfiable.DO_NOT_SCHEDULE, each.selector, each.min_domains
+def is_pooled(app: Application) -> bool:
+    """Return whether any ``min_members`` of the gang's pods will do, as in one PodGroup of unequal pods."""
+    has_roles = app.composites or any(group.min_member or together(group.topology) for group in app.task_groups)
+    return app.min_members is not None and not has_roles
+
+
+@functools.lru_cache(maxsize=4096)  # equal pods share a spec and what it caches
+def pod_spec(
+    request: Resources,
+    neighbours: Neighbours,
+    constraints: Constraints,
+    priority: int,
+    *,
+    can_preempt: bool = True,
+    is_terminating: bool = False,
+) -> PodSpec:
+    """Return the spec of a pod of the cluster model."""
+    spread = [
+        TopologySpreadConstraint(each.max_skew, each.topology_key, kind, each.selector, each.min_domains)
+        for kind, rules in (
+            (WhenUnsatisfiable.DO_NOT_SCHEDULE, neighbours.spread),
+            (WhenUnsatisfiable.SCHEDULE_ANYWAY, neighbours.preferred_spread),
         )
-        for each in neighbours.spread
-    )
+        for each in rules
+    ]
+    near = tuple(WeightedPodAffinityTerm(weight, term) for weight, term in neighbours.preferred if weight > 0)
+    apart = tuple(WeightedPodAffinityTerm(-weight, term) for weight, term in neighbours.preferred if weight < 0)
     return PodSpec(
         request,
         constraints,
-        pod_affinity=PodAffinity(neighbours.affinity),
-        pod_anti_affinity=PodAffinity(neighbours.anti_affinity),
+        pod_affinity=PodAffinity(neighbours.affinity, near),
+        pod_anti_affinity=PodAffinity(neighbours.anti_affinity, apart),
         topology_spread_constraints=tuple(spread),
         labels=neighbours.label_map,
         priority=priority,
+        preemption_policy=PreemptionPolicy.PREEMPT_LOWER_PRIORITY if can_preempt else PreemptionPolicy.NEVER,
+        host_ports=neighbours.host_ports,
+        is_terminating=is_terminating,
     )
+
+
+def plain_pods(app: Application) -> Plan:
+    """Return the pods of a workload that is no gang. Each is a root of its own."""
+    return Plan("", (), *_members(app, app.task_groups, ""))
 
 
 def keys_of(app: Application) -> Iterator[Keys]:
@@ -122,19 +155,34 @@ def _tree(app: Application, needed: Sequence[TaskGroup]) -> Plan:
     groups: list[PodGroup | CompositePodGroup] = []
     if not is_single:
         groups.append(CompositePodGroup(app.name, len(tops), app.priority, label_of(together(app.topology))))
+    age = {child: i for each in app.composites for i, child in enumerate(each.children)}
+    by_name = {group.name: group for group in needed}
+    leaves: list[tuple[str, int, str, list[TaskGroup]]] = []
     for each in app.composites:
         key = label(each.topology, each.name)
-        groups.append(CompositePodGroup(name_of(each.name), each.min_children, app.priority, key, parent_of(each.name)))
+        if count := _min_count(each, by_name):
+            leaves.append((each.name, count, key, [by_name.pop(child) for child in each.children]))
+        else:
+            name, above, created = name_of(each.name), parent_of(each.name), age.get(each.name, 0)
+            groups.append(CompositePodGroup(name, each.min_children or None, app.priority, key, above, created=created))
+    leaves += [(g.name, g.min_member, label_of(together(g.topology)), [g]) for g in by_name.values()]
     least: Members = ()
     extra: Members = ()
-    for group in needed:
-        name = name_of(group.name)
-        count = group.min_member or None
-        key = label_of(together(group.topology))
-        groups.append(PodGroup(name, count, app.priority, key, parent_of(group.name)))
-        mine, more = _members(app, [group], name)
+    for own, count, key, members in leaves:
+        groups.append(PodGroup(name_of(own), count or None, app.priority, key, parent_of(own), created=age.get(own, 0)))
+        mine, more = _members(app, members, name_of(own))
         least, extra = (*least, *mine), (*extra, *more)
     return Plan(app.name, tuple(groups), least, extra)
+
+
+def _min_count(composite: CompositeGroup, groups: Mapping[str, TaskGroup]) -> int:
+    """Return the minCount of a composite that stands for one PodGroup of unequal pods, or 0 for any other."""
+    parts = [groups[child] for child in composite.children if child in groups]
+    if len(parts) < len(composite.children) or any(p.role != composite.name or _is_its_own(p) for p in parts):
+        return 0
+    if all(part.most == 1 for part in parts):
+        return composite.min_children
+    return sum(part.most for part in parts) if composite.min_children == len(parts) else 0
 
 
 def _members(app: Application, groups: Sequence[TaskGroup], pod_group: str) -> tuple[Members, Members]:
@@ -142,7 +190,7 @@ def _members(app: Application, groups: Sequence[TaskGroup], pod_group: str) -> t
     least: list[tuple[Pod, TaskGroup]] = []
     extra: list[tuple[Pod, TaskGroup]] = []
     for group in groups:
-        spec = pod_spec(group.min_resource, group.neighbours, group.constraints, app.priority)
+        spec = pod_spec(group.min_resource, group.neighbours, group.constraints, app.priority, can_preempt=app.can_preempt)
         for i in range(group.most):
             pod = Pod(pod_name(app.name, group.name, i), spec, pod_group)
             (least if i < group.min_member else extra).append((pod, group))

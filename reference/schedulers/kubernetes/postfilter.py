@@ -1,152 +1,175 @@
-"""PodGroupPostFilter: workload-aware preemption (KEP-5710), simulated on the snapshot of a cycle that failed.
+"""DefaultPreemption, for a group (PodGroupPostFilter) and for a single pod (PostFilter).
 
-All pods of lower priority are taken out; if the group then fits, they are put back one unit after the other, the most
-important first, wherever as many pods of the group still find a node. Who cannot be put back is a victim.
+Both remove the pods of lower priority, find nodes, and then reprieve every unit that still fits beside the preemptor.
+Units that a disruption budget protects are reprieved first. A budget never forbids a preemption.
 """
 
 from __future__ import annotations
 
+import functools
+from collections import Counter
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass
+from typing import Final
 
-from reference.schedulers.kubernetes.algorithm import Assignment, Code, Result
-from reference.schedulers.kubernetes.api import DisruptionMode
-from reference.schedulers.kubernetes.groups import Group, Phase, Registry, TrackedPod
+from reference.framework.neighbourhood import company, selects
+from reference.schedulers.kubernetes.algorithm import Algorithm, Assignment, Code
+from reference.schedulers.kubernetes.api import Pod
+from reference.schedulers.kubernetes.findnode import Filters
+from reference.schedulers.kubernetes.groups import Group, Registry, Unit
+from reference.schedulers.kubernetes.options import Options
 from reference.schedulers.kubernetes.snapshot import Snapshot
+from reference.schedulers.kubernetes.victims import Candidates
 
-
-@dataclass(frozen=True, slots=True)
-class Victim:
-    """Pods that leave together: one pod, or all scheduled pods below a group with disruption mode All."""
-
-    name: str
-    pods: tuple[TrackedPod, ...]
-    priority: int
-    is_group: bool
-
-    def importance(self) -> tuple[object, ...]:
-        """Sorts the most important first: priority, groups before pods, larger groups, those that started earlier."""
-        started = min(pod.started for pod in self.pods)
-        return -self.priority, not self.is_group, -len(self.pods) if self.is_group else 0, started, self.name
+MIN_CANDIDATE_NODES: Final = 100
+"""A single pod stops looking once it has this many candidate nodes, or a tenth of all nodes if that is more."""
+NO_CANDIDATES: Final = "no pods of lower priority"
 
 
 @dataclass(frozen=True, slots=True)
 class Preemption:
-    """Who has to leave, and the nodes that the group is nominated for."""
+    """The pods that have to leave, and the nodes that the preemptor is nominated for."""
 
-    victims: tuple[TrackedPod, ...]
+    victims: tuple[str, ...]
     nominations: tuple[Assignment, ...]
 
 
-def units(registry: Registry, snapshot: Snapshot) -> list[Victim]:
-    """All pods that run, by what leaves together. A unit of which a binding is under way is left alone: that pod could
-    not be told to leave."""
-    found: dict[str, list[TrackedPod]] = {}
-    grouped: set[str] = set()
-    for tracked in registry.pods.values():
-        info = snapshot.by_name.get(tracked.node)
-        if tracked.phase is Phase.PENDING or info is None or tracked.pod.name not in info.pods:
-            continue
-        above = _together(registry, tracked.pod.pod_group)
-        name = above or tracked.pod.name
-        if above:
-            grouped.add(name)
-        found.setdefault(name, []).append(tracked)
-    return [
-        Victim(name, tuple(sorted(pods, key=lambda p: p.pod.name)), _priority(registry, pods[0]), name in grouped)
-        for name, pods in sorted(found.items())
-        if all(pod.phase is Phase.BOUND and pod.pod.name not in registry.terminating for pod in pods)
-    ]
+def why_not_eligible(registry: Registry, snapshot: Snapshot, root: str, options: Options) -> str | None:
+    """Return what keeps a root from preempting at all, or None.
 
-
-def _together(registry: Registry, group: str) -> str:
-    """The highest group above a pod that is disrupted as a whole, or empty."""
-    highest = ""
-    if group in registry.groups:
-        found = registry.groups[group]
-        if found.disruption_mode is DisruptionMode.ALL:
-            highest = group
-        parent = found.parent
-        while parent in registry.composites:
-            if registry.composites[parent].disruption_mode is DisruptionMode.ALL:
-                highest = parent
-            parent = registry.composites[parent].parent
-    return highest
-
-
-def _priority(registry: Registry, pod: TrackedPod) -> int:
-    group = registry.groups.get(pod.pod.pod_group)
-    return group.priority if group else pod.pod.spec.priority
-
-
-def why_not_eligible(registry: Registry, snapshot: Snapshot, tree: Group) -> str | None:
-    """What keeps a group from preempting at all, or None.
-
-    As in the code that was read, hierarchies and groups with a topology key do not preempt. While pods that were
-    preempted are still leaving nobody is preempted: upstream looks at those on the nodes that the group is nominated
-    for, which has let a group preempt twice (kubernetes#138710).
+    Nobody preempts while earlier victims are leaving. Upstream checks only the root's own nominated nodes.
     """
-    if tree.is_composite or tree.name not in registry.groups:
-        return "only a PodGroup without a parent preempts"
-    if tree.topology_key:
-        return "preemption is not supported for groups with a topology constraint"
-    if registry.never_preempts(tree.name):
+    if not (options.profile.groups_preempt if registry.is_group(root) else options.profile.pods_preempt):
+        return "disabled in the scheduler configuration"
+    if registry.never_preempts(root):
         return "preemptionPolicy is Never"
     if snapshot.leaving:
         return "pods that were preempted are still leaving"
+    if registry.lowest is None or registry.lowest >= registry.priority(root):
+        return NO_CANDIDATES
     return None
 
 
-def post_filter(
-    registry: Registry, snapshot: Snapshot, tree: Group, run: Callable[[], Result]
-) -> tuple[Preemption | None, str]:
-    """The preemption that makes the group feasible, or None and why; the snapshot is as before.
+def post_filter(candidates: Candidates, tree: Group, busy_nodes: Iterable[str], options: Options) -> Preemption | str:
+    """Return the preemption that makes room for ``tree``, or why there is none.
 
-    ``run`` is the algorithm on the snapshot as it stands. Nothing binds, whatever comes out.
+    ``busy_nodes`` are those on which a pod may be coming or going. Such a pod's unit is not preempted.
     """
-    reason = why_not_eligible(registry, snapshot, tree)
-    if reason is not None:
-        return None, reason
-    priority = registry.priority(tree.name)
-    if registry.lowest is None or registry.lowest >= priority:
-        return None, "no pods of lower priority"
-    candidates = sorted((unit for unit in units(registry, snapshot) if unit.priority < priority), key=Victim.importance)
-    if not candidates:
-        return None, "no pods of lower priority"
-    mark = snapshot.mark()
+    candidates.update()
+    spared = {unit for unit in candidates.on(busy_nodes) if not candidates.is_settled(unit)}
+    if len(spared) == len(candidates.pods):
+        return NO_CANDIDATES
+    if not candidates.registry.is_group(tree.name):
+        return _for_pod(candidates, tree.pods[0], spared)
     try:
-        return _select(snapshot, candidates, run)
+        return _for_group(candidates, tree, spared, options)
     finally:
-        snapshot.rollback(mark)
+        candidates.cleared.rollback(0)
 
 
-def _select(
-    snapshot: Snapshot, candidates: Sequence[Victim], run: Callable[[], Result]
-) -> tuple[Preemption | None, str]:
-    for unit in candidates:
-        _evict(snapshot, unit.pods)
-    result = run()
+def _for_group(candidates: Candidates, tree: Group, spared: set[Unit], options: Options) -> Preemption | str:
+    """The nodes are chosen once, on the cleared cluster, so the set of victims need not be the smallest."""
+    snapshot = candidates.cleared
+    snapshot.scheduled = {leaf.name: dict(candidates.source.scheduled_of(leaf.name)) for leaf in tree.leaves()}
+    for pod, node in candidates.members(*spared):
+        snapshot.assume(pod, node)
+    result = Algorithm(snapshot, candidates.index, options, tree.name).run(tree)
     if result.code is not Code.SUCCESS:
-        return None, f"not even without pods of lower priority: {result.reason}"
-    most = len(result.assignments)
-    victims: list[Victim] = []
-    for unit in candidates:
+        return "it does not fit even without the pods of lower priority"
+    related = _related(candidates, [pod for pod, _ in result.assignments])
+
+    def fits(unit: Unit) -> bool:
+        if unit in related:
+            return _fits(snapshot, tree.name, result.assignments, True)
+        nodes = {node for _, node in candidates.pods[unit]}
+        return _fits(snapshot, tree.name, [each for each in result.assignments if each[1] in nodes], False)
+
+    units = (related | candidates.on({node for _, node in result.assignments})) - spared
+    violations = candidates.violations(unit for unit in candidates.pods if unit not in spared)
+    victims = _reprieve(candidates, snapshot, units, violations, fits)
+    return Preemption(tuple(pod.name for pod, _ in candidates.members(*victims)), result.assignments)
+
+
+def _related(candidates: Candidates, pods: Sequence[Pod]) -> set[Unit]:
+    """Return the units that a rule between pods ties to any of ``pods``. All others only take resources."""
+    around = candidates.source.around
+    kinds = [n for n in {pod.spec.neighbours for pod in pods} if n.minds_others or around.anti_affinity.selecting(n)]
+    if not kinds:
+        return set()
+    selectors = {s for each in kinds for s in (*company(each), *(term.selector for term in each.anti_affinity))}
+    nodes = {node.name for selector in selectors for node, _ in around.selected(selector)}
+    for each in kinds:
+        nodes.update(*(where for _, where in around.anti_affinity.selecting(each)))
+        nodes.update(*(where for port, where in around.ports.items() if any(map(port.conflicts, each.host_ports))))
+
+    def is_related(pod: Pod) -> bool:
+        other = pod.spec.neighbours
+        return bool(other.anti_affinity or other.host_ports) or any(selects(each, other) for each in selectors)
+
+    return {unit for unit in candidates.on(nodes) if any(map(is_related, candidates.pods[unit].values()))}
+
+
+def _for_pod(candidates: Candidates, pod: Pod, spared: set[Unit]) -> Preemption | str:
+    """Try each node on its own, and take the one whose victims matter least."""
+    snapshot = candidates.source
+    enough = max(MIN_CANDIDATE_NODES, len(snapshot.infos) // 10)
+    promising = Filters(candidates.cleared, pod, between_pods=False)
+    found: list[tuple[tuple[int, ...], Preemption]] = []
+    for info in filter(promising.accept, candidates.cleared.infos):
+        if choice := _on_node(candidates, (pod, info.node.name), candidates.on([info.node.name]) - spared):
+            found.append(choice)
+            if len(found) >= enough and any(cost[0] == 0 for cost, _ in found):
+                break
+    if not found:
+        return "it fits on no node even without that node's pods of lower priority"
+    return min(found, key=lambda each: each[0])[1]
+
+
+def _on_node(candidates: Candidates, target: Assignment, units: set[Unit]) -> tuple[tuple[int, ...], Preemption] | None:
+    """Return the cost and the victims of making room on one node, or None if that is impossible."""
+    snapshot, violations = candidates.source, candidates.violations(units)
+    fits = functools.partial(_fits, snapshot, target[0].name, [target], True)
+    mark = snapshot.mark()
+    for pod, node in candidates.members(*units):
+        snapshot.evict(pod, node)
+    victims = _reprieve(candidates, snapshot, units, violations, lambda _: fits()) if fits() else []
+    snapshot.rollback(mark)
+    if not victims:
+        return None
+    pods = [pod for pod, _ in candidates.members(*victims)]
+    highest = max(pod.spec.priority for pod in pods)
+    cost = (
+        sum(violations[unit] for unit in victims),
+        highest,
+        sum(pod.spec.priority + 2**31 for pod in pods),
+        len(pods),
+        -min(candidates.registry.pods[pod.name].started for pod in pods if pod.spec.priority == highest),
+    )
+    return cost, Preemption(tuple(pod.name for pod in pods), (target,))
+
+
+def _reprieve(
+    candidates: Candidates, snapshot: Snapshot, units: set[Unit], violations: Counter[Unit], fits: Callable[[Unit], bool]
+) -> list[Unit]:
+    """Put the units back one by one, and return those that cannot stay."""
+    victims = []
+    for unit in sorted(units, key=lambda unit: (not violations[unit], candidates.importance(unit))):
         mark = snapshot.mark()
-        for pod in unit.pods:
-            snapshot.assume(pod.pod, pod.node)
-        attempt = run()
-        most = max(most, len(attempt.assignments))
-        if attempt.code is Code.SUCCESS and len(attempt.assignments) >= most:
-            result = attempt
-        else:
+        for pod, node in candidates.members(unit):
+            snapshot.assume(pod, node)
+        if not fits(unit):
             snapshot.rollback(mark)
             victims.append(unit)
-    if not victims:
-        return None, "nobody has to leave"  # with more pods out of the way others were placed first
-    result = run()
-    return Preemption(tuple(pod for unit in victims for pod in unit.pods), result.assignments), ""
+    return victims
 
 
-def _evict(snapshot: Snapshot, pods: Iterable[TrackedPod]) -> None:
-    for pod in pods:
-        snapshot.evict(pod.pod, pod.node)
+def _fits(snapshot: Snapshot, root: str, assignments: Iterable[Assignment], between_pods: bool) -> bool:
+    mark = snapshot.mark()
+    try:
+        for pod, node in assignments:
+            if not Filters(snapshot, pod, between_pods).accept_with_nominated(snapshot.by_name[node], root):
+                return False
+            snapshot.assume(pod, node)
+        return True
+    finally:
+        snapshot.rollback(mark)

@@ -19,7 +19,9 @@ from reference.schedulers.kubernetes.events import EventName, Outcome, Record
 from reference.schedulers.kubernetes.groups import Group, Phase, Registry, TrackedPod
 from reference.schedulers.kubernetes.index import Index
 from reference.schedulers.kubernetes.options import Edition, Options
-from reference.schedulers.kubernetes.postfilter import Preemption, post_filter
+from reference.schedulers.kubernetes.postfilter import Preemption, post_filter, why_not_eligible
+from reference.schedulers.kubernetes.victims import Candidates
+from reference.schedulers.kubernetes.findnode import reworded
 from reference.schedulers.kubernetes.queue import Place, Queued, SchedulingQueue
 from reference.schedulers.kubernetes.snapshot import Cache, Nominated, Snapshot
 
@@ -47,6 +49,8 @@ class Scheduler:
         self.index = Index(self.snapshot, self.options)
         self.conditions: dict[str, Condition] = {}
         self.running: Cycle | None = None
+        self._binding: set[str] = set()
+        self._candidates: Candidates | None = None
 
     # ---- nodes
 
@@ -89,6 +93,7 @@ class Scheduler:
         if registry.would_contain_itself(group):
             return _refused(EventName.CREATE_POD_GROUP, group.name, "it would be below itself")
         registry.add_group(group)
+        self._regroup(group.name)
         return Record(EventName.CREATE_POD_GROUP, group.name, activated=self._admit_above(group.name))
 
     def update_pod_group(self, group: PodGroup) -> Record:
@@ -101,6 +106,7 @@ class Scheduler:
         if (group.parent, group.priority, group.topology_key) != (old.parent, old.priority, old.topology_key):
             return _refused(EventName.UPDATE_POD_GROUP, group.name, "only minCount may change")
         self.registry.groups[group.name] = group
+        self._regroup(group.name)
         root = self.registry.root_of(group.name)
         if root is not None and group.least < old.least:
             self._note(root)
@@ -111,6 +117,7 @@ class Scheduler:
         registry = self.registry
         if name not in registry.groups and name not in registry.composites:
             return _refused(EventName.DELETE_POD_GROUP, name, "there is no such group")
+        self._regroup(name)
         group = registry.remove_group(name)
         self.conditions.pop(name, None)
         self.queue.drop(name)
@@ -141,6 +148,7 @@ class Scheduler:
         if name not in self.registry.pods:
             return _refused(EventName.DELETE_POD, name, "there is no such pod")
         root = self.registry.key_of(self.registry.pods[name].pod)
+        self._binding.discard(name)
         held = name in self.registry.nominated
         tracked = self.registry.remove_pod(name)
         if tracked.phase is not Phase.PENDING:
@@ -199,9 +207,9 @@ class Scheduler:
         self.snapshot.nominate(self._nominations())
         algorithm = Algorithm(self.snapshot, self.index, self.options, root)
         result = algorithm.run(cycle.tree)
-        return replace(self._decided(cycle, algorithm, result), tried=tuple(algorithm.tried))
+        return replace(self._decided(cycle, result), tried=tuple(algorithm.tried))
 
-    def _decided(self, cycle: Cycle, algorithm: Algorithm, result: Result) -> Record:
+    def _decided(self, cycle: Cycle, result: Result) -> Record:
         """What follows from the result."""
         root = cycle.entry.name
         if result.code is Code.ERROR:
@@ -211,17 +219,35 @@ class Scheduler:
             return Record(EventName.CYCLE, root, Outcome.SCHEDULER_ERROR, steps=result.steps, reason=result.reason)
         if result.code is Code.SUCCESS:
             return self._succeed(cycle, result)
-        preemption, why_none = post_filter(self.registry, self.snapshot, cycle.tree, lambda: algorithm.run(cycle.tree))
+        preemption = self._post_filter(cycle.tree)
         self._tell_tree(cycle.tree, Reason.UNSCHEDULABLE)
-        if preemption is not None:
+        if isinstance(preemption, Preemption):
             return self._preempt(cycle, result, preemption)
         if cycle.event_seen:
             self.queue.back_off(cycle.entry)
         else:
             self.queue.set_aside(cycle.entry)
         self._drop_if_done(root)
-        reason = f"{result.reason}; preemption: {why_none}"
+        reason = reworded(result.reason, f"{result.reason}; preemption: {preemption}", preemption=preemption)
         return Record(EventName.CYCLE, root, Outcome.UNSCHEDULABLE, steps=result.steps, reason=reason)
+
+    def _post_filter(self, tree: Group) -> Preemption | str:
+        registry = self.registry
+        if not registry.is_group(tree.name) and tree.name not in registry.pods:
+            return "the pod was deleted"
+        if refusal := why_not_eligible(registry, self.snapshot, tree.name, self.options):
+            return refusal
+        known, priority = self._candidates, registry.priority(tree.name)
+        if known is None or (known.priority, known.shape) != (priority, self.snapshot.shape):
+            known = self._candidates = Candidates(registry, self.snapshot, priority, self.options)
+        changed = self.snapshot.by_name if self.cache.nodes_changed else self.cache.changed_nodes
+        busy = {*changed, *(registry.pods[name].node for name in self._binding | registry.terminating)}
+        return post_filter(known, tree, busy, self.options)
+
+    def _regroup(self, group: str) -> None:
+        """A group has changed, and with it the units of the bound pods below it."""
+        if any(self.snapshot.scheduled_of(leaf) for leaf in self.registry.leaves_of(group)):
+            self._candidates = None
 
     def _succeed(self, cycle: Cycle, result: Result) -> Record:
         """All that was found is assumed at once. Pods that are left go back: by the documentation to activeQ with the
@@ -238,6 +264,7 @@ class Scheduler:
                 continue
             tracked.phase, tracked.node = Phase.ASSUMED, node
             self.cache.add(pod, node)
+            self._binding.add(pod.name)
             assumed.append((pod, node))
         self._clear_nominations(cycle.tree)
         for leaf in cycle.tree.leaves():
@@ -248,7 +275,7 @@ class Scheduler:
             self.queue.back_off(cycle.entry)
         self._drop_if_done(root)
         reason = f"nodes are gone: {', '.join(lost)}" if lost else result.reason
-        return Record(EventName.CYCLE, root, Outcome.SCHEDULED, tuple(assumed), steps=result.steps, reason=reason)
+        return Record(EventName.CYCLE, root, Outcome.SCHEDULED, tuple(assumed), steps=result.steps, reason=reason, lost=tuple(lost))
 
     def _preempt(self, cycle: Cycle, result: Result, preemption: Preemption) -> Record:
         """Victims are asked to leave and pods nominated; nothing binds, the root backs off (K8).
@@ -256,7 +283,7 @@ class Scheduler:
         Nominations last until the root is scheduled or its pods are deleted: were they dropped by a cycle that comes
         too early, others would take the room that is being made.
         """
-        self.registry.terminating |= {victim.pod.name for victim in preemption.victims}
+        self.registry.terminating |= set(preemption.victims)
         self._clear_nominations(cycle.tree)
         for pod, node in preemption.nominations:
             if pod.name in self.registry.pods:
@@ -267,7 +294,7 @@ class Scheduler:
             EventName.CYCLE,
             cycle.entry.name,
             Outcome.PREEMPTING,
-            evicted=tuple(victim.pod.name for victim in preemption.victims),
+            evicted=preemption.victims,
             nominated=preemption.nominations,
             steps=result.steps,
             reason=result.reason,
@@ -280,6 +307,7 @@ class Scheduler:
         tracked = self.registry.pods.get(name)
         if tracked is None or tracked.phase is not Phase.ASSUMED:
             return _refused(EventName.BIND_SUCCEEDED, name, "no binding of that pod is under way")
+        self._binding.discard(name)
         tracked.phase, tracked.started = Phase.BOUND, self.queue.now
         self._wake_those_that_mind()
         return Record(EventName.BIND_SUCCEEDED, name)
@@ -289,6 +317,7 @@ class Scheduler:
         tracked = self.registry.pods.get(name)
         if tracked is None or tracked.phase is not Phase.ASSUMED:
             return _refused(EventName.BIND_FAILED, name, "no binding of that pod is under way")
+        self._binding.discard(name)
         self.cache.remove(name)
         tracked.phase, tracked.node = Phase.PENDING, ""
         root = self.registry.key_of(tracked.pod)

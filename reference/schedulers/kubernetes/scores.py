@@ -1,88 +1,76 @@
-"""The score plugins that look at one node: 0 to 100 in Go's integer arithmetic, which the order of nodes hangs on.
-
-NodeResourcesBalancedAllocation computes in floats upstream, and so it does here.
-"""
-# float: upstream's balancedResourceScorer works on float fractions; only the order of nodes hangs on it
+"""Applies the resource score plugins to the resources that a profile names."""
 
 from __future__ import annotations
 
-import math
-from collections.abc import Iterable, Sequence
+import itertools
+from collections.abc import Sequence
+from typing import Final
 
-from reference.cluster import MEMORY, VCORE, Node, TaintEffect, Toleration
+from reference.cluster import MEMORY, VCORE
+from reference.cluster.settings.kubernetes import Profile, ScoringStrategy
+from reference.framework.scores import allocation_score, balanced_allocation
 from reference.schedulers.kubernetes.api import PodSpec
 from reference.schedulers.kubernetes.nodeinfo import NodeInfo
-from reference.schedulers.kubernetes.options import ScoringStrategy
 
-MAX_SCORE = 100
-
-
-def fit_score(strategy: ScoringStrategy, requested: Iterable[tuple[int, int]]) -> int:
-    """LeastAllocated or MostAllocated of (requested, allocatable) of CPU and memory, each of weight 1.
-
-    A type that the node does not have does not count. Requests that nobody named can add up to more than there is.
-    """
-    score = kinds = 0
-    for amount, allocatable in requested:
-        if allocatable == 0:
-            continue
-        kinds += 1
-        if strategy is ScoringStrategy.MOST_ALLOCATED:
-            score += min(amount, allocatable) * MAX_SCORE // allocatable
-        elif amount <= allocatable:
-            score += (allocatable - amount) * MAX_SCORE // allocatable
-    return score // kinds if kinds else 0
+STOCK: Final = Profile()
+_ALWAYS_SCORED: Final = (VCORE, MEMORY, "ephemeral-storage")
+"""Any other resource is scored only for pods that request it."""
 
 
-def node_fit_score(strategy: ScoringStrategy, spec: PodSpec, info: NodeInfo) -> int:
-    """NodeResourcesFit: what the node would be with the pod on it."""
-    cpu, memory = spec.non_zero
-    allocatable = info.allocatable
-    pairs = (info.cpu + cpu, allocatable.get(VCORE, 0)), (info.memory + memory, allocatable.get(MEMORY, 0))
-    return fit_score(strategy, pairs)
+def node_fit_score(strategy: ScoringStrategy, spec: PodSpec, info: NodeInfo, profile: Profile = STOCK) -> int:
+    """Score NodeResourcesFit for the node with the pod on it."""
+    asks, allocatable = spec.scored_request, info.allocatable
+    resources = [
+        (_used(info, name) + asks.get(name, 0), allocatable.get(name, 0), weight)
+        for name, weight in profile.resources
+        if name in _ALWAYS_SCORED or name in asks
+    ]
+    if profile.shape:
+        return _ratio_score(resources, profile.shape)
+    return allocation_score(resources, most=strategy is ScoringStrategy.MOST_ALLOCATED)
 
 
-def balanced_score(spec: PodSpec, info: NodeInfo) -> int:
-    """NodeResourcesBalancedAllocation: how even the shares of CPU and memory are with the pod, against without it.
-
-    A pod that asks for neither is not scored.
-    """
-    cpu, memory = spec.request.get(VCORE, 0), spec.request.get(MEMORY, 0)
-    if cpu == 0 and memory == 0:
-        return 0
-    cpus, memories = info.allocatable.get(VCORE, 0), info.allocatable.get(MEMORY, 0)
-    if not cpus or not memories:
-        return MAX_SCORE // 2 + MAX_SCORE // 4  # a single share is as even as before
-    used_cpu, used_memory = info.requested.get(VCORE, 0), info.requested.get(MEMORY, 0)
-    without = _evenness(used_cpu / cpus, used_memory / memories)
-    with_pod = _evenness((used_cpu + cpu) / cpus, (used_memory + memory) / memories)
-    return MAX_SCORE // 2 + (MAX_SCORE // 2 + with_pod - without) // 2
-
-
-def _evenness(share: float, other: float) -> int:
-    """100 less the standard deviation of the two shares, in hundredths; no share counts for more than the whole."""
-    deviation = abs((min(share, 1.0) - min(other, 1.0)) / 2)
-    return math.trunc((1 - deviation) * MAX_SCORE)
-
-
-def intolerable_taints(tolerations: Sequence[Toleration], node: Node) -> int:
-    """TaintToleration: PreferNoSchedule taints that the pod does not tolerate."""
-    wishes = [taint for taint in node.taints if taint.effect is TaintEffect.PREFER_NO_SCHEDULE]
-    return sum(not any(t.tolerates(taint) for t in tolerations) for taint in wishes)
-
-
-def preferred_affinity(spec: PodSpec, node: Node) -> int:
-    """NodeAffinity: the weights of the preferred terms that match."""
-    return sum(
-        term.weight
-        for term in spec.preferred_node_affinity
-        if term.requirements and all(r.matches(node.labels) for r in term.requirements)
+def balanced_score(spec: PodSpec, info: NodeInfo, profile: Profile = STOCK) -> int:
+    """Score NodeResourcesBalancedAllocation."""
+    asks = spec.demand
+    return balanced_allocation(
+        [
+            (info.used(name), asks.get(name, 0), info.allocatable.get(name, 0))
+            for name in profile.balanced_resources
+            if name in _ALWAYS_SCORED or name in asks
+        ]
     )
 
 
-def normalised(raw: int, most: int, reverse: bool) -> int:
-    """DefaultNormalizeScore: ``raw`` against the largest of all feasible nodes."""
-    if most == 0:
-        return MAX_SCORE if reverse else 0
-    score = MAX_SCORE * raw // most
-    return MAX_SCORE - score if reverse else score
+def placement_score(nodes: Sequence[NodeInfo], specs: Sequence[PodSpec], profile: Profile) -> int:
+    """Score a topology domain with the pods in it. NodeResourcesFit always uses MostAllocated for this."""
+    resources = []
+    for name, weight in profile.resources:
+        asked = sum(spec.scored_request.get(name, 0) for spec in specs)
+        if asked or name in _ALWAYS_SCORED:
+            having = [info for info in nodes if info.allocatable.get(name)]
+            used = sum(_used(info, name) for info in having)
+            resources.append((used + asked, sum(info.allocatable[name] for info in having), weight))
+    return allocation_score(resources, most=True)
+
+
+def _used(info: NodeInfo, name: str) -> int:
+    return info.cpu if name == VCORE else info.memory if name == MEMORY else info.used(name)
+
+
+def _ratio_score(resources: Sequence[tuple[int, int, int]], shape: Sequence[tuple[int, int]]) -> int:
+    """Score RequestedToCapacityRatio: the rounded weighted mean of the scores above 0."""
+    total = weights = 0
+    for requested, allocatable, weight in resources:
+        if allocatable and (score := _interpolate(shape, min(requested * 100 // allocatable, 100))):
+            total += score * weight
+            weights += weight
+    return (2 * total + weights) // (2 * weights) if weights else 0
+
+
+def _interpolate(shape: Sequence[tuple[int, int]], utilization: int) -> int:
+    for (x0, y0), (x1, y1) in itertools.pairwise(shape):
+        if x0 < utilization <= x1:
+            step = 10 * abs(y1 - y0) * (utilization - x0) // (x1 - x0)  # Go's division truncates towards zero
+            return 10 * y0 + (step if y1 > y0 else -step)
+    return 10 * shape[0 if utilization <= shape[0][0] else -1][1]

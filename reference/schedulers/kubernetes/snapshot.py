@@ -11,6 +11,7 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 
 from reference.cluster import Node
+from reference.framework.neighbourhood import Neighbourhood
 from reference.schedulers.kubernetes.api import Pod
 from reference.schedulers.kubernetes.nodeinfo import NodeInfo
 
@@ -91,7 +92,7 @@ class Snapshot:
         self.nominated: dict[str, list[Nominated]] = {}
         self.nominated_node: dict[str, str] = {}
         self.leaving = False
-        self.with_affinity = 0
+        self.around = Neighbourhood()
         self.shape = 0
         self.changes: list[int] = []
         self.changes_dropped = 0
@@ -130,7 +131,10 @@ class Snapshot:
         for rank, info in enumerate(self.infos):
             info.rank = rank
         self.by_name = {info.node.name: info for info in self.infos}
-        self.with_affinity = sum(info.with_affinity for info in self.infos)
+        self.around = Neighbourhood(info.node for info in self.infos)
+        for name, info in self.by_name.items():
+            for pod in info.pods.values():
+                self._count(pod, name, 1)
         self.shape += 1
 
     def _take(self, original: NodeInfo) -> None:
@@ -138,8 +142,14 @@ class Snapshot:
         new = original.copy()
         new.rank = old.rank
         self.infos[old.rank] = self.by_name[new.node.name] = new
-        self.with_affinity += new.with_affinity - old.with_affinity
+        for pods, others, count in ((old.pods, new.pods, -1), (new.pods, old.pods, 1)):
+            for name, pod in pods.items():
+                if others.get(name) is not pod:
+                    self._count(pod, new.node.name, count)
         self.changes.append(new.rank)
+
+    def _count(self, pod: Pod, node: str, count: int) -> None:
+        self.around.change(node, pod.spec.neighbours, count, pod.spec.is_terminating)
 
     def order_of(self, name: str) -> tuple[str, str]:
         """Where names stand among each other when ties are broken."""
@@ -175,7 +185,7 @@ class Snapshot:
     def _put(self, pod: Pod, node: str) -> None:
         info = self.by_name[node]
         info.add(pod)
-        self.with_affinity += pod.spec.has_affinity
+        self._count(pod, node, 1)
         self.changes.append(info.rank)
         if pod.pod_group:
             self.scheduled.setdefault(pod.pod_group, {})[pod.name] = node
@@ -183,7 +193,7 @@ class Snapshot:
     def _drop(self, pod: Pod, node: str) -> None:
         info = self.by_name[node]
         info.remove(pod)
-        self.with_affinity -= pod.spec.has_affinity
+        self._count(pod, node, -1)
         self.changes.append(info.rank)
         if pod.pod_group:
             del self.scheduled[pod.pod_group][pod.name]
@@ -197,4 +207,5 @@ class Snapshot:
     def state(self) -> tuple[object, ...]:
         """All that a rollback has to bring back; equal for equal snapshots."""
         groups = tuple((g, tuple(sorted(pods.items()))) for g, pods in sorted(self.scheduled.items()) if pods)
-        return tuple(info.state() for info in self.infos), groups, self.with_affinity
+        indexed = sorted((node.name, count) for node, count in self.around.selected(()))
+        return tuple(info.state() for info in self.infos), groups, tuple(indexed)

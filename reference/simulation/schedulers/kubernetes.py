@@ -15,6 +15,7 @@ from dataclasses import dataclass, field, replace
 
 from reference.cluster import Application, Cluster, Node, Resources, TaskGroup
 from reference.cluster.features import Feature
+from reference.cluster.settings.kubernetes import KubernetesSettings
 from reference.schedulers.domains import Keys, labelled
 from reference.schedulers.kubernetes import Options, Outcome, Record, Scheduler
 from reference.schedulers.kubernetes.api import Pod
@@ -46,7 +47,7 @@ class KubernetesScheduler:
     knows = frozenset({Feature.TOPOLOGY, Feature.ELASTIC, Feature.PRIORITY})
 
     def __init__(self, cluster: Cluster, **options: object) -> None:
-        chosen = Options.parse(**options)
+        chosen = Options.of((cluster.settings.kubernetes or KubernetesSettings()).profile, options)
         self.scheduler = Scheduler(
             replace(
                 chosen,
