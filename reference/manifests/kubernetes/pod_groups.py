@@ -7,8 +7,8 @@ places what it can. A CompositePodGroup is a gang of groups. Pods name their gro
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Sequence
-from dataclasses import dataclass, field
+from collections.abc import Callable, Collection, Iterable, Sequence
+from dataclasses import dataclass, field, replace
 from typing import Final
 
 from reference.cluster import (
@@ -18,7 +18,10 @@ from reference.cluster import (
     ReasonCode,
     TopologyConstraint,
 )
-from reference.manifests.builder import ClusterBuilder, short_of_pods
+from reference.manifests.builder import ClusterBuilder, replicas, short_of_pods
+from reference.cluster.settings.kubernetes import DisruptionUnit, KubernetesSettings, Profile, WaitingPods
+from reference.manifests.kubernetes.configuration import read_profiles
+from reference.manifests.kubernetes.resource_quotas import within_quotas
 from reference.manifests.gangs import Part, leaf_group, pod_count, split_by_shape, workload_parts
 from reference.manifests.objects import Object, by_name, whole_number
 from reference.manifests.pods import DEFAULT_SCHEDULER, Pod
@@ -30,18 +33,21 @@ COSCHEDULING: Final = "scheduling.x-k8s.io"
 LABELS: Final = ("scheduling.x-k8s.io/pod-group", "pod-group.scheduling.sigs.k8s.io")
 MOST_LEVELS: Final = 4
 """The maximum depth of a tree of groups (WorkloadMaxTreeDepth)."""
+MAX_SINGLE_PODS: Final = 256
+"""The most pods of one PodGroup that get a task group each."""
+_BEFORE_1_37: Final = ("v1alpha1", "v1alpha2")
 _PARENT: Final = "parentCompositePodGroupName"
 
 
 def read_gangs(
-    builder: ClusterBuilder, pods: Sequence[Pod], queue: Callable[[str], str], claimed: Iterable[Pod] = ()
-) -> None:
-    """Add the PodGroups and the plain pods that kube-scheduler places.
+    builder: ClusterBuilder, pods: Sequence[Pod], queue: Callable[[str], str], claimed: Collection[Pod] = ()
+) -> set[str]:
+    """Add kube-scheduler's settings, PodGroups and plain pods. Return the names of its configured profiles.
 
     ``queue`` gives a namespace's queue. The groups of ``claimed`` pods are skipped: another system has read them.
     """
     reader = PodGroups(builder, queue)
-    for own in by_workload(reader.read(pods, claimed)).values():
+    for own in by_workload(reader.read(within_quotas(builder, pods), claimed)).values():
         workload = own[0].workload
         if workload is not None and (workload.gang or (not workload.independent and any(p.is_waiting for p in own))):
             with builder.isolated(workload.source, workload.full_name, own):
@@ -53,6 +59,12 @@ def read_gangs(
                     priority = builder.priorities.value(pod.spec)
                     header = Application(pod.full_name, queue(pod.namespace), (), priority=priority, is_gang=False)
                     builder.add_singly(pod, header)
+                    if node := _nominated(pod):
+                        reader.waiting.append(WaitingPods(pod.full_name, (("pod", node),)))
+    profile, names = read_profiles(builder, [*pods, *claimed])
+    settings = KubernetesSettings(profile or Profile(), profile is not None, tuple(reader.units), tuple(reader.waiting))
+    builder.settings = replace(builder.settings, kubernetes=settings)
+    return names
 
 
 @dataclass(slots=True)
@@ -92,6 +104,8 @@ class PodGroups:
     groups: dict[str, _Group] = field(default_factory=dict)
     composites: dict[str, Object] = field(default_factory=dict)
     children: dict[str, list[str]] = field(default_factory=dict)
+    units: list[DisruptionUnit] = field(default_factory=list)
+    waiting: list[WaitingPods] = field(default_factory=list)
 
     def read(self, pods: Sequence[Pod], claimed: Iterable[Pod]) -> list[Pod]:
         """Add every group, and return the pods that are in none."""
@@ -117,6 +131,7 @@ class PodGroups:
         for name, hold in self._roots().items():
             group = self.groups.get(name)
             with builder.isolated(group.source if group else self.composites[name], name):
+                self._find_units(name)
                 if group is None:
                     self._composite(name, hold)
                 # The groups that a v1alpha1 Workload lists may exist as replicas only.
@@ -143,7 +158,8 @@ class PodGroups:
             priority=priorities.named(named) if named else priorities.value(pods[0].spec),
             is_gang=is_gang,
         )
-        self.builder.add(workload.source, header, parts, pods, minimum=minimum if is_gang else None)
+        status = self.builder.add(workload.source, header, parts, pods, minimum=minimum if is_gang else None)
+        self._note_order(status.name, parts)
 
     def _templates(self, workloads: Sequence[Object]) -> dict[str, Field]:
         """Templates of groups by ``namespace/workload/template``. The groups of v1alpha1, which has no objects for
@@ -246,7 +262,7 @@ class PodGroups:
         each = self.composites[name]
         least = self._least(each.spec.need("schedulingPolicy", "basic or gang"), "minGroupCount")
         place, mark, ready = len(tree.composites), len(tree.parts), list[str]()
-        for child in sorted(self.children.get(name, ())):
+        for child in sorted(self.children.get(name, ()), key=lambda child: (self._source(child).created or 0, child)):
             group = self.groups.get(child)
             if group is None:
                 if self._descend(child, tree) is None:
@@ -256,7 +272,7 @@ class PodGroups:
             if (size := pod_count(group.members)) < max(group.least, 1):
                 self.builder.notices.add(group.source.field, f"PodGroup {child}: {short_of_pods(size, group.least)}")
             else:
-                parts, composites = leaf_group(group.name, group.members, group.least, group.near, self.builder.shapes)
+                parts, composites = self._leaf(group)
                 tree.parts += parts
                 tree.composites += composites
                 ready.append(group.name)
@@ -265,6 +281,55 @@ class PodGroups:
             return short_of_pods(len(ready), least, "complete groups")
         near = self._near(each.spec.get("schedulingConstraints"))
         tree.composites.insert(place, CompositeGroup(each.name, tuple(ready), least, near))
+        return None
+
+    def _leaf(self, group: _Group) -> tuple[list[Part], list[CompositeGroup]]:
+        """Any minCount of unequal pods will do. A composite with one child for each pod says exactly that."""
+        parts, composites = leaf_group(group.name, group.members, group.least, group.near, self.builder.shapes)
+        if not composites or not group.least < pod_count(group.members) <= MAX_SINGLE_PODS:
+            return parts, composites
+        singles = [(part, one) for part in parts for pod in part.pods for one in replicas(pod)]
+        parts = [replace(p, name=f"{group.name}/{i}", least=1, size=1, pods=(one,)) for i, (p, one) in enumerate(singles)]
+        return parts, [CompositeGroup(group.name, tuple(part.name for part in parts), group.least, group.near)]
+
+    def _source(self, name: str) -> Object:
+        return self.groups[name].source if name in self.groups else self.composites[name]
+
+    def _bound_below(self, name: str) -> list[str]:
+        if name in self.groups:
+            return [pod.full_name for pod in self.groups[name].pods if pod.is_bound]
+        return [pod for child in self.children.get(name, ()) for pod in self._bound_below(child)]
+
+    def _find_units(self, name: str) -> None:
+        """Record the highest groups with ``disruptionMode: all``, which v1alpha2 spells ``PodGroup``."""
+        mode = self._source(name).spec.get("disruptionMode")
+        if mode and (mode.value in ("PodGroup", "All") if isinstance(mode.value, str) else "all" in mode.mapping()):
+            if pods := self._bound_below(name):
+                self.units.append(DisruptionUnit(tuple(pods), name not in self.groups))
+        elif name not in self.groups:
+            for child in self.children.get(name, ()):
+                self._find_units(child)
+
+    def _note_order(self, gang: str, parts: Sequence[Part]) -> None:
+        pods = [(pod, part.name) for part in parts for pod in part.pods if pod.is_waiting and not pod.is_template]
+        pods.sort(key=lambda each: (each[0].created or 0, each[0].number))
+        order = tuple((name, _nominated(pod)) for pod, name in pods)
+        if len(set(order)) > 1 or any(node for _, node in order):
+            self.waiting.append(WaitingPods(gang, order))
+
+    def _mismatch(self, priority: int, pods: Sequence[Pod]) -> Reason | None:
+        """Return why kube-scheduler refuses to run a cycle for these pods, or None."""
+        priorities, active = self.builder.priorities, [pod for pod in pods if pod.is_active]
+        for pod in active:
+            if (own := priorities.value(pod.spec)) != priority:
+                text = f"pod {pod.name} has priority {own} and its group has {priority}: they must be equal"
+                return Reason(text, ReasonCode.REJECTED, field="priority", pod_priority=own, group_priority=priority)
+        for name, count in (
+            ("schedulerName", len({pod.scheduler or DEFAULT_SCHEDULER for pod in active})),
+            ("preemptionPolicy", len({priorities.can_preempt(pod.spec) for pod in active})),
+        ):
+            if count > 1:
+                return Reason(f"all pods of a group must have the same {name}", ReasonCode.REJECTED, field=name)
         return None
 
     def _add(
@@ -277,11 +342,27 @@ class PodGroups:
         near: tuple[TopologyConstraint, ...] = (),
     ) -> None:
         priority = self.builder.priorities.value(spec, *(pod.spec for pod in tree.pods[:1]))
+        if isinstance(source, Object) and _has_own_priority(source):
+            priority = self.builder.priorities.value(spec)
+            tree.hold = tree.hold or self._mismatch(priority, tree.pods)
         composites = tuple(tree.composites)
         header = Application(
             name, self.queue(source.namespace), (), topology=near, composites=composites, priority=priority
         )
-        self.builder.add(source, header, tree.parts, tree.pods, minimum=minimum, hold=tree.hold)
+        if spec is not None and spec.optional("preemptionPolicy", Field.string, "") == "Never":
+            header = replace(header, can_preempt=False)
+        status = self.builder.add(source, header, tree.parts, tree.pods, minimum=minimum, hold=tree.hold)
+        self._note_order(status.name, tree.parts)
+
+
+def _has_own_priority(group: Object) -> bool:
+    """Return whether the group's API is one in which a group never takes its priority from its pods."""
+    return group.group == GROUP and not group.field.optional("apiVersion", Field.string, "").endswith(_BEFORE_1_37)
+
+
+def _nominated(pod: Pod) -> str:
+    status = pod.source.get("status")
+    return status.optional("nominatedNodeName", Field.string, "") if status else ""
 
 
 def _missing(kind: str, name: str) -> Reason:

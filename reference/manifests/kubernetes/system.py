@@ -46,15 +46,22 @@ def _read(builder: ClusterBuilder, pods: Sequence[Pod]) -> None:
     quotas: Mapping[str, str] = {}
     if objects := index.of(COSCHEDULING, "ElasticQuota"):
         builder.queues, quotas = read_quotas(objects, builder.notices)
-    read_gangs(builder, pods, lambda namespace: quotas.get(namespace, DEFAULT_QUEUE))
+        text = "ElasticQuotas are applied as limits only: their rules for preemption and reclaim are not modelled"
+        builder.notices.caveats[Caveat("CapacityScheduling", text)] = None
+    profiles = read_gangs(builder, pods, lambda namespace: quotas.get(namespace, DEFAULT_QUEUE))
     for pod in pods:
         if pod.is_bound and pod.namespace in quotas and pod.full_name not in builder.running:
             builder.run(pod, quotas[pod.namespace])
-        elif pod.is_waiting and pod.scheduler not in ("", DEFAULT_SCHEDULER) and not _is_coscheduled(pod):
+        elif pod.is_waiting and pod.scheduler not in ("", DEFAULT_SCHEDULER, *profiles) and not _is_coscheduled(pod):
             text = f"the scheduler {pod.scheduler} is not modelled: its pods are placed as kube-scheduler would"
             builder.notices.caveat(pod.source, Caveat("spec.schedulerName", text))
     if index.of(COSCHEDULING, "ElasticQuota", "PodGroup") or any(map(_is_coscheduled, pods)):
         builder.system = System.COSCHEDULING.value
+        text = (
+            "kube-scheduler's PodGroup cycle stands in for the Coscheduling plugin, "
+            "which places and preempts pod by pod and holds nodes until its timeout"
+        )
+        builder.notices.caveats[Caveat("Coscheduling", text)] = None
     elif index.of("ray.io", "RayCluster") and not index.of(GROUP, "Workload", "PodGroup", "CompositePodGroup"):
         builder.system = System.RAY.value
 

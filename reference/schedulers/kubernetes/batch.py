@@ -75,6 +75,9 @@ def _check_names(cluster: Cluster) -> None:
 
 def _caveats(cluster: Cluster) -> Iterator[Caveat]:
     settings = cluster.settings.kubernetes
+    if settings and not settings.is_configured and cluster.applications and cluster.system == "kubernetes":
+        text = "no KubeSchedulerConfiguration for these pods is in the input: the default profile is assumed"
+        yield Caveat("KubeSchedulerConfiguration", text)
     if settings and not settings.profile.scores_all_nodes and len(cluster.nodes) > ALWAYS_SCORED_NODES:
         text = "kube-scheduler scores only a sample of a cluster this large, so it may choose other nodes"
         yield Caveat("percentageOfNodesToScore", text)
@@ -172,8 +175,9 @@ class _Run:
 
     def stop_preempting(self) -> None:
         """Keep later retries from evicting pods that this run has placed, which a placement cannot express."""
-        self.scheduler.registry.lowest = None
-        self.scheduler.preempts = False
+        options = self.scheduler.options
+        profile = replace(options.profile, pods_preempt=False, groups_preempt=False)
+        self.scheduler.options = replace(options, profile=profile)
 
     def settle(self, gangs: Sequence[_Gang]) -> None:
         """Try the gangs in order until nothing changes."""
@@ -221,7 +225,8 @@ class _Run:
             if record is None:
                 gang.reason = gang.reason or self._why_not_queued(gang.app.name)
                 break
-            self.log.append(record)
+            if record.assumed or record.evicted or gang.tried_at is None:
+                self.log.append(record)
             for pod, node in record.assumed:
                 self.log.append(scheduler.bind_succeeded(pod.name))
                 group = waiting.pop(pod.name)

@@ -41,6 +41,7 @@ def load_cluster(
     are_selected = any(each.minds_others or each.preferred or each.preferred_spread for each in rules)
     settings = cluster.settings.kubernetes or KubernetesSettings()
     together = {name: unit for unit in settings.disruption_units for name in unit.pods}
+    by_name = {app.name: app for app in waiting}
     found: dict[str, RunningPod] = {}
     for pod in (*cluster.running, *foreign):
         status, own = gangs.get(pod.application), pod.neighbours
@@ -53,7 +54,7 @@ def load_cluster(
         name = f"|{part(pod.name)}"
         found[name] = pod
         # A cycle rejects a group whose pods disagree. The reader has already put such gangs on hold.
-        app = next_to.get(pod.application) if pod.name in pod_groups else None
+        app = by_name.get(pod.application) if pod.name in pod_groups else None
         stated, can_preempt = (app.priority, app.can_preempt) if app else (pod.priority, True)
         spec = pod_spec(pod.resources, own, ANYWHERE, stated, can_preempt=can_preempt, is_terminating=pod.is_terminating)
         unit = Unit(pod.name, UnitKind.POD_GROUP if gang else UnitKind.POD, priority)

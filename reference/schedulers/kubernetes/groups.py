@@ -146,6 +146,11 @@ class Registry:
         self.terminating.discard(name)
         return tracked
 
+    def set_unit(self, pod: str, unit: Unit) -> None:
+        """State what a bound pod of a snapshot is preempted with."""
+        self.units[pod] = unit
+        self._lower(unit.priority)
+
     def _lower(self, priority: int) -> None:
         self.lowest = priority if self.lowest is None else min(self.lowest, priority)
 

@@ -25,7 +25,8 @@ from reference.schedulers.kubernetes.api import (
 )
 from reference.schedulers.names import group_name, pod_name
 
-Members = tuple[tuple[Pod, TaskGroup], ...]
+Member = tuple[Pod, TaskGroup]
+Members = tuple[Member, ...]
 
 
 @dataclass(frozen=True, slots=True)

@@ -1,0 +1,151 @@
+"""Reads a KubeSchedulerConfiguration, given as a file or inside a ConfigMap."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+from typing import Final
+
+from reference.cluster import Caveat
+from reference.cluster.settings.kubernetes import Profile, ScoringStrategy
+from reference.manifests.builder import ClusterBuilder
+from reference.manifests.objects import CORE, whole_number
+from reference.manifests.pods import DEFAULT_SCHEDULER, Pod
+from reference.manifests.quantity import base_name
+from reference.parsing.document import Field, ManifestError, embedded_yaml
+
+KIND: Final = "KubeSchedulerConfiguration"
+_FIT: Final = "NodeResourcesFit"
+_BALANCED: Final = "NodeResourcesBalancedAllocation"
+_RATIO: Final = "RequestedToCapacityRatio"
+_FILTER_AND_SCORE: Final = ("TaintToleration", "NodeAffinity", "PodTopologySpread", "InterPodAffinity", _FIT)
+_WEIGHTS: Final = {
+    **{name: ("score", name) for name in (*_FILTER_AND_SCORE, _BALANCED)},
+    "PodGroupPodsCount": ("placementScore", "PodGroupPodsCount"),
+    "PlacementBinPacking": ("placementScore", _FIT),
+}
+"""The extension point and plugin of each score."""
+_ALWAYS_ON: Final = {
+    **dict.fromkeys((*_FILTER_AND_SCORE, "NodeUnschedulable", "NodePorts"), "filter"),
+    "SchedulingGates": "preEnqueue",
+    "GangScheduling": "preEnqueue",
+    "TopologyPlacementGenerator": "placementGenerate",
+}
+_KNOWN: Final = frozenset(
+    {
+        *_WEIGHTS, *_ALWAYS_ON, "DefaultBinder", "DefaultPreemption", "DynamicResources", "ImageLocality", "NodeName",
+        "NodeDeclaredFeatures", "NodeVolumeLimits", "PrioritySort", "VolumeBinding", "VolumeRestrictions", "VolumeZone",
+    }
+)  # fmt: skip
+_UNMODELLED_ARGUMENTS: Final = (
+    "addedAffinity", "defaultConstraints", "ignoredResources", "ignoredResourceGroups",
+    "ignorePreferredTermsOfExistingPods",
+)  # fmt: skip
+
+
+def read_profiles(builder: ClusterBuilder, pods: Sequence[Pod]) -> tuple[Profile | None, set[str]]:
+    """Return the profile that most waiting pods ask for, if it is in the input, and the names of all profiles."""
+    found: dict[str, tuple[Field, Field]] = {}
+    for config in _configurations(builder):
+        for each in config.list_of("profiles") or [config.child("profiles", {})]:
+            found.setdefault(each.optional("schedulerName", Field.string, DEFAULT_SCHEDULER), (config, each))
+    wanted = Counter(pod.scheduler or DEFAULT_SCHEDULER for pod in pods if pod.is_waiting)
+    chosen = max(wanted, key=wanted.__getitem__, default=DEFAULT_SCHEDULER)
+    for name in wanted:
+        if name != chosen and (stated := found.get(name) or found.get(chosen)):
+            text = f"only one profile is modelled: the pods of {name} are placed with that of {chosen}"
+            builder.notices.caveat(stated[1], Caveat("profiles", text))
+    if chosen not in found:
+        return None, set(found)
+    for caveat in _caveats(*found[chosen]):
+        builder.notices.caveat(found[chosen][1], caveat)
+    return _profile(*found[chosen]), set(found)
+
+
+def _configurations(builder: ClusterBuilder) -> list[Field]:
+    documents = list(builder.collection.scheduler_configs)
+    for each in builder.index.of(CORE, "ConfigMap"):
+        data = each.field.get("data")
+        for _, text in data.members() if data else ():
+            if isinstance(text.value, str) and KIND in text.value:
+                try:
+                    documents += embedded_yaml(text)
+                except ManifestError as error:  # it may be a script or a template that only mentions the kind
+                    builder.notices.skipped(text, f"ConfigMap {each.full_name}", error)
+    return [each for each in documents if isinstance(each.value, dict) and each.value.get("kind") == KIND]
+
+
+def _profile(config: Field, profile: Field) -> Profile:
+    sampled = profile.get("percentageOfNodesToScore") or config.get("percentageOfNodesToScore")
+    weights = ((name, _weight(profile, *where)) for name, where in _WEIGHTS.items())
+    result = Profile(
+        weights=tuple((name, weight) for name, weight in weights if weight is not None),
+        pods_preempt=_weight(profile, "postFilter", "DefaultPreemption") != 0,
+        groups_preempt=_weight(profile, "podGroupPostFilter", "DefaultPreemption") != 0,
+        scores_all_nodes=sampled is not None and sampled.integer(0, 100) == 100,
+    )
+    arguments = _arguments(profile)
+    if _BALANCED in arguments and (balanced := _resources(arguments[_BALANCED])):
+        result = replace(result, balanced_resources=tuple(name for name, _ in balanced))
+    strategy = arguments[_FIT].get("scoringStrategy") if _FIT in arguments else None
+    if strategy is None:
+        return result
+    result = replace(result, resources=_resources(strategy) or result.resources)
+    expected = f"LeastAllocated, MostAllocated or {_RATIO}"
+    kind = strategy.need("type", expected)
+    if kind.string() == _RATIO:
+        return replace(result, shape=_shape(strategy.need("requestedToCapacityRatio", "a shape")))
+    if kind.string() not in [each.value for each in ScoringStrategy]:
+        raise kind.error(expected)
+    return replace(result, strategy=ScoringStrategy(kind.string()))
+
+
+def _named(parent: Field | None, key: str) -> dict[str, Field]:
+    return {each.need("name", "a name").name(): each for each in parent.list_of(key)} if parent else {}
+
+
+def _weight(profile: Field, point: str, plugin: str) -> int | None:
+    """Return a plugin's weight at an extension point: 0 if it is disabled, and None if it keeps its default."""
+    plugins = profile.get("plugins")
+    for section in (plugins.get(point), plugins.get("multiPoint")) if plugins else ():
+        if enabled := _named(section, "enabled").get(plugin):
+            return whole_number(enabled.get("weight"), 1) or 1
+        if _named(section, "disabled").keys() & {plugin, "*"}:
+            return 0
+    return None
+
+
+def _arguments(profile: Field) -> dict[str, Field]:
+    return {name: args for name, each in _named(profile, "pluginConfig").items() if (args := each.get("args"))}
+
+
+def _resources(parent: Field) -> tuple[tuple[str, int], ...]:
+    named = _named(parent, "resources")
+    return tuple((base_name(name), whole_number(each.get("weight"), 1) or 1) for name, each in named.items())
+
+
+def _shape(ratio: Field) -> tuple[tuple[int, int], ...]:
+    def number(point: Field, key: str, most: int) -> int:
+        return point.optional(key, lambda field: field.integer(0, most), 0)
+
+    points = [(number(each, "utilization", 100), number(each, "score", 10)) for each in ratio.list_of("shape")]
+    if not points or points != sorted(dict(points).items()):
+        raise ratio.invalid("shape needs at least one point, in order of increasing utilization")
+    return tuple(points)
+
+
+def _caveats(config: Field, profile: Field) -> Iterator[Caveat]:
+    if config.list_of("extenders"):
+        yield Caveat("extenders", "scheduler extenders are not modelled")
+    plugins = profile.get("plugins")
+    enabled = {name for _, section in plugins.members() for name in _named(section, "enabled")} if plugins else set()
+    for name in sorted(enabled - _KNOWN):
+        yield Caveat(name, f"the scheduler plugin {name} is not modelled")
+    for name, point in _ALWAYS_ON.items():
+        if _weight(profile, point, name) == 0:
+            yield Caveat(name, f"the scheduler plugin {name} is disabled, but this answer still applies its rule")
+    for name, arguments in _arguments(profile).items():
+        for key, value in arguments.mapping().items():
+            if (key in _UNMODELLED_ARGUMENTS and value) or (key == "hardPodAffinityWeight" and value != 1):
+                yield Caveat(f"{name}.{key}", f"the argument {key} of the scheduler plugin {name} is not modelled")

@@ -1,0 +1,138 @@
+"""Applies ResourceQuotas. The API server checks them when a pod is created, so they never stop a pod that exists."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Sequence
+from dataclasses import replace
+from typing import Final
+
+from reference.cluster import Caveat, Operator, Reason, ReasonCode, Requirement, Resources
+from reference.manifests.amounts import amount_of, kubernetes_resources
+from reference.manifests.builder import ClusterBuilder
+from reference.manifests.objects import CORE, Object
+from reference.manifests.pods import Pod
+from reference.manifests.quantity import base_name
+from reference.manifests.requests import effective_request
+from reference.parsing.document import Field
+from reference.schedulers.amounts import show
+
+_CONTAINERS: Final = ("containers", "initContainers")
+_SCOPES: Final = ("Terminating", "NotTerminating", "BestEffort", "NotBestEffort", "PriorityClass")
+_MANDATORY: Final = ("cpu", "memory")
+"""A quota on one of these rejects containers that do not state it."""
+
+
+def within_quotas(builder: ClusterBuilder, pods: Sequence[Pod]) -> list[Pod]:
+    """Return ``pods`` with a hold on the replicas that cannot be created. Older workloads create their pods first."""
+    templates = [pod for pod in pods if pod.is_template and pod.is_waiting and pod.hold is None]
+    namespaces = {pod.namespace for pod in templates}
+    quotas = [_Quota(builder, each) for each in builder.index.of(CORE, "ResourceQuota") if each.namespace in namespaces]
+    split: dict[Pod, list[Pod]] = {}
+    for pod in sorted(templates, key=lambda pod: (pod.created is None, pod.created or 0, pod.number)):
+        matching = [quota for quota in quotas if quota.covers(pod)]
+        refusals = [refusal for quota in matching for refusal in quota.refusals(pod)]
+        count = pod.count
+        if refusals:
+            count, hold = min(refusals, key=lambda each: each[0])
+            held = replace(pod, count=pod.count - count, hold=hold)
+            split[pod] = [replace(pod, count=count), replace(held, name=f"{pod.name}-over-quota")] if count else [held]
+        for quota in matching:
+            quota.charge(pod, count)
+    return [each for pod in pods for each in split.get(pod, (pod,))]
+
+
+class _Quota:
+    def __init__(self, builder: ClusterBuilder, source: Object) -> None:
+        self.shapes, self.name, self.namespace = builder.shapes, source.full_name, source.namespace
+        self.hard = _amounts(source.spec.get("hard"))
+        self.scopes = [Requirement(each.string(), Operator.EXISTS) for each in source.spec.list_of("scopes")]
+        selector = source.spec.get("scopeSelector")
+        for each in selector.list_of("matchExpressions") if selector else ():
+            operator = each.need("operator", "an operator").choice(Operator)
+            values = tuple(value.string() for value in each.list_of("values"))
+            self.scopes.append(Requirement(each.need("scopeName", "a scope").string(), operator, values))
+        for scope in self.scopes:
+            if scope.key not in _SCOPES and self.hard:
+                text = f"ResourceQuota {self.name} is not applied: its scope {scope.key} is not modelled"
+                builder.notices.caveat(source.field, Caveat("ResourceQuota", text))
+        self.used: Counter[str] = Counter()
+        reported = _amounts(source.status.get("used"))
+        for pod in builder.pods if self.hard.keys() - reported.keys() else ():
+            if pod.is_active and not pod.is_template and self.covers(pod):
+                self.charge(pod, 1)
+        self.used = Counter({**self.used, **reported})
+
+    def covers(self, pod: Pod) -> bool:
+        if pod.namespace != self.namespace:
+            return False
+        request = self.shapes.of(pod).request
+        scopes = {
+            "Terminating" if pod.spec.get("activeDeadlineSeconds") else "NotTerminating": "",
+            "NotBestEffort" if any(request.amount(base_name(name)) for name in _MANDATORY) else "BestEffort": "",
+        }
+        if name := pod.spec.optional("priorityClassName", Field.string, ""):
+            scopes["PriorityClass"] = name
+        return all(each.matches(scopes) for each in self.scopes)
+
+    def charge(self, pod: Pod, count: int) -> None:
+        self.used.update({key: count * self._usage(pod, key) for key in self.hard})
+
+    def refusals(self, pod: Pod) -> list[tuple[int, Reason]]:
+        """Return how many replicas each exceeded limit still allows, with the reason."""
+        found = []
+        for key, hard in self.hard.items():
+            each, left, unit = self._usage(pod, key), max(hard - self.used[key], 0), base_name(_resource(key))
+            if _resource(key) in _MANDATORY and not _is_stated(pod.spec, key):
+                text = f"ResourceQuota {self.name} rejects its pods: every container must specify {key}"
+                found.append((0, Reason(text, ReasonCode.REJECTED, quota=self.name, resource=key)))
+            elif (needed := each * pod.count) > left:
+                text = (
+                    f"ResourceQuota {self.name} allows {left // each} of {pod.count} new pods: "
+                    f"{key} {show(unit, needed)} needed, {show(unit, left)} of {show(unit, hard)} left"
+                )
+                reason = Reason(text, ReasonCode.QUOTA, quota=self.name, resource=key, needed=needed, available=left)
+                found.append((left // each, reason))
+        return found
+
+    def _usage(self, pod: Pod, key: str) -> int:
+        if _resource(key) == "pods":
+            return 1
+        amounts = _limits(pod.spec) if key.startswith("limits.") else self.shapes.of(pod).request
+        return amounts.amount(base_name(_resource(key)))
+
+
+def _resource(key: str) -> str:
+    """Return the pod resource that a quota key limits, or "" if it limits other objects."""
+    if key in ("pods", "count/pods"):
+        return "pods"
+    if key.startswith(("requests.", "hugepages-")):
+        return key.removeprefix("requests.")
+    name = key.removeprefix("limits.")
+    return name if name in (*_MANDATORY, "ephemeral-storage") else ""
+
+
+def _amounts(field: Field | None) -> dict[str, int]:
+    return {key: amount_of(value, _resource(key)) for key, value in field.members() if _resource(key)} if field else {}
+
+
+def _limits(spec: Field) -> Resources:
+    """Limits add up as requests do, and stand in for requests that are missing."""
+
+    def without_requests(holder: Field) -> dict[str, object]:
+        resources = holder.optional("resources", Field.mapping, {})
+        return {**holder.mapping(), "resources": {"limits": resources.get("limits")}}
+
+    containers = {key: [without_requests(each) for each in spec.list_of(key)] for key in _CONTAINERS}
+    pod_level = spec.get("resources")
+    summed = effective_request(replace(spec, value=without_requests(spec) | containers))
+    return Resources({**summed, **kubernetes_resources(pod_level.get("limits") if pod_level else None)})
+
+
+def _is_stated(spec: Field, key: str) -> bool:
+    sections = ("limits",) if key.startswith("limits.") else ("requests", "limits")
+    stated = [each.get("resources") for kind in _CONTAINERS for each in spec.list_of(kind)]
+    return bool(spec.mapping().get("resources")) or all(
+        each and any(_resource(key) in each.optional(section, Field.mapping, {}) for section in sections)
+        for each in stated
+    )
