@@ -18,11 +18,11 @@ from reference.cluster import (
     ReasonCode,
     TopologyConstraint,
 )
-from reference.manifests.builder import ClusterBuilder, replicas, short_of_pods
 from reference.cluster.settings.kubernetes import DisruptionUnit, KubernetesSettings, Profile, WaitingPods
+from reference.manifests.builder import ClusterBuilder, replicas, short_of_pods
+from reference.manifests.gangs import Part, leaf_group, pod_count, split_by_shape, workload_parts
 from reference.manifests.kubernetes.configuration import read_profiles
 from reference.manifests.kubernetes.resource_quotas import within_quotas
-from reference.manifests.gangs import Part, leaf_group, pod_count, split_by_shape, workload_parts
 from reference.manifests.objects import Object, by_name, whole_number
 from reference.manifests.pods import DEFAULT_SCHEDULER, Pod
 from reference.manifests.queue_system import Groups, by_workload
@@ -289,7 +289,9 @@ class PodGroups:
         if not composites or not group.least < pod_count(group.members) <= MAX_SINGLE_PODS:
             return parts, composites
         singles = [(part, one) for part in parts for pod in part.pods for one in replicas(pod)]
-        parts = [replace(p, name=f"{group.name}/{i}", least=1, size=1, pods=(one,)) for i, (p, one) in enumerate(singles)]
+        parts = [
+            replace(p, name=f"{group.name}/{i}", least=1, size=1, pods=(one,)) for i, (p, one) in enumerate(singles)
+        ]
         return parts, [CompositeGroup(group.name, tuple(part.name for part in parts), group.least, group.near)]
 
     def _source(self, name: str) -> Object:

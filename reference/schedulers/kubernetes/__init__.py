@@ -5,6 +5,7 @@ node). ``api.py`` has the objects.
 """
 
 from reference.cluster.neighbours import PodAffinityTerm
+from reference.cluster.settings.kubernetes import ScoringStrategy
 from reference.schedulers.kubernetes.algorithm import Code, Result, placement_feasible
 from reference.schedulers.kubernetes.api import (
     CompositePodGroup,
@@ -25,7 +26,6 @@ from reference.schedulers.kubernetes.batch import KNOWS, schedule
 from reference.schedulers.kubernetes.events import EventName, Outcome, Record
 from reference.schedulers.kubernetes.groups import Phase, TrackedPod
 from reference.schedulers.kubernetes.options import DEFAULT_WEIGHTS, Edition, Options, Plugin
-from reference.cluster.settings.kubernetes import ScoringStrategy
 from reference.schedulers.kubernetes.queue import Place
 from reference.schedulers.kubernetes.scheduler import Scheduler
 

@@ -13,7 +13,16 @@ from dataclasses import dataclass, field, replace
 from typing import Final
 
 from reference.cluster import (
-    Application, Assignment, Caveat, Cluster, Eviction, EvictionRule, Placement, Reason, ReasonCode, RunningPod,
+    Application,
+    Assignment,
+    Caveat,
+    Cluster,
+    Eviction,
+    EvictionRule,
+    Placement,
+    Reason,
+    ReasonCode,
+    RunningPod,
 )
 from reference.cluster.features import Feature, gang_features, reduce_to
 from reference.cluster.settings.kubernetes import KubernetesSettings
@@ -21,7 +30,7 @@ from reference.cluster.status import is_whole
 from reference.errors import InputError
 from reference.schedulers.kubernetes.api import MOST_LEVELS
 from reference.schedulers.kubernetes.bound_pods import load_cluster
-from reference.schedulers.kubernetes.events import Outcome, Record
+from reference.schedulers.kubernetes.events import Record
 from reference.schedulers.kubernetes.findnode import reworded
 from reference.schedulers.kubernetes.options import Options
 from reference.schedulers.kubernetes.plan import Member, Plan, is_pooled, keys_of, plain_pods, plan_of

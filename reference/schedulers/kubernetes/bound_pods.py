@@ -56,7 +56,9 @@ def load_cluster(
         # A cycle rejects a group whose pods disagree. The reader has already put such gangs on hold.
         app = by_name.get(pod.application) if pod.name in pod_groups else None
         stated, can_preempt = (app.priority, app.can_preempt) if app else (pod.priority, True)
-        spec = pod_spec(pod.resources, own, ANYWHERE, stated, can_preempt=can_preempt, is_terminating=pod.is_terminating)
+        spec = pod_spec(
+            pod.resources, own, ANYWHERE, stated, can_preempt=can_preempt, is_terminating=pod.is_terminating
+        )
         unit = Unit(pod.name, UnitKind.POD_GROUP if gang else UnitKind.POD, priority)
         if shared := together.get(pod.name):
             unit = Unit(shared.pods[0], UnitKind.COMPOSITE if shared.is_composite else UnitKind.POD_GROUP, priority)

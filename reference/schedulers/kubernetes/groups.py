@@ -8,14 +8,13 @@ from __future__ import annotations
 import enum
 from collections.abc import Iterator
 from dataclasses import dataclass, field
-
 from typing import NamedTuple
 
 from reference.cluster import DisruptionBudget
 from reference.schedulers.kubernetes.api import (
-    DisruptionMode,
     MOST_LEVELS,
     CompositePodGroup,
+    DisruptionMode,
     Pod,
     PodGroup,
     PreemptionPolicy,
@@ -185,7 +184,11 @@ class Registry:
         """Return the unit that ``pod`` is preempted with. It has the priority of the root."""
         if pod.name in self.units:
             return self.units[pod.name]
-        name, kind, priority = f"pod {pod.name}", UnitKind.POD_GROUP if pod.pod_group else UnitKind.POD, pod.spec.priority
+        name, kind, priority = (
+            f"pod {pod.name}",
+            UnitKind.POD_GROUP if pod.pod_group else UnitKind.POD,
+            pod.spec.priority,
+        )
         group: PodGroup | CompositePodGroup | None = self.groups.get(pod.pod_group)
         while group is not None:
             if group.disruption_mode is DisruptionMode.ALL:

@@ -13,11 +13,11 @@ from __future__ import annotations
 
 import heapq
 
+from reference.framework.scores import intolerable_taints, node_affinity_weight, normalised
 from reference.schedulers.kubernetes.api import Pod, PodSpec
 from reference.schedulers.kubernetes.nodeinfo import NodeInfo
 from reference.schedulers.kubernetes.options import Options, Plugin
 from reference.schedulers.kubernetes.scores import balanced_score, node_fit_score
-from reference.framework.scores import intolerable_taints, node_affinity_weight, normalised
 from reference.schedulers.kubernetes.snapshot import Snapshot
 
 Bucket = tuple[int, int]

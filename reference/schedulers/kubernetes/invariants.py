@@ -8,7 +8,6 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterator
 
-from reference.cluster import PODS
 from reference.schedulers.kubernetes.events import Outcome, Record
 from reference.schedulers.kubernetes.groups import Phase
 from reference.schedulers.kubernetes.queue import Place

@@ -7,10 +7,18 @@ minimum, or a domain, of their own is a CompositePodGroup with a PodGroup for ea
 from __future__ import annotations
 
 import functools
-from collections.abc import Mapping, Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
-from reference.cluster import Application, CompositeGroup, Constraints, Neighbours, Resources, TaskGroup, TopologyConstraint
+from reference.cluster import (
+    Application,
+    CompositeGroup,
+    Constraints,
+    Neighbours,
+    Resources,
+    TaskGroup,
+    TopologyConstraint,
+)
 from reference.schedulers.domains import Keys, label_of, together
 from reference.schedulers.kubernetes.api import (
     CompositePodGroup,
@@ -18,10 +26,10 @@ from reference.schedulers.kubernetes.api import (
     PodAffinity,
     PodGroup,
     PodSpec,
-    TopologySpreadConstraint,
-    WhenUnsatisfiable,
-    WeightedPodAffinityTerm,
     PreemptionPolicy,
+    TopologySpreadConstraint,
+    WeightedPodAffinityTerm,
+    WhenUnsatisfiable,
 )
 from reference.schedulers.names import group_name, pod_name
 
@@ -191,7 +199,9 @@ def _members(app: Application, groups: Sequence[TaskGroup], pod_group: str) -> t
     least: list[tuple[Pod, TaskGroup]] = []
     extra: list[tuple[Pod, TaskGroup]] = []
     for group in groups:
-        spec = pod_spec(group.min_resource, group.neighbours, group.constraints, app.priority, can_preempt=app.can_preempt)
+        spec = pod_spec(
+            group.min_resource, group.neighbours, group.constraints, app.priority, can_preempt=app.can_preempt
+        )
         for i in range(group.most):
             pod = Pod(pod_name(app.name, group.name, i), spec, pod_group)
             (least if i < group.min_member else extra).append((pod, group))

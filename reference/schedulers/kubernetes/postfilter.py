@@ -149,7 +149,11 @@ def _on_node(candidates: Candidates, target: Assignment, units: set[Unit]) -> tu
 
 
 def _reprieve(
-    candidates: Candidates, snapshot: Snapshot, units: set[Unit], violations: Counter[Unit], fits: Callable[[Unit], bool]
+    candidates: Candidates,
+    snapshot: Snapshot,
+    units: set[Unit],
+    violations: Counter[Unit],
+    fits: Callable[[Unit], bool],
 ) -> list[Unit]:
     """Put the units back one by one, and return those that cannot stay."""
     victims = []

@@ -59,5 +59,7 @@ class Quotas:
                         f"quota of {queue.name}: {shown} {show(name, needed)} asked, "
                         f"{show(name, used)} of {show(name, limit)} used"
                     )
-                    return Reason(text, ReasonCode.QUOTA, queue=queue.name, resource=shown, needed=needed, available=left)
+                    return Reason(
+                        text, ReasonCode.QUOTA, queue=queue.name, resource=shown, needed=needed, available=left
+                    )
         return None

@@ -16,14 +16,14 @@ from reference.cluster import Node
 from reference.schedulers.kubernetes.algorithm import Algorithm, Assignment, Code, Result
 from reference.schedulers.kubernetes.api import CompositePodGroup, Condition, Pod, PodGroup, Reason
 from reference.schedulers.kubernetes.events import EventName, Outcome, Record
+from reference.schedulers.kubernetes.findnode import reworded
 from reference.schedulers.kubernetes.groups import Group, Phase, Registry, TrackedPod
 from reference.schedulers.kubernetes.index import Index
 from reference.schedulers.kubernetes.options import Edition, Options
 from reference.schedulers.kubernetes.postfilter import Preemption, post_filter, why_not_eligible
-from reference.schedulers.kubernetes.victims import Candidates
-from reference.schedulers.kubernetes.findnode import reworded
 from reference.schedulers.kubernetes.queue import Place, Queued, SchedulingQueue
 from reference.schedulers.kubernetes.snapshot import Cache, Nominated, Snapshot
+from reference.schedulers.kubernetes.victims import Candidates
 
 
 @dataclass(slots=True)
@@ -275,7 +275,15 @@ class Scheduler:
             self.queue.back_off(cycle.entry)
         self._drop_if_done(root)
         reason = f"nodes are gone: {', '.join(lost)}" if lost else result.reason
-        return Record(EventName.CYCLE, root, Outcome.SCHEDULED, tuple(assumed), steps=result.steps, reason=reason, lost=tuple(lost))
+        return Record(
+            EventName.CYCLE,
+            root,
+            Outcome.SCHEDULED,
+            tuple(assumed),
+            steps=result.steps,
+            reason=reason,
+            lost=tuple(lost),
+        )
 
     def _preempt(self, cycle: Cycle, result: Result, preemption: Preemption) -> Record:
         """Victims are asked to leave and pods nominated; nothing binds, the root backs off (K8).

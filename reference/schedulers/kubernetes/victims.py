@@ -2,11 +2,9 @@
 
 from __future__ import annotations
 
-import functools
 from collections import Counter
-from collections.abc import Collection, Iterable, Sequence
+from collections.abc import Iterable
 
-from reference.cluster import DisruptionBudget
 from reference.framework.neighbourhood import selects
 from reference.schedulers.kubernetes.algorithm import Assignment
 from reference.schedulers.kubernetes.api import Pod
