@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Any, TypeVar
 import click
 
 from gangproof.output import warn
+from gangproof.systems import STAND_INS
 from reference.cluster import Cluster
 from reference.cluster.features import Feature, reduce_to
 
@@ -18,8 +19,6 @@ F = TypeVar("F", bound=Callable[..., Any])
 
 KUEUE = "kueue"
 """The policy that gives a placement only: it has no options, no log and no simulation."""
-STAND_INS = {"kai": "volcano", "coscheduling": "kubernetes"}
-"""The nearest policy for systems that have no reference scheduler."""
 
 
 def cluster_input(command: F) -> F:

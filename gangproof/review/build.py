@@ -7,11 +7,11 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
-from gangproof.inputs import STAND_INS
 from gangproof.review.instances import kubernetes, kueue, ray, volcano, yunikorn
 from gangproof.review.instances.abstraction import Abstraction
 from gangproof.review.placing import Placed, place
 from gangproof.review.subject import Subject, read
+from gangproof.systems import STAND_INS
 from model.explore import explore
 from model.verdict import Outcome, PropertyVerdict, Verdict
 from reference.cluster import Application, Cluster

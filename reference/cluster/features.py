@@ -15,6 +15,7 @@ from reference.cluster.cluster import Cluster
 from reference.cluster.gang import Application, TaskGroup
 from reference.cluster.neighbours import ALONE, Neighbours
 from reference.cluster.queue import Queue, QueueTree
+from reference.cluster.reasons import Caveat
 from reference.cluster.resources import NOTHING
 from reference.cluster.topology import TopologyConstraint
 from reference.errors import InputError
@@ -32,6 +33,7 @@ class Feature(enum.Enum):
     NODE_TYPES = "node types that may be launched"
     DEVICES = "shares of single devices"
     POD_AFFINITY = "affinity and anti-affinity between pods"
+    """Includes host ports, which act as anti-affinity within a node."""
     SPREAD = "topology spread"
     PREFERRED_TOPOLOGY = "preferred topology"
     PRIORITY = "priorities of gangs"
@@ -66,7 +68,7 @@ def features(cluster: Cluster) -> frozenset[Feature]:
             found.add(Feature.USER_LIMITS)
         if queue.weight != 1 or queue.priority or not queue.deserved.is_zero():
             found.add(Feature.SHARES)
-    if any(pod.neighbours.anti_affinity for pod in cluster.running):
+    if Feature.POD_AFFINITY not in found and _is_repelled(cluster):
         found.add(Feature.POD_AFFINITY)
     if any(weight != 1 for _, weight in cluster.namespace_weights):
         found.add(Feature.NAMESPACE_WEIGHTS)
@@ -81,7 +83,7 @@ def gang_features(app: Application) -> Iterator[Feature]:
     """Those that one gang uses, some perhaps more than once."""
     for near in app.all_topology:
         yield Feature.TOPOLOGY if near.required else Feature.PREFERRED_TOPOLOGY
-    if any(group.neighbours.affinity or group.neighbours.anti_affinity for group in app.task_groups):
+    if any(g.neighbours.affinity or g.neighbours.anti_affinity or g.neighbours.host_ports for g in app.task_groups):
         yield Feature.POD_AFFINITY
     if any(group.neighbours.spread for group in app.task_groups):
         yield Feature.SPREAD
@@ -110,12 +112,21 @@ def reduce_to(cluster: Cluster, known: frozenset[Feature], who: str) -> tuple[Cl
     group the minimum, of a composite group the first children that are enough, and where the whole gang has a minimum
     of its own, the minima of its groups are raised to it in their order.
     """
+    lost = _lost(cluster, known)
+    return _without(cluster, lost), tuple(_note(feature, who) for feature in Feature if feature in lost)
+
+
+def _lost(cluster: Cluster, known: frozenset[Feature]) -> frozenset[Feature]:
     lost = features(cluster) - known
     # a gang of fixed groups has no room for a minimum of its own, nor one whose children may be left out
     if Feature.ELASTIC in lost and Feature.MIN_MEMBERS in known:
-        return reduce_to(cluster, known - {Feature.MIN_MEMBERS}, who)
+        return _lost(cluster, known - {Feature.MIN_MEMBERS})
     if Feature.MIN_MEMBERS in lost and Feature.COMPOSITE in known:
-        return reduce_to(cluster, known - {Feature.COMPOSITE}, who)
+        return _lost(cluster, known - {Feature.COMPOSITE})
+    return lost
+
+
+def _without(cluster: Cluster, lost: frozenset[Feature]) -> Cluster:
     if lost & RULES:
         cluster = replace(
             cluster,
@@ -124,13 +135,38 @@ def reduce_to(cluster: Cluster, known: frozenset[Feature], who: str) -> tuple[Cl
         )
         if Feature.POD_AFFINITY in lost:
             pods = (replace(pod, neighbours=_fewer(pod.neighbours, lost)) for pod in cluster.running)
-            cluster = replace(cluster, running=tuple(pods))
+            foreign = (replace(pod, neighbours=_fewer(pod.neighbours, lost)) for pod in cluster.foreign)
+            cluster = replace(cluster, running=tuple(pods), foreign=tuple(foreign))
         if Feature.NODE_TYPES in lost:
             nodes = tuple(replace(node, node_type="") if node.node_type else node for node in cluster.nodes)
             cluster = replace(cluster, nodes=nodes, node_types=())
         if Feature.DEVICES in lost:
             cluster = replace(cluster, nodes=tuple(replace(n, devices=()) if n.devices else n for n in cluster.nodes))
-    return cluster, tuple(f"{who} does not know {f.value}: {_MADE[f]}" for f in Feature if f in lost)
+    return cluster
+
+
+def reduce_with_caveats(cluster: Cluster, known: frozenset[Feature], who: str) -> tuple[Cluster, tuple[Caveat, ...]]:
+    """Like ``reduce_to``, with a caveat for each gang that uses a dropped feature, or one for the whole cluster."""
+    lost = _lost(cluster, known)
+    users: dict[Feature, list[str]] = {feature: [] for feature in Feature if feature in lost}
+    for app in cluster.applications if lost else ():
+        for feature in lost.intersection(gang_features(app)):
+            users[feature].append(app.name)
+    if Feature.POD_AFFINITY in lost and _is_repelled(cluster):
+        users[Feature.POD_AFFINITY] = []
+    caveats = (Caveat(f.value, _note(f, who), gang) for f, gangs in users.items() for gang in gangs or [""])
+    return _without(cluster, lost), tuple(caveats)
+
+
+def _note(feature: Feature, who: str) -> str:
+    return f"{who} does not know {feature.value}: {_MADE[feature]}"
+
+
+def _is_repelled(cluster: Cluster) -> bool:
+    """Return whether the anti-affinity of a bound pod selects a waiting pod."""
+    selectors = {t.selector for pod in (*cluster.running, *cluster.foreign) for t in pod.neighbours.anti_affinity}
+    waiting = {group.neighbours.labels for app in cluster.applications for group in app.task_groups}
+    return any(all(r.matches(labels) for r in selector) for labels in map(dict, waiting) for selector in selectors)
 
 
 _MADE = {
@@ -191,7 +227,7 @@ def _plain_gang(app: Application, lost: frozenset[Feature]) -> Application:
 def _fewer(neighbours: Neighbours, lost: frozenset[Feature]) -> Neighbours:
     """Without what is lost; where nothing is left to be known of others, without labels."""
     if Feature.POD_AFFINITY in lost:
-        neighbours = replace(neighbours, affinity=(), anti_affinity=())
+        neighbours = replace(neighbours, affinity=(), anti_affinity=(), host_ports=())
     if Feature.SPREAD in lost:
         neighbours = replace(neighbours, spread=())
     return ALONE if {Feature.POD_AFFINITY, Feature.SPREAD} <= lost else neighbours

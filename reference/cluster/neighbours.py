@@ -50,6 +50,11 @@ class HostPort:
     protocol: str = "TCP"
     address: str = "0.0.0.0"
 
+    def conflicts(self, other: HostPort) -> bool:
+        """Return whether two pods with these ports cannot share a node."""
+        overlap = self.address == other.address or "0.0.0.0" in (self.address, other.address)
+        return overlap and (self.port, self.protocol) == (other.port, other.protocol)
+
 
 @dataclass(frozen=True, slots=True)
 class Neighbours:
@@ -77,7 +82,7 @@ class Neighbours:
     @property
     def minds_others(self) -> bool:
         """Whether the pod demands anything of where others are."""
-        return bool(self.affinity or self.anti_affinity or self.spread)
+        return bool(self.affinity or self.anti_affinity or self.spread or self.host_ports)
 
 
 ALONE = Neighbours()

@@ -114,6 +114,8 @@ class Constraints:
 
 
 ANYWHERE = Constraints()
+CORDON: Final = Taint("node.kubernetes.io/unschedulable", "", TaintEffect.NO_SCHEDULE)
+"""A pod that tolerates this taint may run on a cordoned node."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -154,7 +156,7 @@ class Node:
 
     def why_not(self, constraints: Constraints) -> str | None:
         """The first rule that keeps a pod with ``constraints`` off this node, or None; resources are not looked at."""
-        if not self.schedulable:
+        if not self.schedulable and not any(t.tolerates(CORDON) for t in constraints.tolerations):
             return "node is cordoned"
         if (reason := self.why_not_selected(constraints)) is not None:
             return reason

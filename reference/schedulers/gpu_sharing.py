@@ -29,6 +29,8 @@ from dataclasses import dataclass
 from typing import NamedTuple
 
 from reference.cluster import PODS, VCORE, Application, Assignment, Cluster, Constraints, Node, Placement, Resources
+from reference.framework.policy import Policy, reject_options
+from reference.schedulers.result import ScheduleResult
 from reference.schedulers.yunikorn.queues import Queues
 from reference.simulation.fragmentation import DEVICE, Devices, PodClass, gpu_resource, pod_classes, unusable
 
@@ -267,3 +269,13 @@ def _place(fleet: Fleet, app: Application) -> list[tuple[str, int]] | None:
             before.append(found)
             places.append((group.name, found[0]))
     return places
+
+
+def policy(name: str) -> Policy:
+    """Return the registry entry of the heuristic called ``name``."""
+
+    def schedule(cluster: Cluster, **options: object) -> ScheduleResult:
+        reject_options(name, options)
+        return ScheduleResult(name, place_gangs(cluster, GpuRule(name)))
+
+    return Policy(name, schedule)

@@ -11,6 +11,8 @@ from types import MappingProxyType
 from typing import Final
 
 from reference.cluster import Assignment, Cluster, Placement
+from reference.framework.policy import Policy, reject_options
+from reference.schedulers.result import ScheduleResult
 from reference.simulation.scheduler import Bound, Closed
 from reference.simulation.schedulers.heuristic import HeuristicScheduler, Order
 from reference.simulation.schedulers.room import NodeRule
@@ -48,3 +50,13 @@ HEURISTICS: Final[Mapping[str, Callable[[Cluster], Placement]]] = MappingProxyTy
     }
 )
 """By name: ``first-fit`` takes gangs as submitted, ``first-fit-by-size`` and ``first-fit-by-density`` do not."""
+
+
+def policy(name: str) -> Policy:
+    """Return the registry entry of the heuristic called ``name``."""
+
+    def schedule(cluster: Cluster, **options: object) -> ScheduleResult:
+        reject_options(name, options)
+        return ScheduleResult(name, HEURISTICS[name](cluster))
+
+    return Policy(name, schedule)

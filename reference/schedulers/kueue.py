@@ -16,10 +16,12 @@ from collections.abc import Sequence
 from dataclasses import replace
 from typing import Final
 
-from reference.cluster import Application, Cluster, Placement, Queue, Resources, total
+from reference.cluster import Application, Caveat, Cluster, Placement, Queue, Resources, total
 from reference.cluster.features import Feature, features, reduce_to, refuse
+from reference.framework.policy import Policy, reject_options
 from reference.schedulers import kubernetes
 from reference.schedulers.amounts import show
+from reference.schedulers.result import ScheduleResult
 
 KNOWS: Final = frozenset({Feature.TOPOLOGY, Feature.ELASTIC, Feature.RESERVED, Feature.PRIORITY, Feature.SHARES})
 
@@ -119,3 +121,11 @@ def _taken(queue: Queue, resource: str, used: dict[str, Resources]) -> int:
     """What a child does not lend counts as taken, whether it uses it or not."""
     below = (max(_taken(child, resource, used), child.reserved.amount(resource)) for child in queue.children)
     return used[queue.name].amount(resource) + sum(below)
+
+
+def _schedule(cluster: Cluster, **options: object) -> ScheduleResult:
+    reject_options("kueue", options)
+    return ScheduleResult("kueue", place(cluster), caveats=tuple(Caveat("scheduler", text) for text in LEFT_OUT))
+
+
+POLICY = Policy("kueue", _schedule, KNOWS)

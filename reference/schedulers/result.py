@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import Protocol
 
-from reference.cluster import Placement
+from reference.cluster import Caveat, Placement
 
 
 class LogEntry(Protocol):
@@ -21,3 +21,5 @@ class ScheduleResult:
     policy: str
     placement: Placement
     log: tuple[LogEntry, ...] = ()
+    caveats: tuple[Caveat, ...] = ()
+    """Assumptions and unmodelled settings that could change this answer."""

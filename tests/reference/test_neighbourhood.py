@@ -10,13 +10,13 @@ from hypothesis import strategies as st
 from test_neighbours import A_DB, APART, BESIDE_DB, DB, IS_DB, IS_WEB, NODES, ONE, SPREAD, WEB, question
 
 from reference.cluster import ANYWHERE, Cluster, Constraints, GangStyle, Neighbours, PodAffinityTerm, SpreadConstraint
+from reference.framework.neighbourhood import Neighbourhood
 from reference.schedulers import POLICIES, schedule
 from reference.schedulers.kubernetes.affinity import AffinityFilter
 from reference.schedulers.kubernetes.api import Pod
 from reference.schedulers.kubernetes.nodeinfo import NodeInfo
 from reference.schedulers.kubernetes.plan import pod_spec
 from reference.schedulers.kubernetes.spread import SpreadFilter
-from reference.schedulers.neighbourhood import Neighbourhood
 from reference.validate import validate
 
 BORROWERS = ("yunikorn", "yunikorn-current", "volcano")

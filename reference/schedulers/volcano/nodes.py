@@ -6,7 +6,7 @@ import sys
 from collections.abc import Mapping
 
 from reference.cluster import PODS, Node
-from reference.schedulers.neighbourhood import Neighbourhood
+from reference.framework.neighbourhood import Neighbourhood
 from reference.schedulers.volcano.amounts import Amounts, change
 from reference.schedulers.volcano.api import Task, TaskStatus
 

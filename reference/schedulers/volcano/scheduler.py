@@ -14,7 +14,7 @@ from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass, replace
 
 from reference.cluster import Node, Resources, RunningPod
-from reference.schedulers.neighbourhood import Neighbourhood
+from reference.framework.neighbourhood import Neighbourhood
 from reference.schedulers.volcano.actions import ACTIONS
 from reference.schedulers.volcano.amounts import Amounts, change
 from reference.schedulers.volcano.api import ROOT, HyperNode, Job, JobSpec, Queue, Task, TaskSpec, TaskStatus

@@ -11,7 +11,7 @@ import functools
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from fractions import Fraction
 
-from reference.schedulers.neighbourhood import Filter, Neighbourhood
+from reference.framework.neighbourhood import Filter, Neighbourhood
 from reference.schedulers.volcano.api import Job, PodGroupPhase, Queue, Task, TaskStatus, TopologyMode
 from reference.schedulers.volcano.hypernodes import HyperNodes
 from reference.schedulers.volcano.index import NodeIndex, Rank

@@ -17,7 +17,7 @@ from fractions import Fraction
 
 from reference.cluster import ALONE, MEMORY, PODS, VCORE, Constraints, Neighbours, Node, Resources, RunningPod
 from reference.cluster.neighbours import Selector
-from reference.schedulers.neighbourhood import Neighbourhood, company, selects
+from reference.framework.neighbourhood import Neighbourhood, company, selects
 from reference.schedulers.yunikorn.options import NodeOrder
 
 Pod = tuple[Resources, Constraints]

@@ -1,0 +1,95 @@
+"""Resource accounting for one node, and the NodeResourcesFit filter."""
+
+from __future__ import annotations
+
+import copy
+import sys
+from collections.abc import Mapping
+from typing import Final, Self
+
+from reference.cluster import MEMORY, PODS, VCORE, Cluster, Node, Resources
+
+DEFAULT_CPU: Final = 100
+DEFAULT_MEMORY: Final = 200 * 2**20
+
+
+def non_zero(request: Mapping[str, int]) -> tuple[int, int]:
+    """Return CPU and memory as kube-scheduler scores them, with defaults for a missing request."""
+    return request.get(VCORE, DEFAULT_CPU), request.get(MEMORY, DEFAULT_MEMORY)
+
+
+def short_of(request: Mapping[str, int], free: Mapping[str, int]) -> str | None:
+    """Return the first resource of ``request`` that does not fit in ``free``, or None.
+
+    Pods are unlimited if ``free`` does not list them. An overcommitted resource only stops pods that request it.
+    """
+    for name, amount in request.items():
+        if amount > free.get(name, 0) and amount > 0 and (name != PODS or PODS in free):
+            return name
+    return None
+
+
+class NodeState:
+    """The free resources of a node. It starts with ``Node.occupied`` taken, which covers the foreign pods.
+
+    ``cpu`` and ``memory`` are the sums of the ``non_zero`` requests.
+    """
+
+    __slots__ = ("_key", "allocatable", "cpu", "free", "memory", "node")
+
+    def __init__(self, node: Node) -> None:
+        self.node = node
+        self.allocatable: dict[str, int] = dict(node.capacity.items())
+        self.free: dict[str, int] = dict(node.available.items())
+        self.cpu, self.memory = node.occupied.amount(VCORE), node.occupied.amount(MEMORY)
+        self._key: str | None = None
+
+    def change(self, request: Resources, count: int = 1) -> None:
+        """Add ``count`` pods with this request (``pods`` included), or remove them if it is negative."""
+        self._key = None
+        free = self.free
+        cpu, memory = DEFAULT_CPU, DEFAULT_MEMORY
+        for name, amount in request.items():
+            if name == VCORE:
+                cpu = amount
+            elif name == MEMORY:
+                memory = amount
+            elif name == PODS and PODS not in free:
+                continue
+            free[name] = free.get(name, 0) - count * amount
+        self.cpu += count * cpu
+        self.memory += count * memory
+
+    def itemise(self, request: Resources) -> None:
+        """Count the default requests of a foreign pod, whose real requests are already in ``Node.occupied``."""
+        self._key = None
+        self.cpu += 0 if VCORE in request else DEFAULT_CPU
+        self.memory += 0 if MEMORY in request else DEFAULT_MEMORY
+
+    def used(self, resource: str) -> int:
+        """Return how much of ``resource`` the pods on the node request."""
+        return self.allocatable.get(resource, 0) - self.free.get(resource, 0)
+
+    @property
+    def key(self) -> str:
+        """Equal for nodes that no resource filter or score tells apart. A string, because its hash is cached."""
+        if self._key is None:
+            self._key = sys.intern(repr((self.allocatable, self.cpu, self.memory, self.free)))
+        return self._key
+
+    def copy(self) -> Self:
+        """Return a copy that changes independently."""
+        other = copy.copy(self)
+        other.free = dict(self.free)
+        return other
+
+
+def node_states(cluster: Cluster) -> dict[str, NodeState]:
+    """Return the state of every node with all bound pods counted."""
+    states = {node.name: NodeState(node) for node in cluster.nodes}
+    for pod in cluster.running:
+        states[pod.node].change(pod.resources)
+    for pod in cluster.foreign:
+        if pod.node in states:
+            states[pod.node].itemise(pod.resources)
+    return states

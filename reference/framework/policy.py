@@ -1,0 +1,75 @@
+"""The interface between a scheduler and the commands that run it."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping
+from dataclasses import dataclass, field, replace
+from typing import TYPE_CHECKING, Protocol
+
+from reference.cluster import Caveat, Cluster, Placement, Reason
+from reference.cluster.features import Feature, reduce_with_caveats
+from reference.errors import InputError
+
+if TYPE_CHECKING:
+    from reference.schedulers.result import LogEntry, ScheduleResult
+
+
+class Scheduler(Protocol):
+    """Places ``cluster.applications`` beside the running pods. Raises InputError for a bad option."""
+
+    def __call__(self, cluster: Cluster, **options: object) -> ScheduleResult: ...
+
+
+@dataclass(frozen=True, slots=True)
+class PolicyRun:
+    """The outcome of one policy on a snapshot."""
+
+    policy: str
+    cluster: Cluster
+    """The snapshot without the rules that the policy does not support. Validate ``placement`` against this."""
+    placement: Placement
+    """Its ``pending`` includes the gangs on hold, and every value is a ``Reason``."""
+    caveats: tuple[Caveat, ...]
+    log: tuple[LogEntry, ...] = ()
+
+
+@dataclass(frozen=True, slots=True)
+class Policy:
+    """A scheduler, the cluster features that it supports, and its simulation adapter."""
+
+    name: str
+    schedule: Scheduler
+    features: frozenset[Feature] = frozenset()
+    features_with: Callable[[Mapping[str, object]], frozenset[Feature]] | None = None
+    """Replaces ``features`` if they depend on the options."""
+    simulator: str = ""
+    """``module:Class`` of an ``OnlineScheduler``, called with the cluster and the options.
+
+    Without one, a simulation calls ``schedule`` on a snapshot after each change.
+    """
+    simulator_flags: frozenset[str] = frozenset()
+    """Which of the keywords ``order``, ``strict`` and ``release_ms`` the simulator takes."""
+    simulator_arguments: Mapping[str, object] = field(default_factory=dict)
+
+    def supported(self, options: Mapping[str, object] | None = None) -> frozenset[Feature]:
+        """Return the features that the policy supports with these options."""
+        return self.features_with(options or {}) if self.features_with else self.features
+
+    def run(self, cluster: Cluster, options: Mapping[str, object] | None = None) -> PolicyRun:
+        """Schedule any cluster. Unsupported rules are dropped and reported as caveats."""
+        reduced, dropped = reduce_with_caveats(cluster, self.supported(options), self.name)
+        result = self.schedule(reduced, **(options or {}))
+        caveats = tuple(dict.fromkeys((*cluster.caveats, *dropped, *result.caveats)))
+        return PolicyRun(self.name, reduced, with_gangs_on_hold(cluster, result.placement), caveats, result.log)
+
+
+def with_gangs_on_hold(cluster: Cluster, placement: Placement) -> Placement:
+    """Return ``placement`` with the gangs on hold listed as pending, and with typed reasons."""
+    pending = {**cluster.on_hold(), **placement.pending}
+    return replace(placement, pending={name: Reason.of(pending[name]) for name in sorted(pending)})
+
+
+def reject_options(policy: str, options: Mapping[str, object]) -> None:
+    """Raise InputError if a policy without options was given one."""
+    for name in options:
+        raise InputError(f"option {name!r}", f"none: the policy {policy} has no options", where="options")

@@ -1,0 +1,109 @@
+"""kube-scheduler's score plugins, which Volcano also runs. Normalised scores range from 0 to 100."""
+# float: upstream computes three of these scores in floats; they only order nodes that fit
+
+from __future__ import annotations
+
+import math
+from collections import Counter
+from collections.abc import Container, Iterable, Sequence
+from typing import Final
+
+from reference.cluster import Constraints, Neighbours, Node, TaintEffect, Toleration
+from reference.framework.neighbourhood import Neighbourhood
+
+MAX_SCORE: Final = 100
+HOSTNAME: Final = "kubernetes.io/hostname"
+
+
+def allocation_score(resources: Iterable[tuple[int, int, int]], *, most: bool = False) -> int:
+    """Score LeastAllocated, or MostAllocated, from (requested with the pod, allocatable, weight) per resource."""
+    score = weights = 0
+    for requested, allocatable, weight in resources:
+        if allocatable:
+            used = min(requested, allocatable)
+            score += (used if most else allocatable - used) * MAX_SCORE // allocatable * weight
+            weights += weight
+    return score // weights if weights else 0
+
+
+def evenness(resources: Iterable[tuple[int, int]]) -> int:
+    """Return 100 minus the standard deviation of the used percentages, from (requested, allocatable) per resource."""
+    shares = [min(requested / allocatable, 1.0) for requested, allocatable in resources if allocatable]
+    deviation = 0.0
+    if len(shares) == 2:
+        deviation = abs((shares[0] - shares[1]) / 2)
+    elif len(shares) > 2:
+        mean = sum(shares) / len(shares)
+        deviation = math.sqrt(sum((share - mean) ** 2 for share in shares) / len(shares))
+    return math.trunc((1 - deviation) * MAX_SCORE)
+
+
+def balanced_allocation(resources: Sequence[tuple[int, int, int]]) -> int:
+    """Score how a pod changes ``evenness``, from (used, the pod's request, allocatable) per resource."""
+    if not any(request for _, request, _ in resources):
+        return 0
+    before = evenness([(used, allocatable) for used, _, allocatable in resources])
+    after = evenness([(used + request, allocatable) for used, request, allocatable in resources])
+    return MAX_SCORE // 2 + (MAX_SCORE // 2 + after - before) // 2
+
+
+def intolerable_taints(tolerations: Sequence[Toleration], node: Node) -> int:
+    """Return the raw TaintToleration score: the number of PreferNoSchedule taints that are not tolerated."""
+    soft = [taint for taint in node.taints if taint.effect is TaintEffect.PREFER_NO_SCHEDULE]
+    return sum(not any(t.tolerates(taint) for t in tolerations) for taint in soft)
+
+
+def node_affinity_weight(constraints: Constraints, node: Node) -> int:
+    """Return the raw NodeAffinity score: the total weight of the preferred terms that match."""
+    terms = constraints.preferred_terms
+    return sum(weight for weight, term in terms if term and all(each.matches(node.labels) for each in term))
+
+
+def normalised(raw: int, most: int, reverse: bool) -> int:
+    """Scale ``raw`` by the highest raw score of all feasible nodes, as DefaultNormalizeScore does."""
+    if most == 0:
+        return MAX_SCORE if reverse else 0
+    score = MAX_SCORE * raw // most
+    return MAX_SCORE - score if reverse else score
+
+
+def pod_affinity_scores(
+    around: Neighbourhood, pod: Neighbours, feasible: Sequence[Node], within: Container[str] | None = None
+) -> list[int]:
+    """Score InterPodAffinity: the pod's preferred terms, and the terms of bound pods that select it."""
+    weights: Counter[tuple[str, str | None]] = Counter()
+    for weight, term in pod.preferred:
+        for node, count in around.selected(term.selector, within):
+            weights[term.topology_key, node.labels.get(term.topology_key)] += weight * count
+    for key, where in around.preferences.selecting(pod):
+        for name, weight in where.items():
+            if within is None or name in within:
+                weights[key, around.nodes[name].labels.get(key)] += weight
+    keys = {key for key, _ in weights}
+    raw = [sum(weights[key, node.labels[key]] for key in keys if key in node.labels) for node in feasible]
+    low, high = min(raw, default=0), max(raw, default=0)
+    return [int(MAX_SCORE * ((score - low) / (high - low))) if high > low else 0 for score in raw]
+
+
+def topology_spread_scores(
+    around: Neighbourhood,
+    pod: Neighbours,
+    constraints: Constraints,
+    feasible: Sequence[Node],
+    within: Container[str] | None = None,
+) -> list[int]:
+    """Score PodTopologySpread for the ScheduleAnyway constraints. Emptier domains score higher."""
+    rules = pod.preferred_spread
+    if not rules:
+        return [0] * len(feasible)
+    scored = [node for node in feasible if all(rule.topology_key in node.labels for rule in rules)]
+    totals = {node.name: 0.0 for node in scored}
+    for rule, counts in zip(rules, around.spread_counts(rules, constraints, within), strict=True):
+        key = rule.topology_key
+        domains = len(scored) if key == HOSTNAME else len({node.labels[key] for node in scored})
+        for node in scored:
+            totals[node.name] += counts[node.labels[key]] * math.log(domains + 2) + (rule.max_skew - 1)
+    raw = {name: math.floor(total + 0.5) for name, total in totals.items()}  # Go rounds halves away from zero
+    low, high = min(raw.values(), default=0), max(raw.values(), default=0)
+    scores = {name: MAX_SCORE * (high + low - score) // high if high else MAX_SCORE for name, score in raw.items()}
+    return [scores.get(node.name, 0) for node in feasible]

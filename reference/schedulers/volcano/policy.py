@@ -1,0 +1,8 @@
+"""Volcano's entry in the policy registry."""
+
+from __future__ import annotations
+
+from reference.framework import Policy
+from reference.schedulers.volcano.batch import KNOWS, knows, schedule
+
+POLICY = Policy("volcano", schedule, KNOWS, knows, simulator="reference.simulation.schedulers.volcano:VolcanoScheduler")
