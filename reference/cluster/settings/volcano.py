@@ -30,6 +30,40 @@ class QueueStatus:
     """The path below the root and its weights, for hierarchical DRF."""
 
 
+@dataclass(frozen=True, slots=True)
+class PendingPod:
+    """A pod that waits. Volcano tries the pods of a job by priority, ``pod_index``, creation time and UID."""
+
+    task_group: str
+    index: int = 0
+    created: int = 0
+    nominated: str = ""
+    """status.nominatedNodeName."""
+
+
+@dataclass(frozen=True, slots=True)
+class PodGroupStatus:
+    """The fields of a PodGroup and its pods that the common gang lacks."""
+
+    name: str
+    phase: str = ""
+    min_task_member: tuple[tuple[str, int], ...] = ()
+    roles: tuple[tuple[str, str], ...] = ()
+    """The ``volcano.sh/task-spec`` of each task group, empty if its pods have none."""
+    pending: tuple[PendingPod, ...] = ()
+    """The waiting pods that exist, in order of UID."""
+    protected: tuple[str, ...] = ()
+    """The task groups whose waiting pods cannot be evicted once they run."""
+    awaits_enqueue: bool = False
+    """Whether its controller creates the pods only after the PodGroup is enqueued."""
+
+
+def pod_index(name: str) -> int:
+    """Return the index in a pod name such as ``job-worker-3``, or 0 if it has none."""
+    parts = name.rpartition("/")[2].split("-")
+    return int(parts[-1]) if len(parts) > 2 and parts[-1].isdecimal() and len(parts[-1]) < 19 else 0
+
+
 STOCK_TIERS: Final = (
     (PluginSettings("priority"), PluginSettings("gang", ("enablePreemptable",)), PluginSettings("conformance")),
     (
@@ -51,6 +85,7 @@ class VolcanoSettings:
     is_configured: bool = False
     """Whether the input has the scheduler's configuration."""
     queues: tuple[QueueStatus, ...] = ()
+    pod_groups: tuple[PodGroupStatus, ...] = ()
 
     def plugin(self, name: str) -> PluginSettings | None:
         """Return the plugin's settings, or None if no tier lists it."""

@@ -5,7 +5,8 @@ from __future__ import annotations
 from collections.abc import Mapping
 from fractions import Fraction
 
-from reference.cluster import PODS
+from reference.cluster import PODS, VCORE
+from reference.schedulers.amounts import show
 
 Amounts = dict[str, int]
 Exact = Mapping[str, Fraction | int]
@@ -31,9 +32,20 @@ def within(amounts: Exact, limit: Exact, names: list[str]) -> bool:
 
 def dominant_share(part: Exact, whole: Exact) -> Fraction:
     """The largest of part / whole over the dimensions of ``whole``; something of nothing is a share of 1."""
-    largest = Fraction(0)
+    top, bottom = 0, 1  # integers: this runs for every comparison of jobs and queues
     for name, amount in whole.items():
-        have = part.get(name, 0)
-        share = Fraction(have) / Fraction(amount) if amount else Fraction(min(have, 1))
-        largest = max(largest, share)
-    return largest
+        if have := part.get(name, 0):
+            a, b = (have.numerator * amount.denominator, have.denominator * amount.numerator) if amount else (1, 1)
+            if a * bottom > top * b:
+                top, bottom = a, b
+    return Fraction(top, bottom)
+
+
+def resource_name(name: str) -> str:
+    """Return a resource's name as Kubernetes writes it."""
+    return "cpu" if name == VCORE else name
+
+
+def quantity(name: str, amount: int) -> str:
+    """Format an amount for a message, such as ``6 nvidia.com/gpu``."""
+    return f"{show(name, amount)} {resource_name(name)}"

@@ -7,11 +7,12 @@ what the scheduler makes of them (upstream: pkg/scheduler/api, TaskInfo and JobI
 from __future__ import annotations
 
 import enum
+import functools
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 
-from reference.cluster import ALONE, ANYWHERE, NOTHING, PODS, Constraints, Neighbours, Resources
-from reference.schedulers.volcano.amounts import Amounts, change
+from reference.cluster import ALONE, ANYWHERE, NOTHING, PODS, Constraints, Neighbours, ReasonCode, Resources
+from reference.schedulers.volcano.amounts import Amounts, change, dimensions
 
 ROOT = "root"
 """The queue above all others."""
@@ -28,9 +29,12 @@ class TaskStatus(enum.Enum):
     RELEASING = "Releasing"
     SUCCEEDED = "Succeeded"
 
+    __hash__ = object.__hash__  # Enum hashes in Python, and tasks are counted by status all the time
+
 
 ALLOCATED_STATUS = frozenset({TaskStatus.ALLOCATED, TaskStatus.BINDING, TaskStatus.RUNNING})
 """The tasks that queues and jobs count as theirs."""
+_NO_TASKS = dict.fromkeys(TaskStatus, 0)
 
 
 class PodGroupPhase(enum.Enum):
@@ -39,6 +43,9 @@ class PodGroupPhase(enum.Enum):
     PENDING = "Pending"
     INQUEUE = "Inqueue"
     RUNNING = "Running"
+    UNKNOWN = "Unknown"
+    """Some pods run, but fewer than minMember."""
+    COMPLETED = "Completed"
 
 
 class TopologyMode(enum.Enum):
@@ -75,6 +82,10 @@ class TaskSpec:
     preempts: bool = True
     critical: bool = False
     neighbours: Neighbours = ALONE
+    order: tuple[int, ...] = ()
+    """Orders tasks of equal priority: the index in the pod's name, then its creation time."""
+    nominated: str = ""
+    """status.nominatedNodeName."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -92,6 +103,10 @@ class JobSpec:
     phase: PodGroupPhase = PodGroupPhase.PENDING
     network_topology: NetworkTopology | None = None
     allocated_hyper_node: str = ""
+    gated: Resources = NOTHING
+    """The requests of pods with scheduling gates. They are no tasks here, but count as demand of the queue."""
+    unready: Resources = NOTHING
+    """Likewise, those of the pending pods of a job that is short of pods."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -111,6 +126,7 @@ class Queue:
     is_open: bool = True
     hierarchy: tuple[tuple[str, int], ...] = ()
     max_jobs: int | None = None
+    created: int = 0
 
 
 @dataclass(frozen=True, slots=True)
@@ -130,23 +146,40 @@ class Shape:
     constraints: Constraints
 
 
-class Task:
-    """A pod in the scheduler. ``number`` orders tasks that nothing else does: first come, first."""
+@functools.lru_cache(maxsize=4096)
+def _request(asked: Resources) -> tuple[Resources, bool]:
+    """Return the request with one of ``pods``, and whether it asks for nothing else."""
+    return asked if asked.amount(PODS) else asked + Resources({PODS: 1}), not dimensions(asked)
 
-    __slots__ = ("is_best_effort", "job", "name", "node", "number", "resreq", "role", "shape", "spec", "status")
+
+class Task:
+    """A pod in the scheduler. ``number`` is its place in the order of creation."""
+
+    __slots__ = ("is_best_effort", "job", "name", "node", "nominated", "number", "resreq", "role", "spec", "status")
 
     def __init__(self, spec: TaskSpec, job: Job, number: int) -> None:
         self.spec, self.job, self.number = spec, job, number
-        self.name, self.role = spec.name, spec.role
-        asked = spec.resreq
-        self.is_best_effort = not any(amount > 0 for name, amount in asked.items() if name != PODS)
-        self.resreq = asked if asked.amount(PODS) else asked + Resources({PODS: 1})
-        self.shape = Shape(self.resreq, spec.constraints)
+        self.name, self.role, self.nominated = spec.name, spec.role, spec.nominated
+        self.resreq, self.is_best_effort = _request(spec.resreq)
         self.status = TaskStatus.PENDING
         self.node = ""
 
+    @property
+    def shape(self) -> Shape:
+        """The task's request and node constraints."""
+        return Shape(self.resreq, self.spec.constraints)
+
     def __repr__(self) -> str:
         return f"Task({self.name} {self.status.value} {self.node})"
+
+
+@dataclass(frozen=True, slots=True)
+class Failure:
+    """The task at which allocate gave up on a job, and the tasks that it had placed before, with their nodes."""
+
+    task: Task
+    placed: tuple[tuple[Task, str], ...]
+    code: ReasonCode
 
 
 class Job:
@@ -160,16 +193,18 @@ class Job:
         self.allocated_hyper_node = spec.allocated_hyper_node
         self.tasks: dict[str, Task] = {}
         self.allocated: Amounts = {}
-        self.counts = dict.fromkeys(TaskStatus, 0)
+        self.pending: Amounts = {}
+        self.counts = _NO_TASKS.copy()
         self.best_effort_pending = 0
         self.ready_roles: dict[str, int] = {}
         self.waiting_roles: dict[str, int] = {}
         self.fit_errors: dict[str, str] = {}
         """By task, what kept it from every node in this session."""
         self.reason = ""
+        self.failure: Failure | None = None
 
     def add(self, task: Task) -> None:
-        """A pod of the job is created; it is Pending."""
+        """Add a task with the status that it has."""
         self.tasks[task.name] = task
         self._count(task, 1)
 
@@ -243,6 +278,32 @@ class Job:
         ready, waiting = self.ready_roles, self.waiting_roles
         return all(ready.get(r, 0) + waiting.get(r, 0) >= n for r, n in self.spec.min_task_member.items())
 
+    def reservation(self) -> Mapping[str, int]:
+        """Return the quota that enqueueing the job reserves: minResources, less its gated pods."""
+        least, gated = self.spec.min_resources or NOTHING, self.spec.gated
+        return {name: max(amount - gated.amount(name), 0) for name, amount in least.items()} if gated else least
+
+    def inqueue(self) -> Mapping[str, int]:
+        """Return the quota that the job reserves beyond its bound pods."""
+        if self.phase is PodGroupPhase.INQUEUE or (
+            self.phase is PodGroupPhase.RUNNING
+            and self.ready_task_num - self.counts[TaskStatus.SUCCEEDED] >= self.min_available
+        ):
+            has = self.allocated
+            return {n: amount - has.get(n, 0) for n, amount in self.reservation().items() if amount > has.get(n, 0)}
+        return NOTHING
+
+    def next_phase(self) -> PodGroupPhase:
+        """Return the phase that the PodGroup gets when a session closes."""
+        counts = self.counts
+        scheduled = self.ready_task_num + counts[TaskStatus.RELEASING]
+        is_only_leaving = scheduled >= self.min_available and not counts[TaskStatus.PENDING]
+        if counts[TaskStatus.RUNNING] and not is_only_leaving and not self.is_ready():
+            return PodGroupPhase.UNKNOWN
+        if scheduled >= self.min_available:
+            return PodGroupPhase.COMPLETED if scheduled == counts[TaskStatus.SUCCEEDED] else PodGroupPhase.RUNNING
+        return self.phase if self.phase is PodGroupPhase.INQUEUE else PodGroupPhase.PENDING
+
     def _count(self, task: Task, sign: int) -> None:
         status, role = task.status, task.role
         self.counts[status] += sign
@@ -251,6 +312,8 @@ class Job:
             self.best_effort_pending += sign
         if status in ALLOCATED_STATUS:
             change(self.allocated, task.resreq, sign)
+        elif status is TaskStatus.PENDING:
+            change(self.pending, task.resreq, sign)
         if status in ALLOCATED_STATUS or status is TaskStatus.SUCCEEDED or waits_for_nothing:
             self.ready_roles[role] = self.ready_roles.get(role, 0) + sign
         elif status is TaskStatus.PIPELINED:

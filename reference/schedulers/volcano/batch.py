@@ -1,24 +1,20 @@
-"""One run over a whole cluster: every gang a job, sessions until one changes nothing."""
+"""Predict Volcano on a snapshot: run sessions until one changes nothing."""
 
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Collection, Iterable, Iterator, Mapping
-from dataclasses import replace
+from collections.abc import Hashable, Mapping
 from typing import Final
 
-from reference.cluster import PODS, Application, Assignment, Cluster, Placement, QueueTree, Resources, RunningPod
-from reference.cluster import Queue as ClusterQueue
+from reference.cluster import Assignment, Caveat, Cluster, Eviction, EvictionRule, Placement, Reason, ReasonCode
 from reference.cluster.features import Feature
-from reference.errors import InputError, one_line
+from reference.cluster.status import is_whole
 from reference.schedulers.limits import refuse_too_many_pods
-from reference.schedulers.names import part
-from reference.schedulers.neighbourhood import with_lasting_company
 from reference.schedulers.result import ScheduleResult
-from reference.schedulers.volcano.api import ROOT, Job, JobSpec, PodGroupPhase, Queue, TaskSpec, TaskStatus
-from reference.schedulers.volcano.gangs import job_of, network_of, why_inexpressible
+from reference.schedulers.volcano.api import PodGroupPhase, TaskStatus
+from reference.schedulers.volcano.diagnosis import Diagnosis
 from reference.schedulers.volcano.options import Edition, Options
-from reference.schedulers.volcano.scheduler import Record, Scheduler
+from reference.schedulers.volcano.snapshot import Snapshot
 from reference.schedulers.volcano.statement import Step, StepKind
 
 KNOWS: Final = frozenset(
@@ -36,6 +32,7 @@ KNOWS: Final = frozenset(
 """What of a cluster is read beyond plain gangs, in every edition."""
 
 _TOLD = frozenset({StepKind.COMMIT, StepKind.DISCARD, StepKind.ENQUEUE})
+_NODES_ALWAYS_SCORED: Final = 100
 
 
 def knows(options: Mapping[str, object]) -> frozenset[Feature]:
@@ -44,173 +41,93 @@ def knows(options: Mapping[str, object]) -> frozenset[Feature]:
 
 
 def schedule(cluster: Cluster, **options: object) -> ScheduleResult:
-    """Place the gangs of ``cluster``; ``options`` as in ``Options``.
+    """Schedule ``cluster`` under its own Volcano configuration. ``options`` are the fields of ``Options``.
 
-    A gang is a job, a task group a role with its minMember (``gangs``); one of which Volcano cannot say what it needs
-    is pending, and why. Queues are Volcano's: maximum is capability, guaranteed is guarantee, deserved or else
-    guaranteed is what a queue deserves. Weights count where the plugin ``proportion`` is taken (``plugin_for``);
-    those of namespaces in the editions of 2019. Sessions are enqueue, allocate, backfill; nothing ends in between.
-    Raises InputError for a bad option, for queues that a plugin cannot express, and for too many pods
-    (``reference.schedulers.limits``).
+    An evicted pod terminates during the next session and is not recreated. No other pod ends. Raises InputError for a
+    bad option and for too many pods.
     """
     chosen = Options.parse(options)
     refuse_too_many_pods(cluster)
-    return with_lasting_company(cluster, lambda asked: _run(asked, chosen))
+    run = _Run(Snapshot(cluster, chosen))
+    run.settle()
+    placement, caveats = run.placement(), []
+    if placement.evictions:
+        text = "Volcano visits pods in random order, so victims can differ; evicted pods are assumed not to return"
+        caveats.append(Caveat("victims", text))
+    if run.snapshot.settings and placement.assignments and len(cluster.nodes) > _NODES_ALWAYS_SCORED:
+        text = f"above {_NODES_ALWAYS_SCORED} nodes Volcano scores only a sample, so it may choose other nodes"
+        caveats.append(Caveat("percentage-nodes-to-find", text))
+    return ScheduleResult("volcano", placement, tuple(run.log), tuple(caveats))
 
 
-def _run(cluster: Cluster, chosen: Options) -> tuple[ScheduleResult, dict[str, str]]:
-    plugin = plugin_for(cluster.queues, chosen)
-    queues = queues_of(cluster.queues, plugin)
-    log: list[Step] = []
-    names = {queue.name for queue in queues}
+class _Run:
+    def __init__(self, snapshot: Snapshot) -> None:
+        self.snapshot, self._scheduler = snapshot, snapshot.scheduler
+        self.log: list[Step] = []
+        self._evictions: list[Eviction] = []
+        self._preempted: dict[str, Reason] = {}
+        self._pipelined: set[str] = set()
 
-    def queue_of(name: str) -> str:
-        return ROOT if name == cluster.queues.root.name and ROOT in names else name
+    def settle(self) -> None:
+        """Run sessions until the state repeats. A pod is bound and evicted at most once, so this ends."""
+        scheduler = self._scheduler
+        terminating: tuple[str, ...] = ()
+        seen = {self._state()}
+        while True:
+            record = scheduler.run_session()
+            self.log += [step for step in record.steps if step.kind in _TOLD]
+            for task, (preemptor, action) in zip(record.evicted, record.preemptors, strict=True):
+                if task in self.snapshot.pods:
+                    self._evictions.append(Eviction(self.snapshot.pods[task].name, preemptor, EvictionRule(action)))
+                text = f"{action} evicts pods of this job for {preemptor}"
+                self._preempted[scheduler.tasks[task].job.name] = Reason(text, ReasonCode.PREEMPTED, holder=preemptor)
+            for task in terminating:
+                scheduler.delete_task(task)
+            if record.bound or record.evicted or terminating:
+                seen.clear()
+            terminating = record.evicted
+            self.snapshot.create_pods()
+            if (state := self._state()) in seen:
+                self._pipelined = {step.job for step in record.steps if step.kind is StepKind.LEAVE}
+                return
+            seen.add(state)
 
-    running: dict[tuple[str, str], list[RunningPod]] = {}
-    for pod in cluster.running:
-        if queue_of(pod.queue) in names:
-            running.setdefault((queue_of(pod.queue), pod.namespace or "default"), []).append(pod)
-    queues = [_with_more_jobs(queue, (name for name, _ in running), cluster) for queue in queues]
-    beside = [pod for pod in cluster.running if queue_of(pod.queue) not in names]
-    network = network_of(cluster)
-    scheduler = Scheduler(chosen.configuration(plugin), cluster.nodes, queues, network.hyper_nodes, beside)
-    for namespace, weight in cluster.namespace_weights:
-        scheduler.set_quota(namespace, "weight", weight)
-    taken = {app.name for app in cluster.applications}
-    for (queue, namespace), pods_there in sorted(running.items()):
-        name = _free(f"pods of {namespace} that run in {queue}", taken)
-        taken.add(name)
-        tasks = tuple(
-            TaskSpec(_running_name(pod), pod.resources, preemptable=False, neighbours=pod.neighbours)
-            for pod in pods_there
+    def _state(self) -> Hashable:
+        tasks = self._scheduler.tasks
+        nominated = tuple(tasks[name].nominated for name in self.snapshot.groups if name in tasks)
+        return tuple(job.phase for job in self._scheduler.jobs.values()), nominated
+
+    def placement(self) -> Placement:
+        groups, jobs = self.snapshot.groups, self._scheduler.jobs
+        assignments, partial, admitted, waiting = list[Assignment](), list[Assignment](), [], []
+        pending = dict(self.snapshot.refused)
+        for app in self.snapshot.cluster.applications:
+            if app.name in pending:
+                continue
+            job = jobs[app.name]
+            new = [(groups[task.name], task.node) for task in job.in_status(TaskStatus.RUNNING) if task.name in groups]
+            cells = [Assignment(app.name, *cell, count) for cell, count in Counter(new).items()]
+            if job.ready_task_num >= job.min_available and is_whole(app, Counter(group for group, _ in new)):
+                admitted.append(app.name)
+                assignments += cells
+                continue
+            partial += cells
+            if app.name in self._preempted:
+                pending[app.name] = self._preempted[app.name]
+            else:
+                waiting.append(job)
+        # A controller creates no pods for a PodGroup that is not enqueued, so the refusal is the real cause.
+        for name, hold in self.snapshot.cluster.on_hold().items():
+            held = jobs.get(name) if hold.code is ReasonCode.SHORT_OF_PODS else None
+            if held and held.phase is PodGroupPhase.PENDING and held.reason:
+                waiting.append(held)
+        if waiting:
+            diagnosis = Diagnosis(self.snapshot, self._pipelined)
+            pending |= {job.name: diagnosis.reason(job) for job in sorted(waiting, key=lambda j: -j.spec.priority)}
+        return Placement(
+            tuple(sorted(assignments)),
+            tuple(sorted(admitted)),
+            dict(sorted(pending.items())),
+            evictions=tuple(sorted(self._evictions)),
+            partial=tuple(sorted(partial)),
         )
-        spec = JobSpec(name, queue, 0, tasks, namespace, phase=PodGroupPhase.RUNNING)
-        _taken(scheduler.add_job(spec, {_running_name(pod): pod.node for pod in pods_there}))
-    refused: dict[str, str] = {}
-    for app in sorted(cluster.applications, key=lambda app: (app.submitted, app.name)):
-        queue = queue_of(app.queue)
-        if queue not in names:
-            raise InputError(repr(app.queue), "a leaf queue", where=f"application {app.name}")
-        reason = why_inexpressible(app, network)
-        if reason is None:
-            _taken(scheduler.add_job(job_of(app, queue, network)))
-        else:
-            refused[app.name] = f"Volcano cannot say: {reason}"
-    had_nodes: set[str] = set()
-    while True:
-        record = scheduler.run_session()
-        log += [step for step in record.steps if step.kind in _TOLD]
-        had_nodes.update(step.job for step in record.steps if step.kind in (StepKind.COMMIT, StepKind.BACKFILL))
-        if not record.bound:
-            break
-    placement = _placement(cluster, scheduler, refused)
-    partial = {name: why for name, why in placement.pending.items() if name in had_nodes}
-    return ScheduleResult("volcano", placement, tuple(log)), partial
-
-
-def _taken(record: Record) -> None:
-    """Raises InputError for a job that the scheduler refuses: left out, its pods would be missing in all sums."""
-    if record.reason:
-        raise InputError(record.reason, "a job that Volcano takes", where=f"job {record.subject}")
-
-
-def _running_name(pod: RunningPod) -> str:
-    """The name of a pod that runs already: with one bar, so never that of a gang's pod."""
-    return f"running|{part(pod.name)}"
-
-
-def _free(name: str, taken: Collection[str]) -> str:
-    """``name``, with as many dots behind it as it takes to be no gang's."""
-    while name in taken:
-        name += "."
-    return name
-
-
-def _tree(queue: ClusterQueue, name: str, parent: str = ROOT) -> Iterator[Queue]:
-    """All queues; the tree's root is Volcano's."""
-    yield Queue(
-        name,
-        capability=queue.maximum,
-        deserved=queue.deserved or queue.guaranteed,
-        guarantee=queue.guaranteed if name != ROOT else Resources(),
-        parent=parent,
-        priority=queue.priority,
-        max_jobs=queue.max_applications,
-    )
-    for child in queue.children:
-        yield from _tree(child, child.name, name)
-
-
-def _with_more_jobs(queue: Queue, running: Iterable[str], cluster: Cluster) -> Queue:
-    """Running pods are one job for each queue and namespace; maxapplications counts the applications they name."""
-    if queue.max_jobs is None:
-        return queue
-    more = sum(name == queue.name or queue.name == ROOT or name.startswith(queue.name + ".") for name in running)
-    name = cluster.queues.root.name if queue.name == ROOT else queue.name
-    return replace(queue, max_jobs=queue.max_jobs + more - len(cluster.running_applications(name)))
-
-
-def queues_of(tree: QueueTree, plugin: str) -> list[Queue]:
-    """Volcano's queues as the plugin ``capacity`` or ``proportion`` takes them. InputError for what it cannot take."""
-    return list(_tree(tree.root, ROOT) if plugin == "capacity" else _leaves(tree))
-
-
-def plugin_for(tree: QueueTree, chosen: Options) -> str:
-    """The plugin that was chosen. Else ``proportion``, Volcano's default, if it knows all that the queues have and they
-    share by weight; else ``capacity``. They do where weights are given, where several have no guarantee to go by, and
-    in the editions of 2019, which had no other plugin."""
-    if chosen.queues:
-        return chosen.queues
-    equals = sum(queue.is_leaf for queue in tree) > 1 and not any(queue.guaranteed for queue in tree)
-    by_weight = equals or chosen.edition is not Edition.CURRENT or any(queue.weight != 1 for queue in tree)
-    parents = [queue for queue in tree if not queue.is_leaf]
-    only_capacity = any(queue.deserved or PODS in queue.maximum for queue in tree) or any(
-        queue.maximum or queue.guaranteed or queue.max_applications is not None for queue in parents
-    )
-    return "proportion" if by_weight and not only_capacity else "capacity"
-
-
-def _leaves(tree: QueueTree) -> Iterator[Queue]:
-    """Equal queues side by side, for proportion, which knows no tree: only leaves may have limits."""
-    for queue in tree:
-        if not queue.is_leaf and (queue.maximum or queue.max_applications is not None):
-            raise InputError(
-                f"limits of the parent queue {queue.name}", "none, or queues=capacity", where="option queues"
-            )
-    for queue in tree.leaves():
-        if PODS in queue.maximum:
-            raise InputError(
-                f"a limit of pods of the queue {queue.name}", "none, or queues=capacity", where="option queues"
-            )
-        yield Queue(
-            queue.name,
-            weight=max(queue.weight, 1),
-            capability=queue.maximum,
-            guarantee=queue.guaranteed,
-            priority=queue.priority,
-            max_jobs=queue.max_applications,
-        )
-
-
-def _placement(cluster: Cluster, scheduler: Scheduler, refused: dict[str, str]) -> Placement:
-    cells: Counter[tuple[str, str, str]] = Counter()
-    admitted, pending = [], dict(refused)
-    for app in cluster.applications:
-        if app.name in refused:
-            continue
-        job = scheduler.jobs[app.name]
-        if _is_whole(app, job):
-            admitted.append(app.name)
-            cells.update((app.name, task.role, task.node) for task in job.in_status(TaskStatus.RUNNING))
-        else:
-            pending[app.name] = job.reason or "its turn never came: its queue has all that it may have"
-    assignments = tuple(Assignment(*cell, count) for cell, count in sorted(cells.items()))
-    reasons = {name: one_line(reason) for name, reason in sorted(pending.items())}
-    return Placement(assignments, tuple(sorted(admitted)), reasons)
-
-
-def _is_whole(app: Application, job: Job) -> bool:
-    """Whether what has to run does: a job is ready as soon as tasks that ask for nothing wait for backfill alone."""
-    running = Counter(task.role for task in job.in_status(TaskStatus.RUNNING))
-    return running.total() >= job.min_available and all(running[g.name] >= g.min_member for g in app.task_groups)

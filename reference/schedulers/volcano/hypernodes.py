@@ -40,6 +40,21 @@ class HyperNodes:
         self._of_node = {
             node.name: name for name, h in self._given.items() if h.tier == lowest for node in self._nodes[name]
         }
+        self._children: dict[str, list[str]] = {}
+        for child, parent in sorted(self._parent.items()):
+            self._children.setdefault(parent, []).append(child)
+        self._holding: dict[str, list[str]] = {}
+        for name in () if self.is_empty else self.names():
+            for node in self._nodes[name]:
+                self._holding.setdefault(node.name, []).append(name)
+
+    def names(self) -> list[str]:
+        """Return all domains, lowest tier first."""
+        return [*self._given, TOP]
+
+    def holding(self, node: str) -> Sequence[str]:
+        """Return the domains that contain a node, lowest tier first. Empty if there are no HyperNodes."""
+        return self._holding.get(node, ())
 
     def nodes(self, name: str) -> tuple[NodeInfo, ...]:
         """The nodes in a domain, in order of their names."""
@@ -51,7 +66,7 @@ class HyperNodes:
 
     def children(self, name: str) -> list[str]:
         """The domains right below one, in order of their names."""
-        return sorted(child for child, parent in self._parent.items() if parent == name)
+        return self._children.get(name, [])
 
     def of_node(self, node: str) -> str:
         """The domain of the lowest tier that holds a node, or "" where none does."""

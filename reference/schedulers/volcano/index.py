@@ -11,13 +11,17 @@ nodes that become alike are looked at once.
 from __future__ import annotations
 
 import heapq
+import itertools
 from collections.abc import Callable, Iterable, Sequence
 
+from reference.cluster import Constraints, TaintEffect
 from reference.schedulers.volcano.api import Shape, Task
 from reference.schedulers.volcano.nodes import NodeInfo
+from reference.schedulers.volcano.plugins.plugin import Score
 
-Rank = tuple[int, int]
+Rank = tuple[int, Score]
 """0 with room now, 1 with room to come; then the score, negative. Smaller is better."""
+Admits = Callable[[Task, NodeInfo], bool]
 Look = Callable[[Task, NodeInfo], Rank | None]
 """What a node is to a task: None where the task cannot go now."""
 
@@ -42,6 +46,8 @@ class NodeIndex:
         self._place = {node.name: i for i, node in enumerate(nodes)}
         self._changed: list[int] = []
         self._orders: dict[Shape, _Order] = {}
+        self._admitted: dict[Constraints, list[bool]] = {}
+        self.has_soft_taints = any(t.effect is TaintEffect.PREFER_NO_SCHEDULE for n in nodes for t in n.node.taints)
 
     def touch(self, node: str) -> None:
         """Something changed on the node."""
@@ -50,12 +56,38 @@ class NodeIndex:
             self._changed.clear()
             self._orders.clear()
 
-    def best(self, task: Task, admits: Callable[[Task, NodeInfo], bool], look: Look) -> NodeInfo | None:
-        """The node that the rule gives. Both must be the same functions of shape and node at every call."""
+    def admitting(self, task: Task, admits: Admits) -> list[NodeInfo]:
+        """Return the nodes that match the task's selectors and tolerations."""
+        return list(itertools.compress(self.nodes, self._admits(task, admits)))
+
+    def ranked(
+        self, task: Task, nodes: Sequence[NodeInfo], admits: Admits, look: Look
+    ) -> list[tuple[Rank, NodeInfo]]:
+        """Return those of ``nodes`` that admit the task and have room for it, each with its rank."""
+        current, place = self._order(task, admits, look).current, self._place
+        return [(rank, node) for node in nodes if (rank := current[place[node.name]]) is not None]
+
+    def best(self, task: Task, admits: Admits, look: Look) -> NodeInfo | None:
+        """Return the node of the best rank. Both callbacks must depend only on the task's shape and on the node."""
+        order = self._order(task, admits, look)
+        while order.heap:
+            rank, place = order.heap[0]
+            if order.current[place] == rank:
+                return self.nodes[place]
+            heapq.heappop(order.heap)
+        return None
+
+    def _admits(self, task: Task, admits: Admits) -> list[bool]:
+        found = self._admitted.get(task.spec.constraints)
+        if found is None:
+            found = self._admitted[task.spec.constraints] = [admits(task, node) for node in self.nodes]
+        return found
+
+    def _order(self, task: Task, admits: Admits, look: Look) -> _Order:
         order = self._orders.get(task.shape)
         places: Iterable[int]
         if order is None:
-            order = _Order([admits(task, node) for node in self.nodes], len(self._changed))
+            order = _Order(self._admits(task, admits), len(self._changed))
             self._orders[task.shape] = order
             places = range(len(self.nodes))
         else:
@@ -77,9 +109,4 @@ class NodeIndex:
                 current[place] = rank
                 if rank is not None:
                     heapq.heappush(heap, (rank, place))
-        while heap:
-            rank, place = heap[0]
-            if current[place] == rank:
-                return self.nodes[place]
-            heapq.heappop(heap)
-        return None
+        return order

@@ -1,103 +1,117 @@
-"""A node in the scheduler: what is idle, what runs down, what is promised (upstream: NodeInfo)."""
+"""A node in the scheduler: idle, releasing and pipelined resources (upstream: NodeInfo)."""
 
 from __future__ import annotations
 
-import sys
 from collections.abc import Mapping
+from dataclasses import replace
 
-from reference.cluster import PODS, Node
+from reference.cluster import PODS, Neighbours, Node, RunningPod
 from reference.framework.neighbourhood import Neighbourhood
+from reference.framework.node_state import NodeState, short_of
 from reference.schedulers.volcano.amounts import Amounts, change
 from reference.schedulers.volcano.api import Task, TaskStatus
 
 
-class NodeInfo:
-    """Idle, releasing and pipelined amounts, and the tasks that cause them.
+def as_bound(pod: Neighbours) -> Neighbours:
+    """Return a bound pod as other pods see it. Unlike kube-scheduler, Volcano does not score its required affinity."""
+    return replace(pod, affinity=()) if pod.affinity else pod
 
-    A node that does not list ``pods`` does not limit them. What pods hold that no queue accounts for is not idle.
-    ``around`` is told of the node and of its tasks, those that are promised it or run down too.
+
+class NodeInfo:
+    """A node's resources and tasks.
+
+    Volcano keeps two views. In its own, ``state``, a releasing task holds resources and a pipelined one does not.
+    The Kubernetes plugins see pipelined tasks, and do not see those that this session evicted.
     """
 
-    __slots__ = ("_amounts", "_around", "allocatable", "idle", "name", "node", "pipelined", "releasing", "tasks")
+    __slots__ = (
+        "_around", "_differences", "allocatable", "idle", "name", "node", "pipelined", "releasing", "state", "tasks",
+    )  # fmt: skip
 
-    def __init__(self, node: Node, held: Mapping[str, int], around: Neighbourhood) -> None:
+    def __init__(self, node: Node, around: Neighbourhood) -> None:
         self._around = around
         around.nodes[node.name] = node
         self.node, self.name = node, node.name
-        self.allocatable: Amounts = dict(node.capacity)
-        self.idle: Amounts = dict(node.available)
-        change(self.idle, held, -1)
-        if PODS not in node.capacity:
-            self.idle.pop(PODS, None)
+        self.state = NodeState(node)
+        self.allocatable, self.idle = self.state.allocatable, self.state.free
         self.releasing: Amounts = {}
         self.pipelined: Amounts = {}
         self.tasks: dict[str, Task] = {}
-        self._amounts: str | None = None
+        self._differences: dict[str, int] = {}
 
     @property
     def amounts(self) -> str:
-        """All amounts of the node, as a text: nodes that have the same are alike, and it is hashed once."""
-        if self._amounts is None:
-            parts = (self.allocatable, self.idle, self.releasing, self.pipelined)
-            self._amounts = sys.intern(repr([sorted(part.items()) for part in parts]))
-        return self._amounts
+        """Equal for nodes that no resource filter or score tells apart."""
+        if not self.releasing and not self.pipelined:
+            return self.state.key
+        return repr((self.state.key, self.releasing, self.pipelined, self.scored().key))
 
-    def add(self, task: Task) -> None:
-        """The task takes its room, by its status: a pipelined one only what others give back."""
+    def scored(self) -> NodeState:
+        """Return the node as the Kubernetes score plugins see it."""
+        state = self.state.copy() if self._differences else self.state
+        for name, sign in self._differences.items():
+            state.change(self.tasks[name].resreq, sign)
+        return state
+
+    def add(self, task: Task, *, is_victim: bool = False) -> None:
+        """Add a task according to its status. ``is_victim`` says that the open session evicts it."""
         self.tasks[task.name] = task
-        self._change(task, 1)
+        if is_victim or task.status is TaskStatus.PIPELINED:
+            self._differences[task.name] = -1 if is_victim else 1
+        self._change(task, 1, is_victim)
+
+    def add_other(self, pod: RunningPod, *, is_counted: bool) -> None:
+        """Add a pod of no job. ``is_counted`` says that ``Node.occupied`` includes it."""
+        self._around.change(self.name, as_bound(pod.neighbours), 1, pod.is_terminating)
+        if is_counted:
+            self.state.itemise(pod.resources)
+        else:
+            self.state.change(pod.resources)
+        if pod.is_terminating:
+            _count(self.releasing, pod.resources, 1)
 
     def remove(self, task: Task) -> None:
-        """The task gives its room back; its status is still that with which it was added."""
+        """Remove a task. It must have the status with which it was added."""
         del self.tasks[task.name]
-        self._change(task, -1)
+        self._change(task, -1, self._differences.pop(task.name, 0) < 0)
+
+    def future(self) -> Mapping[str, int]:
+        """Return the resources that are idle once releasing tasks are gone and pipelined ones run."""
+        if not self.releasing and not self.pipelined:
+            return self.idle
+        future = dict(self.idle)
+        change(future, self.releasing)
+        change(future, self.pipelined, -1)
+        if PODS not in self.idle:
+            future.pop(PODS, None)
+        return future
 
     def future_idle(self, name: str) -> int:
-        """What is idle, or will be, and is not promised."""
+        """Return one resource of ``future``."""
         return self.idle.get(name, 0) + self.releasing.get(name, 0) - self.pipelined.get(name, 0)
 
     def fits(self, resreq: Mapping[str, int]) -> bool:
-        """Whether there is room now."""
-        idle = self.idle
-        for name, amount in resreq.items():  # the innermost loop: all() costs twice as much
-            if amount > idle.get(name, 0) and amount > 0 and (name != PODS or PODS in self.allocatable):
-                return False
-        return True
-
-    def will_fit(self, resreq: Mapping[str, int]) -> bool:
-        """Whether there is room once what runs down is gone."""
-        if not self.releasing and not self.pipelined:
-            return self.fits(resreq)
-        return self.short_of(resreq) is None
+        """Return whether the request fits now."""
+        return short_of(resreq, self.idle) is None
 
     def short_of(self, resreq: Mapping[str, int]) -> str | None:
-        """The first resource of which there will not be enough, or None."""
-        for name, amount in resreq.items():
-            limited = name != PODS or PODS in self.allocatable
-            if amount > 0 and limited and amount > self.future_idle(name):
-                return name
-        return None
+        """Return the first resource that does not fit in ``future``, or None."""
+        return short_of(resreq, self.future())
 
-    def _change(self, task: Task, sign: int) -> None:
-        self._amounts = None
-        if task.status is not TaskStatus.SUCCEEDED:
-            self._around.change(self.name, task.spec.neighbours, sign)
-        if task.status is TaskStatus.PIPELINED:
+    def _change(self, task: Task, sign: int, is_victim: bool) -> None:
+        status = task.status
+        if not is_victim:
+            self._around.change(self.name, as_bound(task.spec.neighbours), sign, status is TaskStatus.RELEASING)
+        if status is TaskStatus.PIPELINED:
             _count(self.pipelined, task.resreq, sign)
             return
-        if task.status is TaskStatus.SUCCEEDED:
-            return
-        if task.status is TaskStatus.RELEASING:
+        if status is TaskStatus.RELEASING:
             _count(self.releasing, task.resreq, sign)
-        limited = PODS in self.allocatable
-        idle = self.idle
-        for name, amount in task.resreq.items():
-            if limited or name != PODS:
-                idle[name] = idle.get(name, 0) - sign * amount
+        self.state.change(task.resreq, sign)
 
 
 def _count(amounts: Amounts, by: Mapping[str, int], sign: int) -> None:
-    """As ``change``, and nothing is left where nothing is counted: equal states look alike."""
+    """Like ``change``, but drop zeros, so that equal states compare equal."""
     change(amounts, by, sign)
     for name in by:
         if amounts[name] == 0:

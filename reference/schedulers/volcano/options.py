@@ -7,6 +7,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, fields
 from typing import Final, Self
 
+from reference.cluster import DisruptionBudget
 from reference.errors import InputError
 
 
@@ -48,6 +49,7 @@ ALL_POINTS: Final = frozenset(Point) - {Point.HIERARCHY}
 """What a plugin takes part in where the configuration says nothing."""
 
 ACTIONS: Final = ("enqueue", "allocate", "backfill", "preempt", "reclaim")
+PACK_OTHER_PODS: Final = "hypernode.binpack.normal-pod.enable"
 
 
 @dataclass(frozen=True, slots=True)
@@ -56,6 +58,7 @@ class PluginOption:
 
     name: str
     points: frozenset[Point] = ALL_POINTS
+    arguments: tuple[tuple[str, str], ...] = ()
 
 
 Tiers = tuple[tuple[PluginOption, ...], ...]
@@ -74,9 +77,8 @@ def _plugin(name: str) -> PluginOption:
 def one_tier(queues: str) -> Tiers:
     """All plugins, ``queues`` among them for what queues may have, in one tier: so victims are what all of them choose,
     as the design of 2019 has it. With several tiers it is, as upstream, what the first tier chooses that leaves any."""
-    return tiers(
-        ("priority", "gang", "conformance", "drf", "predicates", queues, "nodeorder", "network-topology-aware")
-    )
+    (plugins,) = tiers(("priority", "gang", "conformance", "drf", "predicates", queues, "nodeorder"))
+    return ((*plugins, PluginOption("network-topology-aware", arguments=((PACK_OTHER_PODS, "false"),))),)
 
 
 DEFAULT_TIERS: Final = one_tier("proportion")
@@ -87,7 +89,7 @@ class Configuration:
     """Choices that hold for a whole run.
 
     ``predicate_error_cache``: predicateErrorCacheEnable. ``index`` False tries every node for every task, as the rule
-    says; the answer is the same. ``nodeorder`` scores by whole numbers, as upstream's does.
+    says; the answer is the same.
     """
 
     actions: tuple[str, ...] = ("enqueue", "allocate", "backfill")
@@ -95,6 +97,9 @@ class Configuration:
     edition: Edition = Edition.CURRENT
     predicate_error_cache: bool = True
     index: bool = True
+    disruption_budgets: tuple[DisruptionBudget, ...] = ()
+    nominates: bool = False
+    """Whether nominated nodes outlive a session. The specs and upstream's unit tests have no pod status to keep them."""
 
     def __post_init__(self) -> None:
         for action in self.actions:

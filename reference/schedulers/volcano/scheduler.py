@@ -59,6 +59,8 @@ class Record:
     evicted: tuple[str, ...] = ()
     pipelined: tuple[tuple[str, str], ...] = ()
     steps: tuple[Step, ...] = ()
+    preemptors: tuple[tuple[str, str], ...] = ()
+    """For each task that a session evicted, the job that it made room for, and the action."""
 
     def __str__(self) -> str:
         did = [f"{task} on {node}" for task, node in self.bound] + [f"evict {task}" for task in self.evicted]
@@ -82,6 +84,7 @@ class Scheduler:
         running: Iterable[RunningPod] = (),
         observer: Callable[[Step], None] | None = None,
         ties: Ties | None = None,
+        foreign: Iterable[RunningPod] = (),
     ) -> None:
         self.configuration = configuration or Configuration()
         self.observer, self.ties = observer, ties or Ties()
@@ -97,11 +100,15 @@ class Scheduler:
         self._numbers = itertools.count()
         self._held: dict[str, Resources] = {}
         self._around = Neighbourhood()
-        for pod in running:
-            self._around.change(pod.node, pod.neighbours, 1)
-            self._held[pod.node] = self._held.get(pod.node, Resources()) + pod.resources
         self.nodes: dict[str, NodeInfo] = {}
-        self._set_nodes({n.name: NodeInfo(n, self._held.get(n.name, {}), self._around) for n in nodes})
+        self._set_nodes({node.name: NodeInfo(node, self._around) for node in nodes})
+        for pod in running:
+            self._held[pod.node] = self.held(pod.node) + pod.resources
+            if pod.node in self.nodes:
+                self.nodes[pod.node].add_other(pod, is_counted=False)
+        for pod in foreign:
+            if pod.node in self.nodes:
+                self.nodes[pod.node].add_other(pod, is_counted=True)
         for queue in queues:
             self.add_queue(queue)
 
@@ -111,7 +118,7 @@ class Scheduler:
         """A node joins, empty; one that is there already is not changed by this."""
         if node.name in self.nodes:
             return Record(EventName.ADD_NODE, node.name, "the node is there already")
-        self._set_nodes({**self.nodes, node.name: NodeInfo(node, {}, self._around)})
+        self._set_nodes({**self.nodes, node.name: NodeInfo(node, self._around)})
         return Record(EventName.ADD_NODE, node.name)
 
     def remove_node(self, name: str) -> Record:
@@ -186,17 +193,19 @@ class Scheduler:
             return Record(EventName.ADD_JOB, spec.name, f"no node is named {unknown!r}")
         job = Job(spec, next(self._numbers))
         self.jobs[spec.name] = job
-        for task_spec in spec.tasks:
-            task = Task(task_spec, job, next(self._numbers))
-            job.add(task)
-            self.tasks[task.name] = task
-            if task.name in where:
-                node = self.nodes[where[task.name]]
-                job.set_status(task, TaskStatus.RUNNING)
-                task.node = node.name
-                node.add(task)
-                self._index.touch(node.name)
+        for each in spec.tasks:
+            status = TaskStatus.RUNNING if each.name in where else TaskStatus.PENDING
+            self.restore_task(job, each, status, where.get(each.name, ""))
         return Record(EventName.ADD_JOB, spec.name)
+
+    def restore_task(self, job: Job, spec: TaskSpec, status: TaskStatus, node: str = "") -> None:
+        """Add a pod in any state, as from a snapshot. Its name must be new and its node must exist."""
+        task = self.tasks[spec.name] = Task(spec, job, next(self._numbers))
+        task.status, task.node = status, node
+        job.add(task)
+        if node:
+            self.nodes[node].add(task)
+            self._index.touch(node)
 
     def update_job(self, name: str, min_available: int) -> Record:
         """A PodGroup's minMember changes."""
@@ -213,9 +222,7 @@ class Scheduler:
             return Record(EventName.ADD_TASK, spec.name, f"no job is named {job_name!r}")
         if spec.name in self.tasks:
             return Record(EventName.ADD_TASK, spec.name, "a pod of that name is there already")
-        task = Task(spec, job, next(self._numbers))
-        job.add(task)
-        self.tasks[spec.name] = task
+        self.restore_task(job, spec, TaskStatus.PENDING)
         return Record(EventName.ADD_TASK, spec.name)
 
     def task_ended(self, name: str) -> Record:
@@ -291,7 +298,8 @@ class Scheduler:
         session.note(StepKind.CLOSE)
         bound = tuple((task.name, task.node) for task in session.bound)
         evicted = tuple(task.name for task in session.evicted)
-        return Record(EventName.RUN_SESSION, "", "", bound, evicted, pipelined, tuple(steps))
+        preemptors = tuple(session.preemptors[name] for name in evicted)
+        return Record(EventName.RUN_SESSION, "", "", bound, evicted, pipelined, tuple(steps), preemptors)
 
     def open_session(self, note: Callable[[Step], None] = lambda step: None) -> Session:
         """A session that nothing was done in; whoever asks for it runs actions and closes it."""

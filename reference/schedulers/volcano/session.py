@@ -11,15 +11,17 @@ import functools
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from fractions import Fraction
 
-from reference.framework.neighbourhood import Filter, Neighbourhood
+from reference.cluster import PODS
+from reference.schedulers.neighbourhood import Filter, Neighbourhood
+from reference.schedulers.volcano.amounts import resource_name
 from reference.schedulers.volcano.api import Job, PodGroupPhase, Queue, Task, TaskStatus, TopologyMode
-from reference.schedulers.volcano.hypernodes import HyperNodes
+from reference.schedulers.volcano.hypernodes import TOP, HyperNodes
 from reference.schedulers.volcano.index import NodeIndex, Rank
 from reference.schedulers.volcano.nodes import NodeInfo
 from reference.schedulers.volcano.options import Configuration, Edition, Point
 from reference.schedulers.volcano.plugins import PLUGINS, Plugin
 from reference.schedulers.volcano.plugins.network_topology import NetworkTopologyAware
-from reference.schedulers.volcano.plugins.plugin import Key
+from reference.schedulers.volcano.plugins.plugin import Key, Score
 from reference.schedulers.volcano.statement import Operation, Step, StepKind
 from reference.schedulers.volcano.ties import Ties
 
@@ -45,10 +47,10 @@ class Session:
     ) -> None:
         self.configuration, self.queues, self.nodes = configuration, queues, nodes
         self.jobs = {name: job for name, job in jobs.items() if job.queue in queues}
-        self.hyper_nodes, self._index = hyper_nodes, index
+        self.hyper_nodes, self.index = hyper_nodes, index
         self._weights = dict(weights)
         self._failing_binds, self._note = failing_binds, note
-        self.ties, self._around = ties, around
+        self.ties, self.around = ties, around
         self.action = ""
         self.total = total
         self.touched: dict[str, Task] = {}
@@ -56,15 +58,20 @@ class Session:
         self.bound: list[Task] = []
         self.evicted: list[Task] = []
         self.pipelined: dict[str, Task] = {}
+        self.nominations: dict[str, tuple[Task, str]] = {}
+        self.preemptors: dict[str, tuple[str, str]] = {}
+        """By victim, the job and the action that last chose it."""
         self.tiers: list[list[tuple[Plugin, frozenset[Point]]]] = [
-            [(PLUGINS[o.name](self, Point.HIERARCHY in o.points), o.points) for o in tier]
+            [(PLUGINS[o.name](self, Point.HIERARCHY in o.points, dict(o.arguments)), o.points) for o in tier]
             for tier in configuration.tiers
         ]
         everyone = [pair for tier in self.tiers for pair in tier]
         self._everyone = [plugin for plugin, _ in everyone]
         self._at = {point: [p for p, points in everyone if point in points and _has(p, point)] for point in Point}
         self._node_order, self._predicates = self._at[Point.NODE_ORDER], self._at[Point.PREDICATE]
-        self._counting = [p for p in self._everyone if type(p).allocated is not Plugin.allocated]
+        self._batch_order = [p for p, points in everyone if Point.NODE_ORDER in points and _overrides(p, "has_batch_order")]
+        self._counting = [p for p in self._everyone if _overrides(p, "allocated")]
+        self._victim_order = [p for p in self._everyone if _overrides(p, "victim_queue_order")]
         self.plugins = {type(plugin).__name__: plugin for plugin in self._everyone}
         self.topology = next((p for p in self._everyone if isinstance(p, NetworkTopologyAware)), None)
 
@@ -83,7 +90,7 @@ class Session:
         task.job.set_status(task, status)
         task.node = node.name
         node.add(task)
-        self._index.touch(node.name)
+        self.index.touch(node.name)
         self.touched[task.name] = task
         for plugin in self._counting:
             plugin.allocated(task)
@@ -92,20 +99,20 @@ class Session:
         """It gives it back, and is pending again."""
         node = self.nodes[task.node]
         node.remove(task)
-        self._index.touch(node.name)
+        self.index.touch(node.name)
         task.job.set_status(task, TaskStatus.PENDING)
-        task.node = ""
         del self.touched[task.name]
         for plugin in self._counting:
             plugin.deallocated(task)
+        task.node = ""
 
     def restate(self, task: Task, status: TaskStatus) -> None:
         """A running task is evicted, or its eviction undone."""
         node = self.nodes[task.node]
         node.remove(task)
         task.job.set_status(task, status)
-        node.add(task)
-        self._index.touch(node.name)
+        node.add(task, is_victim=status is TaskStatus.RELEASING)
+        self.index.touch(node.name)
         for plugin in self._counting:
             if status is TaskStatus.RELEASING:
                 plugin.deallocated(task)
@@ -137,14 +144,20 @@ class Session:
             self.carry_out(StepKind.ALLOCATE, task)
 
     def close(self) -> None:
-        """What no statement carried out is forgotten; so are promises, which the next session makes anew. A PodGroup
-        with minAvailable tasks runs."""
+        """Undo pipelined and uncommitted tasks, and publish phases and nominated nodes. Bound tasks start to run."""
         for task in list(self.touched.values()):
             self.unplace(task)
+        for task in self.evicted:
+            self.nodes[task.node].remove(task)
+            self.nodes[task.node].add(task)
+            self.index.touch(task.node)
+        for task, node in self.nominations.values() if self.configuration.nominates else ():
+            task.nominated = node
+        for job in self.jobs.values():
+            job.phase = job.next_phase()
         for task in self.bound:
             task.job.set_status(task, TaskStatus.RUNNING)
-            if task.job.ready_task_num >= task.job.min_available:
-                task.job.phase = PodGroupPhase.RUNNING
+            task.nominated = ""
 
     # --- orders ---
 
@@ -158,7 +171,8 @@ class Session:
 
     def queue_key(self, queue: str) -> Key:
         """Queues."""
-        return (*(p.queue_order(self.queues[queue]) for p in self.at(Point.QUEUE_ORDER)), *self.ties.queue(queue))
+        each = self.queues[queue]
+        return (*(p.queue_order(each) for p in self.at(Point.QUEUE_ORDER)), each.created, *self.ties.queue(queue))
 
     def namespace_key(self, namespace: str, queue: str | None) -> Key:
         """Namespaces of a queue, of all queues for None, by share and weight."""
@@ -173,26 +187,18 @@ class Session:
 
     def victims_in_order(self, victims: Sequence[Task], preemptor: Task) -> list[Task]:
         """Who goes first: of other queues by the plugins, else the last queue; then the last job, the last task."""
-        mine = self.queues[preemptor.job.queue]
-
-        def compare(a: Task, b: Task) -> int:
-            return -1 if before(a, b) else 1
-
-        def before(a: Task, b: Task) -> bool:
-            if a.job is not b.job and a.job.queue != b.job.queue:
-                for plugin in self._everyone:
-                    left = plugin.victim_queue_order(self.queues[a.job.queue], mine)
-                    right = plugin.victim_queue_order(self.queues[b.job.queue], mine)
-                    if left is not None and right is not None and left != right:
-                        return left < right
-                return self.queue_key(a.job.queue) > self.queue_key(b.job.queue)
-            if a.job is not b.job:
-                mine_key, other_key = (tuple(p.job_order(t.job) for p in self.at(Point.JOB_ORDER)) for t in (a, b))
-                if mine_key != other_key:
-                    return mine_key > other_key
-            return self.task_key(a) > self.task_key(b)
-
-        return sorted(victims, key=functools.cmp_to_key(compare))
+        if len(victims) < 2:
+            return list(victims)
+        mine, job_order = self.queues[preemptor.job.queue], self.at(Point.JOB_ORDER)
+        by_queue: dict[str, list[Task]] = {}
+        for task in victims:
+            by_queue.setdefault(task.job.queue, []).append(task)
+        queues = sorted(by_queue, key=self.queue_key, reverse=True)
+        queues.sort(key=lambda q: [p.victim_queue_order(self.queues[q], mine) or () for p in self._victim_order])
+        for tasks in by_queue.values():
+            if len(tasks) > 1:
+                tasks.sort(key=lambda t: ([p.job_order(t.job) for p in job_order], self.task_key(t)), reverse=True)
+        return [task for queue in queues for task in by_queue[queue]]
 
     # --- questions to the plugins ---
 
@@ -216,7 +222,13 @@ class Session:
         return False
 
     def enqueue_refusal(self, job: Job) -> str:
-        return next(filter(None, (p.enqueue_refusal(job) for p in self.at(Point.JOB_ENQUEUED))), "")
+        """Return why the job is not enqueued, or "". The first tier with a vote decides."""
+        voters = self.at(Point.JOB_ENQUEUED)
+        for tier in self.tiers:
+            if votes := [plugin.enqueue_refusal(job) for plugin, _ in tier if plugin in voters]:
+                # The last refusal is the most specific one: overcommit precedes the queue plugins.
+                return next(filter(None, reversed(votes)), "")
+        return ""
 
     def overused(self, queue: str) -> bool:
         return any(p.overused(self.queues[queue]) for p in self.at(Point.OVERUSED))
@@ -238,15 +250,19 @@ class Session:
         return self._victims(Point.RECLAIMABLE, lambda p: p.reclaimable(reclaimer, candidates))
 
     def _victims(self, point: Point, choose: Callable[[Plugin], list[Task] | None]) -> list[Task]:
-        """What all plugins of a tier choose; the first tier in which that is anyone decides."""
+        """Intersect the choices of a tier's plugins. The first tier with a victim decides."""
+        voters = self.at(point)
         for tier in self.tiers:
-            chosen = [choose(plugin) for plugin, points in tier if point in points]
-            said = [tasks for tasks in chosen if tasks is not None]
-            if said:
-                others = [{task.name for task in tasks} for tasks in said[1:]]
-                victims = [task for task in said[0] if all(task.name in names for names in others)]
-                if victims:
-                    return victims
+            victims: list[Task] = []
+            for plugin, _ in tier:
+                if plugin not in voters or (chosen := choose(plugin)) is None:
+                    continue
+                # Today's code takes an empty intersection for "no vote yet", so the next plugin starts afresh.
+                victims = [task for task in victims if task in chosen] if victims else chosen
+                if not chosen or (not victims and self.is_seed()):
+                    break
+            if victims:
+                return victims
         return []
 
     # --- nodes ---
@@ -257,18 +273,32 @@ class Session:
 
     def why_not(self, task: Task, node: NodeInfo) -> str | None:
         """The predicate of allocate: why the task cannot go to the node, even once what runs down is gone."""
-        short = node.short_of(task.resreq)
-        return f"insufficient {short}" if short else self.why_never(task, node)
+        short = self._short_of(task, node)
+        return f"insufficient {resource_name(short)}" if short else self.why_never(task, node)
+
+    def _short_of(self, task: Task, node: NodeInfo) -> str | None:
+        if node.releasing and self._predicates and node.scored().free.get(PODS, 1) < 1:
+            return PODS  # the predicates plugin counts terminating pods
+        return node.short_of(task.resreq)
 
     def pre_predicate(self, task: Task) -> Filter | None:
         """What other pods allow the task as they are placed now; None where they do not matter."""
-        return self._around.filter(task.spec.neighbours, task.spec.constraints) if self._predicates else None
+        return self.around.filter(task.spec.neighbours, task.spec.constraints) if self._predicates else None
 
-    def score(self, task: Task, node: NodeInfo) -> int:
-        score = 0
+    def score(self, task: Task, node: NodeInfo) -> Score:
+        score: Score = 0
         for plugin in self._node_order:
             score += plugin.node_order(task, node)
         return score
+
+    def batch_scores(self, task: Task, nodes: Sequence[NodeInfo], near: str) -> dict[str, Score]:
+        """Return, by node, the scores that depend on the other feasible nodes. Empty if there are none."""
+        scores: dict[str, Score] = {}
+        for plugin in self._batch_order:
+            if plugin.has_batch_order(task, near):
+                for node, score in zip(nodes, plugin.batch_node_order(task, nodes, near), strict=True):
+                    scores[node.name] = scores.get(node.name, 0) + score
+        return scores
 
     def admits(self, task: Task, node: NodeInfo) -> bool:
         """Whether the task may run on the node at all; that does not change while the node is there."""
@@ -283,7 +313,7 @@ class Session:
         """What a node that admits the task is to it: None without room; room now before room to come, then score."""
         fits = node.fits(task.resreq)
         if node.releasing or node.pipelined:
-            if node.short_of(task.resreq) is not None:
+            if self._short_of(task, node) is not None:
                 return None
         elif not fits:
             return None
@@ -291,33 +321,45 @@ class Session:
 
     def best(self, task: Task) -> NodeInfo | None:
         """The best of all nodes, or None."""
-        if self.configuration.index and self.pre_predicate(task) is None:
-            return self._index.best(task, self.admits, self.rank)
-        return self.best_of(task, list(self.nodes.values()), "")
+        if self.configuration.index:
+            node = self.index.best(task, self.admits, self.rank)
+            if node is None:
+                return None
+            if not any(plugin.has_batch_order(task, "") for plugin in self._batch_order):
+                others = self.pre_predicate(task)
+                if others is None or others.why_not(node.node) is None:
+                    return node
+        return self.best_of(task, self.index.nodes, "")
 
     def best_of(self, task: Task, nodes: Sequence[NodeInfo], near: str) -> NodeInfo | None:
         """The rule: with room now before room to come, the highest score, the first by name. ``near``: the HyperNode in
         which the job's other tasks are, for one that has a topology."""
-        admitting = self.admitting(task, nodes)
-        ranks = [(rank, node) for node in admitting if (rank := self.rank(task, node)) is not None]
+        if self.configuration.index:
+            ranks = self.index.ranked(task, nodes, self.admits, self.rank)
+            if ranks and (others := self.pre_predicate(task)):
+                ranks = [(rank, node) for rank, node in ranks if not others.why_not(node.node)]
+        else:
+            ranks = [(rank, n) for n in self.admitting(task, nodes) if (rank := self.rank(task, n)) is not None]
         if not ranks:
             return None
         first = min(rank[0] for rank, _ in ranks)
-        candidates = [node for rank, node in ranks if rank[0] == first]
-        scores = [Fraction(-rank[1]) for rank, _ in ranks if rank[0] == first]
-        if self.topology is not None and near:
-            near_scores = self.topology.node_scores(task, candidates, near)
-            scores = [score + more for score, more in zip(scores, near_scores, strict=True)]
+        ranks = [each for each in ranks if each[0][0] == first]
+        batch = self.batch_scores(task, [node for _, node in ranks], near)
+        scores = [batch.get(node.name, 0) - rank[1] for rank, node in ranks]
         best = max(scores)
-        equal = [node for score, node in zip(scores, candidates, strict=True) if score == best]
+        equal = [node for score, (_, node) in zip(scores, ranks, strict=True) if score == best]
         return min(equal, key=lambda node: self.ties.node(task, node.name))
 
     def gradients(self, job: Job) -> list[list[str]] | None:
-        """The HyperNodes to try for a job in hard mode; None for all others."""
-        topology = job.spec.network_topology
-        if topology is None or topology.mode is not TopologyMode.HARD or topology.highest_tier_allowed is None:
+        """Return the HyperNodes to try, tier by tier, or None if the job may go anywhere.
+
+        As upstream, soft mode is hard mode with the whole cluster as the highest tier.
+        """
+        wish = job.spec.network_topology
+        if wish is None or self.topology is None:
             return None
-        return self.topology.gradients(job) if self.topology else None
+        tier = self.hyper_nodes.tier(TOP) if wish.mode is TopologyMode.SOFT else wish.highest_tier_allowed
+        return None if tier is None else self.topology.gradients(job, tier, wish.labels)
 
     def is_seed(self) -> bool:
         """Whether namespaces take turns: in the designs of 2019."""
@@ -346,4 +388,8 @@ _METHODS = {
 def _has(plugin: Plugin, point: Point) -> bool:
     """Whether the plugin has something to say at a point: what it does not define is not asked."""
     method = _METHODS.get(point)
-    return method is not None and getattr(type(plugin), method.__name__) is not method
+    return method is not None and _overrides(plugin, method.__name__)
+
+
+def _overrides(plugin: Plugin, method: str) -> bool:
+    return getattr(type(plugin), method) is not getattr(Plugin, method)

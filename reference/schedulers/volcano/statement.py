@@ -73,11 +73,18 @@ class Statement:
     def allocate(self, task: Task, node: NodeInfo) -> None:
         """The task takes what is idle on the node."""
         self.session.place(task, node, TaskStatus.ALLOCATED)
+        self.session.nominations.pop(task.name, None)
         self._note(StepKind.ALLOCATE, task, node)
 
     def pipeline(self, task: Task, node: NodeInfo) -> None:
         """The task is promised what will be idle on the node."""
         self.session.place(task, node, TaskStatus.PIPELINED)
+        victims = [op.task for op in self.operations if op.kind is StepKind.EVICT]
+        for victim in victims:
+            self.session.preemptors[victim.name] = task.job.name, self.session.action
+        # Upstream publishes the nomination even if the statement is discarded later.
+        if victims:
+            self.session.nominations[task.name] = task, node.name
         self._note(StepKind.PIPELINE, task, node)
 
     def evict(self, task: Task) -> None:

@@ -17,7 +17,7 @@ class Ties:
 
     def task(self, task: Task) -> Key:
         """Of tasks of a job."""
-        return (task.number, task.name)
+        return (task.spec.order, task.number, task.name)
 
     def queue(self, queue: str) -> Key:
         """Of queues."""

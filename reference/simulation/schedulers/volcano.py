@@ -8,11 +8,13 @@ from __future__ import annotations
 
 import itertools
 from collections.abc import Sequence
+from dataclasses import replace
 
 from reference.cluster import Application, Cluster, Node
 from reference.cluster.features import Feature
 from reference.schedulers.volcano import ROOT, Options, Scheduler, Step, StepKind, TaskStatus
-from reference.schedulers.volcano.batch import KNOWS, plugin_for, queues_of
+from reference.schedulers.volcano.batch import KNOWS
+from reference.schedulers.volcano.installation import installation
 from reference.schedulers.volcano.gangs import NO_NETWORK, job_of
 from reference.simulation.scheduler import Bound, Change, Closed, Ending, Released, Said
 from reference.simulation.schedulers.own import OwnNodes, left_by_pods
@@ -22,7 +24,7 @@ _TOLD = frozenset({StepKind.ENQUEUE, StepKind.COMMIT, StepKind.DISCARD, StepKind
 
 
 class VolcanoScheduler:
-    """Queues are those of ``cluster``, by the plugin that knows what they have; ``options`` as for ``Options``."""
+    """Runs the cluster's configuration without preempt and reclaim. ``options`` are the fields of ``Options``."""
 
     name = "volcano"
     knows = KNOWS - {Feature.POD_AFFINITY, Feature.SPREAD}
@@ -30,9 +32,10 @@ class VolcanoScheduler:
     def __init__(self, cluster: Cluster, **options: object) -> None:
         chosen = Options.parse(options)
         tree = left_by_pods(cluster)
-        plugin = plugin_for(tree, chosen)
-        queues = queues_of(tree, plugin)
-        self.scheduler = Scheduler(chosen.configuration(plugin), queues=queues)
+        configuration, queues = installation(replace(cluster, queues=tree), chosen)
+        # A simulation has no evictions.
+        actions = tuple(action for action in configuration.actions if action not in ("preempt", "reclaim"))
+        self.scheduler = Scheduler(replace(configuration, actions=actions), queues=queues)
         for namespace, weight in cluster.namespace_weights:
             self.scheduler.set_quota(namespace, "weight", weight)
         is_root_renamed = any(queue.name == ROOT for queue in queues)

@@ -9,10 +9,10 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from reference.cluster import Neighbours
-from reference.framework.neighbourhood import company
+from reference.cluster import Neighbours, ReasonCode
+from reference.schedulers.neighbourhood import company
 from reference.schedulers.volcano.actions.turns import Turns, tasks_in_order
-from reference.schedulers.volcano.api import Job, PodGroupPhase, Shape, Task, TaskStatus, TopologyMode
+from reference.schedulers.volcano.api import Failure, Job, PodGroupPhase, Shape, Task, TaskStatus, TopologyMode
 from reference.schedulers.volcano.hypernodes import TOP
 from reference.schedulers.volcano.nodes import NodeInfo
 from reference.schedulers.volcano.session import Session
@@ -27,6 +27,9 @@ def allocate(session: Session) -> None:
             if "enqueue" in session.configuration.actions:
                 continue
             job.phase = PodGroupPhase.INQUEUE
+        job.failure = None
+        if not job.counts[TaskStatus.PENDING]:
+            continue
         reason = session.job_valid(job)
         if reason is not None:
             job.reason = reason
@@ -96,13 +99,17 @@ def _place_in_best_domain(
             statement.discard()
         if solutions and topology is not None:
             # each is scored on its own: what a domain gets does not depend on which others there are
-            scores = {name: topology.hyper_node_scores(job, [name])[name] for name in solutions}
+            scores = {name: topology.hyper_node_score(job, name) for name in solutions}
             best = min(solutions, key=lambda name: (-scores[name], name))
             statement = Statement(session)
             statement.recover(solutions[best].operations)
             tasks[:] = solutions[best].left
-            job.allocated_hyper_node = session.hyper_nodes.common(job.allocated_hyper_node, best)
+            job.failure = None
+            if session.job_ready(job):
+                job.allocated_hyper_node = session.hyper_nodes.common(job.allocated_hyper_node, best)
             return statement
+    if job.failure is None or job.failure.code is not ReasonCode.QUOTA:
+        job.failure = Failure(tasks[-1], (), ReasonCode.NO_TOPOLOGY_DOMAIN)
     job.reason = job.reason or "no HyperNode within the highest tier allowed can hold the job"
     return None
 
@@ -114,18 +121,30 @@ def _place(session: Session, job: Job, tasks: list[Task], domain: str) -> Statem
     errors = ErrorCache(session, tasks)
     near = job.allocated_hyper_node
     topology = job.spec.network_topology
+    failed_roles = {job.tasks[name].role for name in job.fit_errors}
+
+    def fail(task: Task, code: ReasonCode) -> None:
+        job.failure = Failure(task, tuple((op.task, op.node.name) for op in statement.operations), code)
+
     while tasks:
         task = tasks.pop()
         if not session.allocatable(task):
             job.reason = f"queue {job.queue} may not have more"
+            if job.failure is None:
+                fail(task, ReasonCode.QUOTA)
             continue
-        if task.role and any(job.tasks[name].role == task.role for name in job.fit_errors):
+        if task.role and task.role in failed_roles:
             job.fit_errors[task.name] = "another task of its role has found no node"
             continue
         node = errors.best(task, domain, near if topology else "")
         if node is None:
-            job.fit_errors[task.name] = job.reason = f"no node for {task.name}{errors.blame(task, domain)}"
-            if _goes_on(job):
+            blame = errors.blame(task, domain)
+            job.fit_errors[task.name] = job.reason = f"no node for {task.name}{blame}"
+            failed_roles.add(task.role)
+            goes_on = _goes_on(job, failed_roles)
+            if job.failure is None or not goes_on:
+                fail(task, ReasonCode.PREDICATE_CACHE if blame else ReasonCode.NO_NODE_FITS)
+            if goes_on:
                 continue
             break
         if node.fits(task.resreq):
@@ -136,21 +155,16 @@ def _place(session: Session, job: Job, tasks: list[Task], domain: str) -> Statem
             near = session.hyper_nodes.common(near, session.hyper_nodes.of_node(node.name))
         if session.job_ready(job):
             break
-    if session.job_ready(job):
-        if topology is not None and topology.mode is TopologyMode.SOFT:
-            job.allocated_hyper_node = near
-        return statement
-    if session.job_pipelined(job):
+    if session.job_ready(job) or session.job_pipelined(job):
         return statement
     statement.discard()
     return None
 
 
-def _goes_on(job: Job) -> bool:
+def _goes_on(job: Job, failed: set[str]) -> bool:
     """Whether the job can still get ready though a task found no node."""
     if job.min_available == len(job.tasks):
         return False
-    failed = {job.tasks[name].role for name in job.fit_errors}
     if job.min_available < job.task_min_available_total:
         left = sum(t.role not in failed for t in job.in_status(TaskStatus.PENDING))
         return job.ready_task_num + left >= job.min_available
@@ -179,7 +193,15 @@ class ErrorCache:
         self._errors: dict[str, dict[str, str]] = {}
 
     def best(self, task: Task, domain: str, near: str) -> NodeInfo | None:
-        """The best node of a domain that no error stands against."""
+        """The best node of a domain that no error stands against. A nominated node that fits wins."""
+        nominated = self._session.nodes.get(task.nominated)
+        if (
+            nominated is not None
+            and nominated.name not in self._errors.get(task.role, ())
+            and (domain == TOP or domain in self._session.hyper_nodes.holding(nominated.name))
+            and self._session.best_of(task, [nominated], "")
+        ):
+            return nominated
         if task.role not in self._mixed:
             if domain == TOP and not near:
                 return self._session.best(task)

@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
+from reference.cluster import ReasonCode
 from reference.schedulers.volcano.actions.turns import Jobs, tasks_in_order
-from reference.schedulers.volcano.api import PodGroupPhase, TaskStatus
+from reference.schedulers.volcano.api import Failure, PodGroupPhase, TaskStatus
 from reference.schedulers.volcano.session import Session
 from reference.schedulers.volcano.statement import StepKind
 
@@ -22,6 +23,7 @@ def backfill(session: Session) -> None:
                 task = tasks.pop()
                 node = session.best(task)
                 if node is None or not node.fits(task.resreq):
+                    job.failure = job.failure or Failure(task, (), ReasonCode.NO_NODE_FITS)
                     continue
                 session.place(task, node, TaskStatus.ALLOCATED)
                 if session.job_ready(job):

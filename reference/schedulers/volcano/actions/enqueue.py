@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterator
 
+from reference.cluster import Reason, ReasonCode
 from reference.schedulers.volcano.actions.turns import Jobs
 from reference.schedulers.volcano.api import ROOT, Job, PodGroupPhase
 from reference.schedulers.volcano.options import Point
@@ -13,27 +14,26 @@ from reference.schedulers.volcano.statement import StepKind
 
 
 def enqueue(session: Session) -> None:
-    """Queue by queue, in the order of now, a job each time. One that is not taken in is not asked again."""
+    """Try each Pending job once. Enqueueing changes no share, so the order of the queues is fixed."""
     lines: dict[str, Jobs] = {}
     started: Counter[str] = Counter()
+    is_limited = any(queue.max_jobs is not None for queue in session.queues.values())
     for job in session.jobs.values():
         if job.phase is PodGroupPhase.PENDING:
             lines.setdefault(job.queue, Jobs(session)).push(job)
-        else:
+        elif is_limited and job.phase is not PodGroupPhase.COMPLETED:
             started.update(_path(session, job.queue))
-    while lines:
-        queue = min(lines, key=session.queue_key)
-        job = lines[queue].pop()
-        if not lines[queue]:
-            del lines[queue]
-        _try(session, job, started)
+    for queue in sorted(lines, key=session.queue_key):
+        while lines[queue]:
+            _try(session, lines[queue].pop(), started)
 
 
 def _try(session: Session, job: Job, started: Counter[str]) -> None:
     for name in _path(session, job.queue):
         most = session.queues[name].max_jobs
         if most is not None and started[name] >= most:
-            job.reason = f"queue {name} has all the {most} jobs that it may have"
+            text = f"queue {name} has reached its limit of running applications"
+            job.reason = Reason(text, ReasonCode.MAX_APPLICATIONS, queue=name)
             return
     if job.spec.min_resources is not None and (refusal := session.enqueue_refusal(job)):
         job.reason = refusal

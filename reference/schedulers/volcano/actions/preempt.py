@@ -1,19 +1,19 @@
-"""preempt: within a queue, a starving job takes the place of what the plugins give; then, within a job, its own tasks.
-
-Victims are carried out only if the job would be ready once they are gone. Left out: upstream's topology-aware variant
-(off by default), and nominated nodes.
-"""
+"""preempt: a starving job evicts tasks of other jobs in its queue, and then its own tasks of lower priority."""
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Hashable
+from dataclasses import replace
 
+from reference.cluster import PODS, Neighbours
 from reference.schedulers.volcano.actions.turns import Jobs, tasks_in_order
 from reference.schedulers.volcano.actions.victims import (
+    attempt_key,
     candidate_nodes,
     commit_if_pipelined,
+    evictable,
+    own_filter,
     starving_jobs,
-    tasks_on,
     would_fit,
 )
 from reference.schedulers.volcano.api import Job, Task, TaskStatus
@@ -23,70 +23,134 @@ from reference.schedulers.volcano.statement import Statement, StepKind
 
 
 def preempt(session: Session) -> None:
-    """Queue by queue. Jobs that have a network topology take part in no preemption, as upstream."""
-    lines: dict[str, Jobs] = {}
+    """Preempt queue by queue. As upstream, a job with a networkTopology never preempts."""
     starving: dict[str, list[Job]] = {}
-    tasks: dict[str, list[Task]] = {}
     for job in starving_jobs(session):
         if job.spec.network_topology is None:
-            lines.setdefault(job.queue, Jobs(session)).push(job)
             starving.setdefault(job.queue, []).append(job)
-            tasks[job.name] = tasks_in_order(session, job)
-    for queue in sorted(lines, key=session.queue_key):
-        while lines[queue]:
-            job = lines[queue].pop()
+    for queue in sorted(starving, key=session.queue_key):
+        preemption, line = Preemption(session, queue), Jobs(session)
+        for job in starving[queue]:
+            line.push(job)
+        while line:
+            job = line.pop()
             session.note(StepKind.POP, job)
-            _between_jobs(session, job, tasks[job.name])
+            commit_if_pipelined(session, preemption.attempt(job), job)
         for job in sorted(starving[queue], key=session.ties.job):
-            _within_job(session, job)
+            preemption.within(job)
 
 
-def _between_jobs(session: Session, job: Job, tasks: list[Task]) -> None:
-    statement = Statement(session)
-    while tasks and session.job_starving(job):
-        _preempt_for(session, statement, tasks.pop(), lambda t: t.job.queue == job.queue and t.job is not job)
-    commit_if_pipelined(session, statement, job)
+class Preemption:
+    """The search for victims in one queue."""
 
+    def __init__(self, session: Session, queue: str) -> None:
+        self._session = session
+        self._running = evictable(session, lambda job: job.queue == queue)
+        self._failed: set[Hashable] = set()
+        """Searches that found nothing since the last change, and need not be repeated."""
+        self._uncached: dict[tuple[str, str], set[str]] = {}
+        """By job and role, the nodes that are not in the predicate error cache."""
 
-def _within_job(session: Session, job: Job) -> None:
-    """Until a task finds nothing."""
-    for task in reversed(tasks_in_order(session, job)):
-        statement = Statement(session)
-        if not _preempt_for(session, statement, task, lambda t: t.job is job):
-            return
-        statement.commit()
-        session.note(StepKind.COMMIT, job)
+    def attempt(self, job: Job) -> Statement:
+        """Evict tasks of other jobs while ``job`` starves. The caller commits or discards the statement."""
+        statement = Statement(self._session)
+        tasks = tasks_in_order(self._session, job)
+        while tasks and self._session.job_starving(job):
+            self._for_task(statement, tasks.pop(), own=False)
+        if statement.operations:
+            self._failed.clear()
+        return statement
 
+    def within(self, job: Job) -> None:
+        """Evict the job's own tasks, until one of its pending tasks finds no node."""
+        for task in reversed(tasks_in_order(self._session, job)):
+            statement = Statement(self._session)
+            if not self._for_task(statement, task, own=True):
+                return
+            statement.commit()
+            self._session.note(StepKind.COMMIT, job)
 
-def _preempt_for(session: Session, statement: Statement, task: Task, among: Callable[[Task], bool]) -> bool:
-    """Find a node for the task, the best first, and evict there until it fits: in its queue too, whose quota can
-    be what is short. True if it was pipelined."""
-    if not task.spec.preempts:
+    def _for_task(self, statement: Statement, task: Task, *, own: bool) -> bool:
+        """Pipeline the task on the best node on which evictions make room for it, also in its queue."""
+        session, key = self._session, (own, task.role, attempt_key(task))
+        if key in self._failed or not task.spec.preempts:
+            return False
+        resolvable = candidate_nodes(session, task)
+        if task.nominated and not self._is_eligible(task, resolvable):
+            return False
+        nodes = self._without_cached_errors(task, resolvable)
+        # Upstream does not repeat PreFilter, so an eviction frees a host port but lifts no anti-affinity or spread.
+        pod = task.spec.neighbours
+        rules = session.pre_predicate(task)
+        if rules and pod.host_ports:
+            rules = session.around.filter(replace(pod, host_ports=()), task.spec.constraints)
+        has_quota = session.allocatable(task)
+        usable = {
+            node.name: victims
+            for node in nodes
+            if ((victims := self._victims(task, node, own)) or has_quota)
+            and (would_fit(task, node, victims) if victims else not node.short_of(task.resreq))
+            and not (rules and rules.why_not(node.node))
+        }
+        if usable:
+            batch = session.batch_scores(task, nodes, "")
+            scores = {n.name: session.score(task, n) + batch.get(n.name, 0) for n in nodes if n.name in usable}
+            for name in sorted(usable, key=lambda name: -scores[name]):
+                if self._on_node(statement, task, session.nodes[name], usable[name]):
+                    self._failed.clear()
+                    return True
+        if len(nodes) == len(resolvable):
+            self._failed.add(key)
         return False
-    nodes = candidate_nodes(session, task)
-    for node in sorted(nodes, key=lambda node: -session.score(task, node)):
-        candidates = [t for t in tasks_on(node) if _may_go(t, task) and among(t)]
-        victims = session.preemptable(task, candidates)
-        if not would_fit(task, node, victims):
-            continue
-        on_node = Statement(session)
-        for victim in session.victims_in_order(victims, task):
-            if _fits(session, task, node):
+
+    def _is_eligible(self, task: Task, resolvable: list[NodeInfo]) -> bool:
+        """A nominated task does not preempt again while its node passes the predicates, which ignore resources."""
+        node = self._session.nodes.get(task.nominated)
+        if node is None or node not in resolvable:
+            return node is not None
+        rules = self._session.pre_predicate(task)
+        if not (rules and rules.why_not(node.node)) and node.scored().free.get(PODS, 1) > 0:
+            return False
+        leaving = (each for each in node.tasks.values() if each.status is TaskStatus.RELEASING)
+        return not any(each.spec.priority < task.spec.priority for each in leaving)
+
+    def _without_cached_errors(self, task: Task, nodes: list[NodeInfo]) -> list[NodeInfo]:
+        if not task.role:
+            return nodes
+        names = {node.name for node in nodes}
+        left = self._uncached.setdefault((task.job.name, task.role), names)
+        left &= names
+        return nodes if len(left) == len(nodes) else [node for node in nodes if node.name in left]
+
+    def _victims(self, task: Task, node: NodeInfo, own: bool) -> list[Task]:
+        if node.name not in self._running:
+            return []
+        candidates = [
+            each
+            for each in self._running[node.name]
+            if each.status is TaskStatus.RUNNING
+            and (each.job is task.job) == own
+            and (each.is_best_effort or not task.is_best_effort)
+        ]
+        if not candidates:
+            return []
+        return self._session.preemptable(task, sorted(candidates, key=lambda each: (each.job.number, each.number)))
+
+    def _on_node(self, statement: Statement, task: Task, node: NodeInfo, victims: list[Task]) -> bool:
+        on_node = Statement(self._session)
+        for victim in self._session.victims_in_order(victims, task):
+            if self._fits(task, node):
                 break
             on_node.evict(victim)
-        if _fits(session, task, node):
-            on_node.pipeline(task, node)
-            statement.take_over(on_node)
-            return True
-        on_node.discard()
-    return False
+        if not self._fits(task, node):
+            on_node.discard()
+            return False
+        on_node.pipeline(task, node)
+        statement.take_over(on_node)
+        return True
 
-
-def _may_go(task: Task, preemptor: Task) -> bool:
-    """A task that asks for something is not evicted for one that asks for nothing."""
-    mine = not preemptor.is_best_effort or task.is_best_effort
-    return task.status is TaskStatus.RUNNING and task.spec.preemptable and mine
-
-
-def _fits(session: Session, task: Task, node: NodeInfo) -> bool:
-    return session.allocatable(task) and session.why_not(task, node) is None
+    def _fits(self, task: Task, node: NodeInfo) -> bool:
+        ports = task.spec.neighbours.host_ports
+        if ports and own_filter(self._session, Neighbours(host_ports=ports)).why_not(node.node):
+            return False
+        return self._session.allocatable(task) and self._session.why_not(task, node) is None

@@ -1,16 +1,21 @@
-"""reclaim: a queue takes back what it deserves from queues that have more.
+"""reclaim: a queue below its deserved share evicts tasks of other queues.
 
-A node without tasks of other queues is passed over, even if it is free: that is allocate's business.
+As upstream, a node without tasks of other queues is skipped even if it is free, and only resources are checked after
+the evictions: a task can reclaim a node that its anti-affinity forbids.
 """
 
 from __future__ import annotations
 
+from collections.abc import Hashable
+from functools import cached_property
+
 from reference.schedulers.volcano.actions.turns import Jobs, tasks_in_order
 from reference.schedulers.volcano.actions.victims import (
+    attempt_key,
     candidate_nodes,
     commit_if_pipelined,
+    evictable,
     starving_jobs,
-    tasks_on,
     would_fit,
 )
 from reference.schedulers.volcano.api import Job, Task, TaskStatus
@@ -19,10 +24,11 @@ from reference.schedulers.volcano.statement import Statement, StepKind
 
 
 def reclaim(session: Session) -> None:
-    """Queue by queue, all starving jobs of one that is not overused."""
+    """Reclaim for the starving jobs of each queue that is not overused."""
     lines: dict[str, Jobs] = {}
     for job in starving_jobs(session):
         lines.setdefault(job.queue, Jobs(session)).push(job)
+    reclamation = Reclamation(session)
     while lines:
         queue = min(lines, key=session.queue_key)
         line = lines.pop(queue)
@@ -31,48 +37,56 @@ def reclaim(session: Session) -> None:
         while line:
             job = line.pop()
             session.note(StepKind.POP, job)
-            _reclaim_for_job(session, job)
+            commit_if_pipelined(session, reclamation.attempt(job), job)
 
 
-def _reclaim_for_job(session: Session, job: Job) -> None:
-    statement = Statement(session)
-    tasks = tasks_in_order(session, job)
-    while tasks and session.job_starving(job):
-        task = tasks.pop()
-        if task.spec.preempts and session.preemptive(task):
-            _reclaim_for_task(session, statement, task)
-    commit_if_pipelined(session, statement, job)
+class Reclamation:
+    """The search for victims in reclaimable queues."""
 
+    def __init__(self, session: Session) -> None:
+        self._session = session
+        self._failed: set[Hashable] = set()
+        """Searches that found nothing since the last change, and need not be repeated."""
 
-def _reclaim_for_task(session: Session, statement: Statement, task: Task) -> None:
-    """The first node on which victims that all plugins choose make the room."""
-    for node in candidate_nodes(session, task):
-        reclaimees = [t for t in tasks_on(node) if _is_reclaimee(session, t, task)]
-        if not reclaimees:
-            continue
-        # Gang gives the first that it is shown, capacity the first in the order of victims. Upstream shows them in
-        # the random order of a map, so the two agree in some session; in any other fixed order they might never.
-        victims = session.reclaimable(task, session.victims_in_order(reclaimees, task))
-        if not would_fit(task, node, victims):
-            continue
-        on_node = Statement(session)
-        for victim in session.victims_in_order(victims, task):
-            if node.will_fit(task.resreq):
-                break
-            on_node.evict(victim)
-        if node.will_fit(task.resreq):
+    @cached_property
+    def _running(self) -> dict[str, list[Task]]:
+        return evictable(self._session, lambda job: self._session.queues[job.queue].reclaimable)
+
+    def attempt(self, job: Job) -> Statement:
+        """Evict tasks of other queues while ``job`` starves. The caller commits or discards the statement."""
+        session = self._session
+        statement = Statement(session)
+        tasks = tasks_in_order(session, job)
+        while tasks and session.job_starving(job):
+            task = tasks.pop()
+            if task.spec.preempts and session.preemptive(task) and (key := attempt_key(task)) not in self._failed:
+                if self._for_task(statement, task):
+                    self._failed.clear()
+                else:
+                    self._failed.add(key)
+        if statement.operations:
+            self._failed.clear()
+        return statement
+
+    def _for_task(self, statement: Statement, task: Task) -> bool:
+        """Pipeline the task on the first node on which the plugins' victims make room for it."""
+        session, queue = self._session, task.job.queue
+        for node in candidate_nodes(session, task):
+            there = self._running.get(node.name, ())
+            reclaimees = [each for each in there if each.status is TaskStatus.RUNNING and each.job.queue != queue]
+            if not reclaimees or not would_fit(task, node, reclaimees):
+                continue
+            # gang takes the first tasks that it is given, and capacity the first in victim order. Upstream passes them
+            # in random order, so the two agree in some session. In any other fixed order they might never.
+            victims = session.reclaimable(task, session.victims_in_order(reclaimees, task))
+            if not would_fit(task, node, victims):
+                continue
+            on_node = Statement(session)
+            for victim in session.victims_in_order(victims, task):
+                if not node.short_of(task.resreq):
+                    break
+                on_node.evict(victim)
             on_node.pipeline(task, node)
             statement.take_over(on_node)
-            return
-        on_node.discard()
-
-
-def _is_reclaimee(session: Session, task: Task, reclaimer: Task) -> bool:
-    queue = session.queues.get(task.job.queue)
-    return (
-        task.status is TaskStatus.RUNNING
-        and task.spec.preemptable
-        and queue is not None
-        and queue.name != reclaimer.job.queue
-        and queue.reclaimable
-    )
+            return True
+        return False

@@ -6,9 +6,11 @@ import heapq
 from collections.abc import Iterable
 
 from reference.schedulers.volcano.api import Job, Task, TaskStatus
-from reference.schedulers.volcano.options import Edition
+from reference.schedulers.volcano.options import Edition, Point
+from reference.schedulers.volcano.plugins.drf import Drf
 from reference.schedulers.volcano.plugins.plugin import Key
 from reference.schedulers.volcano.session import Session
+from reference.schedulers.volcano.ties import Ties
 
 
 class Jobs:
@@ -39,6 +41,9 @@ class Turns:
         self._session = session
         self._edition = session.configuration.edition
         self._lines: dict[str, dict[str, Jobs]] = {}
+        self._keys: dict[str, Key | None] = {}
+        """The place of each queue, None if it is overused. A turn only changes that of its own queue."""
+        self._are_coupled = any(isinstance(p, Drf) and p.hierarchy for p in session.at(Point.QUEUE_ORDER))
         for job in jobs:
             self.push(job)
 
@@ -51,7 +56,13 @@ class Turns:
     def pop(self) -> Job | None:
         """The job whose turn it is: of the first queue that is not overused, there of the first namespace. In the
         edition that shipped the namespace comes before the queue."""
-        open_queues = [q for q, line in self._lines.items() if any(line.values()) and not self._session.overused(q)]
+        session, keys = self._session, self._keys
+        if self._are_coupled or self._edition is Edition.SHIPPED or type(session.ties) is not Ties:
+            keys.clear()
+        for name, line in self._lines.items():
+            if name not in keys:
+                keys[name] = session.queue_key(name) if any(line.values()) and not session.overused(name) else None
+        open_queues = {name: key for name in self._lines if (key := keys[name]) is not None}
         if not open_queues:
             return None
         if self._edition is Edition.SHIPPED:
@@ -59,7 +70,8 @@ class Turns:
             namespace = min(waiting, key=lambda n: self._session.namespace_key(n, None))
             having = [q for q in open_queues if self._lines[q].get(namespace)]
             return self._lines[min(having, key=self._session.queue_key)][namespace].pop()
-        queue = min(open_queues, key=self._session.queue_key)
+        queue = min(open_queues, key=open_queues.__getitem__)
+        del keys[queue]
         lines = self._lines[queue]
         names = [n for n, jobs in lines.items() if jobs]
         if len(names) == 1:

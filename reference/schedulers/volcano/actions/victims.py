@@ -1,48 +1,78 @@
-"""What preempt and reclaim have in common: candidates on a node, whether victims would make the room, and whether it
-was worth it."""
+"""The steps that preempt and reclaim share."""
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Callable, Hashable, Sequence
+from dataclasses import replace
 
-from reference.cluster import PODS
-from reference.schedulers.volcano.api import Job, PodGroupPhase, Task
+from reference.cluster import ANYWHERE, PODS, Neighbours
+from reference.framework.neighbourhood import Filter
+from reference.framework.node_state import short_of
+from reference.schedulers.volcano.amounts import change
+from reference.schedulers.volcano.api import Job, PodGroupPhase, Task, TaskStatus
 from reference.schedulers.volcano.nodes import NodeInfo
 from reference.schedulers.volcano.session import Session
 from reference.schedulers.volcano.statement import Statement, StepKind
 
 
 def starving_jobs(session: Session) -> list[Job]:
-    """The jobs that others may have to give way to."""
+    """Return the jobs for which tasks may be evicted."""
     return [
         job
         for job in session.jobs.values()
-        if job.phase is not PodGroupPhase.PENDING and session.job_valid(job) is None and session.job_starving(job)
+        if job.phase is not PodGroupPhase.PENDING and session.job_starving(job) and session.job_valid(job) is None
     ]
 
 
-def tasks_on(node: NodeInfo) -> list[Task]:
-    """The tasks on a node in a total order."""
-    return sorted(node.tasks.values(), key=lambda task: (task.job.number, task.number, task.name))
+def evictable(session: Session, among: Callable[[Job], bool]) -> dict[str, list[Task]]:
+    """Return, by node, the running and preemptable tasks of the jobs that ``among`` accepts."""
+    found: dict[str, list[Task]] = {}
+    for job in filter(among, session.jobs.values()):
+        for task in job.tasks.values():
+            if task.status is TaskStatus.RUNNING and task.spec.preemptable:
+                found.setdefault(task.node, []).append(task)
+    return found
 
 
 def would_fit(task: Task, node: NodeInfo, victims: Sequence[Task]) -> bool:
-    """Whether the task would have room with all victims gone; also with none of them."""
-    for name, amount in task.resreq.items():
-        gone = sum(victim.resreq.amount(name) for victim in victims)
-        limited = name != PODS or PODS in node.allocatable
-        if limited and amount > 0 and amount > node.future_idle(name) + gone:
-            return False
-    return True
+    """Return whether the task fits on the node once all ``victims`` are gone."""
+    room = dict(node.future())
+    for victim in victims:
+        change(room, victim.resreq)
+    if PODS not in node.idle:
+        room.pop(PODS, None)
+    return short_of(task.resreq, room) is None
+
+
+def own_filter(session: Session, pod: Neighbours) -> Filter:
+    """Return a filter of the pod's own rules, without the anti-affinity of bound pods."""
+    rules = Filter(session.around, pod, ANYWHERE)
+    rules.forbidden = set()
+    return rules
 
 
 def candidate_nodes(session: Session, task: Task) -> list[NodeInfo]:
-    """Nodes that the task may run on if there is room, in the order of ``Ties``."""
-    return sorted(session.admitting(task, session.nodes.values()), key=lambda node: session.ties.node(task, node.name))
+    """Return the nodes on which an eviction might help: those that are not UnschedulableAndUnresolvable."""
+    nodes = session.index.admitting(task, session.admits)
+    pod = task.spec.neighbours
+    if session.pre_predicate(task) is not None:
+        affinity = own_filter(session, replace(pod, anti_affinity=(), spread=(), host_ports=()))
+        keys = {rule.topology_key for rule in pod.spread}
+        nodes = [each for each in nodes if keys <= each.node.labels.keys() and not affinity.why_not(each.node)]
+    if session.configuration.index:
+        return nodes
+    return sorted(nodes, key=lambda node: session.ties.node(task, node.name))
+
+
+def attempt_key(task: Task) -> Hashable:
+    """Return a key under which tasks have the same victims in the same state of a session."""
+    job, spec = task.job, task.spec
+    own = job.name if job.ready_task_num or job.waiting_task_num else ""
+    return job.queue, job.namespace, job.spec.priority, own, task.shape, spec.priority, spec.neighbours
 
 
 def commit_if_pipelined(session: Session, statement: Statement, job: Job) -> None:
-    """Carries out what was done for the job only if the job would be ready once the victims are gone."""
+    """Commit the evictions only if the job reaches its minimum once the victims are gone."""
     if session.job_pipelined(job):
         statement.commit()
         session.note(StepKind.COMMIT, job)

@@ -6,6 +6,9 @@ from collections.abc import Mapping
 from types import MappingProxyType
 from typing import Final
 
+from reference.schedulers.volcano.plugins.binpack import Binpack
+from reference.schedulers.volcano.plugins.overcommit import Overcommit
+from reference.schedulers.volcano.plugins.pdb import Pdb
 from reference.schedulers.volcano.plugins.capacity import Capacity
 from reference.schedulers.volcano.plugins.conformance import Conformance
 from reference.schedulers.volcano.plugins.drf import Drf
@@ -28,6 +31,9 @@ PLUGINS: Final[Mapping[str, type[Plugin]]] = MappingProxyType(
         "capacity": Capacity,
         "nodeorder": NodeOrder,
         "network-topology-aware": NetworkTopologyAware,
+        "binpack": Binpack,
+        "overcommit": Overcommit,
+        "pdb": Pdb,
     }
 )
 

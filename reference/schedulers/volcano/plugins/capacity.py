@@ -1,20 +1,20 @@
-"""capacity: queues have a capability, something that they deserve, something guaranteed; with hierarchy they form a
-tree, and a task must fit from its leaf to the root.
+"""capacity: each queue has a capability, a deserved amount and a guarantee.
 
-Left out: upstream's ancestorReclaimLevel (0 by default), claims of devices, tasks behind scheduling gates.
+With ``enableHierarchy`` the queues form a tree, and a task must fit from its leaf to the root.
 """
 
 from __future__ import annotations
 
+import functools
 from collections.abc import Mapping, Sequence
 from fractions import Fraction
 from typing import TYPE_CHECKING
 
-from reference.cluster import PODS
+from reference.cluster import MEMORY, PODS, VCORE, Reason
 from reference.schedulers.volcano.amounts import Amounts, change, dimensions, dominant_share
 from reference.schedulers.volcano.api import ROOT, Job, Queue, Task
 from reference.schedulers.volcano.plugins.plugin import Key, Plugin
-from reference.schedulers.volcano.plugins.proportion import QueueAttr, real_capability
+from reference.schedulers.volcano.plugins.proportion import QueueAttr, closed, real_capability
 
 if TYPE_CHECKING:
     from reference.schedulers.volcano.session import Session
@@ -23,20 +23,25 @@ if TYPE_CHECKING:
 class Capacity(Plugin):
     """Capability leaf to root, deserved, guarantee."""
 
-    def __init__(self, session: Session, hierarchy: bool) -> None:
-        super().__init__(session, hierarchy)
+    def __init__(self, session: Session, hierarchy: bool, arguments: Mapping[str, str] | None = None) -> None:
+        super().__init__(session, hierarchy, arguments)
         self.attrs = {name: QueueAttr(guarantee=queue.guarantee) for name, queue in session.queues.items()}
         self.paths = {name: self._path(name) for name in session.queues}
         self._parents = {queue.parent for name, queue in session.queues.items() if name != ROOT} if hierarchy else set()
-        for name, queue in session.queues.items():
-            self.attrs[name].deserved = {
-                n: Fraction(max(queue.deserved.amount(n), queue.guarantee.amount(n)))
-                for n in {*queue.deserved, *queue.guarantee}
-            }
         self._limits()
+        for name, queue in session.queues.items():
+            attr = self.attrs[name]
+            limits = {} if hierarchy else attr.real_capability
+            deserved = {n: min(amount, limits.get(n, amount)) for n, amount in queue.deserved.items()}
+            attr.deserved = {
+                n: Fraction(max(deserved.get(n, 0), queue.guarantee.amount(n))) for n in (*deserved, *queue.guarantee)
+            }
         for job in session.jobs.values():
             for name in self.paths[job.queue]:
                 self.attrs[name].count(job)
+        # Upstream computes the share of a parent only when the session opens.
+        self._parent_shares = {name: self._share(name) for name in self._parents}
+        self._levels = max(int(self.arguments.get("ancestorReclaimLevel", 0)), 0)
 
     def _path(self, name: str) -> tuple[str, ...]:
         """The queue and those above it, the leaf first; the queue alone without hierarchy."""
@@ -71,16 +76,18 @@ class Capacity(Plugin):
     # --- orders ---
 
     def queue_order(self, queue: Queue) -> Key:
-        """By priority, then by share of what is deserved, compared where the paths from the root part; of equal shares
-        that of a queue that deserves something comes first."""
-        return (-queue.priority, *(self._share(name) for name in reversed(self.paths[queue.name])))
+        """Order by priority, then by the shares of the two ancestors at which the paths from the root part."""
+        path = [(name, self._parent_shares.get(name) or self._share(name)) for name in reversed(self.paths[queue.name])]
+        return (-queue.priority, functools.cmp_to_key(_compare_paths)(path))
 
     def _share(self, name: str) -> Key:
+        """A queue that deserves nothing comes after all that are within their deserved amounts."""
         attr = self.attrs[name]
-        branch = name if self.hierarchy else ""  # keeps a subtree together; flat queues are left to ``Ties``
-        if not any(attr.deserved.values()):
-            return (Fraction(1), True, branch)  # best effort: after all that have less than they deserve
-        return (dominant_share(attr.allocated, {n: d for n, d in attr.deserved.items() if d}), False, branch)
+        return (attr.share, False) if any(attr.deserved.values()) else (1, True)
+
+    def _ancestors(self, name: str) -> tuple[str, ...]:
+        """Return the ancestors within ancestorReclaimLevel, without the root."""
+        return self.paths[name][1:-1][: self._levels]
 
     def victim_queue_order(self, queue: Queue, preemptor: Queue) -> Key | None:
         """With hierarchy, near relatives first."""
@@ -105,22 +112,38 @@ class Capacity(Plugin):
         """Within its real capability, a queue may reclaim for what it deserves of at least one resource."""
         if not queue.is_open or not self._fits(queue.name, task):
             return False
-        attr = self.attrs[queue.name]
-        for name in dimensions(task.resreq):
-            used, deserved = attr.allocated.get(name, 0) + task.resreq[name], attr.deserved.get(name, 0)
-            if used <= deserved:
-                return True
-        return False
+        return any(
+            attr.allocated.get(name, 0) + task.resreq[name] <= attr.deserved.get(name, 0)
+            for attr in (self.attrs[each] for each in (queue.name, *self._ancestors(queue.name)))
+            for name in dimensions(task.resreq)
+        )
 
     def enqueue_refusal(self, job: Job) -> str:
-        queue = self.session.queues[job.queue]
-        if not queue.is_open or queue.name in self._parents:
-            return f"queue {queue.name} is {'not a leaf' if queue.is_open else 'closed'}"
-        return next(filter(None, (self.attrs[name].refusal(name, job) for name in self.paths[queue.name])), "")
+        queues, total = self.session.queues, self.session.total
+        if not queues[job.queue].is_open:
+            return closed(queues[job.queue])
+        if job.queue in self._parents:
+            return f"queue {job.queue} is not a leaf"
+        return next(filter(None, (self.attrs[n].refusal(queues[n], job, total) for n in self._by_own_limit(job.queue))), "")
+
+    def allocation_refusal(self, queue: Queue, request: Mapping[str, int]) -> Reason | None:
+        if not queue.is_open:
+            return closed(queue)
+        for each in self._by_own_limit(queue.name):
+            attr = self.attrs[each]
+            for name, needed in request.items():
+                used = attr.allocated.get(name, 0)
+                if needed and name in attr.real_capability and used + needed > attr.real_capability[name]:
+                    return attr.over_capability(self.session.queues[each], name, needed, used, 0, self.session.total)
+        return None
+
+    def _by_own_limit(self, name: str) -> tuple[str, ...]:
+        """Return the path from the root, so that a message names the queue that sets an inherited limit."""
+        return self.paths[name][::-1]
 
     def job_enqueued(self, job: Job) -> None:
         for name in self.paths[job.queue]:
-            change(self.attrs[name].inqueue, job.spec.min_resources or {})
+            change(self.attrs[name].inqueue, job.reservation())
 
     def _fits(self, name: str, task: Task) -> bool:
         attr = self.attrs[name]
@@ -144,21 +167,45 @@ class Capacity(Plugin):
             without = {n: allocated.get(n, 0) - task.resreq.amount(n) for n in attr.guarantee}
             if any(without[n] < least for n, least in attr.guarantee.items()):
                 continue
-            if _exceeds(allocated, attr.deserved, has):
-                change(allocated, task.resreq, -1)
+            if self._is_borrowed(task, reclaimer, left):
                 victims.append(task)
         return victims
 
+    def _is_borrowed(self, task: Task, reclaimer: Task, left: dict[str, Amounts]) -> bool:
+        """Return whether the task's queue, and its ancestors that the reclaimer does not share, exceed their share.
+
+        If so, deduct the task from their allocations in ``left``.
+        """
+        theirs, mine = self._ancestors(task.job.queue), self._ancestors(reclaimer.job.queue)
+        if set(theirs) & set(mine) and not any(_deserves(self.attrs[t.job.queue], t) for t in (task, reclaimer)):
+            return False
+        names = [task.job.queue, *(name for i, name in enumerate(theirs) if mine[i : i + 1] != (name,))]
+        for name in names:
+            attr = self.attrs[name]
+            if not _exceeds(left.setdefault(name, dict(attr.allocated)), attr, task):
+                return False
+        for name in names:
+            change(left[name], task.resreq, -1)
+        return True
+
     def allocated(self, task: Task) -> None:
         for name in self.paths[task.job.queue]:
-            change(self.attrs[name].allocated, task.resreq)
+            self.attrs[name].allocate(task, 1)
 
     def deallocated(self, task: Task) -> None:
         for name in self.paths[task.job.queue]:
-            change(self.attrs[name].allocated, task.resreq, -1)
+            self.attrs[name].allocate(task, -1)
 
 
-def _exceeds(allocated: Mapping[str, int], deserved: Mapping[str, Fraction], names: list[str]) -> bool:
-    """Whether more is allocated than deserved, of what a queue deserves any; of anything if it deserves none of it."""
-    relevant = [n for n in names if deserved.get(n, 0) > 0]
-    return not relevant or any(allocated.get(n, 0) > deserved[n] for n in relevant)
+def _compare_paths(left: list[tuple[str, Key]], right: list[tuple[str, Key]]) -> int:
+    return next(((a > b) - (a < b) for (one, a), (other, b) in zip(left, right, strict=False) if one != other), 0)
+
+
+def _deserves(attr: QueueAttr, task: Task) -> bool:
+    return any(amount and attr.deserved.get(name) for name, amount in task.resreq.items())
+
+
+def _exceeds(allocated: Mapping[str, int], attr: QueueAttr, task: Task) -> bool:
+    """Return whether the queue has more than it deserves of one of the task's resources, or deserves none of them."""
+    stated = {name: amount for name, amount in attr.deserved.items() if amount or name not in (VCORE, MEMORY)}
+    return not _deserves(attr, task) or any(allocated[n] > stated[n] for n in dimensions(task.resreq) if n in stated)

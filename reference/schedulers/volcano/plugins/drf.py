@@ -7,7 +7,7 @@ much as its victim would be left with, upstream within a millionth, here exactly
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from fractions import Fraction
 from typing import TYPE_CHECKING
 
@@ -24,8 +24,8 @@ if TYPE_CHECKING:
 class Drf(Plugin):
     """Dominant shares of jobs, of namespaces, and with hierarchy of queues."""
 
-    def __init__(self, session: Session, hierarchy: bool) -> None:
-        super().__init__(session, hierarchy)
+    def __init__(self, session: Session, hierarchy: bool, arguments: Mapping[str, str] | None = None) -> None:
+        super().__init__(session, hierarchy, arguments)
         self.total = {name: amount for name, amount in session.total.items() if amount}
         self.jobs = {job.name: dict(job.allocated) for job in session.jobs.values()}
         self.namespaces: dict[tuple[str, str], Amounts] = {}

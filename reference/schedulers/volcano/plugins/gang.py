@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from reference.schedulers.volcano.api import Job, Task
+from reference.schedulers.volcano.api import Job, Task, TaskStatus
 from reference.schedulers.volcano.plugins.plugin import Key, Plugin
 
 
@@ -14,7 +14,7 @@ class Gang(Plugin):
     def job_valid(self, job: Job) -> str | None:
         if job.has_roles:
             for role, least in sorted(job.spec.min_task_member.items()):
-                pods = sum(task.role == role for task in job.tasks.values())
+                pods = sum(t.role == role and t.status is not TaskStatus.RELEASING for t in job.tasks.values())
                 if pods < least:
                     return f"not enough pods of role {role!r}: {pods}, needs {least}"
         if job.valid_task_num < job.min_available:

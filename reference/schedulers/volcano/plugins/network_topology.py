@@ -1,108 +1,120 @@
-"""network-topology-aware: the HyperNodes for a job, the fullest that holds it first; and for a job that would rather
-stay together, the nodes that are near.
+"""network-topology-aware: keep a job in the lowest and fullest HyperNode that holds it, and pack other pods.
 
-Scores are exact fractions where upstream has floats; of equal domains the first by name is taken, upstream any.
-Left out: the binpacking of jobs that say nothing of topology, and subgroups of a job.
+Of equal HyperNodes the first by name is taken; upstream picks one at random. Subgroups are not modelled.
 """
+# float: upstream's scores are floats; they only order nodes and HyperNodes that fit
 
 from __future__ import annotations
 
-from collections.abc import Mapping
-from fractions import Fraction
-from typing import Final
+from collections import Counter
+from collections.abc import Mapping, Sequence
+from typing import TYPE_CHECKING
 
-from reference.cluster import MEMORY, VCORE
-from reference.schedulers.volcano.amounts import dimensions
-from reference.schedulers.volcano.api import Job, Task, TopologyMode
+from reference.cluster import total
+from reference.framework.node_state import short_of
+from reference.framework.scores import MAX_SCORE
+from reference.schedulers.volcano.amounts import Amounts, change
+from reference.schedulers.volcano.api import Job, Task
 from reference.schedulers.volcano.hypernodes import TOP
 from reference.schedulers.volcano.nodes import NodeInfo
-from reference.schedulers.volcano.plugins.plugin import Plugin
+from reference.schedulers.volcano.options import PACK_OTHER_PODS
+from reference.schedulers.volcano.plugins.binpack import fullness, resource_weights
+from reference.schedulers.volcano.plugins.plugin import Plugin, Score
 
-FULL: Final = 100
-"""The highest score."""
+if TYPE_CHECKING:
+    from reference.schedulers.volcano.session import Session
+
+
+class _Totals:
+    """The resources of a HyperNode. Only ``free`` follows the session; upstream sums the others when it opens."""
+
+    def __init__(self, nodes: Sequence[NodeInfo]) -> None:
+        self.allocatable: Amounts = {}
+        self.free: Amounts = {}
+        self.future_idle: Amounts = {}
+        for node in nodes:
+            change(self.allocatable, node.allocatable)
+            change(self.free, node.idle)
+            change(self.future_idle, node.future())
 
 
 class NetworkTopologyAware(Plugin):
-    """Gradients of HyperNodes for hard mode, nearness for soft."""
+    """Chooses HyperNodes for jobs with a networkTopology, and scores nodes by their HyperNodes."""
 
-    def gradients(self, job: Job) -> list[list[str]]:
-        """The HyperNodes to try for a job, tier by tier: breadth first under those that are allowed, without those
-        that cannot hold its minResources even once what runs down is gone. Anywhere for a job that may go anywhere."""
-        topology = job.spec.network_topology
-        if topology is None or topology.mode is TopologyMode.SOFT or topology.highest_tier_allowed is None:
-            return [[TOP]]
-        found = self.session.hyper_nodes.gradients(TOP, topology.highest_tier_allowed, job.allocated_hyper_node)
-        found = [[name for name in names if self._has_labels(name, topology.labels)] for names in found]
-        if job.allocated_hyper_node:
-            return found
-        kept = [[name for name in names if self._may_hold(name, job)] for names in found]
+    def __init__(self, session: Session, hierarchy: bool, arguments: Mapping[str, str] | None = None) -> None:
+        super().__init__(session, hierarchy, arguments)
+        self._tree = tree = session.hyper_nodes
+        self._totals = {} if tree.is_empty else {name: _Totals(tree.nodes(name)) for name in tree.names()}
+        self._weights = resource_weights(self.arguments, "hypernode.binpack")
+        weight = int(self.arguments.get("weight", 1))
+        self._scale = MAX_SCORE * (1 if weight < 0 else weight)
+
+    def allocated(self, task: Task) -> None:
+        for name in self._tree.holding(task.node):
+            change(self._totals[name].free, task.resreq, -1)
+
+    def deallocated(self, task: Task) -> None:
+        for name in self._tree.holding(task.node):
+            change(self._totals[name].free, task.resreq)
+
+    def gradients(self, job: Job, highest_tier: int, labels: tuple[str, ...]) -> list[list[str]]:
+        """Return the HyperNodes to try, tier by tier."""
+        found = self._tree.gradients(TOP, highest_tier, job.allocated_hyper_node)
+        kept = [[n for n in names if self._may_hold(n, job) and self._has_labels(n, labels)] for names in found]
         return [names for names in kept if names]
 
     def _has_labels(self, name: str, labels: tuple[str, ...]) -> bool:
-        return all(label in info.node.labels for label in labels for info in self.session.hyper_nodes.nodes(name))
+        return all(label in info.node.labels for label in labels for info in self._tree.nodes(name))
 
     def _may_hold(self, name: str, job: Job) -> bool:
-        asked: Mapping[str, int] = job.spec.min_resources or {}
-        least = {name: asked[name] for name in dimensions(asked)}
-        nodes = self.session.hyper_nodes.nodes(name)
-        idle = {n: sum(node.idle.get(n, 0) for node in nodes) for n in least}
-        future = {n: sum(node.future_idle(n) for node in nodes) for n in least}
-        return all(least[n] <= idle[n] for n in least) or all(least[n] <= future[n] for n in least)
+        """Upstream requires room for all pending pods, even those beyond minMember."""
+        if job.allocated_hyper_node:
+            return True
+        room = self._of(name).future_idle
+        return not short_of(job.spec.min_resources or {}, room) and not short_of(job.pending, room)
 
-    def hyper_node_scores(self, job: Job, names: list[str]) -> Mapping[str, Fraction]:
-        """Binpacking: how full of cores and memory each would be with all tasks of the job, 0 where they are too many;
-        of the fullest, the part of the job that is there already counts on top."""
-        request = {n: sum(task.resreq.amount(n) for task in job.tasks.values()) for n in (VCORE, MEMORY)}
-        scores = {name: self._fullness(name, request) for name in names}
+    def _of(self, name: str) -> _Totals:
+        return self._totals.get(name) or _Totals(self._tree.nodes(name))
+
+    def _fullness(self, name: str, request: Mapping[str, int]) -> Score:
+        totals = self._of(name)
+        return fullness(request, totals.allocatable, totals.free, self._weights)
+
+    def hyper_node_score(self, job: Job, name: str) -> Score:
+        """Return how full the HyperNode would be with all tasks of the job."""
+        return self._fullness(name, total(task.resreq for task in job.tasks.values())) * self._scale
+
+    def has_batch_order(self, task: Task, near: str) -> bool:
+        if self._tree.is_empty:
+            return False
+        return bool(near) if task.job.spec.network_topology else self.arguments.get(PACK_OTHER_PODS) != "false"
+
+    def batch_node_order(self, task: Task, nodes: Sequence[NodeInfo], near: str) -> Sequence[Score]:
+        scores = self._nearness(task.job, nodes, near) if near else self._packing(task, nodes)
+        return [score * self._scale for score in scores]
+
+    def _packing(self, task: Task, nodes: Sequence[NodeInfo]) -> list[Score]:
+        """Score the fullness of a node's HyperNodes. Higher tiers weigh less, and a missing tier counts as full."""
+        tree = self._tree
+        fading = float(self.arguments.get("hypernode.binpack.normal-pod.fading", -1))
+        tiers = (*tree.tiers, tree.tier(TOP))
+        weights = {tier: (0.8 if fading < 0 else fading) ** i for i, tier in enumerate(tiers)}
+        unused = {name: weights[tree.tier(name)] * (1 - self._fullness(name, task.resreq)) for name in self._totals}
+        whole = sum(weights.values())
+        return [1 - sum(unused[name] for name in tree.holding(node.name)) / whole for node in nodes]
+
+    def _nearness(self, job: Job, nodes: Sequence[NodeInfo], near: str) -> list[Score]:
+        """Score the lowest tier that joins a node to the job's tasks. Ties go to the HyperNode with most of them."""
+        tree = self._tree
+        top = tree.tier(TOP)
+        leaves = [tree.of_node(node.name) for node in nodes]
+        scores = {
+            leaf: (top - tree.tier(tree.common(leaf, near))) / (top - tree.tiers[0]) if leaf else 0
+            for leaf in set(leaves)
+        }
         best = max(scores.values())
-        fullest = [name for name, score in scores.items() if score == best]
-        if len(fullest) > 1:
-            for name in fullest:
-                scores[name] += self._part_of_job(name, job)
-        return {name: score * FULL for name, score in scores.items()}
-
-    def _fullness(self, name: str, request: Mapping[str, int]) -> Fraction:
-        nodes = self.session.hyper_nodes.nodes(name)
-        parts = []
-        for resource, amount in request.items():
-            if amount == 0:
-                continue
-            allocatable = sum(node.allocatable.get(resource, 0) for node in nodes)
-            used = allocatable - sum(node.future_idle(resource) for node in nodes)
-            if used + amount > allocatable:
-                return Fraction(0)
-            parts.append(Fraction(used + amount, allocatable))
-        return sum(parts, Fraction(0)) / len(parts) if parts else Fraction(0)
-
-    def _part_of_job(self, name: str, job: Job) -> Fraction:
-        here = {node.name for node in self.session.hyper_nodes.nodes(name)}
-        return Fraction(sum(task.node in here for task in job.tasks.values()), len(job.tasks))
-
-    def node_scores(self, task: Task, nodes: list[NodeInfo], allocated: str) -> list[Fraction]:
-        """For a job with a topology, by the tier of the smallest domain that holds the node and ``allocated``, where
-        its other tasks are; of the nearest, the part of the job that is in the node's domain counts on top."""
-        hyper_nodes = self.session.hyper_nodes
-        if not allocated:
-            return [Fraction(0)] * len(nodes)
-        scores = [self._nearness(hyper_nodes.of_node(node.name), allocated) for node in nodes]
-        best = max(scores)
-        if scores.count(best) > 1:
-            for i, node in enumerate(nodes):
-                if scores[i] == best:
-                    scores[i] += self._part_of_job(hyper_nodes.of_node(node.name), task.job)
-        return [score * FULL for score in scores]
-
-    def _nearness(self, mine: str, allocated: str) -> Fraction:
-        hyper_nodes = self.session.hyper_nodes
-        if not mine:
-            return Fraction(0)
-        if mine == allocated:
-            return Fraction(1)
-        tier, lowest, highest = hyper_nodes.tier(hyper_nodes.common(mine, allocated)), *_ends(hyper_nodes.tiers)
-        if lowest == highest:
-            return Fraction(1)
-        return Fraction(highest - tier, highest - lowest) if lowest <= tier <= highest else Fraction(0)
-
-
-def _ends(tiers: list[int]) -> tuple[int, int]:
-    return tiers[0], tiers[-1]
+        if sum(scores[leaf] == best for leaf in leaves) > 1:
+            for leaf, count in Counter(tree.of_node(task.node) for task in job.tasks.values()).items():
+                if leaf and scores.get(leaf) == best:
+                    scores[leaf] += count / len(job.tasks)
+        return [scores[leaf] for leaf in leaves]

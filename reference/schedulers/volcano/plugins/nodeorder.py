@@ -1,51 +1,70 @@
-"""nodeorder: the emptier and the more evenly used node is the better one.
-
-As upstream's defaults have it, least requested and balanced resource count once each, both of cores and memory. Both
-are whole numbers between 0 and 100. Balanced, upstream, is computed in floats before it is cut to a whole number; here
-it is exact, so it may differ by one where upstream's rounding does. Left out: affinity and image scores, the weights of
-soft taints, and the smallest amounts that upstream takes for pods that ask for nothing.
-"""
+"""nodeorder: kube-scheduler's score plugins, with Volcano's weights. Image locality is not modelled."""
 
 from __future__ import annotations
 
+from collections.abc import Sequence
+from functools import cached_property
 from typing import Final
 
 from reference.cluster import MEMORY, VCORE
+from reference.framework import scores
+from reference.framework.node_state import non_zero
 from reference.schedulers.volcano.api import Task
 from reference.schedulers.volcano.nodes import NodeInfo
-from reference.schedulers.volcano.plugins.plugin import Plugin
+from reference.schedulers.volcano.plugins.plugin import Plugin, Score
 
-MOST: Final = 100
-"""The highest score of each part."""
+_GPU: Final = "nvidia.com/gpu"
+_WEIGHTS: Final = {
+    "leastrequested": 1,
+    "mostrequested": 0,
+    "balancedresource": 1,
+    "nodeaffinity": 2,
+    "podaffinity": 2,
+    "tainttoleration": 3,
+    "podtopologyspread": 2,
+}
 
 
 class NodeOrder(Plugin):
-    """LeastAllocated and BalancedAllocation."""
+    """Scores resources node by node, and preferences relative to the other feasible nodes."""
 
-    def node_order(self, task: Task, node: NodeInfo) -> int:
-        cores, memory = node.allocatable.get(VCORE, 0), node.allocatable.get(MEMORY, 0)
-        asked = task.resreq
-        free_cores = node.idle.get(VCORE, 0) - asked.amount(VCORE) if cores else 0
-        free_memory = node.idle.get(MEMORY, 0) - asked.amount(MEMORY) if memory else 0
-        return least_allocated(free_cores, cores, free_memory, memory) + balanced(
-            cores - free_cores, cores, memory - free_memory, memory
-        )
+    @cached_property
+    def _weights(self) -> dict[str, int]:
+        return {name: int(self.arguments.get(f"{name}.weight", weight)) for name, weight in _WEIGHTS.items()}
+
+    def node_order(self, task: Task, node: NodeInfo) -> Score:
+        state, asked, weights = node.scored(), task.resreq, self._weights
+        has = state.allocatable
+        cpu, memory = non_zero(asked)
+        use = ((state.cpu + cpu, has.get(VCORE, 0), 1), (state.memory + memory, has.get(MEMORY, 0), 1))
+        score = weights["leastrequested"] * scores.allocation_score(use)
+        if weights["mostrequested"]:
+            score += weights["mostrequested"] * scores.allocation_score(use, most=True)
+        names = (VCORE, MEMORY, _GPU) if asked.amount(_GPU) else (VCORE, MEMORY)
+        balance = scores.balanced_allocation([(state.used(n), asked.amount(n), has.get(n, 0)) for n in names])
+        return score + weights["balancedresource"] * balance
+
+    def has_batch_order(self, task: Task, near: str) -> bool:
+        spec, session = task.spec, self.session
+        if spec.constraints.preferred_terms or session.index.has_soft_taints:
+            return True
+        return session.around.affects_score(spec.neighbours)
+
+    def batch_node_order(self, task: Task, nodes: Sequence[NodeInfo], near: str) -> Sequence[Score]:
+        around, pod, constraints = self.session.around, task.spec.neighbours, task.spec.constraints
+        feasible = [each.node for each in nodes]
+        parts: dict[str, list[int]] = {}
+        if constraints.preferred_terms:
+            parts["nodeaffinity"] = _normalised([scores.node_affinity_weight(constraints, n) for n in feasible], False)
+        if self.session.index.has_soft_taints:
+            taints = [scores.intolerable_taints(constraints.tolerations, node) for node in feasible]
+            parts["tainttoleration"] = _normalised(taints, True)
+        if around.affects_score(pod):
+            parts["podaffinity"] = scores.pod_affinity_scores(around, pod, feasible)
+            parts["podtopologyspread"] = scores.topology_spread_scores(around, pod, constraints, feasible)
+        return [sum(self._weights[name] * part[i] for name, part in parts.items()) for i in range(len(nodes))]
 
 
-def least_allocated(free_cores: int, cores: int, free_memory: int, memory: int) -> int:
-    """The mean of the free parts with the task, of 100 each; a resource that is short counts as full."""
-    parts = whole = 0
-    if cores:
-        parts, whole = max(free_cores, 0) * MOST // cores, 1
-    if memory:
-        parts, whole = parts + max(free_memory, 0) * MOST // memory, whole + 1
-    return parts // whole if whole else 0
-
-
-def balanced(used_cores: int, cores: int, used_memory: int, memory: int) -> int:
-    """100 where both used parts are equal, 50 where one is full and the other unused."""
-    if not cores or not memory:
-        return MOST
-    a, b = min(used_cores, cores) * memory, min(used_memory, memory) * cores
-    whole = 2 * cores * memory
-    return MOST * (whole - abs(a - b)) // whole
+def _normalised(raw: list[int], reverse: bool) -> list[int]:
+    most = max(raw, default=0)
+    return [scores.normalised(each, most, reverse) for each in raw]

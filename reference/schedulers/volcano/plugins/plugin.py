@@ -1,26 +1,28 @@
-"""What a plugin may say. Each method is one of upstream's registered functions; the answers here are those of a plugin
-that did not register it."""
+"""The plugin interface. Each method is one of upstream's registered functions; the defaults abstain."""
+# float: upstream's scores are floats; they only order nodes that fit
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from typing import TYPE_CHECKING, Any
 
+from reference.cluster import Reason
 from reference.schedulers.volcano.api import Job, Queue, Task
 from reference.schedulers.volcano.nodes import NodeInfo
 
 if TYPE_CHECKING:
     from reference.schedulers.volcano.session import Session
 
+Score = float
 Key = tuple[Any, ...]
 """Where something stands in an order: the smaller key comes first. Plugins answer with keys where upstream compares."""
 
 
 class Plugin:
-    """The base of all plugins; ``hierarchy`` is the one switch that changes what a plugin is."""
+    """The base of all plugins. ``hierarchy`` is ``enableHierarchy``."""
 
-    def __init__(self, session: Session, hierarchy: bool) -> None:
-        self.session, self.hierarchy = session, hierarchy
+    def __init__(self, session: Session, hierarchy: bool, arguments: Mapping[str, str] | None = None) -> None:
+        self.session, self.hierarchy, self.arguments = session, hierarchy, arguments or {}
 
     # --- orders ---
 
@@ -44,9 +46,17 @@ class Plugin:
         """From which queue victims are taken first; None leaves it to the reverse of ``queue_order``."""
         return None
 
-    def node_order(self, task: Task, node: NodeInfo) -> int:
+    def node_order(self, task: Task, node: NodeInfo) -> Score:
         """A score, the higher the better, by the amounts of task and node alone: of alike nodes one is asked."""
         return 0
+
+    def has_batch_order(self, task: Task, near: str) -> bool:
+        """Return whether ``batch_node_order`` can tell nodes apart for this task."""
+        return False
+
+    def batch_node_order(self, task: Task, nodes: Sequence[NodeInfo], near: str) -> Sequence[Score]:
+        """Score all feasible nodes together. ``near`` is the HyperNode of the job's other tasks, if any."""
+        return [0] * len(nodes)
 
     # --- gangs ---
 
@@ -82,6 +92,10 @@ class Plugin:
     def allocatable(self, queue: Queue, task: Task) -> bool:
         """Whether the queue may have the task."""
         return True
+
+    def allocation_refusal(self, queue: Queue, request: Mapping[str, int]) -> Reason | None:
+        """Explain why the queue may not have ``request`` more, for the answer. Upstream only logs this."""
+        return None
 
     def preemptive(self, queue: Queue, task: Task) -> bool:
         """Whether the queue may take from others for the task."""

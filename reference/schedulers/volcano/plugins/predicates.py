@@ -1,7 +1,6 @@
-"""predicates: node selector, required node affinity, taints, cordons.
+"""predicates: node selector, required node affinity, taints and cordons.
 
-Upstream runs Kubernetes' filters here. Those that look at other pods, affinity and topology spread, are
-``Session.pre_predicate``, which is on with this plugin. Left out: ports and volumes.
+This plugin also enables ``Session.pre_predicate``: pod affinity, topology spread and host ports.
 """
 
 from __future__ import annotations

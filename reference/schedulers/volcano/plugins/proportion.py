@@ -2,14 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from fractions import Fraction
 from typing import TYPE_CHECKING
 
-from reference.cluster import PODS, Resources
+from reference.cluster import NOTHING, PODS, Reason, ReasonCode, Resources
 from reference.schedulers.amounts import show
-from reference.schedulers.volcano.amounts import Amounts, change, dimensions, dominant_share, within
+from reference.schedulers.volcano.amounts import Amounts, change, dimensions, dominant_share, quantity, within
 from reference.schedulers.volcano.api import Job, PodGroupPhase, Queue, Task, TaskStatus
 from reference.schedulers.volcano.options import Edition
 from reference.schedulers.volcano.plugins.plugin import Key, Plugin
@@ -30,32 +30,76 @@ class QueueAttr:
     request: Amounts = field(default_factory=dict)
     inqueue: Amounts = field(default_factory=dict)
     elastic: Amounts = field(default_factory=dict)
+    _share: Fraction | None = None
 
     def count(self, job: Job) -> None:
-        """Count a job of the queue: what it has, asks for, and is still to get for its minimum."""
-        change(self.allocated, job.allocated)
-        change(self.request, job.allocated)
-        for task in job.in_status(TaskStatus.PENDING):
-            change(self.request, task.resreq)
-        least = job.spec.min_resources
-        if least is not None and (
-            job.phase is PodGroupPhase.INQUEUE
-            or (job.phase is PodGroupPhase.RUNNING and job.ready_task_num >= job.min_available)
-        ):
-            change(self.inqueue, {n: max(a - job.allocated.get(n, 0), 0) for n, a in least.items()})
-        beyond = {n: max(a - (least.amount(n) if least else 0), 0) for n, a in job.allocated.items()}
-        change(self.elastic, beyond)
+        """Count a job's bound pods, pending pods and reserved quota."""
+        least = job.spec.min_resources or NOTHING
+        allocated, request, elastic = self.allocated, self.request, self.elastic
+        for name, amount in job.allocated.items():
+            allocated[name] = allocated.get(name, 0) + amount
+            request[name] = request.get(name, 0) + amount
+            if (beyond := amount - least.amount(name)) > 0:
+                elastic[name] = elastic.get(name, 0) + beyond
+        change(request, job.pending)
+        change(request, job.spec.gated)
+        change(request, job.spec.unready)
+        change(self.inqueue, job.inqueue())
 
-    def refusal(self, queue: str, job: Job) -> str:
-        """How the minimum of one more job exceeds the real capability; "" where it stays within."""
-        least = job.spec.min_resources or Resources()
-        for n in dimensions(least):
-            taken = self.allocated.get(n, 0) + self.inqueue.get(n, 0) - self.elastic.get(n, 0)
-            if n in self.real_capability and least[n] + taken > self.real_capability[n]:
-                held = f", of which {show(n, taken)} is allocated or promised" if taken else ""
-                most = show(n, self.real_capability[n])
-                return f"the gang needs {n} {show(n, least[n])}; queue {queue} may have {most}{held}"
+    def allocate(self, task: Task, sign: int) -> None:
+        """Add a task to the allocation, or remove it with ``sign`` -1."""
+        change(self.allocated, task.resreq, sign)
+        self._share = None
+
+    @property
+    def share(self) -> Fraction:
+        """The largest fraction of a deserved resource that the queue uses."""
+        if self._share is None:
+            self._share = dominant_share(self.allocated, {n: d for n, d in self.deserved.items() if d})
+        return self._share
+
+    def refusal(self, queue: Queue, job: Job, total: Mapping[str, int]) -> str:
+        """Return why the job's minResources exceed the real capability, or "" if they fit."""
+        least = job.spec.min_resources or NOTHING
+        for name in dimensions(least):
+            if name not in total:
+                text = f"not enqueued: it needs {quantity(name, least[name])} and no node has that resource"
+                return Reason(text, ReasonCode.NO_NODE_FITS, resource=name, needed=least[name], available=0)
+            used, held = self.allocated.get(name, 0) - self.elastic.get(name, 0), self.inqueue.get(name, 0)
+            if name in self.real_capability and least[name] + used + held > self.real_capability[name]:
+                reason = self.over_capability(queue, name, least[name], used, held, total)
+                return Reason(f"not enqueued: {reason}", reason.code, **reason.details)
         return ""
+
+    def over_capability(
+        self, queue: Queue, name: str, needed: int, used: int, held: int, total: Mapping[str, int]
+    ) -> Reason:
+        """Describe a request that exceeds the real capability. ``held`` is reserved by enqueued jobs."""
+        limit = self.real_capability[name]
+        if limit == queue.capability.get(name):
+            source = "its capability"
+        elif limit == total.get(name):
+            source = "the whole cluster"
+        else:
+            source = "after the guarantees of other queues"
+        text = f"it needs {quantity(name, needed)} and queue {queue.name} is limited to {show(name, limit)} ({source})"
+        if taken := [f"{show(name, amount)} {how}" for amount, how in ((used, "in use"), (held, "reserved")) if amount]:
+            text += f", with {' and '.join(taken)}"
+        return Reason(
+            text,
+            ReasonCode.QUOTA,
+            queue=queue.name,
+            resource=name,
+            needed=needed,
+            available=max(limit - used - held, 0),
+            limit=limit,
+            inqueue=held if needed + used <= limit else 0,
+        )
+
+
+def closed(queue: Queue) -> Reason:
+    """Return the reason of a job in a queue that is not open."""
+    return Reason(f"queue {queue.name} is closed", ReasonCode.QUEUE_CLOSED, queue=queue.name)
 
 
 def real_capability(above: dict[str, int], guarantees: Amounts, queue: Queue) -> dict[str, int]:
@@ -71,9 +115,11 @@ def real_capability(above: dict[str, int], guarantees: Amounts, queue: Queue) ->
 class Proportion(Plugin):
     """Deserved by water-filling; overused; in the current edition each task within what is deserved."""
 
-    def __init__(self, session: Session, hierarchy: bool) -> None:
-        super().__init__(session, hierarchy)
-        total = {name: amount for name, amount in session.total.items() if name != PODS}
+    def __init__(self, session: Session, hierarchy: bool, arguments: Mapping[str, str] | None = None) -> None:
+        super().__init__(session, hierarchy, arguments)
+        self._is_checked = session.configuration.edition is Edition.CURRENT
+        # Pods limit no queue, but today they count towards its share.
+        total = {name: amount for name, amount in session.total.items() if name != PODS or self._is_checked}
         guarantees: Amounts = {}
         for queue in session.queues.values():
             change(guarantees, queue.guarantee)
@@ -91,12 +137,10 @@ class Proportion(Plugin):
         ]
         for attr, deserved in zip(self.attrs.values(), deserved_shares(total, claims), strict=True):
             attr.deserved = deserved
-        self._is_checked = session.configuration.edition is Edition.CURRENT
 
     def queue_order(self, queue: Queue) -> Key:
         """By priority, then by the part of what it deserves that a queue has."""
-        attr = self.attrs[queue.name]
-        return (-queue.priority, dominant_share(attr.allocated, attr.deserved))
+        return (-queue.priority, self.attrs[queue.name].share)
 
     def overused(self, queue: Queue) -> bool:
         attr = self.attrs[queue.name]
@@ -110,12 +154,33 @@ class Proportion(Plugin):
         return self._has_room(queue, task)
 
     def enqueue_refusal(self, job: Job) -> str:
-        if not self.session.queues[job.queue].is_open:
-            return f"queue {job.queue} is closed"
-        return self.attrs[job.queue].refusal(job.queue, job)
+        queue = self.session.queues[job.queue]
+        return self.attrs[job.queue].refusal(queue, job, self.session.total) if queue.is_open else closed(queue)
+
+    def allocation_refusal(self, queue: Queue, request: Mapping[str, int]) -> Reason | None:
+        if not queue.is_open:
+            return closed(queue)
+        attr, total = self.attrs[queue.name], self.session.total
+        for name in dimensions(request):
+            needed, used, deserved = request[name], attr.allocated.get(name, 0), int(attr.deserved.get(name, 0))
+            if name not in total or used + needed <= deserved:
+                continue
+            if used + needed > attr.real_capability[name]:
+                return attr.over_capability(queue, name, needed, used, 0, total)
+            uses = f", uses {show(name, used)}," if used else ""
+            return Reason(
+                f"queue {queue.name} deserves {quantity(name, deserved)}{uses} and this job needs {show(name, needed)}",
+                ReasonCode.FAIR_SHARE,
+                queue=queue.name,
+                resource=name,
+                needed=needed,
+                available=max(deserved - used, 0),
+                deserved=deserved,
+            )
+        return None
 
     def job_enqueued(self, job: Job) -> None:
-        change(self.attrs[job.queue].inqueue, job.spec.min_resources or {})
+        change(self.attrs[job.queue].inqueue, job.reservation())
 
     def reclaimable(self, reclaimer: Task, candidates: Sequence[Task]) -> list[Task] | None:
         """Those of queues that have more than they deserve, each victim counted."""
@@ -124,16 +189,16 @@ class Proportion(Plugin):
         for task in candidates:
             attr = self.attrs[task.job.queue]
             allocated = left.setdefault(task.job.queue, dict(attr.allocated))
-            if not within(allocated, attr.deserved, [n for n in allocated if n != PODS]):
+            if not within(allocated, attr.deserved, [n for n in allocated if n != PODS or n in attr.deserved]):
                 change(allocated, task.resreq, -1)
                 victims.append(task)
         return victims
 
     def allocated(self, task: Task) -> None:
-        change(self.attrs[task.job.queue].allocated, task.resreq)
+        self.attrs[task.job.queue].allocate(task, 1)
 
     def deallocated(self, task: Task) -> None:
-        change(self.attrs[task.job.queue].allocated, task.resreq, -1)
+        self.attrs[task.job.queue].allocate(task, -1)
 
     def _has_room(self, queue: Queue, task: Task) -> bool:
         if not queue.is_open:

@@ -1,0 +1,231 @@
+"""Load a cluster into the scheduler's cache: every gang becomes a job, with its pods in their present state."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import replace
+from typing import Final
+
+from reference.cluster import (
+    Application,
+    Cluster,
+    GangState,
+    GangStatus,
+    Reason,
+    ReasonCode,
+    RunningPod,
+    total,
+)
+from reference.cluster.settings.volcano import PendingPod, PodGroupStatus, pod_index
+from reference.cluster.status import required_pods
+from reference.errors import InputError
+from reference.schedulers.names import part, pod_name
+from reference.schedulers.volcano.api import ROOT, Job, JobSpec, PodGroupPhase, TaskSpec, TaskStatus
+from reference.schedulers.volcano.gangs import namespace_of, network_of, topology_of, why_inexpressible
+from reference.schedulers.volcano.installation import installation, own_settings
+from reference.schedulers.volcano.options import Options
+from reference.schedulers.volcano.scheduler import Scheduler
+
+_CRITICAL: Final = ("system-cluster-critical", "system-node-critical")
+_PHASES: Final = frozenset(phase.value for phase in PodGroupPhase)
+_NOT_CREATED: Final = 2**63
+"""The creation time of a pod that does not exist yet."""
+
+
+class Snapshot:
+    """A scheduler that holds ``cluster``, and the way back from its tasks to the cluster's names."""
+
+    def __init__(self, cluster: Cluster, options: Options) -> None:
+        self.cluster, self.settings = cluster, own_settings(cluster, options)
+        self.gangs = cluster.gangs()
+        self.pods: dict[str, RunningPod] = {}
+        """By task, the pods that were bound at the start."""
+        self.groups: dict[str, str] = {}
+        """By task, the task group of each pod that was pending."""
+        self.refused: dict[str, Reason] = {}
+        self._uncreated: dict[str, list[TaskSpec]] = {}
+        self._pod_groups = {each.name: each for each in self.settings.pod_groups} if self.settings else {}
+        self._network = network_of(cluster)
+        configuration, queues = installation(cluster, options)
+        self._queues = {queue.name: queue.name for queue in queues}
+        if ROOT in self._queues:
+            self._queues[cluster.queues.root.name] = ROOT
+        outside = [pod for pod in cluster.running if pod.queue not in self._queues]
+        self.scheduler = Scheduler(configuration, cluster.nodes, queues, running=outside, foreign=cluster.foreign)
+        for namespace, weight in cluster.namespace_weights:
+            self.scheduler.set_quota(namespace, "weight", weight)
+        self._add_jobs()
+        if self._network.hyper_nodes:
+            self.scheduler.set_hyper_nodes(self._network.hyper_nodes)
+        self._count_running_applications()
+        self.create_pods()
+
+    def create_pods(self, *, of_all: bool = False) -> None:
+        """Do the job controller's part: it creates a job's pods once its PodGroup is enqueued."""
+        for name in list(self._uncreated):
+            job = self.scheduler.jobs[name]
+            if of_all or job.phase is not PodGroupPhase.PENDING:
+                for task in self._uncreated.pop(name):
+                    self.scheduler.restore_task(job, task, TaskStatus.PENDING)
+
+    def _add_jobs(self) -> None:
+        left = {app.name: app for app in self.cluster.applications}
+        for app in left.values():
+            if app.queue not in self._queues:
+                raise InputError(repr(app.queue), "a leaf queue", where=f"application {app.name}")
+            if why := why_inexpressible(app, self._network):
+                self.refused[app.name] = Reason(f"Volcano cannot say: {why}", ReasonCode.UNSUPPORTED)
+        bound: dict[str, list[RunningPod]] = {}
+        loose: dict[tuple[str, str], list[RunningPod]] = {}
+        for pod in self.cluster.running:
+            if pod.queue in self._queues:
+                gang = self.gangs.get(pod.application)
+                if gang and gang.state is not GangState.WAITING and gang.definition.queue == pod.queue:
+                    bound.setdefault(pod.application, []).append(pod)
+                else:
+                    loose.setdefault((pod.queue, pod.namespace or "default"), []).append(pod)
+        for (queue, namespace), pods in sorted(loose.items()):
+            name = f"pods of {namespace} that run in {queue}"
+            while name in self.gangs or name in self.scheduler.jobs:
+                name += "."
+            priority = max(pod.priority for pod in pods)
+            spec = JobSpec(name, self._queues[queue], 0, (), namespace, priority=priority, phase=PodGroupPhase.RUNNING)
+            self._add(spec, pods, {})
+        for gang in sorted(self.gangs.values(), key=lambda each: (each.definition.submitted, each.name)):
+            rest = None if gang.name in self.refused else left.get(gang.name)
+            has_pod_group = self.settings and (gang.kind == "PodGroup" or _is_held_by_pods(gang))
+            if gang.definition.queue in self._queues and (rest or gang.name in bound or has_pod_group):
+                self._add_gang(gang, rest, bound.get(gang.name, []))
+
+    def _add_gang(self, gang: GangStatus, rest: Application | None, pods: Sequence[RunningPod]) -> None:
+        whole, stored = gang.definition, self._pod_groups.get(gang.name)
+        roles = {group.name: group.role or group.name for group in (*whole.task_groups, *(rest or whole).task_groups)}
+        roles.update(stored.roles if stored else ())
+        placed = Counter(pod.task_group for pod in pods if not pod.is_terminating)
+        # The members that are neither bound nor left to place have succeeded, or are on hold.
+        waiting = {group.name: group.most for group in rest.task_groups} if rest else {}
+        succeeded: list[str] = []
+        held = []
+        for group in whole.task_groups:
+            if (others := group.most - placed[group.name] - waiting.get(group.name, 0)) > 0:
+                done = min(others, gang.succeeded - len(succeeded))
+                succeeded += [group.name] * done
+                held.append(group.pod_resource * (others - done))
+        placed.update(succeeded)
+        minimum, minima = gang.minimum, Counter[str]()
+        if rest is not None and stored is not None and not whole.composites:
+            minima.update(dict(stored.min_task_member))
+        elif rest is not None:
+            minimum = placed.total() + required_pods(rest)
+            for group in rest.task_groups:
+                minima[roles[group.name]] += group.min_member
+            for name in placed.keys() & roles.keys():
+                minima[roles[name]] += placed[name]
+        spec = JobSpec(
+            gang.name,
+            self._queues[whole.queue],
+            minimum,
+            (),
+            namespace_of(whole),
+            minima,
+            whole.priority,
+            whole.min_resources if self.settings else whole.placeholder_ask,
+            self._phase(gang, stored, placed.total()),
+            topology_of(rest, self._network) if rest else None,
+        )
+        if held and self.settings and (rest or _is_held_by_pods(gang)):
+            is_short = gang.state is GangState.SHORT_OF_PODS
+            spec = replace(spec, unready=total(held)) if is_short else replace(spec, gated=total(held))
+        job = self._add(spec, pods, roles)
+        for i, name in enumerate(succeeded):
+            task = TaskSpec(pod_name(gang.name, name, -1 - i), role=roles[name])
+            self.scheduler.restore_task(job, task, TaskStatus.SUCCEEDED)
+        tasks = list(self._pending(rest, stored, roles, placed)) if rest else []
+        if stored and stored.awaits_enqueue:
+            self._uncreated[gang.name] = tasks
+        else:
+            for task in tasks:
+                self.scheduler.restore_task(job, task, TaskStatus.PENDING)
+
+    def _phase(self, gang: GangStatus, stored: PodGroupStatus | None, placed: int) -> PodGroupPhase:
+        if gang.state is GangState.FINISHED:
+            return PodGroupPhase.COMPLETED
+        if stored and stored.phase in _PHASES and gang.holds_quota == (stored.phase != PodGroupPhase.PENDING.value):
+            return PodGroupPhase(stored.phase)
+        if placed:
+            return PodGroupPhase.RUNNING if placed >= gang.minimum else PodGroupPhase.UNKNOWN
+        return PodGroupPhase.INQUEUE if gang.holds_quota and self.settings else PodGroupPhase.PENDING
+
+    def _add(self, spec: JobSpec, pods: Sequence[RunningPod], roles: Mapping[str, str]) -> Job:
+        if spec.phase is PodGroupPhase.COMPLETED:
+            spec = replace(spec, min_available=0)  # its pods may have been deleted; it is never enqueued again
+        self.scheduler.add_job(spec)
+        job = self.scheduler.jobs[spec.name]
+        for pod in pods:
+            name = f"running|{part(pod.name)}"  # one bar, so never the name of a pending pod
+            if name in self.pods or pod.node not in self.scheduler.nodes:
+                raise InputError(f"pod {pod.name!r} on {pod.node!r}", "each pod once, on a node of the cluster")
+            self.pods[name] = pod
+            task = TaskSpec(
+                name,
+                pod.resources,
+                roles.get(pod.task_group, ""),
+                priority=pod.priority,
+                preemptable=pod.preemptable,
+                critical=pod.priority_class in _CRITICAL,
+                neighbours=pod.neighbours,
+                order=(pod_index(pod.name), pod.created),
+            )
+            status = TaskStatus.RELEASING if pod.is_terminating else TaskStatus.RUNNING
+            self.scheduler.restore_task(job, task, status, pod.node)
+        return job
+
+    def _pending(
+        self, rest: Application, stored: PodGroupStatus | None, roles: Mapping[str, str], placed: Mapping[str, int]
+    ) -> Iterator[TaskSpec]:
+        existing: dict[str, list[tuple[int, PendingPod]]] = {}
+        for rank, pod in enumerate(stored.pending if stored else ()):
+            existing.setdefault(pod.task_group, []).append((rank, pod))
+        for group in rest.task_groups:
+            own = existing.get(group.name, [])
+            for i in range(group.most):
+                if i < len(own):
+                    rank, pod = own[i]
+                else:
+                    # Without Volcano's pod names, the minimum of every role goes before any elastic pod.
+                    index = placed.get(group.name, 0) + i if stored else int(i >= group.min_member)
+                    rank, pod = 0, PendingPod(group.name, index, _NOT_CREATED)
+                name = pod_name(rest.name, group.name, i)
+                self.groups[name] = group.name
+                yield TaskSpec(
+                    name,
+                    group.min_resource,
+                    roles[group.name],
+                    group.constraints,
+                    rest.priority if group.priority is None else group.priority,
+                    preemptable=not stored or group.name not in stored.protected,
+                    preempts=rest.can_preempt,
+                    neighbours=group.neighbours,
+                    order=(pod.index, pod.created, rank),
+                    nominated=pod.nominated,
+                )
+
+    def _count_running_applications(self) -> None:
+        """maxapplications counts the applications that bound pods name, however those pods are grouped into jobs."""
+        scheduler = self.scheduler
+        for path, name in self._queues.items():
+            queue = scheduler.queues[name]
+            if queue.max_jobs is not None and self.cluster.queues.find(path):
+                started = sum(
+                    job.phase not in (PodGroupPhase.PENDING, PodGroupPhase.COMPLETED)
+                    for job in scheduler.jobs.values()
+                    if name in (ROOT, job.queue) or job.queue.startswith(name + ".")
+                )
+                limit = queue.max_jobs + started - len(self.cluster.running_applications(path))
+                scheduler.add_queue(replace(queue, max_jobs=limit))
+
+
+def _is_held_by_pods(gang: GangStatus) -> bool:
+    """Return whether only its pods keep the gang back. Its PodGroup is still enqueued and reserves quota."""
+    return gang.hold is not None and gang.hold.code in (ReasonCode.GATED, ReasonCode.SHORT_OF_PODS)
