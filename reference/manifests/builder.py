@@ -75,6 +75,8 @@ class ClusterBuilder:
         self.settings = Settings()
         self.system = ""
         self.node_sort_policy = "fair"
+        self.ties_by_name = False
+        """Whether gangs with the same creation time are ordered by name."""
         self.namespace_weights: dict[str, int] = {}
         self.running: dict[str, RunningPod] = {}
         """The bound pods of the queues, by name. A queue system may add or amend entries."""
@@ -174,7 +176,7 @@ class ClusterBuilder:
 
     def cluster(self, budgets: tuple[DisruptionBudget, ...] = ()) -> Cluster:
         """Return the snapshot. Gangs are numbered by creation time, then in reading order."""
-        entries = sorted(self._entries.values(), key=lambda e: (e.created is None, e.created or 0, e.number))
+        entries = sorted(self._entries.values(), key=self._age)
         undated = [each.created is None for each in entries if each.left]
         if any(undated) and not all(undated):
             self.notices.add_general(
@@ -211,6 +213,10 @@ class ClusterBuilder:
             caveats=tuple(sorted(self.notices.caveats)),
             system=self.system,
         )
+
+    def _age(self, entry: _Entry) -> tuple[bool, int, str, int]:
+        name = entry.status.name if self.ties_by_name and entry.created is not None else ""
+        return entry.created is None, entry.created or 0, name, entry.number
 
     def _unique(self, name: str, kind: str) -> str:
         """Objects of different kinds may share a name."""

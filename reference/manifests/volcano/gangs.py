@@ -1,4 +1,4 @@
-"""Volcano's gangs: PodGroups, and the PodGroups that controllers will create for workloads.
+"""Turn Volcano's PodGroups into gangs.
 
 ``minMember`` counts the pods of all roles together. A partitioned task or a sub-group policy becomes a composite of
 equal slices.
@@ -6,131 +6,32 @@ equal slices.
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, field, replace
+from collections.abc import Sequence
+from dataclasses import replace
 from typing import Final
 
 from reference.cluster import (
     Application,
     Caveat,
     CompositeGroup,
-    Reason,
-    ReasonCode,
-    Resources,
-    total,
+    GangState,
 )
-from reference.manifests.amounts import kubernetes_resources
+from reference.cluster.settings.volcano import PendingPod, PodGroupStatus, pod_index
 from reference.manifests.builder import ClusterBuilder, short_of_pods
-from reference.manifests.gangs import Part, pod_count, split_by_shape, task_groups, workload_parts
-from reference.manifests.objects import Object, whole_number
+from reference.manifests.gangs import Part, pod_count, split_by_shape
+from reference.manifests.objects import CORE
 from reference.manifests.pods import Pod, PodState
-from reference.manifests.queue_system import Groups, by_workload
 from reference.manifests.queue_tree import NamedQueues
 from reference.manifests.slices import Slices, slice_part
+from reference.manifests.volcano.configuration import parse_bool
 from reference.manifests.volcano.hypernodes import HyperNodes
-from reference.manifests.volcano.queues import DEFAULT, GROUP
+from reference.manifests.volcano.pod_groups import QUEUE_NAME, TASK, PodGroup
+from reference.manifests.volcano.queues import DEFAULT
 from reference.parsing.document import Field
 
-GROUP_NAMES: Final = ("scheduling.k8s.io/group-name", "scheduling.volcano.sh/group-name")
-TASK: Final = "volcano.sh/task-spec"
-QUEUE_NAME: Final = "scheduling.volcano.sh/queue-name"
-QUEUE_LABEL: Final = "volcano.sh/queue-name"
-MIN_MEMBER: Final = "scheduling.volcano.sh/group-min-member"
-
-
-@dataclass(slots=True)
-class PodGroup:
-    """A PodGroup that exists or will be created, with its pods."""
-
-    source: Object | Pod
-    name: str
-    pods: list[Pod]
-    minimum: int = 1
-    queue: str = DEFAULT
-    priority: int = 0
-    role_minima: Mapping[str, int] = field(default_factory=dict)
-    min_resources: Resources | None = None
-    topology: Field | None = None
-    sub_groups: Sequence[Field] = ()
-    partitions: Mapping[str, Field] = field(default_factory=dict)
-    phase: str = ""
-    message: str = ""
-    hold: Reason | None = None
-
-
-def pod_groups(builder: ClusterBuilder, pods: Sequence[Pod]) -> list[PodGroup]:
-    """Sort pods into PodGroups."""
-    groups = Groups(builder.index.of(GROUP, "PodGroup"))
-    members, rest = groups.sort(
-        pods, lambda pod: named.string() if (named := pod.annotations.first(*GROUP_NAMES)) else None
-    )
-    found: list[PodGroup] = []
-    for name, own in members.items():
-        if name in groups.objects:
-            with builder.isolated(groups.objects[name], name, own):
-                found.append(_stored(groups.objects[name], own, builder))
-        else:
-            hold = Reason(f"PodGroup {name} is not in the input", ReasonCode.MISSING_OBJECT, name=name)
-            found.append(replace(_implied(name, own, builder), hold=hold))
-    for (namespace, _, name), own in by_workload(rest).items():
-        with builder.isolated(own[0], f"{namespace}/{name}", own):
-            found.append(_implied(f"{namespace}/{name}", own, builder))
-    return found
-
-
-def _stored(group: Object, pods: list[Pod], builder: ClusterBuilder) -> PodGroup:
-    spec, workload = group.spec, pods[0].workload if pods else None
-    if workload and (workload.gang is None or (workload.source.kind, workload.name) not in group.owners()):
-        workload = None
-    minima, condition = spec.get("minTaskMember"), group.condition("Unschedulable")
-    partitions = _partitions(pods) if workload else {}
-    return PodGroup(
-        group,
-        workload.full_name if workload else group.full_name,
-        pods,
-        whole_number(spec.get("minMember"), 1),
-        spec.optional("queue", Field.string, "") or group.annotations().raw.get(QUEUE_NAME) or DEFAULT,
-        builder.priorities.value(spec),
-        {role: whole_number(count, 0) for role, count in minima.members()} if minima else {},
-        spec.optional("minResources", kubernetes_resources, None),
-        spec.get("networkTopology"),
-        () if partitions else spec.list_of("subGroupPolicy"),
-        partitions,
-        group.status.optional("phase", Field.string, ""),
-        condition.optional("message", Field.string, "") if condition else "",
-    )
-
-
-def _implied(name: str, pods: list[Pod], builder: ClusterBuilder) -> PodGroup:
-    """Return the PodGroup that the workload's controller creates, or else Volcano's own PodGroup controller."""
-    first, workload = pods[0], pods[0].workload
-    request = workload.gang if workload else None
-    queue = (request.queue if request else None) or first.annotation(QUEUE_NAME) or first.label(QUEUE_LABEL)
-    group = PodGroup(workload.source if workload else first, name, pods, queue=(queue and queue.string()) or DEFAULT)
-    if workload is None or (request is None and len(workload.pod_sets) == 1):
-        stated = workload.source.annotations().raw.get(MIN_MEMBER, "") if workload else ""
-        group.minimum = int(stated) if stated.isdecimal() and len(stated) < 10 else 1
-        group.priority = builder.priorities.value(first.spec)
-        group.min_resources = builder.shapes.of(first).request * group.minimum
-        return group
-    parts, group.minimum = workload_parts(pods, builder.shapes)
-    group.role_minima = {each.name: each.count if each.minimum is None else each.minimum for each in workload.pod_sets}
-    group.partitions = _partitions(pods)
-    groups, _ = task_groups(parts, group.minimum)
-    group.min_resources = total(each.min_resource * each.min_member for each in groups)
-    group.priority = builder.priorities.default
-    if request is not None:
-        group.topology = request.topology
-        if request.min_resources is not None:
-            group.min_resources = request.min_resources
-        if request.priority_class is not None:
-            group.priority = builder.priorities.named(request.priority_class)
-    return group
-
-
-def _partitions(pods: Sequence[Pod]) -> dict[str, Field]:
-    pod_sets = pods[0].workload.pod_sets if pods[0].workload else ()
-    return {each.name: each.partition_policy for each in pod_sets if each.partition_policy}
+_PREEMPTABLE: Final = "volcano.sh/preemptable"
+_DELAYS_PODS: Final = ("batch.volcano.sh", "kubeflow.org")
+"""The API groups whose controllers create pods only for an enqueued PodGroup. MPIJob's does not wait."""
 
 
 class VolcanoGangs:
@@ -138,6 +39,7 @@ class VolcanoGangs:
 
     def __init__(self, builder: ClusterBuilder, queues: NamedQueues, hypernodes: HyperNodes) -> None:
         self._builder, self._queues, self._hypernodes, self._notices = builder, queues, hypernodes, builder.notices
+        self.statuses: list[PodGroupStatus] = []
 
     def add(self, group: PodGroup) -> None:
         """Add one PodGroup. Succeeded pods count towards its minimum, and terminating pods do not."""
@@ -160,6 +62,13 @@ class VolcanoGangs:
         composites: list[CompositeGroup] = []
         for role, own in roles.items():
             found = split_by_shape(role, own, minima.get(role, 0), self._builder.shapes)
+            if len(found) > 1 and 0 < minima.get(role, 0) < pod_count(own):
+                # Any pods of the role will do, so each shape needs only those that the others cannot supply.
+                spare = pod_count(own) - minima[role]
+                found = [replace(part, least=max(part.size - spare, 0)) for part in found]
+                if len(roles) > 1 and any(pod.is_waiting for pod in own):
+                    text = f"the pods of {role} differ, so only the policy volcano enforces all of its minTaskMember"
+                    self._notices.caveat(group.place, Caveat("role minimum", text, group.name))
             if (policy := group.partitions.get(role)) and len(found) == 1 and found[0].size > 1 and hold is None:
                 found, composite = slice_part(found[0], self._partition(policy, found[0].size), self._notices, policy)
                 composites.append(composite)
@@ -179,7 +88,7 @@ class VolcanoGangs:
             priority=group.priority,
             min_resources=group.min_resources,
         )
-        self._builder.add(
+        status = self._builder.add(
             group.source,
             header,
             parts,
@@ -187,9 +96,23 @@ class VolcanoGangs:
             minimum=group.minimum,
             hold=hold,
             holds_quota=group.phase in ("Inqueue", "Running", "Unknown"),
-            finished=group.phase == "Completed",
+            finished=group.phase == "Completed" and not any(p.is_active and not p.is_template for p in group.pods),
             message=group.message,
         )
+        running = self._builder.running
+        for pod in group.pods:
+            if not _is_preemptable(pod) and pod.full_name in running:
+                running[pod.full_name] = replace(running[pod.full_name], preemptable=False)
+        if status.state is not GangState.FINISHED and (status.state, group.phase) != (GangState.RUNNING, "Running"):
+            self.statuses.append(_status(status.name, group, parts))
+            self._note_namespace_queue(status.name, group)
+
+    def _note_namespace_queue(self, gang: str, group: PodGroup) -> None:
+        namespace = self._builder.index.find(CORE, "Namespace", group.source.namespace)
+        queue = namespace.annotations().raw.get(QUEUE_NAME, DEFAULT) if namespace else DEFAULT
+        if group.queue == DEFAULT != queue and not group.phase:
+            text = f"its namespace names queue {queue}, which applies only with the optional /podgroups/mutate webhook"
+            self._notices.caveat(group.place, Caveat(QUEUE_NAME, text, gang))
 
     def _partition(self, field: Field, size: int) -> Slices:
         count = field.need("totalPartitions", "how many partitions").integer(1, 2**31 - 1)
@@ -215,3 +138,41 @@ class VolcanoGangs:
         least = 1 if fewest is None else fewest.integer(1, count, f"1 to {count}, the sub-groups")
         inner, composite = slice_part(parts[0], Slices(each, least, near), self._notices, policy)
         return list(inner), [composite]
+
+
+def _is_preemptable(pod: Pod) -> bool:
+    stated = pod.annotations.raw.get(_PREEMPTABLE) or pod.labels.raw.get(_PREEMPTABLE)
+    if pod.is_template and (inherited := pod.annotation(_PREEMPTABLE) or pod.label(_PREEMPTABLE)):
+        stated = inherited.string()
+    return not stated or bool(parse_bool(stated))
+
+
+def _status(name: str, group: PodGroup, parts: Sequence[Part]) -> PodGroupStatus:
+    waiting = [(part.name, pod) for part in parts for pod in part.pods if pod.is_waiting]
+    existing = sorted((pair for pair in waiting if not pair[1].is_template), key=lambda pair: _uid(pair[1]))
+    owner = group.pods[0].workload if group.pods else None
+    is_delayed = owner is not None and owner.source.group in _DELAYS_PODS and owner.source.kind != "MPIJob"
+    return PodGroupStatus(
+        name,
+        group.phase,
+        tuple(sorted(group.role_minima.items())),
+        tuple((part.name, _role(part, group)) for part in parts),
+        tuple(PendingPod(part, pod_index(pod.name), pod.created or 0, _nominated(pod)) for part, pod in existing),
+        tuple(sorted({part for part, pod in waiting if not _is_preemptable(pod)})),
+        is_delayed and all(pod.is_template for pod in group.pods),
+    )
+
+
+def _role(part: Part, group: PodGroup) -> str:
+    if (name := part.role or part.name) in group.role_minima:
+        return name
+    return next((pod.annotations.raw.get(TASK) or pod.labels.raw.get(TASK, "") for pod in part.pods), "")
+
+
+def _uid(pod: Pod) -> str:
+    return pod.source.need("metadata", "metadata").optional("uid", Field.string, "") or pod.name
+
+
+def _nominated(pod: Pod) -> str:
+    status = pod.source.get("status")
+    return status.optional("nominatedNodeName", Field.string, "") if status else ""

@@ -32,6 +32,8 @@ class HyperNodes:
     tiers: tuple[int, ...] = ()
     names: Mapping[str, int] | None = None
     labels: Mapping[str, Mapping[str, str]] | None = None
+    is_enforced: bool = True
+    """False if the network-topology-aware plugin is not configured."""
 
     def labelled(self, node: Node) -> Node:
         """``node`` with the labels of its HyperNodes."""
@@ -52,6 +54,10 @@ class HyperNodes:
         if mode is not None and mode.string() not in ("hard", "soft"):
             raise mode.error("hard or soft")
         required = mode is None or mode.string() == "hard"
+        if not self.is_enforced:
+            text = "Volcano ignores networkTopology: the network-topology-aware plugin is not configured"
+            notices.add(field, text, text)
+            return ()
         if tier is None and name is None:
             return self._without_tier(mode or field, required, notices)
         if tier is not None and name is not None:
@@ -63,6 +69,9 @@ class HyperNodes:
                 expected = f"the tierName of a HyperNode ({', '.join(sorted(known)) or 'there is none'})"
                 raise name.error(expected)
             highest = known[name.string()]
+        if self.tiers and highest > self.tiers[-1]:
+            # The whole cluster is the tier above the highest HyperNode, and lower tiers are still tried first.
+            required = False
         below = [each for each in self.tiers if each <= highest]
         if not below:
             place = tier or name or field

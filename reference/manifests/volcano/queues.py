@@ -1,23 +1,21 @@
-"""Volcano's Queue objects (scheduling.volcano.sh/v1beta1): the tree that they form.
-
-A queue without a parent is below ``root``; ``default`` is always there. ``capability`` is the maximum, ``guarantee``
-what it is served first and what the others below the same capability never use, ``deserved`` what it may claim back
-(capacity plugin), ``weight`` its share of what is contended (proportion).
-"""
+"""Read Volcano's Queues into a tree with the limits that the configured plugins enforce."""
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import replace
 from typing import Final
 
-from reference.cluster.queue import Queue
+from reference.cluster import MEMORY, NOTHING, PODS, VCORE, Queue, Resources
+from reference.cluster.settings.volcano import QueueStatus, VolcanoSettings
 from reference.manifests.amounts import kubernetes_resources
+from reference.manifests.metadata import is_stored
 from reference.manifests.notices import Notices
 from reference.manifests.objects import Object, by_name, unread
 from reference.manifests.priorities import number
 from reference.manifests.queue_tree import Declared, NamedQueues, plant
 from reference.manifests.yunikorn.queues import ROOT
-from reference.parsing.document import Field
+from reference.parsing.document import Field, value_field
 
 GROUP: Final = "scheduling.volcano.sh"
 DEFAULT: Final = "default"
@@ -26,14 +24,12 @@ NAMESPACE_WEIGHT: Final = "volcano.sh/namespace.weight"
 
 
 def namespace_weight(quota: Field, notices: Notices) -> int | None:
-    """The weight that a ResourceQuota gives its namespace, None where it gives none. An invalid one counts as 1."""
+    """Return the weight that a ResourceQuota gives its namespace, if any. An invalid weight counts as 1."""
     spec = quota.get("spec")
     hard = spec.get("hard") if spec else None
     weight = hard.get(NAMESPACE_WEIGHT) if hard else None
     if hard is None or weight is None:
         return None
-    if len(hard.mapping()) > 1:
-        notices.add(hard, f"of a ResourceQuota only {NAMESPACE_WEIGHT} is read", "quota limits")
     text = str(weight.value)
     if text.isdecimal() and len(text) <= len(str(_LARGEST_WEIGHT)) and 1 <= int(text) <= _LARGEST_WEIGHT:
         return int(text)
@@ -41,52 +37,91 @@ def namespace_weight(quota: Field, notices: Notices) -> int | None:
     return 1
 
 
-def read_queues(objects: Iterable[Object], named: Mapping[str, Object], notices: Notices, source: Field) -> NamedQueues:
-    """The tree of ``objects``. ``named`` are the queues that gangs name, each with one that does: where there is no
-    Queue object at all, each of them is taken as a queue without limits. ``source`` is any object of Volcano's."""
-    declared: dict[str, Declared] = {}
-    root = Queue(ROOT)
-    for name, each in by_name(objects, namespaced=False).items():
-        found = _declared(each, notices)
-        if name == ROOT:
-            root = found.settings
-        else:
-            declared[name] = found
-    if not declared:
-        for name, gang in named.items():
-            if name not in (ROOT, DEFAULT):
-                notices.add(gang.field, f"no Queue is given: {name!r} is taken without limits", f"queue {name}")
-                declared[name] = Declared(name, Queue(name), None, gang.field)
-    if DEFAULT not in declared:
-        declared[DEFAULT] = Declared(DEFAULT, Queue(DEFAULT), None, source)
+def read_queues(
+    objects: Iterable[Object], named: Mapping[str, Field], settings: VolcanoSettings, notices: Notices
+) -> NamedQueues:
+    """Return the tree. ``default`` always exists.
+
+    ``named`` are the queues that gangs name. If the input has no Queue at all, they are assumed to have no limits.
+    """
+    declared = {name: _declared(each, notices) for name, each in by_name(objects, namespaced=False).items()}
+    parents = {ROOT, *(each.parent for each in declared.values())}
+    for name, each in declared.items():
+        each.settings = replace(each.settings, maximum=_enforced(each, name in parents, settings, notices))
+    for each in declared.values():
+        if (above := declared.get(each.parent or ROOT)) and above is not each and above.settings.maximum:
+            each.settings = replace(each.settings, reserved=each.settings.guaranteed)
+    root = declared.pop(ROOT).settings if ROOT in declared else Queue(ROOT)
+    anywhere = next(iter([*(each.source for each in declared.values()), *named.values()]), value_field({}))
+    for name, gang in () if declared else named.items():
+        if name not in (ROOT, DEFAULT):
+            notices.add(gang, f"no Queue is given: {name!r} is taken without limits", f"queue {name}")
+            declared[name] = Declared(name, Queue(name), None, gang)
+    declared.setdefault(DEFAULT, Declared(DEFAULT, Queue(DEFAULT), None, anywhere))
     return plant(declared, root, notices)
+
+
+def limited_parent(objects: Sequence[Object]) -> Object | None:
+    """Return a parent queue with a capability, which only hierarchical capacity enforces."""
+    parents = {ROOT, *(each.spec.optional("parent", Field.string, "") for each in objects)}
+    return next((q for q in objects if q.name in parents and kubernetes_resources(q.spec.get("capability"))), None)
+
+
+def queue_status(queue: Object, path: str) -> QueueStatus:
+    """Read a Queue's state, age and DRF hierarchy."""
+    annotations = queue.annotations().raw
+    names, weights = (annotations.get(f"volcano.sh/{key}", "").split("/") for key in ("hierarchy", "hierarchy-weights"))
+    steps = [
+        (name, int(weight) if weight.isdecimal() and len(weight) < 10 else 1)
+        for name, weight in zip(names, weights, strict=False)
+        if name
+    ]
+    is_open = queue.status.optional("state", Field.string, "") in ("", "Open")
+    return QueueStatus(path, is_open, queue.created or 0, tuple(steps[1:] if names[0] == ROOT else steps))
+
+
+def _enforced(queue: Declared, is_parent: bool, settings: VolcanoSettings, notices: Notices) -> Resources:
+    """Return the part of a capability that limits allocation, and report the rest."""
+    stated = queue.settings.maximum
+    plugins = [
+        plugin
+        for plugin in map(settings.plugin, ("proportion", "capacity"))
+        if plugin and "enabledAllocatable" not in plugin.disabled
+    ]
+    if not plugins:
+        kept, why = NOTHING, "neither proportion nor capacity limits allocation"
+    elif is_parent and not any(each.name == "capacity" and each.hierarchy for each in plugins):
+        kept, why = NOTHING, "only capacity with enableHierarchy limits a parent queue"
+    else:
+        kept = Resources({n: a for n, a in stated.items() if n != PODS and (a or n not in (VCORE, MEMORY))})
+        why = "pods are never limited, and 0 cpu or memory means no limit"
+    if kept != stated:
+        part = "part of " if kept else ""
+        notices.add(queue.source, f"Volcano ignores {part}the capability of queue {queue.name}: {why}", why)
+    return kept
 
 
 def _declared(each: Object, notices: Notices) -> Declared:
     spec = each.spec
     unread(
         spec, notices, "a Queue",
-        "weight", "capability", "deserved", "guarantee", "reclaimable", "priority", "parent",
+        "weight", "capability", "deserved", "guarantee", "reclaimable", "priority", "parent", "dequeueStrategy",
     )  # fmt: skip
     guarantee = spec.get("guarantee")
-    reserved = kubernetes_resources(guarantee.get("resource") if guarantee else None)
+    guaranteed = kubernetes_resources(guarantee.get("resource") if guarantee else None)
     parent = spec.get("parent")
     above = parent.string() if parent else ROOT
-    state = each.status.get("state")
-    if state is not None and state.value in ("Closed", "Closing"):
-        notices.add(state, "a queue that is closed is taken as open", "closed queue")
     weight = spec.get("weight")
     settings = Queue(
         each.name,
         maximum=kubernetes_resources(spec.get("capability")),
-        guaranteed=reserved,
+        guaranteed=guaranteed,
         weight=1 if weight is None else weight.integer(1, _LARGEST_WEIGHT, "a whole number, 1 or more"),
         deserved=kubernetes_resources(spec.get("deserved")),
-        reserved=reserved,
         priority=spec.optional("priority", number, 0),
         reclaimable=spec.optional("reclaimable", lambda f: f.boolean(), True),
     )
-    if not settings.deserved.fits_in_limit(settings.maximum):
+    if not settings.deserved.fits_in_limit(settings.maximum) and not is_stored(each.field):
         place = spec.need("deserved", "amounts")
         raise place.error("no more than its capability", "more than the queue's capability")
     return Declared(each.name, settings, None if above in ("", ROOT) else above, each.field, parent)

@@ -3,19 +3,26 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
+from dataclasses import replace
 from typing import TYPE_CHECKING, Final
 
+from reference.cluster import Caveat
+from reference.cluster.settings.volcano import PluginSettings, VolcanoSettings
 from reference.manifests.builder import ClusterBuilder
-from reference.manifests.objects import CORE, Object
+from reference.manifests.objects import CORE
 from reference.manifests.pods import DEFAULT_SCHEDULER, Pod
 from reference.manifests.queue_system import Groups, QueueSystem, System
 from reference.manifests.volcano import hypernodes
-from reference.manifests.volcano.gangs import GROUP_NAMES, QUEUE_LABEL, QUEUE_NAME, VolcanoGangs, pod_groups
-from reference.manifests.volcano.queues import GROUP, namespace_weight, read_queues
-from reference.parsing.document import value_field
+from reference.manifests.volcano.configuration import read_configuration, scheduler_conf
+from reference.manifests.volcano.gangs import VolcanoGangs
+from reference.manifests.volcano.pod_groups import GROUP_NAMES, QUEUE_LABEL, QUEUE_NAME, PodGroup, pod_groups
+from reference.manifests.volcano.queues import GROUP, limited_parent, namespace_weight, queue_status, read_queues
+from reference.parsing.document import Field
 
 if TYPE_CHECKING:
     from reference.manifests.collect import Collection
+
+_CONF: Final = "volcano-scheduler.conf"
 
 
 def _claims(collection: Collection) -> Callable[[Pod], bool]:
@@ -36,6 +43,41 @@ def _waiting(collection: Collection) -> int:
     return sum(phase in ("Pending", "Inqueue") for phase in phases)
 
 
+def _configurations(collection: Collection) -> list[Field]:
+    """Return the scheduler configurations in the input. A bare file goes before the ConfigMaps."""
+    maps = sorted(collection.index.of(CORE, "ConfigMap"), key=lambda each: each.name != "volcano-scheduler-configmap")
+    bare = [each for each in collection.scheduler_configs if "tiers" in each.mapping()]
+    return [*bare, *filter(None, (scheduler_conf(each.field) for each in maps))]
+
+
+def _settings(builder: ClusterBuilder, groups: Sequence[PodGroup]) -> VolcanoSettings:
+    notices = builder.notices
+    found = _configurations(builder.collection)
+    if not found:
+        return _assumed_settings(builder, groups)
+    settings, caveats = read_configuration(found[0], notices)
+    if any(each.value != found[0].value for each in found):
+        text = f"the input has several Volcano configurations; the one at {found[0].location} is used"
+        caveats.append(Caveat(_CONF, text))
+    for caveat in caveats:
+        notices.caveat(found[0], caveat)
+    return settings
+
+
+def _assumed_settings(builder: ClusterBuilder, groups: Sequence[PodGroup]) -> VolcanoSettings:
+    """Return the stock settings, with the plugins without which objects in the input would have no effect."""
+    first, second = VolcanoSettings().tiers
+    text = "volcano-scheduler-configmap is not in the input: the stock configuration is assumed"
+    if parent := limited_parent(builder.index.of(GROUP, "Queue")):
+        second = tuple(PluginSettings("capacity", hierarchy=True) if p.name == "proportion" else p for p in second)
+        text += f", with hierarchical capacity because the parent queue {parent.name} has a capability"
+    if builder.topologies and any(each.topology or each.partitions or each.sub_groups for each in groups):
+        second = (*second, PluginSettings("network-topology-aware"))
+        text += ", plus network-topology-aware because jobs use HyperNodes"
+    builder.notices.caveats[Caveat(_CONF, text)] = None
+    return VolcanoSettings(tiers=(first, second))
+
+
 def _read(builder: ClusterBuilder, pods: Sequence[Pod]) -> None:
     index, notices = builder.index, builder.notices
     network = hypernodes.read_hypernodes(index.of(hypernodes.GROUP, "HyperNode"), builder.nodes, notices)
@@ -45,18 +87,20 @@ def _read(builder: ClusterBuilder, pods: Sequence[Pod]) -> None:
         if (weight := namespace_weight(quota.field, notices)) is not None:
             builder.namespace_weights[quota.namespace] = max(builder.namespace_weights.get(quota.namespace, 1), weight)
     groups = pod_groups(builder, pods)
-    sources = {each.queue: each.source for each in groups}
-    named = {
-        name: s if isinstance(s, Object) else Object(s.source, "Pod", CORE, s.number) for name, s in sources.items()
-    }
+    settings = _settings(builder, groups)
+    if settings.is_configured and settings.plugin("network-topology-aware") is None:
+        network = replace(network, is_enforced=False)
     objects = index.of(GROUP, "Queue")
-    anywhere = next((each.field for each in (*objects, *named.values())), value_field({}))
-    queues = read_queues(objects, named, notices, anywhere)
+    queues = read_queues(objects, {each.queue: each.place for each in groups}, settings, notices)
+    builder.ties_by_name = True
     builder.queues = queues.tree
     gangs = VolcanoGangs(builder, queues, network)
     for each in groups:
         with builder.isolated(each.source, each.name, each.pods):
             gangs.add(each)
+    statuses = tuple(queue_status(each, queues.paths[each.name]) for each in objects if each.name in queues.paths)
+    settings = replace(settings, queues=statuses, pod_groups=tuple(gangs.statuses))
+    builder.settings = replace(builder.settings, volcano=settings)
 
 
 VOLCANO: Final = QueueSystem(
@@ -64,5 +108,6 @@ VOLCANO: Final = QueueSystem(
     ((GROUP, "Queue"), (GROUP, "PodGroup"), (hypernodes.GROUP, "HyperNode")),
     _claims,
     _read,
+    is_configured=lambda collection: bool(_configurations(collection)),
     waiting=_waiting,
 )

@@ -60,9 +60,7 @@ class NodeIndex:
         """Return the nodes that match the task's selectors and tolerations."""
         return list(itertools.compress(self.nodes, self._admits(task, admits)))
 
-    def ranked(
-        self, task: Task, nodes: Sequence[NodeInfo], admits: Admits, look: Look
-    ) -> list[tuple[Rank, NodeInfo]]:
+    def ranked(self, task: Task, nodes: Sequence[NodeInfo], admits: Admits, look: Look) -> list[tuple[Rank, NodeInfo]]:
         """Return those of ``nodes`` that admit the task and have room for it, each with its rank."""
         current, place = self._order(task, admits, look).current, self._place
         return [(rank, node) for node in nodes if (rank := current[place[node.name]]) is not None]

@@ -7,14 +7,12 @@ count is counted anew in each session.
 
 from __future__ import annotations
 
-import functools
 from collections.abc import Callable, Iterable, Mapping, Sequence
-from fractions import Fraction
 
 from reference.cluster import PODS
 from reference.schedulers.neighbourhood import Filter, Neighbourhood
 from reference.schedulers.volcano.amounts import resource_name
-from reference.schedulers.volcano.api import Job, PodGroupPhase, Queue, Task, TaskStatus, TopologyMode
+from reference.schedulers.volcano.api import Job, Queue, Task, TaskStatus, TopologyMode
 from reference.schedulers.volcano.hypernodes import TOP, HyperNodes
 from reference.schedulers.volcano.index import NodeIndex, Rank
 from reference.schedulers.volcano.nodes import NodeInfo
@@ -69,7 +67,9 @@ class Session:
         self._everyone = [plugin for plugin, _ in everyone]
         self._at = {point: [p for p, points in everyone if point in points and _has(p, point)] for point in Point}
         self._node_order, self._predicates = self._at[Point.NODE_ORDER], self._at[Point.PREDICATE]
-        self._batch_order = [p for p, points in everyone if Point.NODE_ORDER in points and _overrides(p, "has_batch_order")]
+        self._batch_order = [
+            p for p, points in everyone if Point.NODE_ORDER in points and _overrides(p, "has_batch_order")
+        ]
         self._counting = [p for p in self._everyone if _overrides(p, "allocated")]
         self._victim_order = [p for p in self._everyone if _overrides(p, "victim_queue_order")]
         self.plugins = {type(plugin).__name__: plugin for plugin in self._everyone}

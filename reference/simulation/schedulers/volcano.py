@@ -14,8 +14,8 @@ from reference.cluster import Application, Cluster, Node
 from reference.cluster.features import Feature
 from reference.schedulers.volcano import ROOT, Options, Scheduler, Step, StepKind, TaskStatus
 from reference.schedulers.volcano.batch import KNOWS
-from reference.schedulers.volcano.installation import installation
 from reference.schedulers.volcano.gangs import NO_NETWORK, job_of
+from reference.schedulers.volcano.installation import installation
 from reference.simulation.scheduler import Bound, Change, Closed, Ending, Released, Said
 from reference.simulation.schedulers.own import OwnNodes, left_by_pods
 from reference.simulation.schedulers.volcano_network import LiveNetwork

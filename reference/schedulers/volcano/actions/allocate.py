@@ -12,7 +12,7 @@ from dataclasses import dataclass
 from reference.cluster import Neighbours, ReasonCode
 from reference.schedulers.neighbourhood import company
 from reference.schedulers.volcano.actions.turns import Turns, tasks_in_order
-from reference.schedulers.volcano.api import Failure, Job, PodGroupPhase, Shape, Task, TaskStatus, TopologyMode
+from reference.schedulers.volcano.api import Failure, Job, PodGroupPhase, Shape, Task, TaskStatus
 from reference.schedulers.volcano.hypernodes import TOP
 from reference.schedulers.volcano.nodes import NodeInfo
 from reference.schedulers.volcano.session import Session

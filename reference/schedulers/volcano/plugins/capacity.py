@@ -11,7 +11,7 @@ from fractions import Fraction
 from typing import TYPE_CHECKING
 
 from reference.cluster import MEMORY, PODS, VCORE, Reason
-from reference.schedulers.volcano.amounts import Amounts, change, dimensions, dominant_share
+from reference.schedulers.volcano.amounts import Amounts, change, dimensions
 from reference.schedulers.volcano.api import ROOT, Job, Queue, Task
 from reference.schedulers.volcano.plugins.plugin import Key, Plugin
 from reference.schedulers.volcano.plugins.proportion import QueueAttr, closed, real_capability
@@ -124,7 +124,9 @@ class Capacity(Plugin):
             return closed(queues[job.queue])
         if job.queue in self._parents:
             return f"queue {job.queue} is not a leaf"
-        return next(filter(None, (self.attrs[n].refusal(queues[n], job, total) for n in self._by_own_limit(job.queue))), "")
+        return next(
+            filter(None, (self.attrs[n].refusal(queues[n], job, total) for n in self._by_own_limit(job.queue))), ""
+        )
 
     def allocation_refusal(self, queue: Queue, request: Mapping[str, int]) -> Reason | None:
         if not queue.is_open:

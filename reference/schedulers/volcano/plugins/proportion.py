@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING
 from reference.cluster import NOTHING, PODS, Reason, ReasonCode, Resources
 from reference.schedulers.amounts import show
 from reference.schedulers.volcano.amounts import Amounts, change, dimensions, dominant_share, quantity, within
-from reference.schedulers.volcano.api import Job, PodGroupPhase, Queue, Task, TaskStatus
+from reference.schedulers.volcano.api import Job, Queue, Task
 from reference.schedulers.volcano.options import Edition
 from reference.schedulers.volcano.plugins.plugin import Key, Plugin
 from reference.schedulers.volcano.plugins.shares import Claim, deserved_shares

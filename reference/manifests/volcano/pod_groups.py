@@ -1,0 +1,155 @@
+"""Sort pods into PodGroups: those in the input, and those that controllers will create for workloads."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field, replace
+from typing import Final
+
+from reference.cluster import (
+    Reason,
+    ReasonCode,
+    Resources,
+    total,
+)
+from reference.manifests.amounts import kubernetes_resources
+from reference.manifests.builder import ClusterBuilder
+from reference.manifests.gangs import Part, workload_parts
+from reference.manifests.objects import Object, whole_number
+from reference.manifests.pods import Pod
+from reference.manifests.queue_system import Groups, by_workload
+from reference.manifests.volcano.queues import DEFAULT, GROUP
+from reference.parsing.document import Field
+
+GROUP_NAMES: Final = ("scheduling.k8s.io/group-name", "scheduling.volcano.sh/group-name")
+TASK: Final = "volcano.sh/task-spec"
+QUEUE_NAME: Final = "scheduling.volcano.sh/queue-name"
+QUEUE_LABEL: Final = "volcano.sh/queue-name"
+MIN_MEMBER: Final = "scheduling.volcano.sh/group-min-member"
+
+
+@dataclass(slots=True)
+class PodGroup:
+    """A PodGroup that exists or will be created, with its pods."""
+
+    source: Object | Pod
+    name: str
+    pods: list[Pod]
+    minimum: int = 1
+    queue: str = DEFAULT
+    priority: int = 0
+    role_minima: Mapping[str, int] = field(default_factory=dict)
+    min_resources: Resources | None = None
+    topology: Field | None = None
+    sub_groups: Sequence[Field] = ()
+    partitions: Mapping[str, Field] = field(default_factory=dict)
+    phase: str = ""
+    message: str = ""
+    hold: Reason | None = None
+
+    @property
+    def place(self) -> Field:
+        """The object that messages about the PodGroup point to."""
+        return self.source.field if isinstance(self.source, Object) else self.source.source
+
+
+def pod_groups(builder: ClusterBuilder, pods: Sequence[Pod]) -> list[PodGroup]:
+    """Sort pods into PodGroups."""
+    groups = Groups(builder.index.of(GROUP, "PodGroup"))
+    members, rest = groups.sort(
+        pods, lambda pod: named.string() if (named := pod.annotations.first(*GROUP_NAMES)) else None
+    )
+    found: list[PodGroup] = []
+    for name, own in members.items():
+        if name in groups.objects:
+            with builder.isolated(groups.objects[name], name, own):
+                found.append(_stored(groups.objects[name], own, builder))
+        else:
+            hold = Reason(f"PodGroup {name} is not in the input", ReasonCode.MISSING_OBJECT, name=name)
+            found.append(replace(_implied(name, own, builder), hold=hold))
+    for (namespace, _, name), own in by_workload(rest).items():
+        with builder.isolated(own[0], f"{namespace}/{name}", own):
+            found.append(_implied(f"{namespace}/{name}", own, builder))
+    return found
+
+
+def _stored(group: Object, pods: list[Pod], builder: ClusterBuilder) -> PodGroup:
+    spec, workload = group.spec, pods[0].workload if pods else None
+    if workload and (workload.gang is None or (workload.source.kind, workload.name) not in group.owners()):
+        workload = None
+    minima, condition = spec.get("minTaskMember"), group.condition("Unschedulable")
+    partitions = _partitions(pods) if workload else {}
+    return PodGroup(
+        group,
+        workload.full_name if workload else group.full_name,
+        pods,
+        whole_number(spec.get("minMember"), 1),
+        spec.optional("queue", Field.string, "") or group.annotations().raw.get(QUEUE_NAME) or DEFAULT,
+        builder.priorities.value(spec),
+        {role: whole_number(count, 0) for role, count in minima.members()} if minima else {},
+        spec.optional("minResources", _min_resources, None),
+        spec.get("networkTopology"),
+        () if partitions else spec.list_of("subGroupPolicy"),
+        partitions,
+        group.status.optional("phase", Field.string, ""),
+        condition.optional("message", Field.string, "") if condition else "",
+    )
+
+
+def _min_resources(stated: Field) -> Resources:
+    """Read minResources without the keys that the controller adds for ResourceQuotas, such as ``requests.cpu``."""
+    amounts = kubernetes_resources(stated)
+    return Resources({n: a for n, a in amounts.items() if not n.startswith(("requests.", "limits.", "count/"))})
+
+
+def _implied(name: str, pods: list[Pod], builder: ClusterBuilder) -> PodGroup:
+    """Return the PodGroup that the workload's controller creates, or else Volcano's own PodGroup controller."""
+    first, workload = pods[0], pods[0].workload
+    request = workload.gang if workload else None
+    queue = (request.queue if request else None) or first.annotation(QUEUE_NAME) or first.label(QUEUE_LABEL)
+    group = PodGroup(workload.source if workload else first, name, pods, queue=(queue and queue.string()) or DEFAULT)
+    if workload is None or (request is None and len(workload.pod_sets) == 1):
+        stated = workload.source.annotations().raw.get(MIN_MEMBER, "") if workload else ""
+        group.minimum = int(stated) if stated.isdecimal() and len(stated) < 10 else 1
+        group.priority = builder.priorities.value(first.spec)
+        group.min_resources = builder.shapes.of(first).request * group.minimum
+        group.topology = _annotated_topology(first)
+        return group
+    parts, group.minimum = workload_parts(pods, builder.shapes)
+    group.role_minima = {each.name: each.count if each.minimum is None else each.minimum for each in workload.pod_sets}
+    group.partitions = _partitions(pods)
+    group.min_resources = _first_pods(parts, group.minimum)
+    group.priority = builder.priorities.default
+    if request is not None:
+        group.topology = request.topology
+        if request.min_resources is not None:
+            group.min_resources = request.min_resources
+        if request.priority_class is not None:
+            group.priority = builder.priorities.named(request.priority_class)
+    return group
+
+
+def _first_pods(parts: Sequence[Part], minimum: int) -> Resources:
+    """Sum the requests of ``minimum`` pods as the job controller does: by priority, the minima of the roles first."""
+    ordered = sorted(parts, key=lambda part: -(part.shape.priority or 0))
+    requests = []
+    for part, count in [(p, p.least) for p in ordered] + [(p, p.size - p.least) for p in ordered]:
+        if taken := min(count, minimum):
+            requests.append(part.shape.request * taken)
+            minimum -= taken
+    return total(requests)
+
+
+def _annotated_topology(pod: Pod) -> Field | None:
+    """Return the networkTopology that the PodGroup controller makes from a pod's annotations."""
+    mode, tier = (pod.annotations.raw.get(f"volcano.sh/network-topology-{key}", "") for key in ("mode", "highest-tier"))
+    if not mode and not tier:
+        return None
+    highest = int(tier) if tier.isdecimal() and len(tier) < 10 else None
+    spec = {"mode": "soft" if mode.lower() == "soft" else "hard", "highestTierAllowed": highest}
+    return pod.source.child("networkTopology", spec)
+
+
+def _partitions(pods: Sequence[Pod]) -> dict[str, Field]:
+    pod_sets = pods[0].workload.pod_sets if pods[0].workload else ()
+    return {each.name: each.partition_policy for each in pod_sets if each.partition_policy}
