@@ -1,7 +1,7 @@
 """Compare the policy volcano with recorded runs. Usage: python -m bench.peers.volcano.agreement FILE.jsonl
 
 A line has the seed and the digest of a cluster from clusters.py, and each distinct outcome of the real scheduler:
-``admitted`` gangs (those that got a pod and have their minimum), the ``nodes`` of each gang's new pods, and ``victims``.
+``admitted`` gangs (they got a pod and have their minimum), the ``nodes`` of each gang's new pods, and ``victims``.
 """
 
 from __future__ import annotations

@@ -99,7 +99,7 @@ class Configuration:
     index: bool = True
     disruption_budgets: tuple[DisruptionBudget, ...] = ()
     nominates: bool = False
-    """Whether nominated nodes outlive a session. The specs and upstream's unit tests have no pod status to keep them."""
+    """Whether nominated nodes outlive a session. The specs and upstream's unit tests keep no pod status."""
 
     def __post_init__(self) -> None:
         for action in self.actions:
