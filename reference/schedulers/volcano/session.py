@@ -10,7 +10,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Mapping, Sequence
 
 from reference.cluster import PODS
-from reference.schedulers.neighbourhood import Filter, Neighbourhood
+from reference.framework.neighbourhood import Filter, Neighbourhood
 from reference.schedulers.volcano.amounts import resource_name
 from reference.schedulers.volcano.api import Job, Queue, Task, TaskStatus, TopologyMode
 from reference.schedulers.volcano.hypernodes import TOP, HyperNodes

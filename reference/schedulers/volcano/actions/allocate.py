@@ -10,7 +10,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 from reference.cluster import Neighbours, ReasonCode
-from reference.schedulers.neighbourhood import company
+from reference.framework.neighbourhood import company
 from reference.schedulers.volcano.actions.turns import Turns, tasks_in_order
 from reference.schedulers.volcano.api import Failure, Job, PodGroupPhase, Shape, Task, TaskStatus
 from reference.schedulers.volcano.hypernodes import TOP
