@@ -5,6 +5,9 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import Final
 
+TIER_LABEL: Final = "topology.volcano.sh/tier-"
+"""With a tier's number, the node label that names the node's highest HyperNode up to that tier."""
+
 
 @dataclass(frozen=True, slots=True)
 class PluginSettings:

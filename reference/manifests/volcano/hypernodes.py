@@ -13,6 +13,7 @@ from dataclasses import dataclass, replace
 from typing import Final
 
 from reference.cluster.node import Node
+from reference.cluster.settings.volcano import TIER_LABEL
 from reference.cluster.topology import Topology, TopologyConstraint
 from reference.manifests.constraints import read_requirement
 from reference.manifests.notices import Notices
@@ -20,8 +21,6 @@ from reference.manifests.objects import Object, by_name, unread
 from reference.parsing.document import Field
 
 GROUP: Final = "topology.volcano.sh"
-LABEL: Final = "topology.volcano.sh/tier-"
-"""The label that a node gets for a tier; the tier's number follows."""
 _MAX_PATTERN: Final = 200
 
 
@@ -42,7 +41,7 @@ class HyperNodes:
 
     def topology(self) -> tuple[Topology, ...]:
         """The levels, widest first; none where there is no HyperNode."""
-        levels = tuple(f"{LABEL}{tier}" for tier in reversed(self.tiers))
+        levels = tuple(f"{TIER_LABEL}{tier}" for tier in reversed(self.tiers))
         return (Topology("hypernodes", levels),) if levels else ()
 
     def constraint(self, field: Field | None, notices: Notices) -> tuple[TopologyConstraint, ...]:
@@ -79,7 +78,7 @@ class HyperNodes:
                 notices.add(place, "no HyperNode is given: networkTopology is dropped", "no HyperNodes")
                 return ()
             raise place.error(f"a tier that HyperNodes have ({', '.join(map(str, self.tiers))})")
-        return (TopologyConstraint((f"{LABEL}{below[-1]}",), required),)
+        return (TopologyConstraint((f"{TIER_LABEL}{below[-1]}",), required),)
 
     def _without_tier(self, place: Field, required: bool, notices: Notices) -> tuple[TopologyConstraint, ...]:
         """Volcano takes a job as hard only if it names a tier, so that one that does not may go anywhere; a soft one
@@ -89,7 +88,7 @@ class HyperNodes:
                 place, "networkTopology is hard without highestTierAllowed: Volcano restricts nothing", "no tier"
             )
             return ()
-        return (TopologyConstraint((f"{LABEL}{self.tiers[0]}",), False),) if self.tiers else ()
+        return (TopologyConstraint((f"{TIER_LABEL}{self.tiers[0]}",), False),) if self.tiers else ()
 
 
 def read_hypernodes(objects: Iterable[Object], nodes: Mapping[str, Node], notices: Notices) -> HyperNodes:
@@ -125,7 +124,7 @@ def read_hypernodes(objects: Iterable[Object], nodes: Mapping[str, Node], notice
         above = parent.get((True, node))
         own: dict[str, str] = {}
         while above is not None:
-            own.update({f"{LABEL}{tier}": above for tier in levels if tier >= tiers[above]})
+            own.update({f"{TIER_LABEL}{tier}": above for tier in levels if tier >= tiers[above]})
             above = parent.get((False, above))
         if own:
             labels[node] = own

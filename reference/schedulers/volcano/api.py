@@ -155,14 +155,17 @@ def _request(asked: Resources) -> tuple[Resources, bool]:
 class Task:
     """A pod in the scheduler. ``number`` is its place in the order of creation."""
 
-    __slots__ = ("is_best_effort", "job", "name", "node", "nominated", "number", "resreq", "role", "spec", "status")
+    __slots__ = (
+        "is_best_effort", "job", "name", "node", "nominated", "number", "resreq", "role", "spec", "status",
+        "was_evicted",
+    )  # fmt: skip
 
     def __init__(self, spec: TaskSpec, job: Job, number: int) -> None:
         self.spec, self.job, self.number = spec, job, number
         self.name, self.role, self.nominated = spec.name, spec.role, spec.nominated
         self.resreq, self.is_best_effort = _request(spec.resreq)
         self.status = TaskStatus.PENDING
-        self.node = ""
+        self.node, self.was_evicted = "", False
 
     @property
     def shape(self) -> Shape:

@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Hashable, Mapping
+from collections.abc import Hashable, Iterator, Mapping
 from typing import Final
 
 from reference.cluster import Assignment, Caveat, Cluster, Eviction, EvictionRule, Placement, Reason, ReasonCode
 from reference.cluster.features import Feature
 from reference.cluster.status import is_whole
+from reference.framework.neighbourhood import selects
 from reference.schedulers.limits import refuse_too_many_pods
 from reference.schedulers.result import ScheduleResult
 from reference.schedulers.volcano.api import PodGroupPhase, TaskStatus
@@ -50,14 +51,25 @@ def schedule(cluster: Cluster, **options: object) -> ScheduleResult:
     refuse_too_many_pods(cluster)
     run = _Run(Snapshot(cluster, chosen))
     run.settle()
-    placement, caveats = run.placement(), []
+    placement = run.placement()
+    caveats = tuple(_caveats(cluster, placement)) if run.snapshot.settings else ()
+    return ScheduleResult("volcano", placement, tuple(run.log), caveats)
+
+
+def _caveats(cluster: Cluster, placement: Placement) -> Iterator[Caveat]:
     if placement.evictions:
         text = "Volcano visits pods in random order, so victims can differ; evicted pods are assumed not to return"
-        caveats.append(Caveat("victims", text))
-    if run.snapshot.settings and placement.assignments and len(cluster.nodes) > _NODES_ALWAYS_SCORED:
+        yield Caveat("victims", text)
+    if placement.assignments and len(cluster.nodes) > _NODES_ALWAYS_SCORED:
         text = f"above {_NODES_ALWAYS_SCORED} nodes Volcano scores only a sample, so it may choose other nodes"
-        caveats.append(Caveat("percentage-nodes-to-find", text))
-    return ScheduleResult("volcano", placement, tuple(run.log), tuple(caveats))
+        yield Caveat("percentage-nodes-to-find", text)
+    # Volcano lists the nodes that have pods with anti-affinity only when a session opens.
+    pods = [(app.name, group.neighbours) for app in cluster.applications for group in app.task_groups]
+    terms = {term for _, pod in pods for term in pod.anti_affinity}
+    exposed = {gang for term in terms for gang, p in pods if selects(term.selector, p) and term not in p.anti_affinity}
+    for gang in sorted(exposed):
+        text = "Volcano can miss the anti-affinity of a pod placed in the same session; gangproof enforces it"
+        yield Caveat("podAntiAffinity", text, gang)
 
 
 class _Run:

@@ -11,6 +11,7 @@ from dataclasses import dataclass
 from typing import Final
 
 from reference.cluster import Application, Cluster, Node
+from reference.cluster.settings.volcano import TIER_LABEL
 from reference.schedulers.domains import Keys, together
 from reference.schedulers.names import pod_name
 from reference.schedulers.volcano.api import HyperNode, JobSpec, NetworkTopology, TaskSpec, TopologyMode
@@ -36,6 +37,9 @@ def network_of(cluster: Cluster) -> Network:
     What gangs require comes first, in their order, then the levels of topologies, then wishes; one that does not fit
     the tree of those before it has no tier.
     """
+    levels = [level for topology in cluster.topologies for level in reversed(topology.levels)]
+    if cluster.settings.volcano and levels and all(level.removeprefix(TIER_LABEL).isdecimal() for level in levels):
+        return _own_network(levels, cluster.nodes)
     kept: dict[Keys, Domains] = {}
     for keys in _named(cluster):
         found = _domains(keys, cluster.nodes)
@@ -61,6 +65,20 @@ def network_of(cluster: Cluster) -> Network:
         held_here = {node for _, nodes in here for node in nodes}
         below = here + [(name, nodes) for name, nodes in below if not nodes <= held_here]
     return Network(tiers, tuple(hyper_nodes))
+
+
+def _own_network(levels: Sequence[str], nodes: Sequence[Node]) -> Network:
+    """Rebuild a Volcano cluster's HyperNodes from the labels that the reader gave its nodes, lowest tier first."""
+    tiers: dict[Keys, int] = {(level,): int(level.removeprefix(TIER_LABEL)) for level in levels}
+    members: dict[tuple[int, str], dict[str, None]] = {}
+    for node in nodes:
+        below = node.name
+        for level in levels:
+            # The prefix keeps a HyperNode apart from a node of the same name.
+            if level in node.labels and (name := f"HyperNode {node.labels[level]}") != below:
+                members.setdefault((tiers[level,], name), {})[below] = None
+                below = name
+    return Network(tiers, tuple(HyperNode(name, tier, tuple(members[tier, name])) for tier, name in sorted(members)))
 
 
 def why_inexpressible(app: Application, network: Network) -> str | None:

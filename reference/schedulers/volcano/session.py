@@ -56,6 +56,8 @@ class Session:
         self.bound: list[Task] = []
         self.evicted: list[Task] = []
         self.pipelined: dict[str, Task] = {}
+        self.prefiltered: set[str] = set()
+        """The tasks for which upstream has run PreFilter in this session."""
         self.nominations: dict[str, tuple[Task, str]] = {}
         self.preemptors: dict[str, tuple[str, str]] = {}
         """By victim, the job and the action that last chose it."""
@@ -148,6 +150,7 @@ class Session:
         for task in list(self.touched.values()):
             self.unplace(task)
         for task in self.evicted:
+            task.was_evicted = True
             self.nodes[task.node].remove(task)
             self.nodes[task.node].add(task)
             self.index.touch(task.node)

@@ -136,6 +136,7 @@ def _place(session: Session, job: Job, tasks: list[Task], domain: str) -> Statem
         if task.role and task.role in failed_roles:
             job.fit_errors[task.name] = "another task of its role has found no node"
             continue
+        session.prefiltered.add(task.name)
         node = errors.best(task, domain, near if topology else "")
         if node is None:
             blame = errors.blame(task, domain)

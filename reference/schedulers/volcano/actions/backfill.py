@@ -11,6 +11,10 @@ from reference.schedulers.volcano.statement import StepKind
 
 def backfill(session: Session) -> None:
     """Each such task is allocated on its own; what a job has is bound as soon as it is ready, else forgotten."""
+    for task in list(session.touched.values()):
+        if task.is_best_effort and task.status is TaskStatus.PIPELINED:
+            session.unplace(task)
+            session.pipelined.pop(task.name, None)
     lines: dict[str, Jobs] = {}
     for job in session.jobs.values():
         if job.phase is not PodGroupPhase.PENDING and job.best_effort_pending and session.job_valid(job) is None:
@@ -21,6 +25,7 @@ def backfill(session: Session) -> None:
             tasks = [task for task in tasks_in_order(session, job) if task.is_best_effort]
             while tasks:
                 task = tasks.pop()
+                session.prefiltered.add(task.name)
                 node = session.best(task)
                 if node is None or not node.fits(task.resreq):
                     job.failure = job.failure or Failure(task, (), ReasonCode.NO_NODE_FITS)

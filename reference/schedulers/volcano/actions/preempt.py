@@ -78,6 +78,7 @@ class Preemption:
         resolvable = candidate_nodes(session, task)
         if task.nominated and not self._is_eligible(task, resolvable):
             return False
+        session.prefiltered.add(task.name)
         nodes = self._without_cached_errors(task, resolvable)
         # Upstream does not repeat PreFilter, so an eviction frees a host port but lifts no anti-affinity or spread.
         pod = task.spec.neighbours
@@ -104,14 +105,18 @@ class Preemption:
         return False
 
     def _is_eligible(self, task: Task, resolvable: list[NodeInfo]) -> bool:
-        """A nominated task does not preempt again while its node passes the predicates, which ignore resources."""
+        """A nominated task does not preempt again while its node passes the predicates, which ignore resources.
+
+        They fail if PreFilter has not run for the task. It then only waits for its earlier victims.
+        """
         node = self._session.nodes.get(task.nominated)
         if node is None or node not in resolvable:
             return node is not None
         rules = self._session.pre_predicate(task)
-        if not (rules and rules.why_not(node.node)) and node.scored().free.get(PODS, 1) > 0:
+        passes = not (rules and rules.why_not(node.node)) and node.scored().free.get(PODS, 1) > 0
+        if passes and task.name in self._session.prefiltered:
             return False
-        leaving = (each for each in node.tasks.values() if each.status is TaskStatus.RELEASING)
+        leaving = (each for each in node.tasks.values() if each.status is TaskStatus.RELEASING and each.was_evicted)
         return not any(each.spec.priority < task.spec.priority for each in leaving)
 
     def _without_cached_errors(self, task: Task, nodes: list[NodeInfo]) -> list[NodeInfo]:

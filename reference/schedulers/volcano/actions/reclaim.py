@@ -59,7 +59,10 @@ class Reclamation:
         tasks = tasks_in_order(session, job)
         while tasks and session.job_starving(job):
             task = tasks.pop()
-            if task.spec.preempts and session.preemptive(task) and (key := attempt_key(task)) not in self._failed:
+            if not task.spec.preempts or not session.preemptive(task):
+                continue
+            session.prefiltered.add(task.name)
+            if (key := attempt_key(task)) not in self._failed:
                 if self._for_task(statement, task):
                     self._failed.clear()
                 else:
