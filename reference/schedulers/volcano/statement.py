@@ -85,6 +85,8 @@ class Statement:
         # Upstream publishes the nomination even if the statement is discarded later.
         if victims:
             self.session.nominations[task.name] = task, node.name
+        else:
+            self.session.nominations.pop(task.name, None)
         self._note(StepKind.PIPELINE, task, node)
 
     def evict(self, task: Task) -> None:
