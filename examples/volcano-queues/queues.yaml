@@ -4,6 +4,8 @@ metadata: {name: ml}
 spec:
   weight: 1
   capability: {cpu: "48", nvidia.com/gpu: "12"}
+  deserved: {cpu: "32", nvidia.com/gpu: "10"}
+  guarantee: {resource: {nvidia.com/gpu: "2"}}
 ---
 apiVersion: scheduling.volcano.sh/v1beta1
 kind: Queue
@@ -20,3 +22,4 @@ spec:
   parent: ml
   weight: 1
   guarantee: {resource: {nvidia.com/gpu: "2"}}
+  deserved: {nvidia.com/gpu: "2"}

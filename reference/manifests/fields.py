@@ -143,6 +143,12 @@ TABLE: Final[dict[tuple[str, str], Fields]] = {
         {"initializer": _ORDER},
     ),
     ("workload.codeflare.dev", "AppWrapper"): Fields("components suspend", "managedBy", {}),
+    ("scheduling.volcano.sh", "Queue"): Fields(
+        "weight capability deserved guarantee reclaimable priority parent",
+        "type extendClusters dequeueStrategy",
+        {"affinity": "node groups are ignored"},
+    ),
+    ("topology.volcano.sh", "HyperNode"): Fields("tier tierName members", "", {}),
     ("scheduling.volcano.sh", "PodGroup"): Fields(
         "minMember minTaskMember minResources queue priorityClassName networkTopology subGroupPolicy", "", {}
     ),

@@ -16,8 +16,9 @@ from reference.cluster.node import Node
 from reference.cluster.settings.volcano import TIER_LABEL
 from reference.cluster.topology import Topology, TopologyConstraint
 from reference.manifests.constraints import read_requirement
+from reference.manifests.fields import object_caveats
 from reference.manifests.notices import Notices
-from reference.manifests.objects import Object, by_name, unread
+from reference.manifests.objects import Object, by_name
 from reference.parsing.document import Field
 
 GROUP: Final = "topology.volcano.sh"
@@ -48,7 +49,6 @@ class HyperNodes:
         """What a ``networkTopology`` asks for."""
         if field is None:
             return ()
-        unread(field, notices, "networkTopology", "mode", "highestTierAllowed", "highestTierName")
         mode, tier, name = field.get("mode"), field.get("highestTierAllowed"), field.get("highestTierName")
         if mode is not None and mode.string() not in ("hard", "soft"):
             raise mode.error("hard or soft")
@@ -101,7 +101,8 @@ def read_hypernodes(objects: Iterable[Object], nodes: Mapping[str, Node], notice
     parent: dict[tuple[bool, str], str] = {}
     tier_names: dict[str, int] = {}
     for name, each in sorted(named.items()):
-        unread(each.spec, notices, "a HyperNode", "tier", "tierName", "members")
+        for caveat in object_caveats(each):
+            notices.caveat(each.field, caveat)
         label = each.spec.get("tierName")
         if label is not None and tier_names.setdefault(label.name(), tiers[name]) != tiers[name]:
             raise label.error(f"one tier for {label.value!r}", f"tier {tiers[name]} beside {tier_names[label.name()]}")

@@ -10,15 +10,15 @@ from reference.cluster import (
     Reason,
     ReasonCode,
     Resources,
-    total,
 )
 from reference.manifests.amounts import kubernetes_resources
 from reference.manifests.builder import ClusterBuilder
-from reference.manifests.gangs import Part, workload_parts
+from reference.manifests.gangs import workload_parts
 from reference.manifests.objects import Object, whole_number
 from reference.manifests.pods import Pod
 from reference.manifests.queue_system import Groups, by_workload
 from reference.manifests.volcano.queues import DEFAULT, GROUP
+from reference.manifests.workloads.volcano import min_resources
 from reference.parsing.document import Field
 
 GROUP_NAMES: Final = ("scheduling.k8s.io/group-name", "scheduling.volcano.sh/group-name")
@@ -115,10 +115,10 @@ def _implied(name: str, pods: list[Pod], builder: ClusterBuilder) -> PodGroup:
         group.min_resources = builder.shapes.of(first).request * group.minimum
         group.topology = _annotated_topology(first)
         return group
-    parts, group.minimum = workload_parts(pods, builder.shapes)
+    _, group.minimum = workload_parts(pods, builder.shapes)
     group.role_minima = {each.name: each.count if each.minimum is None else each.minimum for each in workload.pod_sets}
     group.partitions = _partitions(pods)
-    group.min_resources = _first_pods(parts, group.minimum)
+    group.min_resources = min_resources(workload.pod_sets, group.minimum, builder.index)
     group.priority = builder.priorities.default
     if request is not None:
         group.topology = request.topology
@@ -127,17 +127,6 @@ def _implied(name: str, pods: list[Pod], builder: ClusterBuilder) -> PodGroup:
         if request.priority_class is not None:
             group.priority = builder.priorities.named(request.priority_class)
     return group
-
-
-def _first_pods(parts: Sequence[Part], minimum: int) -> Resources:
-    """Sum the requests of ``minimum`` pods as the job controller does: by priority, the minima of the roles first."""
-    ordered = sorted(parts, key=lambda part: -(part.shape.priority or 0))
-    requests = []
-    for part, count in [(p, p.least) for p in ordered] + [(p, p.size - p.least) for p in ordered]:
-        if taken := min(count, minimum):
-            requests.append(part.shape.request * taken)
-            minimum -= taken
-    return total(requests)
 
 
 def _annotated_topology(pod: Pod) -> Field | None:

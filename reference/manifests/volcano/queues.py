@@ -9,9 +9,10 @@ from typing import Final
 from reference.cluster import MEMORY, NOTHING, PODS, VCORE, Queue, Resources
 from reference.cluster.settings.volcano import QueueStatus, VolcanoSettings
 from reference.manifests.amounts import kubernetes_resources
+from reference.manifests.fields import object_caveats
 from reference.manifests.metadata import is_stored
 from reference.manifests.notices import Notices
-from reference.manifests.objects import Object, by_name, unread
+from reference.manifests.objects import Object, by_name
 from reference.manifests.priorities import number
 from reference.manifests.queue_tree import Declared, NamedQueues, plant
 from reference.manifests.yunikorn.queues import ROOT
@@ -103,10 +104,8 @@ def _enforced(queue: Declared, is_parent: bool, settings: VolcanoSettings, notic
 
 def _declared(each: Object, notices: Notices) -> Declared:
     spec = each.spec
-    unread(
-        spec, notices, "a Queue",
-        "weight", "capability", "deserved", "guarantee", "reclaimable", "priority", "parent", "dequeueStrategy",
-    )  # fmt: skip
+    for caveat in object_caveats(each):
+        notices.caveat(each.field, caveat)
     guarantee = spec.get("guarantee")
     guaranteed = kubernetes_resources(guarantee.get("resource") if guarantee else None)
     parent = spec.get("parent")
