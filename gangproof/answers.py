@@ -6,21 +6,50 @@ from collections.abc import Sequence
 from fractions import Fraction
 from typing import Any
 
-from reference.cluster import Placement
+from reference.cluster import Assignment, Caveat, Cluster, Placement, Reason
+from reference.cluster.progress import below_minimum, partly_placed
+from dataclasses import asdict
 from reference.validate import Violation
 
 
 def placement_json(placement: Placement) -> dict[str, Any]:
-    """``placements[]``, ``admitted_gangs`` (how many), ``admitted[]``, ``pending[gang, reason]``."""
+    """Return the placed pods, the admitted gangs, the pending gangs with their reasons, and the evictions."""
+    reasons = {gang: Reason.of(reason) for gang, reason in placement.pending.items()}
     return {
-        "placements": [
-            {"application": a.application, "task_group": a.task_group, "node": a.node, "count": a.count}
-            for a in placement.assignments
-        ],
+        "placements": _assignments(placement.assignments),
         "admitted_gangs": len(placement.admitted),
         "admitted": list(placement.admitted),
-        "pending": [{"gang": gang, "reason": reason} for gang, reason in placement.pending.items()],
+        "pending": [
+            {"gang": gang, "reason": str(why), "code": why.code.value, "details": dict(why.details)}
+            for gang, why in reasons.items()
+        ],
+        "partial": _assignments(placement.partial),
+        "evictions": [asdict(each) for each in placement.evictions],
     }
+
+
+def snapshot_json(cluster: Cluster, placement: Placement, caveats: Sequence[Caveat]) -> dict[str, Any]:
+    """Return what every answer about a snapshot includes: incomplete gangs and caveats."""
+    return {
+        "partly_placed": [
+            {
+                "gang": each.status.name,
+                "state": each.status.state.value,
+                "bound": each.bound,
+                "placeholders": each.placeholders,
+                "minimum": each.status.minimum,
+                "holds": dict(each.holds),
+                "lacks": dict(each.lacks),
+            }
+            for each in partly_placed(cluster)
+        ],
+        "below_minimum": [asdict(each) for each in below_minimum(cluster, placement)],
+        "caveats": [asdict(each) for each in caveats],
+    }
+
+
+def _assignments(assignments: Sequence[Assignment]) -> list[dict[str, Any]]:
+    return [{"application": a.application, "task_group": a.task_group, "node": a.node, "count": a.count} for a in assignments]
 
 
 def refusals_json(refusals: Sequence[Violation]) -> list[dict[str, str]]:

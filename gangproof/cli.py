@@ -115,6 +115,8 @@ def run(arguments: list[str] | None = None) -> int:
         return BAD_INPUT
     except Exception as error:  # noqa: BLE001 - the last line of defence: told as our fault, with a status of its own
         if _is_users_mistake(error):
+            for warning in getattr(error, "warnings", ()):
+                click.echo(f"warning: {warning}", err=True)
             click.echo(f"error: {error}", err=True)
             return BAD_INPUT
         if isinstance(error, OSError) and error.filename is None and error.errno in _OUTPUT_IS_FULL:

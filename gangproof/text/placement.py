@@ -5,7 +5,10 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from gangproof.output import paragraph, table
-from reference.cluster import Cluster, Placement
+from reference.cluster import PODS, Caveat, Cluster, Placement
+from reference.cluster.progress import PartlyPlaced, below_minimum, partly_placed
+from reference.errors import one_line, sample
+from gangproof.text.amounts import show_resources
 from reference.validate import Violation
 
 LONG = 40
@@ -15,15 +18,53 @@ LONG = 40
 def placement_text(cluster: Cluster, placement: Placement) -> str:
     """Which gang runs where, node by node, and why the others wait."""
     by_node: dict[str, list[str]] = {}
-    for a in placement.assignments:
+    for a in (*placement.assignments, *placement.partial):
         by_node.setdefault(a.node, []).append(f"{a.application}/{a.task_group} x{a.count}")
     rows = [(n.name, ", ".join(by_node[n.name])) for n in cluster.nodes if n.name in by_node]
-    parts = [cut(["node", "pods"], rows)] if rows else ["No gang is placed."]
+    parts = [cut(["node", "pods"], rows)] if rows else ["No gang is placed." if placement.pending else "Nothing is waiting."]
     if placement.moves:
         parts = [cut(["first move", "from", "to"], [(m.pod, m.source, m.target) for m in placement.moves]), "", *parts]
+    if placement.evictions:
+        parts += ["", cut(["evicted", "rule", "for"], [(e.victim, e.rule, e.preemptor) for e in placement.evictions])]
+    if placement.released:
+        parts += ["", paragraph(f"Workloads that lose their quota: {sample(list(placement.released), LONG)}")]
+    if placement.flavors:
+        flavors = dict.fromkeys((f"{f.application}/{f.pod_set}", f.flavor) for f in placement.flavors)
+        parts += ["", cut(["pod set", "flavor"], list(flavors))]
     if placement.pending:
         parts += ["", cut(["pending", "because"], list(placement.pending.items()))]
     return "\n".join(parts)
+
+
+def snapshot_text(cluster: Cluster, placement: Placement, caveats: Sequence[Caveat]) -> str:
+    """Return the incomplete gangs and the caveats, each table after an empty line."""
+    parts: list[str] = []
+    if partial := partly_placed(cluster):
+        rows = [(p.status.name, f"{p.bound}/{p.status.minimum}", f"holds {show_resources(p.holds)}; lacks {lacking(p)}") for p in partial]
+        parts.append(cut(["partly placed", "bound/min", "in the snapshot"], rows))
+    if short := below_minimum(cluster, placement):
+        parts.append(cut(["left below minimum", "running/min", "evicted"], [(s.gang, f"{s.pods}/{s.minimum}", s.evicted) for s in short]))
+    if caveats:
+        parts.append(caveats_text(caveats))
+    return "".join("\n\n" + each for each in parts)
+
+
+def lacking(gang: PartlyPlaced) -> str:
+    """Describe the pods that a partly placed gang lacks."""
+    waiting = gang.lacks.amount(PODS)
+    absent = gang.status.minimum - gang.bound - gang.status.succeeded - waiting
+    parts = [f"{waiting} pod{'s' * (waiting > 1)} ({show_resources(gang.lacks)})"] if waiting else []
+    return ", ".join(parts + [f"{absent} not created"] * (absent > 0)) or "pods of one role"
+
+
+def caveats_text(caveats: Sequence[Caveat]) -> str:
+    """Return one paragraph for each caveat, with the gangs that it concerns."""
+    gangs: dict[str, list[str]] = {}
+    for each in caveats:
+        gangs.setdefault(each.text, []).append(each.gang)
+    lines = [f"caveat for {sample(names)}: {text}" if all(names) else f"caveat: {text}" for text, names in gangs.items()]
+    rest = [f"... and {len(lines) - LONG:,} more; --json lists all"] if len(lines) > LONG else []
+    return "\n".join([*(paragraph(one_line(line), indent="  ") for line in lines[:LONG]), *rest])
 
 
 def cut(head: Sequence[str], rows: Sequence[Sequence[object]]) -> str:

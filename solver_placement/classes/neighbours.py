@@ -1,7 +1,7 @@
 """What pods demand of other pods, as rules on counts: so many pods of these classes in that domain.
 
 Rules speak of pod classes and of places by number. A place is a node, or a class of nodes that are in the same domains.
-They mean what ``reference.validate_neighbours`` holds against a placement. ``allows`` is what Kubernetes asks of one
+They mean what ``reference.validate.neighbours`` holds against a placement. ``allows`` is what Kubernetes asks of one
 more pod, which is never more lenient.
 """
 

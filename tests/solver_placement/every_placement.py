@@ -39,7 +39,7 @@ from reference.cluster import (
 )
 from reference.placement_metrics import measure
 from reference.validate import validate
-from reference.validate_gangs import groups_below, whole_gang
+from reference.validate.gangs import groups_below, whole_gang
 
 HOST = "kubernetes.io/hostname"
 LEAVES = ("root.a.x", "root.a.y", "root.b")

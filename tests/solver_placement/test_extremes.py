@@ -14,7 +14,7 @@ from test_dives import inputs
 
 from reference.cluster import Application, Cluster, Node, Queue, QueueTree, Resources, RunningPod, TaskGroup
 from reference.validate import validate
-from reference.validate_gangs import shares_fit
+from reference.validate.gangs import shares_fit
 from solver_placement import METHODS, solve
 from solver_placement.classes.arrange import GaveUp, _by_completion, arrange
 from solver_placement.classes.reduction import reduce_cluster

@@ -25,7 +25,7 @@ from reference.cluster import (
 from reference.cluster.features import Feature, features
 from reference.strategies_rich import rich_clusters
 from reference.validate import validate
-from reference.validate_gangs import shares_fit
+from reference.validate.gangs import shares_fit
 from solver_placement import Status, solve
 from solver_placement.classes.arrange import _by_completion, arrange
 from solver_placement.classes.problem import ProblemTooLarge

@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import replace
 
 from reference.cluster import PODS, Application, Assignment, Cluster, Placement, Resources, TaskGroup
-from reference.validate_gangs import Fault
+from reference.validate.gangs import Fault
 
 
 def as_placed(cluster: Cluster, placement: Placement) -> tuple[Cluster, Placement, list[Fault]]:

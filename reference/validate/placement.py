@@ -1,4 +1,4 @@
-"""The independent judge: is this placement a good answer for this cluster?
+"""Checks that a placement keeps every hard rule of its cluster.
 
 It shares no code with a scheduler or the solver. From ``reference.cluster`` it takes the data only: it adds up amounts,
 walks the queues and matches labels, taints and affinity itself, so that a fault in a helper that scheduler and solver
@@ -30,11 +30,12 @@ from reference.cluster import (
     RunningPod,
     TaskGroup,
 )
-from reference.validate_gangs import apart, groups_below, no_pod, shares_fit, whole_gang
-from reference.validate_matching import why_not
-from reference.validate_moves import as_placed
-from reference.validate_neighbours import Pods, neighbours_broken
-from reference.validate_users import limits_broken
+from reference.validate.evictions import after_evictions, eviction_faults
+from reference.validate.gangs import apart, groups_below, no_pod, shares_fit, whole_gang
+from reference.validate.matching import why_not
+from reference.validate.moves import as_placed
+from reference.validate.neighbours import Pods, neighbours_broken, ports_taken
+from reference.validate.users import limits_broken
 
 
 class Rule(enum.Enum):
@@ -56,6 +57,8 @@ class Rule(enum.Enum):
     USER_LIMIT = "limit of a user or group"
     PENDING = "pending"
     MOVE = "move"
+    HOST_PORT = "host port"
+    EVICTION = "eviction"
 
 
 @dataclass(frozen=True, slots=True)
@@ -76,6 +79,7 @@ def validate(cluster: Cluster, placement: Placement) -> list[Violation]:
     ``cluster`` must itself be good (``Cluster.problems``). Assignments with unknown names are reported once and then
     left out of every other sum.
     """
+    before, cluster = cluster, after_evictions(cluster, placement)
     judge = _Judge(cluster, placement)
     after, placed, faults = as_placed(cluster, placement) if placement.moves else (cluster, placement, [])
     moved = _Judge(after, placed) if placement.moves else judge
@@ -86,7 +90,8 @@ def validate(cluster: Cluster, placement: Placement) -> list[Violation]:
         *judge.topology(),
         *(Violation(Rule.MOVE, *fault) for fault in faults),
         *moved.nodes(),
-        *moved.neighbours(),
+        *(Violation(Rule.EVICTION, *fault) for fault in eviction_faults(before, placement)),
+        *moved.neighbours(before if placement.evictions else None),
         *judge.queues(),
         *judge.reserved(),
         *judge.users(),
@@ -104,7 +109,7 @@ class _Judge:
         self.groups = {(app.name, group.name): group for app in cluster.applications for group in app.task_groups}
         self.node_of = {node.name: node for node in cluster.nodes}
         self.known = [
-            a for a in placement.assignments if (a.application, a.task_group) in self.groups and a.node in self.node_of
+            a for a in (*placement.assignments, *placement.partial) if (a.application, a.task_group) in self.groups and a.node in self.node_of
         ]
 
         self.placed_on: dict[str, list[Assignment]] = {}
@@ -117,7 +122,7 @@ class _Judge:
     def form(self) -> Iterator[Violation]:
         """Counts, order, and every entry only once."""
         assignments = self.placement.assignments
-        for a in assignments:
+        for a in (*assignments, *self.placement.partial):
             if a.count < 1:
                 yield Violation(Rule.COUNT, _cell(a), f"count must be at least 1, found {a.count}")
         cells = [(a.application, a.task_group, a.node) for a in assignments]
@@ -140,7 +145,8 @@ class _Judge:
 
     def names(self) -> Iterator[Violation]:
         """Every name is one of the cluster's."""
-        for a in self.placement.assignments:
+        held = self.cluster.on_hold()
+        for a in (*self.placement.assignments, *self.placement.partial):
             if a.application not in self.apps:
                 yield Violation(Rule.UNKNOWN_NAME, _cell(a), f"no application is named {a.application!r}")
             elif (a.application, a.task_group) not in self.groups:
@@ -151,15 +157,22 @@ class _Judge:
                 yield Violation(Rule.UNKNOWN_NAME, _cell(a), f"no node is named {a.node!r}")
         for what, listed in (("admitted", self.placement.admitted), ("pending", tuple(self.placement.pending))):
             for name in listed:
-                if name not in self.apps:
+                if name not in self.apps and not (what == "pending" and name in held):
                     yield Violation(Rule.UNKNOWN_NAME, what, f"no application is named {name!r}")
 
     def gangs(self) -> Iterator[Violation]:
         """All or nothing: of an admitted gang every group that has to be whole is, any other gang has no pod."""
         placed: Counter[tuple[str, str]] = Counter()
-        for a in self.known:
-            placed[a.application, a.task_group] += a.count
+        for a in self.placement.assignments:
+            placed[a.application, a.task_group] += a.count if a.node in self.node_of else 0
         admitted = set(self.placement.admitted)
+        partial: Counter[tuple[str, str]] = Counter()
+        for a in self.placement.partial:
+            partial[key := (a.application, a.task_group)] += a.count
+            if a.application in admitted:
+                yield Violation(Rule.PARTIAL_GANG, _cell(a), "is listed as partial, but the gang is admitted")
+            elif key in self.groups and partial[key] > self.groups[key].most:
+                yield Violation(Rule.PARTIAL_GANG, _cell(a), f"the group has only {self.groups[key].most} pods")
         for app in self.cluster.applications:
             counts = {group.name: placed[app.name, group.name] for group in app.task_groups}
             faults = whole_gang(app, counts) if app.name in admitted else no_pod(app, counts)
@@ -206,12 +219,16 @@ class _Judge:
             if reason:
                 yield Violation(Rule.NODE_CONSTRAINT, _cell(a), reason)
 
-    def neighbours(self) -> Iterator[Violation]:
+    def neighbours(self, before: Cluster | None) -> Iterator[Violation]:
         """Pods stand where they have to beside others, and where others let them."""
         groups = ((a, self.groups[a.application, a.task_group]) for a in self.known)
         placed = [Pods(_cell(a), self.node_of[a.node], a.count, g.neighbours, g.constraints) for a, g in groups]
+        # A pod may have been bound while the victims were still there.
+        earlier = {each[:2] for each in neighbours_broken(before, placed)} if before else None
         for is_spread, where, message in neighbours_broken(self.cluster, placed):
-            yield Violation(Rule.SPREAD if is_spread else Rule.POD_AFFINITY, where, message)
+            if earlier is None or (is_spread, where) in earlier:
+                yield Violation(Rule.SPREAD if is_spread else Rule.POD_AFFINITY, where, message)
+        yield from (Violation(Rule.HOST_PORT, *fault) for fault in ports_taken(self.cluster, placed))
 
     def _arranged(self, node: Node, name: str) -> bool:
         """Whether what all pods on ``node`` have of ``name`` fits on its devices."""
@@ -246,7 +263,7 @@ class _Judge:
                         queue.name,
                         f"{name}: {used[name]} used ({added[name]} placed), maximum {limit}",
                     )
-            new = set(here) - running
+            new = {self.apps[name].counts_as for name in here} - running
             if new and queue.max_applications is not None and len(new) + len(running) > queue.max_applications:
                 beside = f" beside {len(running)} that run" if running else ""
                 yield Violation(

@@ -20,7 +20,7 @@ from reference.cluster import (
     Requirement,
     SpreadConstraint,
 )
-from reference.validate_matching import matches, off_by_labels
+from reference.validate.matching import matches, off_by_labels
 
 Broken = tuple[bool, str, str]
 """Whether it is a spread, the place, and the message."""
@@ -35,6 +35,7 @@ class Pods:
     count: int
     neighbours: Neighbours
     constraints: Constraints = ANYWHERE
+    is_terminating: bool = False
 
     def selected(self, selector: Sequence[Requirement]) -> bool:
         """Whether ``selector`` selects them."""
@@ -49,8 +50,14 @@ Select = Callable[[Sequence[Requirement]], list[Pods]]
 def neighbours_broken(cluster: Cluster, placed: Sequence[Pods]) -> Iterator[Broken]:
     """What ``placed`` breaks beside the pods that run."""
     node_of = {node.name: node for node in cluster.nodes}
-    running = [Pods("", node_of[p.node], 1, p.neighbours) for p in cluster.running if p.node in node_of]
-    if all(pods.neighbours == Neighbours() for pods in (*placed, *running)):
+    # Unless a new pod has rules of its own, only the anti-affinity of bound pods matters.
+    looks = any(each.neighbours.affinity or each.neighbours.anti_affinity or each.neighbours.spread for each in placed)
+    running = [
+        Pods("", node_of[p.node], 1, p.neighbours, is_terminating=p.is_terminating)
+        for p in (*cluster.running, *cluster.foreign)
+        if p.node in node_of and (looks or p.neighbours.anti_affinity)
+    ]
+    if not looks and not running:
         return
     everyone = [*placed, *running]
     yield from _too_near(everyone)
@@ -63,6 +70,23 @@ def neighbours_broken(cluster: Cluster, placed: Sequence[Pods]) -> Iterator[Brok
 
     yield from _too_far(placed, select)
     yield from _uneven(cluster, placed, select)
+
+
+def ports_taken(cluster: Cluster, placed: Sequence[Pods]) -> Iterator[tuple[str, str]]:
+    """Yield the new pods that need a host port which another pod on their node has."""
+    wanting = [each for each in placed if each.neighbours.host_ports]
+    taken: dict[tuple[str, int, str], set[str]] = {}
+    for pod in (*cluster.running, *cluster.foreign) if wanting else ():
+        for port in pod.neighbours.host_ports:
+            taken.setdefault((pod.node, port.port, port.protocol), set()).add(port.address)
+    for each in wanting:
+        keys = [((each.node.name, port.port, port.protocol), port.address) for port in each.neighbours.host_ports]
+        for key, address in keys:
+            others = taken.get(key, set())
+            if each.count > 1 or others & {address, "0.0.0.0"} or (others and address == "0.0.0.0"):
+                yield each.where, f"host port {key[1]}/{key[2]} is used twice"
+        for key, address in keys:
+            taken.setdefault(key, set()).add(address)
 
 
 def _too_near(everyone: Sequence[Pods]) -> Iterator[Broken]:
@@ -141,7 +165,7 @@ def _counted(
     }
     counts, then = dict.fromkeys(eligible.values(), 0), Counter[str]()
     for other in selected:
-        if other.node.name in eligible:
+        if other.node.name in eligible and not other.is_terminating:
             counts[eligible[other.node.name]] += other.count
             alike = other.neighbours.spread == mine.neighbours.spread and other.constraints == mine.constraints
             if alike or not other.where:

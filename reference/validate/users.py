@@ -35,7 +35,7 @@ def limits_broken(
     for app, amounts in placed:
         for key in _binding(limited, app.queue, app.user):
             accounts[key].placed.update(amounts)
-            accounts[key].started.add(app.name)
+            accounts[key].started.add(app.counts_as)
     for (where, limit), account in sorted(accounts.items(), key=lambda item: item[0][0]):
         for name, most in limit.resources.items() if any(limit.resources.values()) else ():
             used = account.held[name] + account.placed[name]

@@ -1,0 +1,77 @@
+"""Validates evictions, and gives the cluster that remains after them."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterator
+from dataclasses import replace
+
+from reference.cluster import Application, Cluster, Eviction, EvictionRule, Placement, Resources, RunningPod
+from reference.validate.gangs import Fault
+
+
+def eviction_faults(cluster: Cluster, placement: Placement) -> Iterator[Fault]:
+    """Yield the evictions that their rule does not allow."""
+    pods = {pod.name: pod for pod in (*cluster.running, *cluster.foreign)} if placement.evictions else {}
+    gangs = {each.name: each.definition for each in cluster.statuses} | {app.name: app for app in cluster.applications}
+    for each in placement.evictions:
+        victim = pods.pop(each.victim, None)
+        if victim is None:
+            yield each.victim, "no such pod is bound, or it is evicted twice"
+        elif fault := _fault(each, victim, gangs, cluster.system):
+            yield each.victim, fault
+
+
+def _fault(eviction: Eviction, victim: RunningPod, gangs: dict[str, Application], system: str) -> str | None:
+    if eviction.rule is EvictionRule.PLACEHOLDER_TIMEOUT:
+        return None if victim.is_placeholder else "only placeholders time out"
+    if eviction.rule is EvictionRule.DRAIN:
+        return None if victim.queue else "the pod is in no queue"
+    preemptor = gangs.get(eviction.preemptor)
+    if preemptor is None:
+        return f"no gang is named {eviction.preemptor!r}"
+    if eviction.rule is EvictionRule.RECLAIM:
+        return "a queue reclaims only from other queues" if victim.queue in ("", preemptor.queue) else None
+    # Volcano and Kueue also preempt by share or age, and ignore a pod's preemptionPolicy in some cases.
+    if system in ("kubernetes", "coscheduling", "ray"):
+        highest = max([preemptor.priority, *(each.priority or preemptor.priority for each in preemptor.task_groups)])
+        owner = gangs.get(victim.application)
+        if min(victim.priority, owner.priority if owner else victim.priority) >= highest:
+            return f"its priority {victim.priority} is not below that of {preemptor.name}"
+        if not preemptor.can_preempt:
+            return f"{preemptor.name} has preemptionPolicy Never"
+    return None
+
+
+def after_evictions(cluster: Cluster, placement: Placement) -> Cluster:
+    """Return the cluster without the victims. A partly placed gang must replace the pods that it loses."""
+    victims = {each.victim for each in placement.evictions}
+    if not victims:
+        return cluster
+    occupied = {node.name: Counter(node.occupied) for node in cluster.nodes}
+    for pod in cluster.foreign:
+        if pod.name in victims:
+            occupied[pod.node].subtract(pod.resources)
+    lost: dict[str, Counter[str]] = {}
+    for pod in cluster.running:
+        if pod.name in victims:
+            lost.setdefault(pod.application, Counter())[pod.task_group] += 1
+    whole = {each.name: each.definition for each in cluster.statuses if each.name in lost}
+    return replace(
+        cluster,
+        nodes=tuple(replace(node, occupied=Resources(occupied[node.name])) for node in cluster.nodes),
+        applications=tuple(_regrown(a, whole[a.name], lost[a.name]) if a.name in whole else a for a in cluster.applications),
+        running=tuple(pod for pod in cluster.running if pod.name not in victims),
+        foreign=tuple(pod for pod in cluster.foreign if pod.name not in victims),
+    )
+
+
+def _regrown(left: Application, whole: Application, lost: Counter[str]) -> Application:
+    groups = {group.name: group for group in left.task_groups}
+    optional = {child for each in whole.composites for child in each.children}
+    for group in whole.task_groups:
+        if lost[group.name] and group.name not in optional:
+            most = min(lost[group.name] + (groups[group.name].most if group.name in groups else 0), group.most)
+            least = max(group.min_member - (group.most - most), 0)
+            groups[group.name] = replace(groups.get(group.name, group), min_member=least, size=most)
+    return replace(left, task_groups=tuple(groups.values()))
