@@ -91,11 +91,11 @@ def load(*paths: str) -> LoadResult:
     return _load(paths)
 
 
-def schedule(cluster: Cluster, policy: str = "yunikorn") -> ScheduleResult:
-    """Run a reference scheduler: see `reference.schedulers.schedule`."""
-    from reference.schedulers import schedule as _schedule
+def schedule(cluster: Cluster, policy: str | None = None, **options: object) -> ScheduleResult:
+    """Run a reference scheduler, by default the cluster's own, as ``gangproof schedule`` does."""
+    from gangproof.api.schedule import schedule as _schedule
 
-    return _schedule(cluster, policy=policy)
+    return _schedule(cluster, policy, options)
 
 
 def place(cluster: Cluster, time_limit: float = 60.0) -> Solution:

@@ -3,12 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from dataclasses import asdict
 from fractions import Fraction
 from typing import Any
 
 from reference.cluster import Assignment, Caveat, Cluster, Placement, Reason
 from reference.cluster.progress import below_minimum, partly_placed
-from dataclasses import asdict
 from reference.validate import Violation
 
 
@@ -25,6 +25,8 @@ def placement_json(placement: Placement) -> dict[str, Any]:
         ],
         "partial": _assignments(placement.partial),
         "evictions": [asdict(each) for each in placement.evictions],
+        "flavors": [asdict(each) for each in placement.flavors],
+        "released": list(placement.released),
     }
 
 
@@ -49,7 +51,10 @@ def snapshot_json(cluster: Cluster, placement: Placement, caveats: Sequence[Cave
 
 
 def _assignments(assignments: Sequence[Assignment]) -> list[dict[str, Any]]:
-    return [{"application": a.application, "task_group": a.task_group, "node": a.node, "count": a.count} for a in assignments]
+    return [
+        {"application": a.application, "task_group": a.task_group, "node": a.node, "count": a.count}
+        for a in assignments
+    ]
 
 
 def refusals_json(refusals: Sequence[Violation]) -> list[dict[str, str]]:

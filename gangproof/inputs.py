@@ -2,14 +2,15 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable, Iterable, Mapping
 from typing import TYPE_CHECKING, Any, TypeVar
 
 import click
 
 from gangproof.output import warn
-from gangproof.systems import STAND_INS
-from reference.cluster import Cluster
+from gangproof.systems import STAND_INS, SYSTEMS
+from reference.cluster import Caveat, Cluster
 from reference.cluster.features import Feature, reduce_to
 
 if TYPE_CHECKING:
@@ -32,6 +33,53 @@ def cluster_input(command: F) -> F:
     )
     paths = click.argument("paths", nargs=-1, required=True, metavar="INPUT...")
     return paths(seed(command))
+
+
+system_option = click.option(
+    "--system", type=click.Choice(SYSTEMS), help="Scheduler to answer for.  [default: the one with waiting gangs]"
+)
+
+
+def _options(_context: click.Context, _parameter: click.Parameter, given: tuple[str, ...]) -> dict[str, object]:
+    options: dict[str, object] = {}
+    for text in given:
+        name, equals, value = text.partition("=")
+        if not equals or name in ("cluster", "cls"):  # these are the names of positional arguments
+            raise click.BadParameter(f"--option is NAME=VALUE with the name of an option, found {text!r}")
+        options[name] = (
+            int(value) if re.fullmatch("[0-9]{1,18}", value) else {"true": True, "false": False}.get(value, value)
+        )
+    return options
+
+
+policy_options = click.option(
+    "--option",
+    "options",
+    multiple=True,
+    metavar="NAME=VALUE",
+    callback=_options,
+    help="Set an option of the policy, such as scoring_strategy=MostAllocated. May be repeated.",
+)
+
+
+def read_snapshot(
+    paths: tuple[str, ...], gang_seed: int, system: str | None, shared_gpus: bool = False
+) -> tuple[Cluster, list[str]]:
+    """Load the cluster, and print and return the warnings."""
+    from reference.manifests import load
+
+    result = load(paths, gang_seed=gang_seed, shared_gpus=shared_gpus, system=system)
+    warnings = [str(each) for each in result.warnings]
+    warn(warnings)
+    return result.cluster, warnings
+
+
+def new_warnings(cluster: Cluster, caveats: Iterable[Caveat]) -> list[str]:
+    """Print and return the caveats that an engine added to those of the input."""
+    known = set(cluster.caveats)
+    warnings = list(dict.fromkeys(each.text for each in caveats if each not in known))
+    warn(warnings)
+    return warnings
 
 
 def read_cluster(

@@ -21,8 +21,8 @@ def known_property(machine: Machine, name: str) -> None:
 
 def known_policy(name: str, *more: str, option: str = "--policy") -> None:
     """A click error for a policy that neither a scheduler of clusters has nor ``more`` names, given to ``option``."""
-    from reference.schedulers import POLICIES
+    from reference.framework import policy_names
 
-    known = list(dict.fromkeys((*POLICIES, *more)))
+    known = list(dict.fromkeys((*policy_names(), *more)))
     if name not in known:
         raise click.BadParameter(f"{option} is one of {', '.join(known)}, found {name!r}")

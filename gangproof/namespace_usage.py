@@ -30,7 +30,9 @@ def usage(cluster: Cluster, placement: Placement) -> list[Usage]:
     pods: defaultdict[tuple[str, str], list[tuple[Resources, Resources]]] = defaultdict(list)
     victims, bound = {each.victim for each in placement.evictions}, Counter[tuple[str, str]]()
     for pod in cluster.running:
-        pods[pod.queue, pod.namespace or "default"].append((pod.resources, NOTHING if pod.name in victims else pod.resources))
+        pods[pod.queue, pod.namespace or "default"].append(
+            (pod.resources, NOTHING if pod.name in victims else pod.resources)
+        )
         bound[pod.application, pod.task_group] += 1
     left = {(app.name, group.name): group.most for app in cluster.applications for group in app.task_groups}
     for status in cluster.gangs().values():

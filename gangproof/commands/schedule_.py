@@ -1,97 +1,80 @@
-"""``gangproof schedule``: what a reference scheduler does with a cluster."""
+"""``gangproof schedule``: predict what a scheduler does with a cluster."""
 
 from __future__ import annotations
 
-import re
-import time
-
 import click
 
-from gangproof.inputs import KUEUE, cluster_input, read_for_policies
+from gangproof.inputs import cluster_input, new_warnings, policy_options, read_snapshot, system_option
+from gangproof.names import known_policy
 from gangproof.output import paragraph, print_json, warn
+from reference.framework import policy_names
 
 RAY = "ray"
-"""The one policy that does not read a cluster."""
+"""Ray's autoscaler reads node types and demand instead of a cluster."""
 
 
 @click.command("schedule")
 @cluster_input
-@click.option(
-    "--policy",
-    help="yunikorn (the design of 2020/21), yunikorn-current (today's code), volcano, kubernetes, kueue or ray. "
-    "Default: the scheduler whose objects INPUT has, else yunikorn.",
-)
-@click.option(
-    "--option",
-    "given",
-    multiple=True,
-    metavar="NAME=VALUE",
-    help="An option of the policy, such as edition=seed, scoring_strategy=MostAllocated or "
-    "weights.NodeResourcesFit=5. Repeat for more.",
-)
-@click.option("--json", "as_json", is_flag=True, help="Answer in JSON.")
-def command(paths: tuple[str, ...], gang_seed: int, policy: str | None, given: tuple[str, ...], as_json: bool) -> int:
-    """Run a reference scheduler on INPUT: manifests, queues, openb CSV or native JSON.
+@system_option
+@click.option("--policy", help=f"One of {', '.join(policy_names())}, ray.  [default: the cluster's own scheduler]")
+@policy_options
+@click.option("--json", "as_json", is_flag=True, help="Print JSON.")
+def command(
+    paths: tuple[str, ...],
+    gang_seed: int,
+    system: str | None,
+    policy: str | None,
+    options: dict[str, object],
+    as_json: bool,
+) -> int:
+    """Predict which gangs of INPUT start, where they run, and which pods are evicted for them.
 
-    With --policy ray, INPUT is a JSON file with node types, instances and demand, or a RayCluster or cluster YAML with
-    the node types and a JSON file with the rest: one decision of Ray's autoscaler, what it launches, what it terminates
-    and what it cannot place.
+    With --policy ray, INPUT has Ray's node types and demand, and the answer is one decision of its autoscaler.
 
-    Exit status: 0 answered, 1 the independent judge refuses the placement, 2 bad input.
+    Example: gangproof schedule snapshot.json
+
+    Exit status: 0 answered, 1 placement validation failed, 2 bad input.
     """
-    from gangproof.answers import placement_json, refusals_json
-    from gangproof.names import known_policy
+    from gangproof.answers import placement_json, refusals_json, snapshot_json
+    from gangproof.api.schedule import schedule
     from gangproof.namespace_usage import usage, usage_json, usage_text
-    from gangproof.text.placement import placement_text, refusals_text
-    from reference.schedulers import POLICIES, kueue
-    from reference.validate import validate
+    from gangproof.text.placement import placement_text, refusals_text, snapshot_text
 
     if policy is not None:
-        known_policy(policy, KUEUE, RAY)
-    options = dict(map(_option, given))
+        known_policy(policy, RAY)
     if policy == RAY:
         from gangproof.ray_decision import decide
 
         if options:
-            raise click.BadParameter(f"--option {given[0]}: the policy ray has no options")
+            raise click.BadParameter(f"--option {next(iter(options))}: the policy ray has no options")
         decide(paths, as_json)
         return 0
-    cluster, warnings, (policy,) = read_for_policies(paths, gang_seed, (policy,) if policy else (), {}, options)
-    if policy == KUEUE and options:
-        raise click.BadParameter(f"--option {given[0]}: the policy kueue has no options")
-    started = time.monotonic()
-    placement = kueue.place(cluster) if policy == KUEUE else POLICIES[policy](cluster, **options).placement
-    seconds = time.monotonic() - started
-    refusals = validate(cluster, placement)
+    cluster, warnings = read_snapshot(paths, gang_seed, system)
+    result = schedule(cluster, policy, options)
+    warnings += new_warnings(cluster, result.caveats)
+    placement = result.placement
     shares = usage(cluster, placement)
     if as_json:
         answer = {
-            "policy": policy,
+            "policy": result.policy,
             **placement_json(placement),
+            **snapshot_json(cluster, placement, result.caveats),
             "usage": usage_json(shares),
-            "refusals": refusals_json(refusals),
-            "seconds": round(seconds, 3),
+            "refusals": refusals_json(result.refusals),
+            "seconds": round(result.seconds, 3),
             "warnings": warnings,
         }
         print_json(answer)
     else:
-        admitted = f"{len(placement.admitted)} of {len(cluster.applications)} gangs admitted"
+        admitted = f"{len(placement.admitted)} of {len(placement.admitted) + len(placement.pending)} gangs admitted"
         edition = f", edition {options['edition']}" if "edition" in options else ""
-        head = f"{policy}{edition}: {admitted} on {placement.nodes_used()} nodes ({seconds:.2f} s)"
-        click.echo(paragraph(head) + "\n\n" + placement_text(cluster, placement))
+        head = f"{result.policy}{edition}: {admitted} on {placement.nodes_used()} nodes ({result.seconds:.2f} s)"
+        text = paragraph(head) + "\n\n" + placement_text(cluster, placement)
         is_shared = len({row.queue for row in shares}) < len(shares)
-        if policy == "volcano" and (is_shared or cluster.namespace_weights):
-            click.echo("\n" + usage_text(shares))
-    if refusals:
-        warn([refusals_text(refusals)])
+        if result.policy == "volcano" and (is_shared or cluster.namespace_weights):
+            text += "\n\n" + usage_text(shares)
+        click.echo(text + snapshot_text(cluster, placement, result.caveats))
+    if result.refusals:
+        warn([refusals_text(result.refusals)])
         return 1
     return 0
-
-
-def _option(text: str) -> tuple[str, object]:
-    name, equals, value = text.partition("=")
-    if not equals or name in ("cluster", "cls"):  # those would be taken for the arguments before the options
-        raise click.BadParameter(f"--option is NAME=VALUE with the name of an option, found {text!r}")
-    if re.fullmatch("[0-9]{1,18}", value):
-        return name, int(value)
-    return name, {"true": True, "false": False}.get(value, value)

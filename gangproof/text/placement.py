@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from gangproof.output import paragraph, table
+from gangproof.text.amounts import show_resources
 from reference.cluster import PODS, Caveat, Cluster, Placement
 from reference.cluster.progress import PartlyPlaced, below_minimum, partly_placed
 from reference.errors import one_line, sample
-from gangproof.text.amounts import show_resources
 from reference.validate import Violation
 
 LONG = 40
@@ -21,7 +21,11 @@ def placement_text(cluster: Cluster, placement: Placement) -> str:
     for a in (*placement.assignments, *placement.partial):
         by_node.setdefault(a.node, []).append(f"{a.application}/{a.task_group} x{a.count}")
     rows = [(n.name, ", ".join(by_node[n.name])) for n in cluster.nodes if n.name in by_node]
-    parts = [cut(["node", "pods"], rows)] if rows else ["No gang is placed." if placement.pending else "Nothing is waiting."]
+    parts = (
+        [cut(["node", "pods"], rows)]
+        if rows
+        else ["No gang is placed." if placement.pending else "Nothing is waiting."]
+    )
     if placement.moves:
         parts = [cut(["first move", "from", "to"], [(m.pod, m.source, m.target) for m in placement.moves]), "", *parts]
     if placement.evictions:
@@ -40,10 +44,18 @@ def snapshot_text(cluster: Cluster, placement: Placement, caveats: Sequence[Cave
     """Return the incomplete gangs and the caveats, each table after an empty line."""
     parts: list[str] = []
     if partial := partly_placed(cluster):
-        rows = [(p.status.name, f"{p.bound}/{p.status.minimum}", f"holds {show_resources(p.holds)}; lacks {lacking(p)}") for p in partial]
+        rows = [
+            (p.status.name, f"{p.bound}/{p.status.minimum}", f"holds {show_resources(p.holds)}; lacks {lacking(p)}")
+            for p in partial
+        ]
         parts.append(cut(["partly placed", "bound/min", "in the snapshot"], rows))
     if short := below_minimum(cluster, placement):
-        parts.append(cut(["left below minimum", "running/min", "evicted"], [(s.gang, f"{s.pods}/{s.minimum}", s.evicted) for s in short]))
+        parts.append(
+            cut(
+                ["left below minimum", "running/min", "evicted"],
+                [(s.gang, f"{s.pods}/{s.minimum}", s.evicted) for s in short],
+            )
+        )
     if caveats:
         parts.append(caveats_text(caveats))
     return "".join("\n\n" + each for each in parts)
@@ -62,7 +74,9 @@ def caveats_text(caveats: Sequence[Caveat]) -> str:
     gangs: dict[str, list[str]] = {}
     for each in caveats:
         gangs.setdefault(each.text, []).append(each.gang)
-    lines = [f"caveat for {sample(names)}: {text}" if all(names) else f"caveat: {text}" for text, names in gangs.items()]
+    lines = [
+        f"caveat for {sample(names)}: {text}" if all(names) else f"caveat: {text}" for text, names in gangs.items()
+    ]
     rest = [f"... and {len(lines) - LONG:,} more; --json lists all"] if len(lines) > LONG else []
     return "\n".join([*(paragraph(one_line(line), indent="  ") for line in lines[:LONG]), *rest])
 

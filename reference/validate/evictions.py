@@ -60,7 +60,9 @@ def after_evictions(cluster: Cluster, placement: Placement) -> Cluster:
     return replace(
         cluster,
         nodes=tuple(replace(node, occupied=Resources(occupied[node.name])) for node in cluster.nodes),
-        applications=tuple(_regrown(a, whole[a.name], lost[a.name]) if a.name in whole else a for a in cluster.applications),
+        applications=tuple(
+            _regrown(a, whole[a.name], lost[a.name]) if a.name in whole else a for a in cluster.applications
+        ),
         running=tuple(pod for pod in cluster.running if pod.name not in victims),
         foreign=tuple(pod for pod in cluster.foreign if pod.name not in victims),
     )

@@ -9,7 +9,9 @@ from reference.cluster import Constraints, Node, Operator, Requirement, TaintEff
 
 def why_not(node: Node, constraints: Constraints) -> str | None:
     """What forbids a pod with ``constraints`` on ``node``, or None."""
-    if not node.schedulable and not _tolerated("node.kubernetes.io/unschedulable", "", TaintEffect.NO_SCHEDULE, constraints):
+    if not node.schedulable and not _tolerated(
+        "node.kubernetes.io/unschedulable", "", TaintEffect.NO_SCHEDULE, constraints
+    ):
         return "the node is cordoned"
     if reason := off_by_labels(node, constraints):
         return reason

@@ -109,7 +109,9 @@ class _Judge:
         self.groups = {(app.name, group.name): group for app in cluster.applications for group in app.task_groups}
         self.node_of = {node.name: node for node in cluster.nodes}
         self.known = [
-            a for a in (*placement.assignments, *placement.partial) if (a.application, a.task_group) in self.groups and a.node in self.node_of
+            a
+            for a in (*placement.assignments, *placement.partial)
+            if (a.application, a.task_group) in self.groups and a.node in self.node_of
         ]
 
         self.placed_on: dict[str, list[Assignment]] = {}

@@ -149,7 +149,12 @@ def test_a_missing_or_empty_docstring_is_caught(tmp_path: Path) -> None:
             "reference/validate/placement.py:2 a float",
         ),
         ("reference/validate", "reference/parsing/", "x = 4 / 2", "reference/validate/placement.py:1 a true division"),
-        ("reference/validate", "reference/parsing/", "x = 4\nx /= 2", "reference/validate/placement.py:2 a true division"),
+        (
+            "reference/validate",
+            "reference/parsing/",
+            "x = 4\nx /= 2",
+            "reference/validate/placement.py:2 a true division",
+        ),
         ("reference/manifests/quantity.py", "x = 1e3", "reference/manifests/quantity.py:1 a float"),
         ("solver_placement/model.py", "x = (\n    1.5\n)", "solver_placement/model.py:2 a float"),
         ("solver_placement/model.py", "x = 1.5  # seconds", "solver_placement/model.py:1 a float"),

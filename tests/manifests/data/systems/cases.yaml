@@ -35,7 +35,7 @@
       networkTopology: {mode: soft, highestTierAllowed: 4},
       tasks: [{name: w, replicas: 4, template: *one, partitionPolicy: {totalPartitions: 2, partitionSize: 2,
         minPartitions: 1, networkTopology: {mode: hard, highestTierName: leaf}}}]}}
-  gangs: {ns/j: "root.default; w-0 2 x 1000 near tier-1, w-1 2 x 1000 near tier-1; near? tier-3; w = 2 of w-0 w-1"}
+  gangs: {ns/j: "root.default; w-0 2 x 1000 near tier-1, w-1 2 x 1000 near tier-1; min 4; near? tier-3; w = 1 of w-0 w-1"}
   labels: {n1: "tier-1=a tier-3=b", n2: "disk=ssd tier-3=b"}
 - id: volcano pod group and its pods
   objects:
@@ -215,7 +215,7 @@
       headGroupSpec: {template: *one}, workerGroupSpecs: [
         {groupName: a, replicas: 2, minReplicas: 1, maxReplicas: 9, numOfHosts: 2, template: *one},
         {groupName: b, suspend: true, template: *one}]}}
-  gangs: {ns/r: "root.default; headgroup 1 x 1000, a 2/4 x 1000"}
+  gangs: {ns/r: "root.default; headgroup 1 x 1500, a 2/4 x 1000"}
 - id: ray cluster without autoscaling in a queue of kueue, beside pod groups that nobody manages
   objects:
   - {apiVersion: ray.io/v1, kind: RayCluster, metadata: {name: r, namespace: ns, labels: {kueue.x-k8s.io/queue-name: lq}},
