@@ -45,6 +45,7 @@ class Rule(enum.Enum):
     DOMAIN = "domain-too-small"
     NODE = "pod-too-large"
     MINIMUM = "minimum-over-maximum"
+    PLACEHOLDER = "pod-larger-than-placeholder"
 
 
 SOURCES: Mapping[Rule, str] = {
@@ -55,6 +56,7 @@ SOURCES: Mapping[Rule, str] = {
     Rule.DOMAIN: "Kubernetes' PodGroup scheduling: a placement is one domain (K11), minCount in it",
     Rule.NODE: "Kubernetes' NodeResourcesFit: all requests of a pod have to fit one node",
     Rule.MINIMUM: "Ray's autoscaler: a worker group's minimum, and the maximum of all (R1)",
+    Rule.PLACEHOLDER: "YuniKorn's core, tryPlaceholderAllocate: a placeholder that is too small is released",
 }
 
 
@@ -158,6 +160,7 @@ class _Linter:
         """All of them, by gang in the order of submission, then by queue."""
         for app in sorted(self._cluster.applications, key=lambda a: (a.submitted, a.name)):
             yield from self._gang(app)
+        yield from self._undersized()
         for queue in self._cluster.queues:
             yield from self._starving(queue)
         for (of, name), place in self._places.items():
@@ -169,6 +172,22 @@ class _Linter:
                     "that remembers refusals by role refuses all for the error of one; give each kind a task-spec, or "
                     "a role, of its own",
                 )
+
+    def _undersized(self) -> Iterator[Finding]:
+        settings, gangs = self._cluster.settings.yunikorn, self._cluster.gangs()
+        for each in settings.undersized if settings else ():
+            groups = gangs[each.gang].definition.task_groups if each.gang in gangs else ()
+            for group in (group for group in groups if group.name == each.task_group):
+                over = ", ".join(
+                    f"{name} {show(name, amount)} > {show(name, each.min_resource.amount(name))}"
+                    for name, amount in group.min_resource.items()
+                    if amount > each.min_resource.amount(name)
+                )
+                why = (
+                    f"pods of {each.gang!r} request more than the minResource of task group {group.name!r} ({over}): "
+                    "YuniKorn releases the placeholders and schedules the pods one by one; raise minResource"
+                )
+                yield Finding(Rule.PLACEHOLDER, (self._place(PlaceOf.GANG, each.gang),), why)
 
     def _place(self, of: PlaceOf, name: str) -> str:
         found = self._places.get((of, name))

@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 from objects import YUNIKORN, gang, group, groups, node, pod
 
-from reference.cluster import Constraints, Resources, RunningPod, TaskGroup
+from reference.cluster import Constraints, GangState, Resources
 from reference.manifests import LoadResult, ManifestError
 
 Load = Callable[..., LoadResult]
@@ -31,8 +31,9 @@ def labelled(labels: dict[str, str], annotations: dict[str, str] | None = None) 
 
 APP_IDS = [
     ({YUNIKORN + "app-id": "a", "spark-app-selector": "b", "applicationId": "c"}, {YUNIKORN + "app-id": "d"}, "a"),
-    ({"spark-app-selector": "b", "applicationId": "c"}, {YUNIKORN + "app-id": "d"}, "b"),
-    ({"applicationId": "c"}, {YUNIKORN + "app-id": "d"}, "c"),
+    ({"spark-app-selector": "b", "applicationId": "c"}, {}, "c"),
+    ({"spark-app-selector": "b"}, {}, "b"),
+    ({"applicationId": "c"}, {YUNIKORN + "app-id": "d"}, "d"),
     ({}, {YUNIKORN + "app-id": "d"}, "d"),
     ({"applicationId": ""}, {YUNIKORN + "app-id": "d"}, "d"),
 ]
@@ -49,10 +50,10 @@ def test_application_id_precedence(
 
 QUEUE_NAMES = [
     ({YUNIKORN + "queue": "root.batch.a", "queue": "root.default"}, {}, "root.batch.a"),
-    ({"queue": "root.batch.a"}, {YUNIKORN + "queue": "root.default"}, "root.batch.a"),
+    ({"queue": "root.batch.a"}, {YUNIKORN + "queue": "root.default"}, "root.default"),
     ({}, {YUNIKORN + "queue": "root.batch.a"}, "root.batch.a"),
     ({"queue": "default"}, {}, "root.default"),
-    ({"queue": "Root.Batch.A"}, {}, "root.batch.a"),
+    ({"queue": "root.Batch.A"}, {}, "root.batch.a"),
 ]
 
 
@@ -62,38 +63,6 @@ def test_queue_precedence(labels: dict[str, str], annotations: dict[str, str], n
     assert load_objects(node(), made, queues=LEAVES).cluster.applications[0].queue == name
 
 
-def test_no_queue_is_the_default_queue_once_remarked(load_objects: Load) -> None:
-    result = load_objects(node(), gang("a", queue=None), gang("b", queue=None))
-    assert {a.queue for a in result.cluster.applications} == {"root.default"}
-    assert texts(result).count("no queue is named: root.default is taken (and 1 more like this)") == 1
-
-
-@pytest.mark.parametrize(
-    ("queue", "says"),
-    [
-        ("root.nowhere", "the queue 'root.nowhere', which does not exist"),
-        ("root.nowhere.a", "without its parent: there is no queue 'root.nowhere'"),
-        ("root.default.a.b", "without its parent: there is no queue 'root.default.a'"),
-        ("root.batch", "is a parent: only leaf queues run applications"),
-        ("root", "is a parent"),
-        ("batch.a", "does not begin at root"),
-        ("rootless.a", "does not begin at root"),
-        ("root..a", "without its parent"),
-    ],
-)
-def test_a_queue_that_runs_no_applications(queue: str, says: str, refuse: Refuse) -> None:
-    for made in (gang(queue=queue), pod("p", queue=queue, node="n1", phase="Running")):
-        error = refuse(node(), made, queues=LEAVES)
-        assert says in str(error)
-        assert error.where == "items[1].metadata.labels.queue"
-        assert "root.default, root.batch.a" in error.expected
-
-
-def test_the_default_queue_must_be_there(refuse: Refuse) -> None:
-    error = refuse(node(), gang(queue=None), queues="partitions: [{queues: [{name: a}]}]")
-    assert "no leaf queue root.default" in str(error)
-
-
 def test_order_is_by_creation_then_by_file(load_objects: Load) -> None:
     result = load_objects(
         node(),
@@ -101,7 +70,7 @@ def test_order_is_by_creation_then_by_file(load_objects: Load) -> None:
         gang("none"),
         gang("tie-1", created="2026-01-01T01:00:00+01:00"),
         gang("tie-2", created="2026-01-01T00:00:00Z"),
-        pod("old", "late-2", created="2025-01-01T00:00:00Z", member_of="workers"),
+        pod("old", "late-2", created="2025-01-01T00:00:00Z", task_groups=groups(group())),
         gang("late-2", created="2027-01-01T00:00:00Z"),
     )
     apps = result.cluster.applications
@@ -126,15 +95,22 @@ def test_pods_may_repeat_the_definition(load_objects: Load) -> None:
     assert len(load_objects(node(), gang(), second).cluster.applications) == 1
 
 
-def test_two_definitions_of_one_gang(refuse: Refuse) -> None:
+def test_two_definitions_of_one_gang(load_objects: Load) -> None:
     second = gang(task_groups=groups(group(members=3)))
     second["metadata"]["name"] = "job-1"
-    error = refuse(node(), gang(), second)
-    assert "other task groups in pod 'default/job-1' than in pod 'default/job-0'" in error.found
+    result = load_objects(node(), gang(), second)
+    assert result.cluster.applications[0].members == 2
+    assert len(result.findings) == 1
+
+
+def test_task_groups_of_a_later_pod_are_ignored(load_objects: Load) -> None:
+    result = load_objects(node(), pod("p", "job", created="2026-01-01T00:00:00Z"), gang(created="2026-01-01T00:00:09Z"))
+    assert [a.name for a in result.cluster.applications] == ["job/p", "job/job-0"]
+    assert len(result.findings) == 1
 
 
 def test_two_pods_of_one_name(refuse: Refuse) -> None:
-    assert "the pod 'default/job-0' a second time" in str(refuse(node(), gang(), gang()))
+    assert "the Pod 'default/job-0' a second time" in str(refuse(node(), gang(), gang()))
 
 
 def test_weight(load_objects: Load, refuse: Refuse) -> None:
@@ -168,23 +144,23 @@ def test_a_workload_defines_its_gang(kind: str, path: list[str], load_objects: L
     assert refuse(node(), job).where == "items[1].spec"
 
 
-def test_a_workload_without_task_groups_is_passed_over(load_objects: Load) -> None:
-    template = {"metadata": {"labels": {"applicationId": "x"}}, "spec": {}}
+def test_a_workload_without_task_groups_has_single_pods(load_objects: Load) -> None:
+    template = {"metadata": {"labels": {"applicationId": "x"}}, "spec": pod("p")["spec"]}
     job = {"kind": "Deployment", "metadata": {"name": "d"}, "spec": {"template": template}}
     result = load_objects(node(), job, gang())
-    assert [a.name for a in result.cluster.applications] == ["job"]
-    assert "a workload without task groups is passed over" in texts(result)
+    assert [a.name for a in result.cluster.applications] == ["x/d", "job"]
 
 
 def test_waiting_pods_without_a_gang_are_gangs_of_one(load_objects: Load) -> None:
     selected = pod("p-1", "plain", nodeSelector={"disk": "ssd"})
     result = load_objects(node(), pod("p-0", "plain"), selected)
     request = Resources({"vcore": 1000, "memory": 2**30})
-    assert [(a.name, a.task_groups) for a in result.cluster.applications] == [
-        ("plain/p-0", (TaskGroup("pod", 1, request),)),
-        ("plain/p-1", (TaskGroup("pod", 1, request, Constraints(node_selector=(("disk", "ssd"),))),)),
+    apps = result.cluster.applications
+    assert [(a.name, g.min_member, g.min_resource, g.constraints) for a in apps for g in a.task_groups] == [
+        ("plain/p-0", 1, request, Constraints()),
+        ("plain/p-1", 1, request, Constraints(node_selector=(("disk", "ssd"),))),
     ]
-    assert "a gang of one (and 1 more like this)" in texts(result)
+    assert {(a.counts_as, a.is_gang) for a in apps} == {("plain", False)}
 
 
 def test_pods_without_an_application(load_objects: Load) -> None:
@@ -195,16 +171,19 @@ def test_pods_without_an_application(load_objects: Load) -> None:
         pod("nobody"),
         pod("other", "job", schedulerName="default-scheduler"),
     )
-    assert [a.name for a in result.cluster.applications] == ["job", "yunikorn-default-autogen/auto"]
-    assert "a waiting pod without an application id is passed over" in texts(result)
-    assert "a waiting pod of another scheduler is passed over" in texts(result)
+    assert [a.name for a in result.cluster.applications] == [
+        "job",
+        "yunikorn-default-autogen/auto",
+        "yunikorn-default-autogen/nobody",
+    ]
+    assert "other schedulers" in {each.subject for each in result.cluster.caveats}
 
 
 def test_finished_applications_are_passed_over(load_objects: Load) -> None:
     result = load_objects(node(), gang(), gang("old", phase="Succeeded", node="n1"))
     assert [a.name for a in result.cluster.applications] == ["job"]
     assert result.cluster.running == ()
-    assert "have all finished" in texts(result)
+    assert result.cluster.gangs()["old"].state is GangState.FINISHED
 
 
 def test_bound_pods_run_or_occupy(load_objects: Load) -> None:
@@ -218,18 +197,17 @@ def test_bound_pods_run_or_occupy(load_objects: Load) -> None:
         pod("over", queue=None, node="n1", phase="Failed"),
     )
     asks = Resources({"vcore": 1000, "memory": 2**30, "pods": 1})
-    assert result.cluster.running == (
-        RunningPod("default/queued", "n1", "root.default", asks, namespace="default"),
-        RunningPod("default/mine", "n1", "root.default", asks, "web", namespace="default"),
-    )
+    assert [(p.name, p.node, p.queue, p.resources, p.application) for p in result.cluster.running] == [
+        ("default/mine", "n1", "root.default", asks, "web"),
+        ("default/queued", "n1", "root.default", asks, "yunikorn-default-autogen"),
+    ]
     assert result.cluster.nodes[0].occupied == Resources({"vcore": 100, "memory": 2**20, "pods": 2})
 
 
-def test_bound_pods_on_nodes_that_are_not_given(load_objects: Load, refuse: Refuse) -> None:
-    result = load_objects(node(), gang(), pod("system", queue=None, node="n9"))
-    assert "a pod on a node that is not given is passed over" in texts(result)
-    error = refuse(node(), gang(), pod("web-0", "web", node="n9"))
-    assert error.where == "items[2].spec.nodeName"
+def test_a_pod_on_a_missing_node_is_a_finding(load_objects: Load) -> None:
+    result = load_objects(node(), gang(), pod("web-0", "web", node="n9"))
+    assert [each.where for each in result.findings] == ["items[2].spec.nodeName"]
+    assert result.cluster.running == ()
 
 
 def test_a_gang_that_has_started_is_not_placed_again(load_objects: Load) -> None:
@@ -238,19 +216,19 @@ def test_a_gang_that_has_started_is_not_placed_again(load_objects: Load) -> None
     whole = load_objects(node(), first, second, require_applications=False)
     assert whole.cluster.applications == ()
     assert [p.name for p in whole.cluster.running] == ["default/job-0", "default/job-1"]
-    assert "part of its gang" not in texts(whole)
     part = load_objects(node(), first, require_applications=False)
     assert part.cluster.applications == ()
-    assert "application 'job' has started with part of its gang: the missing 1 pods are not placed" in texts(part)
+    [rest] = load_objects(node(), first, pod("job-1", "job", member_of="workers")).cluster.applications
+    assert rest.members == 1
 
 
-def test_an_originator_outside_the_gang_does_not_start_it(load_objects: Load) -> None:
+def test_any_bound_real_pod_ends_the_reservation_stage(load_objects: Load) -> None:
     result = load_objects(node(), gang(member_of=None, node="n1", phase="Running"))
-    assert [a.name for a in result.cluster.applications] == ["job"]
+    assert result.cluster.applications == ()
     assert [p.name for p in result.cluster.running] == ["default/job-0"]
 
 
-def test_pods_beyond_the_gang_are_remarked(load_objects: Load) -> None:
+def test_pods_beyond_the_gang_are_optional(load_objects: Load) -> None:
     placeholder = {"internal." + YUNIKORN + "placeholder": "true"}
     result = load_objects(
         node(),
@@ -260,11 +238,9 @@ def test_pods_beyond_the_gang_are_remarked(load_objects: Load) -> None:
         pod("x", "job", member_of="unknown"),
         pod("y", "job"),
     )
-    assert len(result.cluster.applications) == 1
-    assert texts(result).count("beyond its task group's minMember") == 1
-    assert "like this" not in texts(result)
-    assert "the task group 'unknown' is not defined" in texts(result)
-    assert "outside its application's task groups" in texts(result)
+    [app] = result.cluster.applications
+    assert [(g.min_member, g.most) for g in app.task_groups] == [(2, 3), (0, 2)]
+    assert len(result.findings) == 1
 
 
 def test_an_overcommitted_node_is_remarked(load_objects: Load) -> None:
@@ -328,7 +304,7 @@ def test_a_bad_pod_is_refused(change: dict[str, Any], where: str, refuse: Refuse
 
 
 def test_no_application(refuse: Refuse, load_objects: Load) -> None:
-    assert "found no waiting application" in str(refuse(node()))
+    assert "found no waiting application" in str(refuse(node(), require_applications=True))
     assert load_objects(node(), require_applications=False).cluster.applications == ()
 
 

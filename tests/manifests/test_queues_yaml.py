@@ -100,7 +100,7 @@ def test_several_partitions(load_objects: Load) -> None:
     text = partition("[{name: a}]", "- name: gpu\n  queues: [{name: b}]\n")
     result = read(load_objects, text)
     assert [q.name for q in result.cluster.queues] == ["root", "root.a"]
-    assert any("the partition 'gpu' is passed over" in w.text for w in result.warnings)
+    assert any("skipping partition 'gpu'" in w.text for w in result.warnings)
 
 
 def test_a_partition_without_a_name_is_the_default(load_objects: Load) -> None:
@@ -136,36 +136,23 @@ def test_node_sort_policy(load_objects: Load) -> None:
     assert read(load_objects, text).cluster.node_sort_policy == "binpacking"
 
 
-DROPPED = [
-    ("[{name: a, submitacl: 'ann ml,dev'}]", "submitacl is not modelled"),
-    ("[{name: a, adminacl: ann}]", "adminacl is not modelled"),
-    ("[{name: a, parent: true, childtemplate: {maxapplications: 1, resources: {max: {vcore: 1}}}}]", "childtemplate"),
-    ("[{name: a, properties: {priority.offset: 10}}]", "priority.offset is not modelled"),
-    ("[{name: a, properties: {preemption.policy: fence}}]", "preemption.policy is not modelled"),
-]
-
-
-@pytest.mark.parametrize(("queues", "says"), DROPPED)
-def test_what_is_not_modelled_is_said_once(queues: str, says: str, load_objects: Load) -> None:
-    plain = tree(load_objects, root("[{name: a}]"))
-    result = read(load_objects, root(queues))
-    [warning] = [w for w in result.warnings if says in w.text]
-    assert warning.file.endswith("queues.yaml")
-    assert warning.line == 3
-    assert [q.maximum for q in result.cluster.queues] == [q.maximum for q in plain]
+@pytest.mark.parametrize(
+    "stated", ["owner: ann", "application.sort.policy: Fair", "priority.offset: high", "preemption.delay: soon"]
+)
+def test_an_unknown_or_invalid_property_is_a_warning(stated: str, load_objects: Load) -> None:
+    result = read(load_objects, root(f"[{{name: a, properties: {{{stated}}}}}]"))
+    assert [warning.line for warning in result.warnings] == [3]
+    assert result.cluster == read(load_objects, root("[{name: a}]")).cluster
 
 
 def test_partition_settings_that_are_not_modelled(load_objects: Load) -> None:
     more = (
         "  placementrules: [{name: tag, value: namespace, create: true, parent: {name: fixed, value: users}}]\n"
         "  limits: [{groups: [ml], maxapplications: 1}]\n"
-        "  preemption: {enabled: true}\n  usergroupresolver: {type: os}\n"
+        "  preemption: {quotapreemptionenabled: true}\n  usergroupresolver: {type: os}\n"
     )
-    texts = [w.text for w in read(load_objects, partition("[{name: a}]", more)).warnings]
-    assert len(texts) == 3
-    assert any("placement rules" in t for t in texts)
-    assert any("usergroupresolver" in t for t in texts)
-    assert any("preemption" in t for t in texts)
+    caveats = read(load_objects, partition("[{name: a}]", more)).cluster.caveats
+    assert {each.subject for each in caveats} == {"quotapreemptionenabled", "submitacl", "usergroupresolver"}
 
 
 def test_acl_of_everyone_passes_without_remark(load_objects: Load) -> None:
@@ -233,10 +220,6 @@ REFUSED = [
         "queues[0].maxapplications",
         "expected 1 to 2",
     ),
-    (root("[{name: a, properties: {application.sort.polcy: fifo}}]"), 'polcy"]', "the unknown queue property"),
-    (root("[{name: a, properties: {application.sort.policy: fiffo}}]"), 'policy"]', "fifo, fair or stateaware"),
-    (root("[{name: a, properties: {priority.offset: high}}]"), 'offset"]', "a whole number"),
-    (root("[{name: a, properties: {preemption.delay: soon}}]"), 'delay"]', "a duration"),
     (root("[{name: a, properties: [x]}]"), "properties", "found a list"),
     (root("[{name: a, submitacl: 'a b c'}]"), "submitacl", "a single space"),
     (root("[{name: a, limits: [{limit: x, maxapplications: 1}]}]"), "limits[0]", "a limit for nobody"),
@@ -329,7 +312,7 @@ def test_two_configurations_are_refused(refuse: Refuse) -> None:
 
 def test_other_config_maps_are_passed_over(load_objects: Load) -> None:
     result = load_objects(node(), config_map("kube-root-ca.crt", data={"ca.crt": "x"}), gang())
-    assert any("ConfigMap without queues.yaml" in w.text for w in result.warnings)
+    assert result.cluster == load_objects(node(), gang()).cluster
 
 
 def test_the_same_place_in_the_file_and_in_its_config_map(write: Callable[..., object], tmp_path: object) -> None:

@@ -3,12 +3,14 @@
 from __future__ import annotations
 
 from collections.abc import Callable
+from dataclasses import replace
 from typing import Any
 
 import pytest
 from objects import YUNIKORN, gang, group, groups, node
 
 from reference.cluster import (
+    ALONE,
     Constraints,
     GangStyle,
     Operator,
@@ -29,8 +31,8 @@ def test_a_gang_of_two_groups(load_objects: Load) -> None:
         group("driver", 1, {"cpu": "500m", "memory": "1Gi"}),
         group("workers", 4, {"cpu": 1, "nvidia.com/gpu": "2"}, labels={"a": "b"}, annotations={}),
     )
-    [app] = load_objects(node(), gang(task_groups=annotation)).cluster.applications
-    assert app.task_groups == (
+    [app] = load_objects(node(), gang(task_groups=annotation, request={"cpu": "1"})).cluster.applications
+    assert tuple(replace(each, neighbours=ALONE) for each in app.task_groups) == (
         TaskGroup("driver", 1, Resources({"vcore": 500, "memory": 2**30})),
         TaskGroup("workers", 4, Resources({"vcore": 1000, "nvidia.com/gpu": 2000})),
     )
@@ -71,40 +73,31 @@ def test_constraints_of_a_group(load_objects: Load) -> None:
             (Requirement("rank", Operator.GT, ("-3",)),),
             (),
         ),
+        preferred_terms=((1, ()),),
     )
-    assert [w.text for w in result.warnings] == ["no queues.yaml: one queue without limits, root.default, is taken"]
+    assert len(result.warnings) == 1  # no queues.yaml
 
 
-@pytest.mark.parametrize(
-    ("members", "named"),
-    [
-        (
-            {
-                "affinity": {
-                    "nodeAffinity": {
-                        "requiredDuringSchedulingIgnoredDuringExecution": {
-                            "nodeSelectorTerms": [{"matchFields": [{"key": "metadata.name"}]}]
-                        }
-                    }
-                }
-            },
-            "matchFields",
-        ),
-        ({"minReplicas": 3}, "'minReplicas'"),
-    ],
-)
-def test_what_cannot_be_kept_is_named(members: dict[str, Any], named: str, load_objects: Load) -> None:
-    result = load_objects(node(), gang(task_groups=groups(group(**members))))
+def test_an_unknown_key_is_named(load_objects: Load) -> None:
+    result = load_objects(node(), gang(task_groups=groups(group(minReplicas=3))))
     assert result.cluster.applications[0].task_groups[0].constraints == Constraints()
-    [warning] = [w for w in result.warnings if named in w.text]
+    [warning] = [w for w in result.warnings if "minReplicas" in w.text]
     assert 'annotations["yunikorn.apache.org/task-groups"][0]' in warning.where
 
 
 @pytest.mark.parametrize(
     "members",
     [
-        {"topologySpreadConstraints": [{"whenUnsatisfiable": "ScheduleAnyway"}]},
-        {"affinity": {"podAffinity": {"preferredDuringSchedulingIgnoredDuringExecution": [{}]}}},
+        {"topologySpreadConstraints": [{"whenUnsatisfiable": "ScheduleAnyway", "topologyKey": "zone", "maxSkew": 1}]},
+        {
+            "affinity": {
+                "podAffinity": {
+                    "preferredDuringSchedulingIgnoredDuringExecution": [
+                        {"weight": 1, "podAffinityTerm": {"topologyKey": "zone"}}
+                    ]
+                }
+            }
+        },
     ],
 )
 def test_soft_constraints_pass_without_remark(members: dict[str, Any], load_objects: Load) -> None:
@@ -114,12 +107,12 @@ def test_soft_constraints_pass_without_remark(members: dict[str, Any], load_obje
 def test_member_names_compare_without_case_as_in_go(load_objects: Load) -> None:
     annotation = '[{"NAME": "w", "minmember": 2, "MinResource": {"cpu": "1"}}]'
     [app] = load_objects(node(), gang(task_groups=annotation)).cluster.applications
-    assert app.task_groups == (TaskGroup("w", 2, Resources({"vcore": 1000})),)
+    assert replace(app.task_groups[0], neighbours=ALONE) == TaskGroup("w", 2, Resources({"vcore": 1000}))
 
 
 def test_vcore_in_a_group_is_thousandths(load_objects: Load) -> None:
     # the shim passes any name but cpu through Value(): a vcore of 2 reaches the core as two thousandths
-    result = load_objects(node(), gang(task_groups=groups(group(resource={"vcore": "2"}))))
+    result = load_objects(node(), gang(task_groups=groups(group(resource={"vcore": "2"})), request={"cpu": "2m"}))
     assert result.cluster.applications[0].task_groups[0].min_resource == Resources({"vcore": 2})
     assert any("thousandths" in w.text for w in result.warnings)
 

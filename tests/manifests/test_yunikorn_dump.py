@@ -17,6 +17,8 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 from test_mutated_manifests import Tally, answered, damage
 
+from reference.cluster import GangState, Limit, ReasonCode
+from reference.cluster.settings.yunikorn import QueueProperties, YuniKornSettings
 from reference.manifests import LoadResult, ManifestError, load
 
 QUEUES: dict[str, Any] = {
@@ -38,7 +40,8 @@ APPLICATIONS = [
     {"applicationID": "gang", "queueName": "root.batch.gang", "applicationState": "Accepted",
      "submissionTime": 2_000_000,
      "placeholderData": [{"taskGroupName": "w", "count": 4, "minResource": {"vcore": 1000, "pods": 1}}],
-     "requests": [{"allocationKey": "p1", "resource": {"vcore": 1000}}]},
+     "requests": [{"allocationKey": f"p{i}", "resource": {"vcore": 1000}, "placeholder": True, "taskGroupName": "w",
+                   "priority": "0"} for i in range(4)]},
     {"applicationID": "single", "queueName": "root.batch.gang", "applicationState": "New", "submissionTime": 1_000_000,
      "requests": [{"allocationKey": "r1", "resource": {"vcore": 700, "pods": 1}}]},
     {"applicationID": "on", "queueName": "root.batch.gang", "applicationState": "Running",
@@ -77,17 +80,15 @@ def test_answers_and_dump_are_read_alike(tmp_path: Path) -> None:
     assert [(a.name, words.gang(a), a.submitted) for a in cluster.applications] == [
         ("single/r1", "root.batch.gang; pod 1 x 700", 0),
         ("gang", "root.batch.gang; w 4 x 1000", 1),
+        ("on/r2", "root.batch.gang; pod 1 x 0", 2),
     ]
     assert [words.running(pod) for pod in cluster.running] == ["n1 root.batch.gang on w"]
     assert [(n.name, n.schedulable, dict(n.capacity), dict(n.occupied)) for n in cluster.nodes] == [
         ("n1", True, {"vcore": 8000, "nvidia.com/gpu": 1000, "pods": 9}, {"vcore": 100}),
         ("n2", False, {"vcore": 4000}, {}),
     ]
-    assert [w.text for w in result.warnings] == [
-        "YuniKorn's answers do not say on which nodes pods may run: any node is taken (and 1 more like this)",
-        "application 'on' has started: what it still asks for is not placed",
-        "an application that has ended is passed over",
-    ]
+    assert {each.subject for each in cluster.caveats} == {"REST dump", "queues.yaml"}
+    assert read(tmp_path, NODES, APPLICATIONS, dump(), QUEUES).cluster == cluster
     assert read(tmp_path, NODES, APPLICATIONS, QUEUES).cluster == cluster
     assert read(tmp_path, [NODES], QUEUES, *APPLICATIONS).cluster == cluster
 
@@ -95,7 +96,7 @@ def test_answers_and_dump_are_read_alike(tmp_path: Path) -> None:
 @pytest.mark.parametrize(
     ("path", "value", "says"),
     [
-        (("queues",), [], "found nodes or applications of YuniKorn without queues"),
+        (("queues",), [], "YuniKorn's queues are missing"),
         (("queues",), [QUEUES, QUEUES], "queues[1]: found a second queue tree"),
         (("queues",), 1, "queues: found 1, expected an object, or a list of objects"),
         (
@@ -104,9 +105,7 @@ def test_answers_and_dump_are_read_alike(tmp_path: Path) -> None:
             "children[0].queuename: found 'root.batch', expected a name below",
         ),
         (("queues", 0, "children", 0, "maxResource", "vcore"), "9", "maxResource.vcore: found '9', expected a whole"),
-        (("applications", 0, "queueName"), "root.batch", "found the queue 'root.batch', expected a leaf of the queues"),
         (("applications", 1, "applicationID"), "gang", "found the application 'gang' a second time"),
-        (("applications", 2, "allocations", 0, "nodeId"), "n9", "found the unknown node 'n9'"),
         (("applications", 0, "placeholderData", 0, "count"), 0, "found 0, expected a whole number, 1 or more"),
         (("nodes", 0, "nodesInfo", 1, "nodeID"), "n1", "found the node 'n1' a second time"),
         (("nodes", 0, "nodesInfo", 1, "capacity"), None, "found nothing, expected the node's capacity"),
@@ -122,6 +121,41 @@ def test_refused_with_its_place(path: tuple[Any, ...], value: Any, says: str, tm
         read(tmp_path, damaged)
     assert str(caught.value).startswith(f"{tmp_path / '0.json'}:1:")
     assert says in str(caught.value)
+
+
+def test_a_missing_queue_or_node_is_a_finding(tmp_path: Path) -> None:
+    stale = dump()
+    stale["applications"][0]["queueName"] = "root.gone"
+    stale["applications"][2]["allocations"][0]["nodeId"] = "n9"
+    result = read(tmp_path, stale)
+    assert len(result.findings) == 2
+    assert result.cluster.on_hold()["gang"].code is ReasonCode.MISSING_QUEUE
+
+
+def test_a_partly_placed_gang_keeps_its_priority(tmp_path: Path) -> None:
+    half = dump()
+    gang = half["applications"][0]
+    gang["allocations"] = [{**gang["requests"].pop(), "nodeId": "n1"}]
+    gang["requests"][0]["priority"] = "100"
+    cluster = read(tmp_path, half).cluster
+    assert cluster.gangs()["gang"].state is GangState.PARTLY_PLACED
+    assert [(app.members, app.priority) for app in cluster.applications if app.is_gang] == [(3, 100)]
+    gang["requests"].pop()
+    assert read(tmp_path, half).cluster.gangs()["gang"].state is GangState.SHORT_OF_PODS
+
+
+def test_settings_are_kept(tmp_path: Path) -> None:
+    full = dump()
+    policy = {"type": "binpacking", "resourceWeights": {"vcore": 2.5, "memory": 1}}
+    full["partitions"][0] |= {"nodeSortingPolicy": policy, "preemptionEnabled": False}
+    full["queues"][0]["children"][0]["properties"] = {"priority.offset": "7", "preemption.delay": "1m30s"}
+    full["config"] = {
+        "Partitions": [{"Queues": [{"Name": "root", "Limits": [{"Users": ["*"], "MaxApplications": 2}]}]}]
+    }
+    cluster = read(tmp_path, full).cluster
+    properties = (("root.batch", QueueProperties(priority_offset=7, preemption_delay_ms=90_000)),)
+    assert cluster.settings.yunikorn == YuniKornSettings(False, properties, (("memory", 2), ("vcore", 5)))
+    assert (cluster.node_sort_policy, cluster.queues.root.limits) == ("binpacking", (Limit(("*",), applications=2),))
 
 
 def test_damaged_dumps_are_read_or_refused(tmp_path: Path) -> None:

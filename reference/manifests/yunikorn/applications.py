@@ -206,7 +206,8 @@ class ApplicationReader:
             shape = replace(shapes[0], request=reduce(largest, requests))
         if waiting:
             self._note_differences(gang.name, group.name, shape, waiting)
-        size = pod_count(real) + max(len(placeholders) - pod_count(waiting), 0)
+        expected = len(placeholders) + sum(is_placeholder(pod) and pod.is_waiting for pod in pods)
+        size = pod_count(real) + max(expected - pod_count(waiting), 0)
         size = size if started else max(size, group.min_member)
         return Part(group.name, min(group.min_member, size), size, shape, pods=(*placeholders, *real))
 

@@ -92,7 +92,8 @@ def read_properties(field: Field | None, notices: Notices) -> dict[str, str]:
     for name, value in field.members() if field else ():
         text = value.scalar("text")
         if name in _CHOICES:
-            text = text if name == SORT_POLICY else text.lower()
+            # The core reads the sort policy with case and falls back to FIFO, which only matters for "fair".
+            text = text if text.lower() == "fair" else text.lower()
             is_valid, expected = text in _CHOICES[name], f"one of {', '.join(_CHOICES[name])}"
         elif name in _DELAYS:
             is_valid, expected = duration_ms(text) > 0, "a positive duration such as 30s"

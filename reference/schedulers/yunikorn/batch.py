@@ -7,9 +7,10 @@ can never start holds up its leaf for good.
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
+from dataclasses import replace
 
-from reference.cluster import Assignment, Cluster, Placement
+from reference.cluster import Assignment, Cluster, Eviction, EvictionRule, Placement, RunningPod
 from reference.cluster.features import Feature
 from reference.schedulers.limits import refuse_too_many_pods
 from reference.schedulers.neighbourhood import with_lasting_company
@@ -17,7 +18,7 @@ from reference.schedulers.result import ScheduleResult
 from reference.schedulers.yunikorn.core import Core
 from reference.schedulers.yunikorn.events import EventName, Record
 from reference.schedulers.yunikorn.options import Options
-from reference.schedulers.yunikorn.reasons import why_pending, why_timed_out
+from reference.schedulers.yunikorn.reasons import why_pending, why_rejected, why_timed_out
 from reference.schedulers.yunikorn.state import ApplicationState, TrackedApplication
 
 KNOWS = frozenset({Feature.POD_AFFINITY, Feature.SPREAD})
@@ -34,15 +35,44 @@ def schedule(cluster: Cluster, **options: object) -> ScheduleResult:
     """
     refuse_too_many_pods(cluster)
     chosen = Options.of(cluster, options)
-    return with_lasting_company(cluster, lambda asked: _place(Core(asked, chosen)))
+    return with_lasting_company(cluster, lambda asked: _place(asked, chosen))
 
 
-def _place(core: Core) -> tuple[ScheduleResult, dict[str, str]]:
-    log = list(_run(core))
+def _reserving(cluster: Cluster, options: Options) -> tuple[Cluster, dict[str, list[RunningPod]]]:
+    """Make each gang that holds only placeholders whole again. Return those placeholders for the core to recover."""
+    bound, statuses = cluster.pods_by_gang(), cluster.gangs()
+    empty = Core(replace(cluster, nodes=(), running=()), options)
+    held: dict[str, list[RunningPod]] = {}
+    applications = {app.name: app for app in cluster.applications}
+    for app in cluster.applications:
+        groups = {
+            group.name: replace(group, min_member=0, size=None) for group in statuses[app.name].definition.task_groups
+        }
+        groups |= {group.name: group for group in app.task_groups}
+        pods = [pod for pod in bound.get(app.name, ()) if pod.task_group in groups]
+        if pods and all(pod.is_placeholder for pod in pods):
+            for name, count in Counter(pod.task_group for pod in pods).items():
+                groups[name] = replace(groups[name], min_member=groups[name].min_member + count, size=None)
+            whole = replace(app, task_groups=tuple(group for group in groups.values() if group.min_member))
+            # The design knows only the total, so it cannot recover a placeholder of another size.
+            if not why_rejected(empty, whole) and all(
+                pod.resources == groups[pod.task_group].pod_resource for pod in pods
+            ):
+                applications[app.name], held[app.name] = whole, pods
+    recovered = {pod.name for pods in held.values() for pod in pods}
+    running = tuple(pod for pod in cluster.running if pod.name not in recovered)
+    return replace(cluster, applications=tuple(applications.values()), running=running), held
+
+
+def _place(cluster: Cluster, options: Options) -> tuple[ScheduleResult, dict[str, str]]:
+    cluster, held = _reserving(cluster, options)
+    core = Core(cluster, options)
+    log = list(_run(core, held))
     admitted = {name for name, app in core.applications.items() if app.state is ApplicationState.RUNNING}
     cells = Counter(
         (name, pod.task_group, pod.node) for name in admitted for pod in core.applications[name].reals.values()
     )
+    cells -= Counter((name, pod.task_group, pod.node) for name, pods in held.items() for pod in pods)
     pending = {
         name: app.reason or why_pending(core, app)
         for name, app in sorted(core.applications.items())
@@ -50,16 +80,27 @@ def _place(core: Core) -> tuple[ScheduleResult, dict[str, str]]:
     }
     assignments = tuple(Assignment(*cell, count) for cell, count in sorted(cells.items()))
     killed = {name: why for name, why in pending.items() if core.applications[name].state is ApplicationState.KILLED}
-    return ScheduleResult("yunikorn", Placement(assignments, tuple(sorted(admitted)), pending), tuple(log)), killed
+    evictions = sorted(
+        Eviction(pod.name, "", EvictionRule.PLACEHOLDER_TIMEOUT) for name in killed for pod in held.get(name, ())
+    )
+    placement = Placement(assignments, tuple(sorted(admitted)), pending, evictions=tuple(evictions))
+    return ScheduleResult("yunikorn", placement, tuple(log)), killed
 
 
-def _run(core: Core) -> Iterator[Record]:
+def _run(core: Core, held: Mapping[str, list[RunningPod]]) -> Iterator[Record]:
+    begun: list[TrackedApplication] = []  # half-reserved gangs, the one whose timer runs longest first
     for application in sorted(core.cluster.applications, key=lambda app: (app.submitted, app.name)):
         yield core.submit(application.name)
-        if not core.applications[application.name].state.is_terminal:
-            for group in application.task_groups:
-                yield core.ask_placeholders(application.name, group.name)
-    begun: list[TrackedApplication] = []  # half-reserved gangs, the one whose timer runs longest first
+        app = core.applications[application.name]
+        for pod in held.get(app.name, ()):
+            yield core.recover(
+                app.name, pod.node, pod.resources, pod.task_group, placeholder=True, neighbours=pod.neighbours
+            )
+        if app.begun:
+            begun.append(app)
+        for group in () if app.state.is_terminal else application.task_groups:
+            if app.groups[group.name].asked < group.min_member:
+                yield core.ask_placeholders(app.name, group.name)
     while True:
         event = core.next_decision()
         if event is not None:

@@ -102,7 +102,7 @@ class Books:
         self.queues.take(app.leaf, pod.resources)
         if not app.counted:
             app.counted = True
-            self.queues.count_begun(app.leaf, 1)
+            self.queues.count_gang(app, 1)
 
     def _run(self, app: TrackedApplication, ask: Ask, node: str) -> None:
         """A real pod starts; its application runs."""
@@ -162,5 +162,5 @@ class Books:
         self._has_started(app)
         if app.counted:
             app.counted = False
-            self.queues.count_begun(app.leaf, -1)
+            self.queues.count_gang(app, -1)
         self.epoch += 1

@@ -21,7 +21,7 @@ from __future__ import annotations
 
 import bisect
 
-from reference.cluster import ANYWHERE, Constraints, Resources
+from reference.cluster import ALONE, ANYWHERE, Constraints, Neighbours, Resources
 from reference.schedulers.yunikorn import cycle
 from reference.schedulers.yunikorn.books import Books, NotEnabledError, require
 from reference.schedulers.yunikorn.enabled import Environment, enabled_events
@@ -164,7 +164,7 @@ class Core(Books):
             raise NotEnabledError(f"{name!r} has no pending placeholder ask of {group!r}")
         require(cycle.is_in_turn(self, app), f"it is not {name!r}'s turn in {app.leaf}")
         require(cycle.stopped_by_gate(self, app) is None, f"the gate of {app.leaf} does not let {name!r} start")
-        full = None if app.counted else self.queues.full_of_applications(app.leaf)
+        full = None if self.queues.is_counted(app) else self.queues.full_of_applications(app.leaf)
         require(full is None, f"{name!r}: a queue on its path runs all the applications it may")
         node = self._room(app, ask, node)
         del app.placeholder_asks[ask.key]
@@ -323,7 +323,14 @@ class Core(Books):
         return Record(Event(EventName.UNCORDON, node=node))
 
     def recover(
-        self, name: str, node: str, resources: Resources, group: str = "", *, placeholder: bool = False
+        self,
+        name: str,
+        node: str,
+        resources: Resources,
+        group: str = "",
+        *,
+        placeholder: bool = False,
+        neighbours: Neighbours = ALONE,
     ) -> Record:
         """Y29, Y30: the shim reports a pod that was bound before the core started.
 
@@ -340,7 +347,7 @@ class Core(Books):
         app.recovered = True
         if app.state is ApplicationState.NEW:
             app.state = ApplicationState.ACCEPTED
-        pod = Allocation(key, group, node, resources, is_placeholder)
+        pod = Allocation(key, group, node, resources, is_placeholder, neighbours=neighbours)
         if is_placeholder:
             app.groups[group].asked += 1
             app.groups[group].allocated += 1

@@ -96,7 +96,7 @@ def stopped_by_gate(core: Core, app: TrackedApplication) -> Shortage | None:
 
 def _too_many(core: Core, app: TrackedApplication) -> bool:
     """Whether maxapplications of a queue on its path keeps ``app`` from starting."""
-    return not app.counted and core.queues.full_of_applications(app.leaf) is not None
+    return not core.queues.is_counted(app) and core.queues.full_of_applications(app.leaf) is not None
 
 
 def _next_placeholder(core: Core, leaf: QueueState) -> Event | None:

@@ -7,6 +7,7 @@ already count too.
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 from fractions import Fraction
@@ -63,10 +64,14 @@ class Queues:
         self.states: dict[str, QueueState] = {}
         self._cluster_total = total(node.capacity for node in cluster.nodes)
         self.root = self._build(cluster.queues.root, ())
+        by_queue: dict[str, list[Resources]] = {}
         for pod in cluster.running:
+            by_queue.setdefault(pod.queue, []).append(pod.resources)
+        for name, amounts in by_queue.items():
             for state in self.states.values():
-                if pod.queue == state.name or pod.queue.startswith(state.name + "."):
-                    _add(state.used, pod.resources, 1)
+                if f"{name}.".startswith(f"{state.name}."):
+                    _add(state.used, total(amounts), 1)
+        self._counted = Counter({pod.application: 1 for pod in cluster.running})
         self.running = {name: Resources(state.used) for name, state in self.states.items()}
         """What pods hold that ran from the start, per queue."""
         self.begun_before = {name: len(cluster.running_applications(name)) for name in self.states}
@@ -109,9 +114,19 @@ class Queues:
             _add(state.owed, resources, sign)
 
     def count_begun(self, leaf: str, change: int) -> None:
-        """One application more (1) or less (-1) has begun and not ended."""
+        """Change the number of applications that have begun in ``leaf`` and not ended."""
         for state in self.states[leaf].path:
             state.begun += change
+
+    def count_gang(self, app: TrackedApplication, change: int) -> None:
+        """Count a gang that begins (1) or ends (-1). The gangs and bound pods of one application count once."""
+        before = self.is_counted(app)
+        self._counted[app.application.counts_as] += change
+        self.count_begun(app.leaf, self.is_counted(app) - before)
+
+    def is_counted(self, app: TrackedApplication) -> bool:
+        """Return whether ``app`` already counts against maxapplications."""
+        return self._counted[app.application.counts_as] > 0
 
     def too_large(self, leaf: str, ask: Resources) -> Shortage | None:
         """Y5: the first maximum on the path that ``ask`` alone exceeds; usage is not looked at."""

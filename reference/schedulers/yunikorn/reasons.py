@@ -47,7 +47,7 @@ def why_pending(core: Core, app: TrackedApplication) -> Reason:
     if gate is not None:
         return exceeded("cannot start: the whole gang does not fit what is free in", gate, ReasonCode.QUOTA)
     full = core.queues.full_of_applications(app.leaf)
-    if full is not None and not app.counted:
+    if full is not None and not core.queues.is_counted(app):
         most = full.queue.max_applications or 0
         text = f"cannot start: queue {full.name} runs {full.begun} gangs, maxapplications is {most}"
         return Reason(text, ReasonCode.MAX_APPLICATIONS, queue=full.name, limit=most)
