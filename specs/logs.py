@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
+import codecs
 import importlib
 from collections.abc import Mapping
 from dataclasses import dataclass
-from io import StringIO
+from io import StringIO, TextIOWrapper
 from itertools import chain
 from pathlib import Path
 from typing import TYPE_CHECKING, Final
@@ -43,7 +44,9 @@ def read(machine: Machine, path: Path, form: str = "auto", formats: Mapping[str,
     from model.conform import parse_log
 
     try:
-        with path.open(encoding="utf-8-sig") as file:
+        with open(0, "rb", closefd=False) if path == Path("-") else path.open("rb") as stream:
+            is_utf16 = stream.peek(2).startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE))
+            file = TextIOWrapper(stream, "utf-16" if is_utf16 else "utf-8-sig")
             beginning = file.read(_PIECE)
             lines = chain(StringIO(beginning + file.readline()), file)  # a pipe can be read only once
             fitting = (

@@ -71,7 +71,7 @@ def command(
     from specs.loading import load_spec
 
     *parameters, file = more
-    if not (Path(file).is_file() or Path(file).is_fifo()):
+    if not (file == "-" or Path(file).is_file() or Path(file).is_fifo()):
         raise FileError(f"{file}: expected a log as the last argument, found no such file")
     machine = load_spec(spec, parameters)
     log = read(machine, Path(file), form, _FORMATS)

@@ -24,7 +24,7 @@ if TYPE_CHECKING:
     "file",
     required=True,
     metavar="FILE",
-    type=click.Path(exists=True, dir_okay=False, path_type=Path),
+    type=click.Path(exists=True, dir_okay=False, allow_dash=True, path_type=Path),
     help="The trace, in ITF.",
 )
 @click.option("--json", "as_json", is_flag=True, help="Answer in JSON.")
@@ -43,7 +43,8 @@ def command(spec: str, parameters: tuple[str, ...], file: Path, as_json: bool) -
 
     machine = load_spec(spec, parameters)
     try:
-        whole = json.loads(file.read_text(encoding="utf-8"))
+        with click.open_file(str(file), "rb") as stream:
+            whole = json.load(stream)
     except OSError as error:
         raise FileError(f"{file}: {error.strerror}") from None
     except RecursionError:

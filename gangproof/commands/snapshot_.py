@@ -56,5 +56,5 @@ def command(output: Path, context: str | None, kubeconfig: Path | None, timeout:
     write_text(output, snapshot.lines())
     counts = {resource: len(listed) for resource, listed in snapshot.objects.items() if listed}
     click.echo(table(["resource", "objects"], list(counts.items())))
-    click.echo(f"\nWrote {sum(counts.values())} objects. Names, labels and image names are not anonymized.")
+    click.echo(f"\nWrote {sum(counts.values())} objects. Names and labels are not anonymized.")
     click.echo(f"Next: gangproof review {shlex.quote(str(output))} -o report.html")

@@ -11,7 +11,8 @@ from gangproof.linting import Finding, cluster_findings, ray_findings
 from reference.cluster import Cluster
 from reference.errors import InputError
 from reference.manifests import PlaceOf, System, load
-from reference.parsing.files import find_files, read_text
+from reference.parsing.files import find_files, small_files
+from reference.parsing.pipes import pipes_read_once
 from reference.schedulers.ray import SchedulingRequest, load_files
 from reference.schedulers.ray.cluster_files import read_files
 
@@ -37,6 +38,7 @@ class Subject:
     gang_places: Mapping[str, str] = field(default_factory=dict)
 
 
+@pipes_read_once()
 def read(paths: Sequence[str], system: System | None = None, gang_seed: int = 1) -> Subject:
     """Read one input. Without ``system`` the files decide, and those that name none are YuniKorn's. InputError."""
     title = ", ".join(Path(path).resolve().name for path in paths)
@@ -58,10 +60,11 @@ def read(paths: Sequence[str], system: System | None = None, gang_seed: int = 1)
     )
 
 
+@pipes_read_once()
 def read_one_or_two(paths: Sequence[str], system: System | None = None, gang_seed: int = 1) -> list[Subject]:
     """Two subjects if there are two paths and each is a whole input; else all paths are parts of one. InputError."""
-    if len(paths) != 2 or not all(Path(path).is_dir() or Path(path).is_file() for path in paths):
-        return [read(paths, system, gang_seed)]  # a pipe can be read only once
+    if len(paths) != 2:
+        return [read(paths, system, gang_seed)]
     whole: list[Subject] = []
     errors: list[InputError] = []
     for path in paths:
@@ -83,15 +86,8 @@ def read_one_or_two(paths: Sequence[str], system: System | None = None, gang_see
 
 def _has_ray_file(paths: Sequence[str]) -> bool:
     """Whether a file is a launcher's cluster YAML or a demand (ours, or the GCS's); neither is a manifest."""
-    for path, _ in find_files(paths):
-        if path.is_file():
-            try:
-                text = read_text(path)
-            except InputError:
-                continue  # the reader proper decides whether that is an error, and says so
-            if not _OTHER_KEY.search(text) and _RAY_KEY.search(text):
-                return True
-    return False
+    texts = (data.decode(errors="replace") for data in small_files(paths))
+    return any(not _OTHER_KEY.search(text) and _RAY_KEY.search(text) for text in texts)
 
 
 def _ray(paths: Sequence[str], title: str) -> Subject:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from reference.manifests.metadata import namespace_of, object_name
 from reference.manifests.notices import Notices
 from reference.manifests.objects import Object
 
@@ -17,7 +18,9 @@ class Index:
 
     def add(self, obj: Object) -> Object:
         """Add ``obj`` unless an object of that kind and name exists. Return the one that the index holds."""
-        return self._objects.setdefault((obj.group, obj.kind), {}).setdefault((obj.namespace, obj.name), obj)
+        metadata = obj.metadata
+        key = namespace_of(metadata), object_name(metadata, obj.number)
+        return self._objects.setdefault((obj.group, obj.kind), {}).setdefault(key, obj)
 
     def of(self, group: str, *kinds: str) -> list[Object]:
         """Return the objects of these kinds in an API group."""

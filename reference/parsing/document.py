@@ -177,8 +177,8 @@ class Field:
 
     def optional(self, key: str, read: Callable[[Field], T], default: T) -> T:
         """What ``read`` makes of the member ``key``, ``default`` where it is absent or null."""
-        member = self.get(key)
-        return default if member is None else read(member)
+        value = (self.value if type(self.value) is dict else self.mapping()).get(key)
+        return default if value is None else read(Field(self.document, (*self.path, key), value))
 
     def choice(self, kind: type[E]) -> E:
         """The member of an enumeration whose value this is."""
@@ -203,7 +203,7 @@ class Field:
         """The elements of this list."""
         if not isinstance(self.value, list):
             raise self.error(expected)
-        return [self.child(i, value) for i, value in enumerate(self.value)]
+        return [Field(self.document, (*self.path, i), value) for i, value in enumerate(self.value)]
 
     def list_of(self, key: str) -> list[Field]:
         """The elements of the member ``key``, none where it is absent."""

@@ -27,6 +27,8 @@ def prune(obj: Any, kind: str = "") -> Any:
         _drop(metadata.get("annotations"), (_LAST_APPLIED,))
     if kind == "Pod":
         _prune_pod(obj.get("spec"), obj.get("status"))
+    elif kind == "Node":
+        _drop(obj.get("status"), ("images",))
     elif kind == "Secret":
         _drop(obj, ("data", "stringData"))
     elif type(kind) is str and kind.endswith("List"):

@@ -6,6 +6,7 @@ import csv
 import re
 from collections.abc import Collection, Iterator
 from dataclasses import dataclass
+from decimal import Decimal
 from typing import Final
 
 from reference.parsing.document import Field, ManifestError, row_field
@@ -53,9 +54,11 @@ def rows(file: str, text: str, head: Header, wanted: Collection[str]) -> Iterato
 
 
 def whole_number(text: str) -> int | None:
-    """Read ``12``, or ``12.0`` as pandas writes a column with gaps. ``12.000`` gives None: it may mean thousands."""
-    found = re.fullmatch(r"([0-9]{1,19})(\.0)?", text)
-    return int(found[1]) if found else None
+    """Read ``12``, pandas' ``12.0`` or R's ``1.2e+01``. ``12.000`` gives None: it may mean thousands."""
+    if not re.fullmatch(r"[0-9]{1,19}(\.0)?|[0-9](\.[0-9]{1,18})?[eE]\+[01]?[0-9]", text):
+        return None
+    number = Decimal(text)
+    return int(number) if number == int(number) else None
 
 
 def _normalized(name: str) -> str:

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import subprocess
+import sys
 from pathlib import Path
 
 import pytest
@@ -96,3 +98,8 @@ def test_a_file_that_is_no_text(capsys: pytest.CaptureFixture[str], tmp_path: Pa
     assert "not a text file in UTF-8" in capsys.readouterr().err
     assert run(["conform", "gang", str(tmp_path)]) == 2
     assert "found no such file" in capsys.readouterr().err
+
+
+def test_a_utf16_log_on_standard_input() -> None:
+    command = [sys.executable, "-m", "gangproof", "conform", "gang", "-"]
+    assert subprocess.run(command, input=SUBMIT.encode("utf-16"), capture_output=True, check=False).returncode == 0

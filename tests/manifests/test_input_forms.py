@@ -150,7 +150,7 @@ def test_progress_needs_a_terminal(is_terminal: bool, write: Write, monkeypatch:
 
 
 def test_tables_from_a_spreadsheet(write: Write) -> None:
-    nodes = write("nodes.csv", "Nodes, March\n\n;SN;CPU milli;memory_mib;gpu;rack\n0;n;4000;8;2;a\n")
+    nodes = write("nodes.csv", "Nodes, March\n\n;SN;CPU milli;memory_mib;gpu;rack\n0;n;4e+03;8;2;a\n")
     pods = write("pods.csv", "name,cpu_milli,memory_mib,num_gpu\np,1000,1,2\n")
     cluster = load([nodes, pods]).cluster
     assert cluster.nodes[0].capacity == Resources(vcore=4000, memory=8 << 20, gpu=2000)

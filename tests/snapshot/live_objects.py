@@ -17,7 +17,7 @@ def make(version: str, kind: str, name: str, namespace: str | None = None, **par
 def template(group: str, **spec: Any) -> dict[str, Any]:
     container = {
         "name": "main",
-        "image": "app",
+        "image": "CANARY",
         "command": ["CANARY"],
         "args": ["--token=CANARY"],
         "env": [{"name": "PASSWORD", "value": "CANARY"}],
@@ -34,7 +34,10 @@ def template(group: str, **spec: Any) -> dict[str, Any]:
         "restartPolicy": "Never",
         "nodeSelector": {"env": "prod"},
         "containers": [container],
-        "volumes": [{"name": "v", "csi": {"driver": "example.test", "volumeAttributes": {"key": "CANARY"}}}],
+        "volumes": [
+            {"name": "d", "gcePersistentDisk": {"pdName": "CANARY"}},
+            {"name": "v", "csi": {"driver": "example.test", "volumeAttributes": {"key": "CANARY"}}},
+        ],
     }
     return {"metadata": {"labels": {"env": "prod"}, "annotations": annotations}, "spec": spec}
 

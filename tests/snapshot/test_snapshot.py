@@ -15,6 +15,7 @@ from gangproof.api.snapshot.redact import redact
 from gangproof.cli import run
 from reference.errors import InputError
 from reference.manifests import load
+from reference.manifests.fields import ANNOTATIONS
 from reference.manifests.workloads import ADAPTERS
 
 KUBECTL = """#!/bin/sh
@@ -95,6 +96,11 @@ def test_kubectl_that_hangs_or_is_missing(server: Path, monkeypatch: pytest.Monk
     monkeypatch.setenv("PATH", str(server / "nowhere"))
     with pytest.raises(InputError, match="not on the PATH"):
         take_snapshot()
+
+
+def test_annotations_that_cause_a_caveat_are_kept() -> None:
+    pod = make("v1", "Pod", "p", metadata={"annotations": dict.fromkeys(ANNOTATIONS, "1")})
+    assert redact(pod) == pod
 
 
 SPARK = {

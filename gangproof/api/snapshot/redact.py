@@ -10,6 +10,7 @@ from reference.parsing.pruning import CONTAINER_RUNTIME_FIELDS
 
 _REMOVED: Final = frozenset({
     *CONTAINER_RUNTIME_FIELDS, "managedFields", "imagePullSecrets", "hostAliases", "dnsConfig", "ephemeralContainers",
+    "image",
     # Node
     "addresses", "nodeInfo", "providerID", "podCIDR", "podCIDRs", "volumesAttached", "volumesInUse",
     # Ray
@@ -39,7 +40,7 @@ _KEPT_SETTINGS: Final = {
         r"|(creation|deletion)Timestamp"
     ),
 }
-_KEPT_VOLUME_FIELDS: Final = ("name", "persistentVolumeClaim", "ephemeral")
+_CLAIMS: Final = ("volumeClaim", "persistentVolumeClaim", "ephemeral")
 _CONFIGURATION: Final = re.compile(
     r"""^["']?actions["']?:.*allocate|kubescheduler\.config\.k8s\.io/|config\.kueue\.x-k8s\.io/""", re.MULTILINE
 )
@@ -69,7 +70,8 @@ def _value(key: str, value: Any, removed: frozenset[str]) -> Any:
     if key == "plugins":  # Volcano's ssh plugin takes a private key as an argument
         return {name: [] if name == "ssh" else arguments for name, arguments in value.items()}
     if key == "volumes":
-        value = {name: each if name in _KEPT_VOLUME_FIELDS else type(each)() for name, each in value.items()}
+        sources = (name for name, each in value.items() if isinstance(each, dict) and each and name not in _CLAIMS)
+        value = value | {name: {"redacted": True} for name in sources}  # the type of a disk can cause a caveat
     elif kept := _ANNOTATION if key.lower().endswith("annotations") else _KEPT_SETTINGS.get(key):
         value = {name: each for name, each in value.items() if kept.fullmatch(name)}
     return _mapping(value, removed)

@@ -5,8 +5,8 @@ one that never was, until its deletion. Times are in seconds.
 
 Our own: a line for each job, with the columns ``name, arrival_ms, duration_ms`` and, optional, ``members`` (1),
 ``min_members`` (all), ``topology`` (node labels that all pods agree on, between blanks), ``queue``, ``weight`` (1).
-A column named after a resource is a member's request, in the base unit; ``cpu`` is another name for ``vcore``. Other
-columns are ignored with a warning.
+Any other column of amounts is a member's request, in the base unit; ``cpu`` is another name for ``vcore``. The
+remaining columns are ignored with a warning.
 """
 
 from __future__ import annotations
@@ -25,7 +25,8 @@ from reference.simulation.workload import Job, Workload
 
 NEEDED = ("name", "arrival_ms", "duration_ms")
 OPTIONAL = ("members", "min_members", "topology", "queue", "weight")
-_EXTENDED_RESOURCE = re.compile(r"[\w-]+\.[\w.-]+/[\w.-]+|hugepages-\w+|ephemeral-storage")
+_LABEL = re.compile(r"(?i)|#|.* .*|(.*_)?(id|index|row|number|priority|year|time|timestamp|ms)")
+"""Columns that may hold numbers but are not resources."""
 
 
 def read_openb(table: Table, cluster: Cluster) -> tuple[Workload, tuple[InputWarning, ...]]:
@@ -57,9 +58,12 @@ def read_table(file: str, text: str, cluster: Cluster) -> tuple[Workload, tuple[
     head = tables.header(text, known)
     if {"cpu", VCORE} <= set(head.columns):
         raise ManifestError("the columns 'cpu' and 'vcore'", "one of them: they are the same resource", file, head.line)
-    wanted = [column for column in head.columns if column in known or _EXTENDED_RESOURCE.fullmatch(column)]
+    others = [c for c in head.columns if c not in known and head.columns.count(c) == 1 and not _LABEL.fullmatch(c)]
+    for row in tables.rows(file, text, head, others) if others else ():
+        others = [c for c in others if "/" in c or tables.whole_number(row.string_map()[c]) is not None]
+    wanted = {*known, *others}
     warnings = tuple(
-        InputWarning(f"ignoring the column {column!r}: no node has a resource of that name", file, head.line)
+        InputWarning(f"ignoring the column {column!r}: it is not a resource", file, head.line)
         for column in head.columns
         if column and column not in wanted
     )
