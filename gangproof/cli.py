@@ -9,6 +9,7 @@ error.
 from __future__ import annotations
 
 import errno
+import gc
 import importlib
 import io
 import os
@@ -91,6 +92,7 @@ def main(arguments: list[str] | None = None) -> None:
         # like other filters: when the reader of our output is gone (head, less), end by the signal; its status 141 is
         # none of ours, while an exception in the middle of printing would take the verdict's status away
         signal.signal(signal.SIGPIPE, signal.SIG_DFL)
+    gc.set_threshold(20_000)  # most objects live until the command ends, so frequent collections find nothing
     sys.exit(run(arguments))
 
 

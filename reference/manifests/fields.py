@@ -208,7 +208,8 @@ def _caveats(obj: Field, row: Fields | None) -> Iterator[Caveat]:
     spec = section(obj, "spec").mapping()
     for rule, consequence in row.not_modelled.items():
         path, _, value = rule.partition("=")
-        if _is_set(spec, path.split("."), value):
+        steps = path.split(".")
+        if steps[0] in spec and _is_set(spec, steps, value):
             yield Caveat(f"spec.{path}", f"spec.{rule} is not modelled: {consequence}")
     for key in sorted(spec.keys() - row.names()):
         if spec[key]:
@@ -219,7 +220,9 @@ def _is_set(value: object, path: Sequence[str], wanted: str) -> bool:
     if not path:
         return value == wanted if wanted else bool(value)
     if isinstance(value, list):
-        return any(_is_set(each, path, wanted) for each in value if isinstance(each, dict) and path[0] in each)
+        for each in value:
+            if isinstance(each, dict) and path[0] in each and _is_set(each, path, wanted):
+                return True
     return isinstance(value, dict) and _is_set(value.get(path[0]), path[1:], wanted)
 
 

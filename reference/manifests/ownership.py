@@ -138,6 +138,9 @@ class _Owners:
 
 
 def _controller(obj: Field) -> _Owner | None:
+    match obj.value:
+        case {"metadata": {"ownerReferences": [{"kind": str(kind), "name": str(name)}]}} if kind and name:
+            return kind, name
     references = obj.need("metadata", "metadata").list_of("ownerReferences")
     if not references:
         return None

@@ -13,6 +13,7 @@ up to one.
 
 from __future__ import annotations
 
+import functools
 import re
 from typing import Final
 
@@ -49,6 +50,7 @@ def base_name(name: str) -> str:
     return VCORE if name == "cpu" else name
 
 
+@functools.lru_cache(maxsize=4096)
 def kubernetes_amount(text: str, name: str) -> int:
     """A Kubernetes quantity of resource ``name`` (``cpu``, ``memory``, ...) in its integer unit.
 

@@ -49,7 +49,7 @@ def _resized(container: Field, status: Field | None) -> Resources:
 
 def is_resize_infeasible(status: Field) -> bool:
     """Return whether the kubelet has refused the pod's resize for good."""
-    conditions = (each.mapping() for each in status.list_of("conditions"))
+    conditions = status.mappings_of("conditions")
     return any(each.get("type") == "PodResizePending" and each.get("reason") == "Infeasible" for each in conditions)
 
 

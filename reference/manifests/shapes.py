@@ -8,6 +8,8 @@ from dataclasses import dataclass, replace
 from functools import cached_property
 from typing import Final
 
+import msgspec
+
 from reference.cluster import ALONE, ANYWHERE, Constraints, HostPort, Neighbours, Operator, Requirement, Resources
 from reference.manifests.constraints import NODE_NAME, read_constraints
 from reference.manifests.index import Index
@@ -19,6 +21,7 @@ from reference.manifests.priorities import Priorities
 from reference.manifests.requests import CONTAINER_STATUSES, effective_request, is_resize_infeasible
 from reference.parsing.document import Field, ManifestError
 
+_encode: Final = msgspec.json.Encoder(decimal_format="number").encode  # cache keys, much faster than repr
 _RULES: Final = ("affinity", "topologySpreadConstraints")
 
 
@@ -48,9 +51,9 @@ class Shapes:
         for each in index.of(CORE, "Namespace"):
             self.namespaces[each.name] = {**each.labels().raw, NAMESPACE_NAME: each.name}
         self._shapes: dict[Pod, Shape] = {}
-        self._requests: dict[str, tuple[Resources, tuple[HostPort, ...]]] = {}
-        self._constraints: dict[str, Constraints] = {}
-        self._neighbours: dict[str, Neighbours] = {}
+        self._requests: dict[bytes, tuple[Resources, tuple[HostPort, ...]]] = {}
+        self._constraints: dict[bytes, Constraints] = {}
+        self._neighbours: dict[bytes, Neighbours] = {}
 
     def of(self, pod: Pod) -> Shape:
         """Return the shape of a pod."""
@@ -71,6 +74,8 @@ class Shapes:
         """Return a pod's shape without the labels that no selector reads. Equal keys mean interchangeable pods."""
         shape = self.of(pod)
         labels = tuple(pair for pair in shape.neighbours.labels if pair[0] in self._selected)
+        if len(labels) == len(shape.neighbours.labels):
+            return shape
         return replace(shape, neighbours=replace(shape.neighbours, labels=labels))
 
     def common(self, pods: Sequence[Pod]) -> Shape:
@@ -94,11 +99,13 @@ class Shapes:
         if key not in self._requests:
             self._requests[key] = effective_request(spec, status), read_host_ports(spec)
         request, ports = self._requests[key]
-        key = repr((raw.get("nodeSelector"), raw.get("tolerations"), raw.get("affinity")))
+        key = _encode((raw.get("nodeSelector"), raw.get("tolerations"), raw.get("affinity")))
         if key not in self._constraints:
             self._constraints[key] = read_constraints(spec, self._notices)
         constraints = self._constraints[key]
-        key = repr((namespace, labels, ports, *map(raw.get, _RULES)))
+        affinity = spec.optional("affinity", Field.mapping, {})  # the node affinity of a DaemonSet differs by pod
+        between_pods = affinity.get("podAffinity"), affinity.get("podAntiAffinity"), raw.get(_RULES[1])
+        key = _encode((namespace, labels, ports, between_pods))
         if key not in self._neighbours:
             members = {name: member for name in _RULES if (member := spec.get(name)) is not None}
             rules = read_neighbours(members, labels, namespace, self.namespaces)
@@ -106,16 +113,18 @@ class Shapes:
         return Shape(request, constraints, self._neighbours[key], self._priorities.of(spec))
 
 
-def _request_key(spec: Field, status: Field | None) -> str:
-    """Return everything that decides a pod's request and host ports, as text."""
+def _request_key(spec: Field, status: Field | None) -> bytes:
+    """Return everything that decides a pod's request and host ports."""
     raw = spec.mapping()
     values: list[object] = [raw.get("resources"), raw.get("overhead"), raw.get("hostNetwork")]
     for key in ("containers", "initContainers"):
-        containers = (each.mapping() for each in spec.list_of(key))
-        values.append([(c.get("name"), c.get("resources"), c.get("restartPolicy"), c.get("ports")) for c in containers])
+        values.append(key)
+        for each in spec.mappings_of(key):
+            values += each.get("name"), each.get("resources"), each.get("restartPolicy"), each.get("ports")
     if status is not None:
-        statuses = (each.mapping() for key in CONTAINER_STATUSES for each in status.list_of(key))
-        actual = [(each.get("name"), each.get("resources"), each.get("allocatedResources")) for each in statuses]
-        if any(resources or allocated for _, resources, allocated in actual):
-            values += [actual, is_resize_infeasible(status)]
-    return repr(values)
+        for key in CONTAINER_STATUSES:
+            for each in status.mappings_of(key):
+                actual = each.get("resources"), each.get("allocatedResources")
+                if any(actual):
+                    values += key, each.get("name"), actual, is_resize_infeasible(status)
+    return _encode(values)

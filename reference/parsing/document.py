@@ -23,6 +23,7 @@ from reference.parsing.yaml_text import parse_yaml, plain_value
 T = TypeVar("T")
 E = TypeVar("E", bound=Enum)
 
+_ONLY_DICT: Final[frozenset[type]] = frozenset({dict})
 _SECRET_KEYS: Final = frozenset({"env", "envVars", "args", "arguments", "command", "stringData"})
 _BLOCK: Final = re.compile(r"\n.|\b(?:env|value)\W?:|[A-Z_]{3}=")
 
@@ -161,7 +162,7 @@ class Field:
     def get(self, key: str) -> Field | None:
         """The member ``key`` of this mapping, or None where it is absent or null."""
         value = (self.value if type(self.value) is dict else self.mapping()).get(key)
-        return None if value is None else Field(self.document, (*self.path, key), value)
+        return None if value is None else Field(self.document, self.path + (key,), value)  # noqa: RUF005 - faster
 
     def need(self, key: str, expected: str) -> Field:
         """The member ``key`` of this mapping, which must be there."""
@@ -209,6 +210,13 @@ class Field:
         """The elements of the member ``key``, none where it is absent."""
         member = self.get(key)
         return member.elements() if member else []
+
+    def mappings_of(self, key: str) -> list[dict[str, object]]:
+        """Return the mappings in the list ``key`` as plain values. This is faster than ``list_of``."""
+        value = self.mapping().get(key)
+        if type(value) is list and _ONLY_DICT.issuperset(map(type, value)):
+            return value
+        return [] if value is None else [each.mapping() for each in self.list_of(key)]
 
     def string(self, expected: str = "text") -> str:
         """This value, which must be text."""
