@@ -9,8 +9,8 @@ from typing import Final
 
 from reference.errors import one_line
 
-DELAY_SECONDS: Final = 1.0
-_INTERVAL_SECONDS: Final = 0.2
+DELAY_NS: Final = 1_000_000_000
+_INTERVAL_NS: Final = 200_000_000
 _CLEAR: Final = "\r\x1b[K"
 
 
@@ -19,7 +19,7 @@ class Progress:
 
     def __init__(self) -> None:
         self._stream = sys.stderr if sys.stderr and sys.stderr.isatty() else None
-        self._due = time.monotonic() + DELAY_SECONDS
+        self._due = time.monotonic_ns() + DELAY_NS
         self._stage, self._count, self._shown = "", 0, False
 
     def __enter__(self) -> Progress:
@@ -38,8 +38,8 @@ class Progress:
     def advance(self) -> None:
         """Count one object."""
         self._count += 1
-        if self._stream is not None and time.monotonic() >= self._due:
-            self._due, self._shown = time.monotonic() + _INTERVAL_SECONDS, True
+        if self._stream is not None and time.monotonic_ns() >= self._due:
+            self._due, self._shown = time.monotonic_ns() + _INTERVAL_NS, True
             self._write(f"{self._stage}: {self._count:,} objects")
 
     def _write(self, line: str) -> None:

@@ -144,7 +144,7 @@ def test_progress_needs_a_terminal(is_terminal: bool, write: Write, monkeypatch:
     stream = io.StringIO()
     monkeypatch.setattr(stream, "isatty", lambda: is_terminal)
     monkeypatch.setattr(sys, "stderr", stream)
-    monkeypatch.setattr(progress, "DELAY_SECONDS", 0)
+    monkeypatch.setattr(progress, "DELAY_NS", 0)
     load(write("c.yaml", YAML))
     assert ("c.yaml" in stream.getvalue()) == stream.getvalue().endswith("\r\x1b[K") == is_terminal
 
