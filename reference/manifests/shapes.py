@@ -103,7 +103,7 @@ class Shapes:
         if key not in self._constraints:
             self._constraints[key] = read_constraints(spec, self._notices)
         constraints = self._constraints[key]
-        affinity = spec.optional("affinity", Field.mapping, {})  # the node affinity of a DaemonSet differs by pod
+        affinity: dict[str, object] = spec.optional("affinity", Field.mapping, {})
         between_pods = affinity.get("podAffinity"), affinity.get("podAntiAffinity"), raw.get(_RULES[1])
         key = _encode((namespace, labels, ports, between_pods))
         if key not in self._neighbours:

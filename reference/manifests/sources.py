@@ -74,6 +74,7 @@ class _Reader:
             if is_named or isinstance(error, EmptyFileError) or self._bears_on_scheduling(data):
                 raise
             self._notices.add_general(f"skipping a file that does not parse: {error}")
+            self._notices.caveats[Caveat("skipped files", f"skipping {path.name}, which does not parse")] = None
             return False
         self._progress.stage(f"Indexing {path}")
         for root in roots:

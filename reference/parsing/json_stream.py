@@ -130,7 +130,7 @@ class _ListDocument(Document):
 
     @functools.cached_property
     def _items(self) -> list[tuple[int, int]]:
-        data, at, spans = self._lines.data, self._start + 1, []
+        data, at, spans = self._lines.data, self._start + 1, list[tuple[int, int]]()
         for raw in msgspec.json.decode(memoryview(data)[self._start : self._end], type=_RawList).items:
             item = memoryview(raw)
             at = data.index(item[:1] if spans else item, at)  # only a comma and spaces lie between two items

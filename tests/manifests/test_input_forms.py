@@ -91,7 +91,6 @@ def test_a_gitops_folder(write: Write, tmp_path: Path) -> None:
     template = write("chart/templates/a.yaml", "kind: Service\nmetadata:\n  name: {{ .Values.name }}\n")
     write("chart/templates/more/b.yaml", 'kind: Service\nmetadata:\n  name: "{{ .Values.name }}"\n')
     write("ansible/play.yaml", "{% if x %}\na: 1\n{% endif %}\n")
-    write("mkdocs.yml", "key: !ENV KEY\n")
     write("disabled.yaml", "# kind: Job\n")
     result = load(tmp_path)
     assert result.cluster == expected
@@ -103,9 +102,11 @@ def test_a_gitops_folder(write: Write, tmp_path: Path) -> None:
     write("a-prod/kustomization.yaml", "patches:\n- path: p/node.yaml\npatchesStrategicMerge: [pod.yaml]\n")
     write("a-prod/p/node.yaml", node("né", cpu="1"))
     write("a-prod/pod.yaml", "kind: Pod\nmetadata: {name: job-0}\n")
+    write("mkdocs.yml", "key: !ENV KEY\n")
     patched = load(tmp_path).cluster
     assert (patched.nodes, patched.applications) == (expected.nodes, expected.applications)
     assert any("2 kustomize patches" in each.text for each in patched.caveats)
+    assert any("mkdocs.yml" in each.text for each in patched.caveats)
 
 
 def test_a_truncated_dump_in_a_folder_is_an_error(write: Write, tmp_path: Path) -> None:

@@ -7,6 +7,7 @@ import json
 import os
 import pickle
 from collections.abc import Callable
+from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
@@ -14,9 +15,11 @@ import pytest
 from objects import gang, group, groups, node, pod
 
 from reference.cluster import (
+    ALONE,
     Application,
     Constraints,
     GangStyle,
+    Neighbours,
     Operator,
     Requirement,
     Resources,
@@ -48,12 +51,13 @@ def test_a_kubectl_dump() -> None:
         ("root.batch.inherits", SortPolicy.FAIR),
     ]
     zones = Requirement("topology.kubernetes.io/zone", Operator.IN, ("a", "b"))
+    in_ml = Neighbours((("kubernetes.io/metadata.namespace", "ml"),))
     assert cluster.applications == (
         Application(
             "spark-1",
             "root.batch.gang",
             (
-                TaskGroup("driver", 1, Resources({"vcore": 500, "memory": 2**30})),
+                TaskGroup("driver", 1, Resources({"vcore": 500, "memory": 2**30}), neighbours=in_ml),
                 TaskGroup(
                     "executors",
                     4,
@@ -63,6 +67,7 @@ def test_a_kubectl_dump() -> None:
                         (Toleration("dedicated", exists=False, value="batch", effect=TaintEffect.NO_SCHEDULE),),
                         ((zones,),),
                     ),
+                    neighbours=in_ml,
                 ),
             ),
             namespace="ml",
@@ -70,16 +75,14 @@ def test_a_kubectl_dump() -> None:
             weight=3,
             style=GangStyle.HARD,
             placeholder_timeout_seconds=120,
+            created=1_769_940_005_000_000,
         ),
     )
     notebook = Resources({"vcore": 1000, "memory": 2**30, "nvidia.com/gpu": 1000, "pods": 1})
-    assert cluster.running == (
-        RunningPod("ml/notebook-0", "worker-1", "root.batch.gang", notebook, "notebook", namespace="ml"),
-    )
-    assert [w.text for w in result.warnings] == [
-        "resourceweights are not modelled: vcore and memory weigh the same",
-        "an application whose pods have all finished is passed over",
+    assert [replace(each, neighbours=ALONE, created=0) for each in cluster.running] == [
+        RunningPod("ml/notebook-0", "worker-1", "root.batch.gang", notebook, "notebook", namespace="ml")
     ]
+    assert not result.warnings
     assert [Path(s).name for s in result.sources] == ["nodes.yaml", "pods.json", "yunikorn-configs.yaml"]
 
 
