@@ -42,10 +42,14 @@ class InputError(Exception):
         self.column = column
         self.where = where
 
+    @property
+    def cause(self) -> str:
+        """The message without its place."""
+        return f"found {self.found}, expected {self.expected}" if self.expected else self.found
+
     def __str__(self) -> str:
         head = [_place(self.file, self.line, self.column), one_line(self.where)]
-        cause = f"found {self.found}, expected {self.expected}" if self.expected else self.found
-        return ": ".join([*filter(None, head), one_line(cause)])
+        return ": ".join([*filter(None, head), one_line(self.cause)])
 
 
 @dataclass(frozen=True, slots=True)

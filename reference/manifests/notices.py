@@ -31,26 +31,6 @@ class Place:
         return f"{self.file}:{self.line}" if self.line is not None else self.file
 
 
-class _Places(Mapping[tuple[PlaceOf, str], Place]):
-    """Finds the line of a place when it is looked up. Most commands look up none."""
-
-    def __init__(self, fields: Mapping[tuple[PlaceOf, str], Field]) -> None:
-        self._fields = {key: replace(field, value=None) for key, field in fields.items()}
-
-    def __getitem__(self, key: tuple[PlaceOf, str]) -> Place:
-        found = self._fields[key].warning("")
-        return Place(found.file, found.line, found.where)
-
-    def __iter__(self) -> Iterator[tuple[PlaceOf, str]]:
-        return iter(self._fields)
-
-    def __len__(self) -> int:
-        return len(self._fields)
-
-    def __reduce__(self) -> tuple[type, tuple[object, ...]]:
-        return dict, (dict(self),)  # without the text of the files
-
-
 @dataclass(slots=True)
 class _Entry:
     warning: InputWarning
@@ -62,7 +42,7 @@ class _Places(Mapping[tuple[PlaceOf, str], Place]):
     """Looks up a line only on request, because that is slow in a large file."""
 
     def __init__(self, fields: Mapping[tuple[PlaceOf, str], Field]) -> None:
-        self._fields = fields
+        self._fields = {key: replace(field, value=None) for key, field in fields.items()}
 
     def __getitem__(self, key: tuple[PlaceOf, str]) -> Place:
         at = self._fields[key].warning("")
@@ -101,9 +81,7 @@ class Notices:
 
     def skipped(self, field: Field, what: str, error: InputError) -> str:
         """Report an object of a live cluster that cannot be read. Return the message."""
-        text = (
-            f"{what} cannot be read and is not counted: {error.where}: found {error.found}, expected {error.expected}"
-        )
+        text = f"{what} cannot be read and is not counted: {error.where}: {error.cause}"
         self.finding(field, text, f"unreadable {error.expected}")
         self.caveats[Caveat("unreadable object", text)] = None
         return text

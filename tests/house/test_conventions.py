@@ -143,15 +143,13 @@ def test_a_missing_or_empty_docstring_is_caught(tmp_path: Path) -> None:
     [
         ("reference/cluster/a.py", "x = 0.5", "reference/cluster/a.py:1 a float"),
         (
-            "reference/validate",
-            "reference/parsing/",
+            "reference/validate/placement.py",
             "def f(x):\n    return float(x)",
             "reference/validate/placement.py:2 a float",
         ),
-        ("reference/validate", "reference/parsing/", "x = 4 / 2", "reference/validate/placement.py:1 a true division"),
+        ("reference/validate/placement.py", "x = 4 / 2", "reference/validate/placement.py:1 a true division"),
         (
-            "reference/validate",
-            "reference/parsing/",
+            "reference/validate/placement.py",
             "x = 4\nx /= 2",
             "reference/validate/placement.py:2 a true division",
         ),
