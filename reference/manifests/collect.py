@@ -51,6 +51,7 @@ class Collection:
     def __init__(self) -> None:
         self.notices = Notices()
         self.index = Index(self.notices)
+        self.documents: list[Field] = []
         self.nodes: dict[str, Node] = {}
         self.node_fields: dict[str, Field] = {}
         self.configs: list[Field] = []
@@ -90,6 +91,8 @@ class Collection:
     def add_document(self, root: Field, is_named: bool) -> None:
         """Add one document. One that is not a manifest is an error only if the user named its file."""
         content = root.value
+        if not root.path:
+            self.documents.append(root)
         if isinstance(content, dict) and MARK in content and "kind" not in content:
             if self.native is not None:
                 raise root.error("one native cluster", f"a second one (first in {self.native[0].document.file})")

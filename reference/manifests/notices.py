@@ -74,6 +74,10 @@ class Notices:
         """Return the recorded places."""
         return _Places(self._places)
 
+    def source(self, of: PlaceOf, name: str) -> Field | None:
+        """Return the value that defines a queue or a gang."""
+        return self._places.get((of, name))
+
     def finding(self, field: Field, text: str, kind: str | None = None) -> None:
         """Report a fault of the cluster itself, such as a reference to a missing object. It is also a warning."""
         self.add(field, text, kind or text)

@@ -37,6 +37,8 @@ class Document(ABC):
 
     file: str
     prefix: str = ""
+    host: Field | None = None
+    """The string that holds this document, if it is inside another one."""
 
     @abstractmethod
     def position(self, path: Path, of_key: bool = False) -> Position | None:
@@ -100,12 +102,14 @@ class _Value(Document):
 class _Embedded(Document):
     """A text inside a string of another document, such as queues.yaml inside its ConfigMap."""
 
+    host: Field
+
     def __init__(self, host: Field, inner: Document) -> None:
-        self.file, self._host, self._inner = host.document.file, host, inner
+        self.file, self.host, self._inner = host.document.file, host, inner
         self.prefix = host.where
 
     def position(self, path: Path, of_key: bool = False) -> Position | None:
-        return embedded_position(self._host, self._inner.nearest(path, of_key))
+        return embedded_position(self.host, self._inner.nearest(path, of_key))
 
     def spot(self, path: Path) -> Spot | None:
         return self._inner.spot(path)

@@ -168,6 +168,7 @@ def test_every_rule_has_a_corruption() -> None:
     """COUNT is below: a count under 1 can't be alone, it breaks a gang too."""
     elsewhere = {Rule.COUNT, Rule.POD_AFFINITY, Rule.SPREAD, Rule.MOVE}  # test_neighbours.py, test_moves.py
     elsewhere.add(Rule.USER_LIMIT)  # test_user_limits.py
+    elsewhere |= {Rule.EVICTION, Rule.HOST_PORT}  # test_validate_snapshot.py
     assert {rule for rule, *_ in CORRUPTED.values()} == set(Rule) - elsewhere
 
 
