@@ -12,12 +12,15 @@ from gangproof.answers import percent
 from gangproof.linting import SOURCES
 from gangproof.review.build import MOST_EXPLAINED, Review
 from gangproof.review.difference import Changes
-from gangproof.review.pictures import gang_colours, node_pictures, quota_pictures, side_by_side
+from gangproof.review.inventory import gang_table, node_table, queue_table
+from gangproof.review.pictures import gang_colours, node_pictures, quota_pictures, shown_resources, side_by_side
 from gangproof.review.summary import answers
 from gangproof.text.amounts import show_resources
+from gangproof.text.placement import lacking
 from gangproof.witness_rows import free, members, reasons
 from model.display import environment
 from reference.cluster import Cluster, Placement
+from reference.cluster.progress import below_minimum, partly_placed
 from reference.errors import sample
 from reference.manifests import System
 
@@ -46,6 +49,12 @@ def render(review: Review, changed: Changes | None = None) -> str:
         kinds = {"Quota": quota_pictures, "Node": node_pictures}
         return {kind: side_by_side(draw(*left, colours), draw(*right, colours)) for kind, draw in kinds.items()}
 
+    cluster, resources = placed.cluster, shown_resources(placed.cluster)
+    inventory = (
+        gang_table(cluster, placed.greedy, best.placement, cluster.caveats),
+        queue_table(cluster, placed.greedy, resources),
+        node_table(cluster, placed.greedy, resources),
+    )
     script = (files("gangproof.review") / "templates" / "report.js").read_text(encoding="utf-8")
     return _filled(
         "report.html.j2",
@@ -53,6 +62,9 @@ def render(review: Review, changed: Changes | None = None) -> str:
         changed,
         system=_NAMES.get(review.subject.system, review.subject.system.value.capitalize()),
         colours=colours,
+        inventory=inventory,
+        partly_placed=partly_placed(cluster),
+        below_minimum=below_minimum(cluster, placed.greedy),
         greedy_and_optimal=beside(greedy, (best.cluster, best.placement)),
         before_and_after=beside(before[0], greedy) if before else {},
         script=script,
@@ -61,7 +73,7 @@ def render(review: Review, changed: Changes | None = None) -> str:
         SYMPTOMS=SYMPTOMS,
         SOURCES=SOURCES,
         MOST_EXPLAINED=MOST_EXPLAINED,
-        **{f.__name__: f for f in (percent, show_resources, members, free, reasons, sample)},
+        **{f.__name__: f for f in (percent, show_resources, members, free, reasons, sample, lacking)},
     )
 
 

@@ -10,11 +10,13 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import NamedTuple
 
+from gangproof.review.inventory import queue_usage
 from gangproof.text.amounts import show_amount
 from model.display.charts import COLOURS
-from reference.cluster import MEMORY, PODS, VCORE, Cluster, Node, Placement, Resources, total
+from reference.cluster import MEMORY, NOTHING, PODS, VCORE, Cluster, Node, Placement, Resources, total
 from reference.schedulers.amounts import show
 from reference.schedulers.ray.as_cluster import APART
+from reference.validate.evictions import after_evictions
 
 _GI = 1 << 30
 
@@ -60,11 +62,12 @@ class _Content(NamedTuple):
 
 def node_pictures(cluster: Cluster, placement: Placement, colours: Mapping[str, str]) -> list[NodePicture]:
     """The pictures of all nodes: busiest first, nodes with the same content together."""
+    cluster = after_evictions(cluster, placement)
     groups = {(a.name, g.name): g for a in cluster.applications for g in a.task_groups}
     held: dict[str, list[tuple[str, str, int]]] = {}
-    for a in placement.assignments:
+    for a in (*placement.assignments, *placement.partial):
         held.setdefault(a.node, []).append((a.application, a.task_group, a.count))
-    shown = _shown_resources(cluster)
+    shown = shown_resources(cluster)
     running: dict[str, list[Resources]] = {}
     for pod in cluster.running:
         running.setdefault(pod.node, []).append(pod.resources)
@@ -93,16 +96,17 @@ def node_pictures(cluster: Cluster, placement: Placement, colours: Mapping[str, 
 
 def quota_pictures(cluster: Cluster, placement: Placement, colours: Mapping[str, str]) -> list[NodePicture]:
     """The same for each queue that has a maximum and gangs below it: often the quota is full, not the nodes."""
+    cluster = after_evictions(cluster, placement)
     groups = {(a.name, g.name): g for a in cluster.applications for g in a.task_groups}
     held: dict[str, list[Resources]] = {}
-    for a in placement.assignments:
+    for a in (*placement.assignments, *placement.partial):
         held.setdefault(a.application, []).append(groups[a.application, a.task_group].pod_resource * a.count)
-    pictures = []
-    shown = [*_shown_resources(cluster), PODS]
+    pictures, usage = [], queue_usage(cluster)
+    shown = [*shown_resources(cluster), PODS]
     for queue in cluster.queues:
         below = [a.name for a in cluster.applications if f"{a.queue}.".startswith(f"{queue.name}.")]
         gangs = [(name, colours[name], total(held[name])) for name in below if name in held]
-        parts = [("other pods", "other", cluster.queue_usage(queue.name)), *gangs]
+        parts = [("other pods", "other", usage.get(queue.name, NOTHING)), *gangs]
         bars = tuple(
             _bar(r, queue.maximum[r], [(label, style, used.amount(r)) for label, style, used in parts])
             for r in shown
@@ -146,8 +150,9 @@ def _bar(resource: str, capacity: int, parts: list[tuple[str, str, int]]) -> Bar
     return Bar(resource, show(resource, used), show(resource, capacity), segments)
 
 
-def _shown_resources(cluster: Cluster) -> list[str]:
+def shown_resources(cluster: Cluster) -> list[str]:
     """What gangs ask for, but for the count of pods: CPU and memory first, then by name."""
     asked = {r for a in cluster.applications for g in a.task_groups for r, n in g.min_resource.items() if n > 0}
+    asked = asked or {VCORE, MEMORY}
     real = (r for r in asked if r != PODS and not r.startswith(APART))
     return sorted(real, key=lambda r: ({VCORE: 0, MEMORY: 1}.get(r, 2), r))

@@ -51,3 +51,37 @@ addEventListener("beforeprint", () => {
   folded.forEach((each) => (each.open = true));
   addEventListener("afterprint", () => folded.forEach((each) => (each.open = false)), { once: true });
 });
+
+// Filters, sorts and pages the long tables. Without scripts they show every row.
+const PAGE = 25;
+const collator = new Intl.Collator("en", { numeric: true });
+for (const listing of document.querySelectorAll(".listing")) {
+  const [body, filter, count, more] = ["tbody", "input", "output", ".more"].map((each) => listing.querySelector(each));
+  const rows = [...body.rows].map((row) => ({
+    row,
+    text: [...row.cells].map((cell) => cell.textContent).join(" ").toLowerCase(),
+  }));
+  let limit = PAGE;
+  const draw = () => {
+    const words = filter.value.toLowerCase().split(/\s+/);
+    const found = rows.filter(({ text }) => words.every((word) => text.includes(word)));
+    body.replaceChildren(...found.slice(0, limit).map(({ row }) => row));
+    count.textContent = `${Math.min(limit, found.length)} of ${found.length} rows`;
+    more.hidden = found.length <= limit;
+  };
+  const headers = listing.querySelectorAll("th");
+  headers.forEach((header, column) => header.addEventListener("click", () => {
+    const sign = header.ariaSort === "ascending" ? -1 : 1;
+    headers.forEach((each) => (each.ariaSort = null));
+    header.ariaSort = sign > 0 ? "ascending" : "descending";
+    rows.sort((...pair) => {
+      const [a, b] = pair.map(({ row }) => row.cells[column]);
+      return sign * (a.dataset.key ? a.dataset.key - b.dataset.key : collator.compare(a.textContent, b.textContent));
+    });
+    draw();
+  }));
+  filter.addEventListener("input", () => { limit = PAGE; draw(); });
+  more.addEventListener("click", () => { limit *= 4; draw(); });
+  listing.querySelector(".tools").hidden = rows.length < 2;
+  draw();
+}

@@ -1,0 +1,121 @@
+"""Every gang, queue and node of a review, as rows for the page's sortable tables."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
+from typing import NamedTuple
+
+from gangproof.text.amounts import show_amount, show_resources
+from reference.cluster import NOTHING, Caveat, Cluster, Placement, Resources, total
+
+
+class Cell(NamedTuple):
+    """Text, and the number that it sorts by if it is an amount."""
+
+    text: str
+    key: int | None = None
+
+
+@dataclass(frozen=True, slots=True)
+class Table:
+    """One table. ``name`` is also its anchor."""
+
+    name: str
+    head: Sequence[str]
+    rows: Sequence[Sequence[Cell]]
+
+
+def gang_table(cluster: Cluster, greedy: Placement, optimal: Placement, caveats: Sequence[Caveat]) -> Table:
+    """List all gangs, pending ones first."""
+    bound, pending = cluster.pods_by_gang(), {**cluster.on_hold(), **greedy.pending}
+    admitted, best = set(greedy.admitted), set(optimal.admitted)
+    victims = {each.victim for each in greedy.evictions}
+    notes: dict[str, list[str]] = {}
+    for each in caveats:
+        notes.setdefault(each.gang, []).append(f"Caveat: {each.text}.")
+    rows = []
+    for name, status in sorted(cluster.gangs().items(), key=lambda g: (g[0] not in pending, g[0] not in admitted)):
+        gang, pods = status.definition, bound.get(name, ())
+        evicted = sum(pod.name in victims for pod in pods)
+        detail = [f"Pending: {pending[name]}."] if name in pending else ["Admitted."] if name in admitted else []
+        if (name in best) != (name in admitted):
+            detail.append(f"The solver {'admits it' if name in best else 'leaves it out'}.")
+        if evicted:
+            detail.append(f"Loses {evicted} of its bound pods.")
+        if status.message:
+            detail.append(f"The real scheduler says: {status.message}")
+        rows.append(
+            [
+                Cell(name),
+                Cell(gang.queue),
+                Cell(status.state.value.replace("_", " ")),
+                _count(gang.priority),
+                Cell(f"{len(pods)} / {status.minimum}", status.minimum),
+                Cell(show_resources(total(group.min_resource * group.most for group in gang.task_groups))),
+                Cell("\n".join([*detail, *notes.get(name, ())])),
+            ]
+        )
+    return Table("gangs", ("Gang", "Queue", "State", "Priority", "Bound / min", "Requests", "Prediction"), rows)
+
+
+def queue_table(cluster: Cluster, greedy: Placement, resources: Sequence[str]) -> Table:
+    """List all queues with their usage in the snapshot."""
+    used, gangs = queue_usage(cluster), cluster.gangs()
+    waiting = (gangs[name].definition.queue for name in {**cluster.on_hold(), **greedy.pending})
+    pending = Counter(queue.name for leaf in waiting for queue in cluster.queues.path(leaf))
+    rows = [
+        [
+            Cell(queue.name),
+            _count(pending[queue.name]),
+            *(_share(name, used.get(queue.name, NOTHING), queue.maximum) for name in resources),
+            Cell(show_resources(queue.guaranteed) if queue.guaranteed else ""),
+        ]
+        for queue in cluster.queues
+    ]
+    return Table(
+        "queues", ("Queue", "Pending gangs", *(f"{name}: used / max" for name in resources), "Guaranteed"), rows
+    )
+
+
+def node_table(cluster: Cluster, greedy: Placement, resources: Sequence[str]) -> Table:
+    """List all nodes with their free resources in the snapshot."""
+    free = cluster.free_by_node()
+    gangs: dict[str, Counter[str]] = {node.name: Counter() for node in cluster.nodes}
+    for pod in cluster.running:
+        if pod.application:
+            gangs[pod.node][pod.application] += 1
+    for each in (*greedy.assignments, *greedy.partial):
+        gangs[each.node][f"{each.application} (new)"] += each.count
+    rows = [
+        [
+            Cell(node.name),
+            *(_share(name, free[node.name], node.capacity) for name in resources),
+            Cell(", ".join(["cordoned"] * (not node.schedulable) + [taint.key for taint in node.taints])),
+            Cell(", ".join(f"{name} × {count}" for name, count in gangs[node.name].items())),
+        ]
+        for node in cluster.nodes
+    ]
+    return Table("nodes", ("Node", *(f"{name}: free / total" for name in resources), "Taints", "Gangs"), rows)
+
+
+def queue_usage(cluster: Cluster) -> Mapping[str, Resources]:
+    """Return the usage of every queue that has pods in or below it, in one pass over the pods."""
+    pods: dict[str, list[Resources]] = {}
+    for pod in cluster.running:
+        pods.setdefault(pod.queue, []).append(pod.resources)
+    used: dict[str, Resources] = {}
+    for leaf, amount in zip(pods, map(total, pods.values()), strict=True):
+        for queue in cluster.queues.path(leaf):
+            used[queue.name] = used.get(queue.name, NOTHING) + amount
+    return used
+
+
+def _count(value: int) -> Cell:
+    return Cell(str(value), value)
+
+
+def _share(name: str, part: Resources, whole: Resources) -> Cell:
+    of = f" / {show_amount(name, whole[name])}" if name in whole else ""
+    return Cell(show_amount(name, part.amount(name)) + of, part.amount(name))
