@@ -43,7 +43,7 @@ _COMMANDS = {
     "snapshot": "Collect a live cluster into one file with kubectl",
     "schedule": "run a reference scheduler on a cluster",
     "place": "the optimal placement, with its bound",
-    "explain-pending": "what blocks a gang that waits, and what to relax",
+    "explain-pending": "explain why gangs are pending",
     "compare": "greedy versus optimal, and the smallest input on which they differ",
     "lint": "gangs that their queues will reject, or that can starve each other, with the place in the file",
     "review": "verdict, counterexample and both placements of one cluster, as an HTML page",

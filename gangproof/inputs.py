@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import TYPE_CHECKING, Any, TypeVar
 
 import click
@@ -17,6 +17,10 @@ if TYPE_CHECKING:
     from reference.manifests import LoadResult
 
 F = TypeVar("F", bound=Callable[..., Any])
+_RAY_KEY = re.compile(
+    r'^available_node_types:|"(node_types|node_?[sS]tates|gangs|requests|instances|constraints)"\s*:', re.MULTILINE
+)
+_OTHER_KEY = re.compile(r'"(apiVersion|kind|gangproof|applicationID|partitions)"\s*:|^(apiVersion|kind):', re.MULTILINE)
 
 KUEUE = "kueue"
 """The policy that gives a placement only: it has no options, no log and no simulation."""
@@ -60,6 +64,15 @@ policy_options = click.option(
     callback=_options,
     help="Set an option of the policy, such as scoring_strategy=MostAllocated. May be repeated.",
 )
+
+
+def is_ray_input(paths: Sequence[str]) -> bool:
+    """Return whether a file is a Ray launcher configuration, Ray demand, or the output of ``ray status``."""
+    from reference.parsing.files import small_files
+    from reference.schedulers.ray.status_text import is_status
+
+    texts = (data.decode(errors="replace") for data in small_files(paths))
+    return any(not _OTHER_KEY.search(text) and (_RAY_KEY.search(text) or is_status(text)) for text in texts)
 
 
 def read_snapshot(

@@ -1,73 +1,133 @@
-"""``gangproof explain-pending``: what blocks one gang, and what to relax."""
+"""``gangproof explain-pending``: explain why gangs are pending."""
 
 from __future__ import annotations
 
+from dataclasses import asdict
+from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 import click
 
-from gangproof.inputs import cluster_input, known_to, read_cluster
-from gangproof.output import paragraph, print_json
+from gangproof.inputs import is_ray_input, new_warnings, policy_options, read_snapshot, system_option
+from gangproof.output import print_json, warn
 from gangproof.sizes import Seconds
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
 
+    from gangproof.api.pending import PendingReport
     from solver_placement.explain import Constraint, Explanation
 
 UNKNOWN = 3
+RAY = "ray"
 
 
 @click.command("explain-pending")
-@cluster_input
-@click.argument("gang")
-@click.option("--after", "policy", metavar="POLICY", help="First let this scheduler place the other gangs.")
-@click.option("--time-limit", type=Seconds(), default=10.0, show_default=True, help="Seconds.")
-@click.option("--json", "as_json", is_flag=True, help="Answer in JSON.")
+@click.argument("paths", nargs=-1, metavar="INPUT...")
+@click.argument("gang", required=False)
+@click.option("--gang-seed", type=int, default=1, show_default=True, help="Seed that groups a trace's pods into gangs.")
+@system_option
+@click.option("--policy", "--after", metavar="POLICY", help="Scheduler to ask.  [default: the cluster's own]")
+@policy_options
+@click.option("--alone", is_flag=True, help="Ask no scheduler, only whether GANG fits beside the running pods.")
+@click.option("--time-limit", type=Seconds(), default=10.0, show_default=True, help="Time limit in seconds.")
+@click.option("--json", "as_json", is_flag=True, help="Print JSON.")
 def command(
-    paths: tuple[str, ...], gang_seed: int, gang: str, policy: str | None, time_limit: float, as_json: bool
+    paths: tuple[str, ...],
+    gang: str | None,
+    gang_seed: int,
+    system: str | None,
+    policy: str | None,
+    options: dict[str, object],
+    alone: bool,
+    time_limit: float,
+    as_json: bool,
 ) -> int:
-    """Why GANG of INPUT is pending: a minimal set of constraints that block it, and the smallest corrections.
+    """Explain why GANG is pending, whether waiting will help, and which changes make it fit.
 
-    The gang is asked about alone, beside the pods that run; with --after, also beside the gangs that a scheduler
-    admits.
+    Without GANG, summarise all pending gangs by cause.
 
-    Exit status: 0 answered, 3 the time limit came before sets were proved minimal and complete, 2 bad input.
+    Example: gangproof explain-pending snapshot.json ml/train
+
+    Exit status: 0 answered, 2 bad input, 3 part of the answer is unknown.
     """
+    from gangproof.api.pending import fit_alone, why_infeasible, why_pending
     from gangproof.names import known_policy
-    from reference.cluster.features import reduce_to
-    from reference.errors import InputError
-    from reference.schedulers import schedule
-    from solver_placement.explain import KNOWS, explain_pending, settled, waiting_gang
+    from gangproof.text.pending import pending_text
+    from reference.schedulers.ray import load_files
 
+    if gang is None:
+        raise click.UsageError("Missing argument 'INPUT...'.")
     if policy is not None:
-        known_policy(policy, option="--after")
-    cluster, warnings = read_cluster(paths, gang_seed, {"explain-pending": KNOWS})
-    was_warned = bool(warnings)
-    gang = waiting_gang(cluster, gang).name
-    if policy is not None:
-        # the scheduler is asked what it can answer; the gang itself stays as it is
-        asked, reduced = reduce_to(cluster, known_to(policy)[policy], policy)
-        warnings += [f"{each} (for the other gangs)" for each in reduced]
-        placement = schedule(asked, policy=policy).placement
-        if gang in placement.admitted:
-            caveat = " without what the warnings name" if was_warned else ""
-            raise InputError(
-                f"{gang!r}, which {policy} admits{caveat}", f"a gang that {policy} leaves pending", where="GANG"
-            )
-        cluster = settled(cluster, placement, gang)
-    found = explain_pending(cluster, gang, time_limit=time_limit)
-    if as_json:
-        print_json(_json(found, policy, warnings))
+        known_policy(policy, RAY, option="--after")
+    if _is_input(gang, paths, system):
+        paths, gang = (*paths, gang), None
+    if alone and (gang is None or policy or options):
+        raise click.UsageError("--alone needs a GANG, and takes neither --policy nor --option")
+    if policy == RAY or (policy is None and system in (None, RAY) and is_ray_input(paths)):
+        if options or alone:
+            raise click.UsageError("Ray's autoscaler takes neither --option nor --alone")
+        request, told = load_files(paths)
+        warn(warnings := [str(each) for each in told])
+        report = why_infeasible(request, gang)
     else:
-        click.echo(_text(found, policy))
-    return 0 if found.in_time else UNKNOWN
+        cluster, warnings = read_snapshot(paths, gang_seed, system)
+        if alone and gang is not None:
+            report = fit_alone(cluster, gang, time_limit)
+        else:
+            report = why_pending(cluster, gang, policy, options, time_limit)
+        warnings += new_warnings(cluster, report.caveats)
+    if as_json:
+        print_json({**_json(report), "warnings": warnings})
+    else:
+        click.echo(pending_text(report))
+    return 0 if report.is_decided else UNKNOWN
 
 
-def _json(found: Explanation, policy: str | None, warnings: list[str]) -> dict[str, Any]:
+def _is_input(last: str, others: tuple[str, ...], system: str | None) -> bool:
+    """Return whether the last argument is a path. A gang wins over a directory of the same name."""
+    from reference.errors import InputError
+    from reference.manifests import load
+
+    if not others or last == "-" or last.endswith((".yaml", ".yml", ".json")):
+        return True
+    try:
+        if not Path(last).is_dir():
+            return Path(last).exists()
+        return not any(last in (name, name.partition("/")[2]) for name in load(others, system=system).cluster.gangs())
+    except OSError:  # a gang's name can be too long for a file name
+        return False
+    except InputError:
+        return True
+
+
+def _json(report: PendingReport) -> dict[str, Any]:
+    return {
+        **(_explanation(report.explanation) if report.explanation else {}),
+        "after": report.policy,
+        "pending": [
+            {
+                "gang": each.gang,
+                "reason": str(each.reason),
+                "code": each.reason.code.value,
+                "details": dict(each.reason.details),
+                "outlook": each.outlook.value,
+                "advice": each.advice,
+                "message": each.message,
+                "bound": each.bound,
+                "minimum": each.minimum,
+            }
+            for each in report.pending
+        ],
+        "admitted": list(report.starting),
+        "to_launch": dict(report.to_launch),
+        "caveats": [asdict(each) for each in report.caveats],
+    }
+
+
+def _explanation(found: Explanation) -> dict[str, Any]:
     return {
         "gang": found.gang,
-        "after": policy,
         "status": found.status.value,
         "blocking": _constraints(found.blocking),
         "other_blocking": [_constraints(each) for each in found.other_blocking],
@@ -85,7 +145,6 @@ def _json(found: Explanation, policy: str | None, warnings: list[str]) -> dict[s
         "in_time": found.in_time,
         "questions": found.questions,
         "seconds": round(found.seconds, 3),
-        "warnings": warnings,
     }
 
 
@@ -97,40 +156,3 @@ def _placements(placement: Any) -> Any:
 
 def _constraints(constraints: Sequence[Constraint]) -> list[dict[str, str]]:
     return [{"kind": c.kind.value, "where": c.where, "what": c.what, "text": c.text} for c in constraints]
-
-
-def _text(found: Explanation, policy: str | None) -> str:
-    from solver_placement.explain import Status
-
-    beside = "beside the running pods" if policy is None else f"beside the running pods and what {policy} admits"
-    if found.status is Status.UNKNOWN:
-        return paragraph(f"UNKNOWN: the time limit came before it was known whether {found.gang} fits {beside}.")
-    if found.placement is not None:
-        from gangproof.text.placement import cut
-
-        rows = [(a.node, f"{a.task_group} x{a.count}") for a in found.placement.assignments]
-        why = "No constraint blocks it; that it waits is a matter of order."
-        more = " --after POLICY asks beside the gangs that a scheduler serves first." if policy is None else ""
-        return (
-            paragraph(f"FITS: {found.gang} can be placed now, {beside}. {why}{more}")
-            + "\n\n"
-            + cut(["node", "pods"], rows)
-        )
-    lines = [paragraph(f"BLOCKED: {found.gang} does not fit {beside}. Together these block it:")]
-    lines += [_item(c.text) for c in found.blocking]
-    for each in found.other_blocking:
-        lines += ["", "Each for itself blocks it too:" if each is found.other_blocking[0] else "or:"]
-        lines += [_item(c.text) for c in each]
-    for correction in found.corrections:
-        head = "It fits with" if len(correction.steps) == 1 else "It fits with all of"
-        lines += ["", f"{head}:" if correction is found.corrections[0] else f"or, {head[0].lower()}{head[1:]}:"]
-        lines += [_item(step) for step in correction.steps]
-    if not found.minimal:
-        lines += ["", paragraph("The time limit came first: a set that blocks may not be the smallest.")]
-    if not found.complete:
-        lines += ["", paragraph("There may be more that blocks it, and more corrections.")]
-    return "\n".join(lines)
-
-
-def _item(text: str) -> str:
-    return paragraph(f"- {text}", indent="  ")

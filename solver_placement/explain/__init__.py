@@ -1,14 +1,12 @@
-"""Why a gang is pending: a minimal set of constraints that block it, and the minimal corrections.
+"""Explain why a gang is pending.
 
-A constraint is something that a user can name and change: the maximum of a queue for one resource, a selector, a taint,
-a rack requirement, the room on nodes, running pods. Each is an edit of the cluster that lifts it, so what an answer
-claims can be tried by anybody: lift these, and the gang fits.
-
-Start reading at ``explain.py``; ``constraints.py`` has the constraints, ``fit.py`` decides one question, ``minimal.py``
-asks for subsets.
+``diagnosis.py`` asks the cluster's scheduler for the cause and the outlook. ``explain.py`` finds minimal sets of
+constraints that block a gang under any scheduler, and minimal corrections. Each constraint in ``constraints.py`` has an
+edit of the cluster that lifts it; ``fit.py`` decides one subset of them, and ``minimal.py`` searches the subsets.
 """
 
 from solver_placement.explain.constraints import Constraint, Kind
+from solver_placement.explain.diagnosis import Diagnosis, Outlook, diagnose
 from solver_placement.explain.explain import (
     KNOWS,
     Correction,
@@ -25,6 +23,9 @@ __all__ = [
     "Correction",
     "Explanation",
     "Kind",
+    "Diagnosis",
+    "Outlook",
+    "diagnose",
     "Status",
     "explain_pending",
     "settled",

@@ -12,7 +12,7 @@ from collections import Counter
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
 
-from reference.cluster import PODS, Application, Cluster, Queue, RunningPod, Taint, TaintEffect, TaskGroup
+from reference.cluster import PODS, VCORE, Application, Cluster, Queue, RunningPod, Taint, TaintEffect, TaskGroup
 from reference.cluster.topology import TopologyConstraint
 from reference.errors import sample
 from reference.schedulers.amounts import show
@@ -41,6 +41,9 @@ class Kind(enum.Enum):
     NODE_CAPACITY = "node capacity"
     RUNNING_PODS = "running pods"
     NO_NODES = "no nodes"
+    HOST_PORT = "host port"
+    SCHEDULER = "scheduler"
+    """A rule of the scheduler, such as a fair share, where no other constraint blocks the gang."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -62,16 +65,17 @@ Owner = tuple[str, str]
 
 
 COMPANY: Owner = ("", "the gang's company")
-"""Running pods that the gang's affinity or spread selects. They are no constraint: without them it may fit less."""
+"""The gang's own bound pods, and those that its affinity or spread selects. Their removal is never proposed."""
 
 
 def owners(cluster: Cluster, app: Application) -> Callable[[RunningPod], Owner]:
     """Which owner a running pod belongs to, or ``COMPANY``."""
     owner = _owners(cluster, app)
-    if not (selectors := {each for group in app.task_groups for each in company(group.neighbours)}):
-        return owner
+    selectors = {each for group in app.task_groups for each in company(group.neighbours)}
     wanted = functools.cache(lambda labels: any(selects(each, labels) for each in selectors))
-    return lambda pod: COMPANY if wanted(pod.neighbours.labels) else owner(pod)
+    return lambda pod: (
+        COMPANY if pod.application == app.counts_as or (selectors and wanted(pod.neighbours.labels)) else owner(pod)
+    )
 
 
 def _owners(cluster: Cluster, app: Application) -> Callable[[RunningPod], Owner]:
@@ -112,12 +116,12 @@ def _queues(cluster: Cluster, app: Application, asked: dict[str, int]) -> Iterat
         for name, limit in queue.maximum.items():
             if name in asked:
                 held = f", running pods hold {show(name, n)}" if (n := used.amount(name)) else ""
-                text = f"queue {queue.name}: max {name} {show(name, limit)}{held}"
-                relax = f"raise max {name} of queue {queue.name}"
+                text = f"queue {queue.name}: max {_shown(name, cluster)} {show(name, limit)}{held}"
+                relax = f"raise max {_shown(name, cluster)} of queue {queue.name}"
                 yield Constraint(
                     Kind.QUEUE_MAXIMUM, queue.name, name, text, relax, edits.without_maximum(queue.name, name)
                 )
-        if queue.max_applications is not None:
+        if queue.max_applications is not None and app.counts_as not in cluster.running_applications(queue.name):
             left = queue.max_applications - len(cluster.running_applications(queue.name))
             yield Constraint(
                 Kind.MAX_APPLICATIONS,
@@ -137,10 +141,14 @@ def _queues(cluster: Cluster, app: Application, asked: dict[str, int]) -> Iterat
                     Kind.QUEUE_RESERVED,
                     queue.name,
                     name,
-                    f"queue {queue.name}: {name} {show(name, amount)} is reserved for it",
-                    f"let others use the reserved {name} of queue {queue.name}",
+                    f"queue {queue.name}: {_shown(name, cluster)} {show(name, amount)} is reserved for it",
+                    f"let others use the reserved {_shown(name, cluster)} of queue {queue.name}",
                     edits.without_reserved(queue.name, name),
                 )
+
+
+def _shown(resource: str, cluster: Cluster) -> str:
+    return "cpu" if resource == VCORE and cluster.system not in ("", "yunikorn") else resource
 
 
 def _inside(queue: Queue, other: Queue) -> bool:
@@ -189,6 +197,7 @@ def _neighbours(cluster: Cluster, app: Application) -> Iterator[Constraint]:
     lifts: dict[tuple[Kind, str], list[tuple[str, edits.Edit]]] = {}
     for group in app.task_groups:
         own, name = group.neighbours, group.name
+        ports = ", ".join(f"{each.port}/{each.protocol}" for each in own.host_ports)
         spread = "; ".join(f"{term_text(each)}, maxSkew {each.max_skew}" for each in own.spread)
         for kind, what, lift in (
             *(
@@ -196,6 +205,7 @@ def _neighbours(cluster: Cluster, app: Application) -> Iterator[Constraint]:
                 for t in own.anti_affinity
             ),
             (Kind.POD_AFFINITY, "; ".join(map(term_text, own.affinity)), edits.without_pod_affinity(app.name, name)),
+            (Kind.HOST_PORT, ports, edits.without_host_ports(app.name, name)),
             (Kind.SPREAD, spread, edits.without_spread(app.name, name)),
         ):
             if what:
@@ -203,9 +213,10 @@ def _neighbours(cluster: Cluster, app: Application) -> Iterator[Constraint]:
     for (kind, what), each in lifts.items():
         whose = f"{app.name}/{','.join(dict(each))}"
         yield one(kind, whose, whose, what, edits.all_of([lift for _, lift in each]))
-    for term in dict.fromkeys(term for pod in cluster.running for term in pod.neighbours.anti_affinity):
+    bound = (*cluster.running, *cluster.foreign)
+    for term in dict.fromkeys(term for pod in bound for term in pod.neighbours.anti_affinity):
         if any(selects(term.selector, group.neighbours.labels) for group in app.task_groups):
-            names = sample([pod.name for pod in cluster.running if term in pod.neighbours.anti_affinity])
+            names = sample([pod.name for pod in bound if term in pod.neighbours.anti_affinity])
             lift = edits.without_running_anti_affinity(term)
             yield one(Kind.POD_ANTI_AFFINITY, "", f"running {names}", term_text(term), lift)
 
@@ -289,7 +300,7 @@ def _running(cluster: Cluster, app: Application) -> Iterator[Constraint]:
         if key == COMPANY:
             continue
         queue, application = key
-        inner = queue != app.queue and not application
+        inner = app.queue.startswith(f"{queue}.") and not application
         whose = f"{'other queues in' if inner else 'queue'} {queue}" if queue else "queues elsewhere"
         whose = f"gang {application}" if application else whose
         pods = "1 running pod" if count == 1 else f"{count} running pods"
@@ -311,9 +322,15 @@ def _capacity(cluster: Cluster, app: Application, asked: dict[str, int]) -> Iter
         room = [max(free[node.name].amount(name), 0) for node in cluster.nodes if name != PODS or PODS in node.capacity]
         least = max(group.pod_resource.amount(name) for group in app.task_groups)
         text = (
-            f"{name} on nodes: up to {show(name, least)} for one pod, {show(name, in_all)} for the gang; "
-            f"free are {show(name, sum(room))}, at most {show(name, max(room))} on one node"
+            f"{_shown(name, cluster)} on nodes: up to {show(name, least)} for one pod, "
+            f"{show(name, in_all)} for the gang; "
+            f"{show(name, sum(room))} free, at most {show(name, max(room))} on one node"
         )
         yield Constraint(
-            Kind.NODE_CAPACITY, "", name, text, f"more {name} on nodes, or more such nodes", edits.roomy(app, name)
+            Kind.NODE_CAPACITY,
+            "",
+            name,
+            text,
+            f"more {_shown(name, cluster)} on nodes, or more such nodes",
+            edits.roomy(app, name),
         )

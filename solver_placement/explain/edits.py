@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import functools
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Container, Sequence
 from dataclasses import replace
 
 from reference.cluster import (
@@ -131,6 +131,11 @@ def without_spread(app: str, group: str) -> Edit:
     return _group(app, group, lambda g: replace(g, neighbours=replace(g.neighbours, spread=())))
 
 
+def without_host_ports(app: str, group: str) -> Edit:
+    """The task group uses no host port."""
+    return _group(app, group, lambda g: replace(g, neighbours=replace(g.neighbours, host_ports=())))
+
+
 def _not_repelling(neighbours: Neighbours, term: PodAffinityTerm) -> Neighbours:
     return replace(neighbours, anti_affinity=tuple(each for each in neighbours.anti_affinity if each != term))
 
@@ -147,7 +152,9 @@ def without_running_anti_affinity(term: PodAffinityTerm) -> Edit:
         own = pod.neighbours
         return replace(pod, neighbours=_not_repelling(own, term)) if term in own.anti_affinity else pod
 
-    return lambda cluster: replace(cluster, running=tuple(map(change, cluster.running)))
+    return lambda cluster: replace(
+        cluster, running=tuple(map(change, cluster.running)), foreign=tuple(map(change, cluster.foreign))
+    )
 
 
 def without_topology(app: str, where: str, keys: tuple[str, ...]) -> Edit:
@@ -186,6 +193,16 @@ def without_running(owner: Callable[[RunningPod], tuple[str, str]], key: tuple[s
     return lambda cluster: replace(cluster, running=tuple(pod for pod in cluster.running if owner(pod) != key))
 
 
+def without_foreign(cluster: Cluster, names: Container[str]) -> Cluster:
+    """Remove these pods of ``cluster.foreign``, and free their resources."""
+    nodes = {node.name: node for node in cluster.nodes}
+    for pod in cluster.foreign:
+        if pod.name in names:
+            nodes[pod.node] = replace(nodes[pod.node], occupied=nodes[pod.node].occupied - pod.resources)
+    staying = tuple(pod for pod in cluster.foreign if pod.name not in names)
+    return replace(cluster, nodes=tuple(nodes.values()), foreign=staying)
+
+
 def roomy(app: Application, resource: str) -> Edit:
     """Every node has room for the whole gang, as far as ``resource`` goes."""
     most = sum(group.pod_resource.amount(resource) * group.most for group in app.task_groups)
@@ -218,7 +235,7 @@ def settled_pods(app: Application, group: TaskGroup, node: str, count: int) -> l
             node,
             app.queue,
             group.pod_resource,
-            app.name,
+            app.counts_as,
             group.name,
             app.priority,
             group.neighbours,

@@ -1,12 +1,7 @@
-"""``explain_pending``: why one gang is pending, beside the pods that run.
+"""Find the constraints that keep one gang from fitting beside the running pods.
 
-The gang is asked about alone. Where it fits alone, no constraint blocks it: that it waits is a matter of order, of
-gangs that a scheduler serves first. ``settled`` turns what a scheduler did with those into running pods, and then they
-are among what may block.
-
-Every answer is tried again on the cluster itself, apart from the tables that the search works on: lifted are all
-constraints but the blocking ones, and the gang must not fit; lifted is a correction, and ``reference.validate`` must
-accept the placement.
+``settled`` turns a scheduler's placement of the other gangs into running pods. Every result is checked again on the
+edited cluster: the gang must not fit under a blocking set alone, and the validator must accept each correction.
 """
 
 # float: seconds only
@@ -26,7 +21,7 @@ from solver_placement.classes.problem import Unsound
 from solver_placement.classes.sizes import check_sizes
 from solver_placement.engine import Effort
 from solver_placement.explain.constraints import Constraint, Kind, constraints
-from solver_placement.explain.edits import all_of, settled_pods
+from solver_placement.explain.edits import all_of, settled_pods, without_foreign
 from solver_placement.explain.fit import Answer, Counts, Fit, decide
 from solver_placement.explain.ground import Ground
 from solver_placement.explain.minimal import Found, Memory, Numbers, explore
@@ -94,6 +89,8 @@ def explain_pending(
     """
     refuse(cluster, KNOWS, "explain-pending")
     app = waiting_gang(cluster, gang)
+    if hold := cluster.on_hold().get(app.name):
+        raise InputError(f"{app.name} cannot be placed: {hold}", "", where="GANG")
     check_sizes([app])
     began = time.monotonic()
     return _Search(replace(cluster, applications=(app,)), app, began, time_limit, seed).explain(most)
@@ -101,7 +98,8 @@ def explain_pending(
 
 def waiting_gang(cluster: Cluster, gang: str) -> Application:
     """The waiting gang of that name, or the only one called so in some namespace; else InputError."""
-    names = {app.name: app for app in cluster.applications}
+    names = {each.name: each.definition for each in cluster.statuses if each.hold}
+    names |= {app.name: app for app in cluster.applications}
     if gang in names:
         return names[gang]
     running = {pod.application for pod in cluster.running}
@@ -112,21 +110,23 @@ def waiting_gang(cluster: Cluster, gang: str) -> Application:
         return names[meant[0]]
     if meant:
         raise InputError(f"{gang!r}, which runs", "a gang that waits", where="GANG")
-    raise InputError(repr(gang), f"a gang that waits: {sample(sorted(names))}", where="GANG")
+    raise InputError(repr(gang), f"a gang that waits: {sample(sorted(names)) or 'there is none'}", where="GANG")
 
 
 def settled(cluster: Cluster, placement: Placement, gang: str) -> Cluster:
-    """``cluster`` after ``placement`` of all gangs but ``gang``: what is admitted runs, and counts as an application
-    of its queues; gangs that wait elsewhere are gone."""
+    """Return ``cluster`` with the placement and evictions applied to all gangs but ``gang``, which alone waits."""
     apps = {app.name: app for app in cluster.applications}
-    groups = {(app.name, group.name): group for app in cluster.applications for group in app.task_groups}
+    gangs = (*(each.definition for each in cluster.statuses), *cluster.applications)
+    groups = {(app.name, group.name): group for app in gangs for group in app.task_groups}
     pods = tuple(
         pod
-        for a in placement.assignments
+        for a in (*placement.assignments, *placement.partial)
         if a.application != gang
         for pod in settled_pods(apps[a.application], groups[a.application, a.task_group], a.node, a.count)
     )
-    return replace(cluster, applications=(apps[gang],), running=(*cluster.running, *pods))
+    victims = {each.victim for each in placement.evictions}
+    staying = (pod for pod in cluster.running if pod.name not in victims or pod.application == gang)
+    return replace(without_foreign(cluster, victims), applications=(apps[gang],), running=(*staying, *pods))
 
 
 class _Search:

@@ -12,6 +12,7 @@ import numpy as np
 import numpy.typing as npt
 
 from reference.cluster import PODS, Application, Cluster, Queue, TaskGroup
+from reference.cluster.node import CORDON
 from solver_placement.classes.neighbours import Apart, Rule, Together, rules_of
 from solver_placement.classes.problem import ProblemTooLarge
 from solver_placement.explain import edits
@@ -24,7 +25,7 @@ Mask = npt.NDArray[np.bool_]
 LARGEST_AMOUNT = 2**53
 """Above this, amounts are refused: sums of a few hundred of them still fit 64 bits."""
 
-ON_NEIGHBOURS = frozenset({Kind.POD_AFFINITY, Kind.POD_ANTI_AFFINITY, Kind.SPREAD})
+ON_NEIGHBOURS = frozenset({Kind.POD_AFFINITY, Kind.POD_ANTI_AFFINITY, Kind.SPREAD, Kind.HOST_PORT})
 CHANGING_RULES = ON_NEIGHBOURS | {Kind.RUNNING_PODS, Kind.NODE_SELECTOR, Kind.NODE_AFFINITY}
 
 
@@ -120,7 +121,7 @@ class Ground:
                 taints = [{t for t in node.taints if taint_text(t) == constraint.what} for node in nodes]
                 return of(lambda g, n: any(repels(taint, g) for taint in taints[n]))
             case Kind.CORDON:
-                return of(lambda g, n: not nodes[n].schedulable)
+                return of(lambda g, n: not nodes[n].schedulable and repels(CORDON, g))
             case _:
                 return None
 

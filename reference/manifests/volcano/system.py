@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Final
 from reference.cluster import Caveat
 from reference.cluster.settings.volcano import PluginSettings, VolcanoSettings
 from reference.manifests.builder import ClusterBuilder
+from reference.manifests.kubernetes.resource_quotas import within_quotas
 from reference.manifests.objects import CORE
 from reference.manifests.pods import DEFAULT_SCHEDULER, Pod
 from reference.manifests.queue_system import Groups, QueueSystem, System
@@ -86,7 +87,7 @@ def _read(builder: ClusterBuilder, pods: Sequence[Pod]) -> None:
     for quota in index.of(CORE, "ResourceQuota"):
         if (weight := namespace_weight(quota.field, notices)) is not None:
             builder.namespace_weights[quota.namespace] = max(builder.namespace_weights.get(quota.namespace, 1), weight)
-    groups = pod_groups(builder, pods)
+    groups = pod_groups(builder, within_quotas(builder, pods))
     settings = _settings(builder, groups)
     if settings.is_configured and settings.plugin("network-topology-aware") is None:
         network = replace(network, is_enforced=False)

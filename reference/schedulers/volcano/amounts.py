@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from fractions import Fraction
 
-from reference.cluster import PODS, VCORE
+from reference.cluster import MEMORY, PODS, VCORE
 from reference.schedulers.amounts import show
 
 Amounts = dict[str, int]
@@ -46,6 +46,15 @@ def resource_name(name: str) -> str:
     return "cpu" if name == VCORE else name
 
 
+def rounded(name: str, amount: int) -> str:
+    """Format an amount. Shares and sums of memory are rarely whole units, so long numbers are shown in Gi."""
+    text = show(name, amount)
+    if name != MEMORY or len(text) <= len("99999Mi") or amount < 2**30:
+        return text
+    whole, hundredths = divmod(amount * 100 // 2**30, 100)
+    return f"{whole}.{hundredths:02}Gi"
+
+
 def quantity(name: str, amount: int) -> str:
     """Format an amount for a message, such as ``6 nvidia.com/gpu``."""
-    return f"{show(name, amount)} {resource_name(name)}"
+    return f"{rounded(name, amount)} {resource_name(name)}"

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import sys
 from collections import Counter
 from collections.abc import Hashable, Iterable, Mapping
 from typing import Final
@@ -51,6 +52,8 @@ class Diagnosis:
             return cause
         if cause.code in (ReasonCode.QUEUE_CLOSED, ReasonCode.PREDICATE_CACHE, ReasonCode.OTHER):
             return cause
+        if int(cause.details.get("needed", 0)) > int(cause.details.get("limit", sys.maxsize)):
+            return cause  # no eviction raises a limit
         remark, details = self._about_evictions(job)
         return Reason(f"{cause}; {remark}", cause.code, **cause.details, **details) if remark else cause
 

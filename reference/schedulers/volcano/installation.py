@@ -55,7 +55,7 @@ def installation(cluster: Cluster, options: Options) -> tuple[Configuration, lis
         predicate_error_cache=settings.predicate_error_cache and options.predicate_error_cache,
         index=options.index,
         disruption_budgets=cluster.disruption_budgets,
-        nominates=True,
+        updates_status=True,
     )
     statuses = {each.name: each for each in settings.queues}
     queues = []

@@ -98,8 +98,8 @@ class Configuration:
     predicate_error_cache: bool = True
     index: bool = True
     disruption_budgets: tuple[DisruptionBudget, ...] = ()
-    nominates: bool = False
-    """Whether nominated nodes outlive a session. The specs and upstream's unit tests keep no pod status."""
+    updates_status: bool = False
+    """Whether a session publishes nominated nodes and lets a PodGroup leave Running. The specs abstract from both."""
 
     def __post_init__(self) -> None:
         for action in self.actions:

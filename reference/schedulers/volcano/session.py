@@ -12,7 +12,7 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from reference.cluster import PODS
 from reference.framework.neighbourhood import Filter, Neighbourhood
 from reference.schedulers.volcano.amounts import resource_name
-from reference.schedulers.volcano.api import Job, Queue, Task, TaskStatus, TopologyMode
+from reference.schedulers.volcano.api import Job, PodGroupPhase, Queue, Task, TaskStatus, TopologyMode
 from reference.schedulers.volcano.hypernodes import TOP, HyperNodes
 from reference.schedulers.volcano.index import NodeIndex, Rank
 from reference.schedulers.volcano.nodes import NodeInfo
@@ -154,10 +154,11 @@ class Session:
             self.nodes[task.node].remove(task)
             self.nodes[task.node].add(task)
             self.index.touch(task.node)
-        for task, node in self.nominations.values() if self.configuration.nominates else ():
+        for task, node in self.nominations.values() if self.configuration.updates_status else ():
             task.nominated = node
         for job in self.jobs.values():
-            job.phase = job.next_phase()
+            if (phase := job.next_phase()) is PodGroupPhase.RUNNING or self.configuration.updates_status:
+                job.phase = phase
         for task in self.bound:
             task.job.set_status(task, TaskStatus.RUNNING)
             task.nominated = ""

@@ -135,7 +135,7 @@ class Snapshot:
             topology_of(rest, self._network) if rest else None,
         )
         if held and self.settings and (rest or _is_held_by_pods(gang)):
-            is_short = gang.state is GangState.SHORT_OF_PODS
+            is_short = gang.hold is not None and gang.hold.code is not ReasonCode.GATED
             spec = replace(spec, unready=total(held)) if is_short else replace(spec, gated=total(held))
         job = self._add(spec, pods, roles)
         for i, name in enumerate(succeeded):
@@ -228,4 +228,4 @@ class Snapshot:
 
 def _is_held_by_pods(gang: GangStatus) -> bool:
     """Return whether only its pods keep the gang back. Its PodGroup is still enqueued and reserves quota."""
-    return gang.hold is not None and gang.hold.code in (ReasonCode.GATED, ReasonCode.SHORT_OF_PODS)
+    return gang.hold is not None and gang.hold.code in (ReasonCode.GATED, ReasonCode.SHORT_OF_PODS, ReasonCode.QUOTA)

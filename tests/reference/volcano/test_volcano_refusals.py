@@ -12,5 +12,5 @@ def test_a_refusal_names_queue_resource_and_amounts() -> None:
     gangs = tuple(Application(n, f"root.p.{n}", (TaskGroup("g", 3, Resources({VCORE: 1000})),)) for n in "ab")
     found = schedule(Cluster((Node("n", Resources({VCORE: 9000})),), queues, gangs), "volcano")
     assert dict(found.placement.pending) == {
-        "b": "the gang needs vcore 3; queue root.p may have 5, of which 3 is allocated or promised"
+        "b": "not enqueued: it needs 3 cpu and queue root.p is limited to 5 (its capability), with 3 in use"
     }

@@ -7,8 +7,7 @@ from fractions import Fraction
 from typing import TYPE_CHECKING, Final
 
 from reference.cluster import Reason, ReasonCode
-from reference.schedulers.amounts import show
-from reference.schedulers.volcano.amounts import Amounts, change, dimensions, quantity
+from reference.schedulers.volcano.amounts import Amounts, change, dimensions, quantity, rounded
 from reference.schedulers.volcano.api import Job, PodGroupPhase
 from reference.schedulers.volcano.plugins.plugin import Plugin
 
@@ -43,7 +42,7 @@ class Overcommit(Plugin):
                 left = max(budget - held, 0)
                 return Reason(
                     f"not enqueued: it needs {quantity(name, needed)} and the overcommit plugin allows "
-                    f"{show(name, left)} more ({self._factor} x allocatable, less bound pods and enqueued jobs)",
+                    f"{rounded(name, left)} more ({self._factor} x allocatable, less bound pods and enqueued jobs)",
                     ReasonCode.OVERCOMMIT,
                     resource=name,
                     needed=needed,

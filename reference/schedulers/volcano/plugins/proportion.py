@@ -8,8 +8,7 @@ from fractions import Fraction
 from typing import TYPE_CHECKING
 
 from reference.cluster import NOTHING, PODS, Reason, ReasonCode, Resources
-from reference.schedulers.amounts import show
-from reference.schedulers.volcano.amounts import Amounts, change, dimensions, dominant_share, quantity, within
+from reference.schedulers.volcano.amounts import Amounts, change, dimensions, dominant_share, quantity, rounded, within
 from reference.schedulers.volcano.api import Job, Queue, Task
 from reference.schedulers.volcano.options import Edition
 from reference.schedulers.volcano.plugins.plugin import Key, Plugin
@@ -82,8 +81,12 @@ class QueueAttr:
             source = "the whole cluster"
         else:
             source = "after the guarantees of other queues"
-        text = f"it needs {quantity(name, needed)} and queue {queue.name} is limited to {show(name, limit)} ({source})"
-        if taken := [f"{show(name, amount)} {how}" for amount, how in ((used, "in use"), (held, "reserved")) if amount]:
+        text = (
+            f"it needs {quantity(name, needed)} and queue {queue.name} is limited to {rounded(name, limit)} ({source})"
+        )
+        if taken := [
+            f"{rounded(name, amount)} {how}" for amount, how in ((used, "in use"), (held, "reserved")) if amount
+        ]:
             text += f", with {' and '.join(taken)}"
         return Reason(
             text,
@@ -167,9 +170,9 @@ class Proportion(Plugin):
                 continue
             if used + needed > attr.real_capability[name]:
                 return attr.over_capability(queue, name, needed, used, 0, total)
-            uses = f", uses {show(name, used)}," if used else ""
+            uses = f", uses {rounded(name, used)}," if used else ""
             return Reason(
-                f"queue {queue.name} deserves {quantity(name, deserved)}{uses} and this job needs {show(name, needed)}",
+                f"queue {queue.name} deserves {quantity(name, deserved)}{uses} and this job needs {rounded(name, needed)}",
                 ReasonCode.FAIR_SHARE,
                 queue=queue.name,
                 resource=name,

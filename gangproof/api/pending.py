@@ -1,0 +1,115 @@
+"""Explain pending gangs: the scheduler's cause, the outlook, and for one gang the constraints that block it."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Mapping
+from dataclasses import dataclass, replace
+
+from gangproof.systems import run_scheduler
+from reference.cluster import Caveat, Cluster, Placement
+from reference.cluster.features import reduce_with_caveats
+from reference.errors import InputError, sample
+from reference.schedulers.ray import SchedulingRequest, schedule
+from solver_placement.explain import (
+    KNOWS,
+    Constraint,
+    Diagnosis,
+    Explanation,
+    Kind,
+    Outlook,
+    Status,
+    diagnose,
+    explain_pending,
+    settled,
+    waiting_gang,
+)
+from solver_placement.explain.ray_demand import diagnose_ray
+
+
+@dataclass(frozen=True, slots=True)
+class PendingReport:
+    """``starting`` are the waiting gangs that the policy admits. ``explanation`` is set if one gang was asked about."""
+
+    policy: str | None
+    pending: tuple[Diagnosis, ...]
+    starting: tuple[str, ...] = ()
+    explanation: Explanation | None = None
+    caveats: tuple[Caveat, ...] = ()
+    to_launch: tuple[tuple[str, int], ...] = ()
+    """The nodes that Ray's autoscaler launches, by type."""
+    message: str = ""
+    """The real scheduler's last message about a gang that the policy admits."""
+
+    @property
+    def is_decided(self) -> bool:
+        """Whether no part of the answer is unknown."""
+        is_open = any(each.outlook is Outlook.UNKNOWN for each in self.pending)
+        return not is_open and (self.explanation is None or self.explanation.in_time)
+
+
+def why_pending(
+    cluster: Cluster,
+    gang: str | None = None,
+    policy: str | None = None,
+    options: Mapping[str, object] | None = None,
+    time_limit: float = 10.0,
+) -> PendingReport:
+    """Explain one gang, or all, under ``policy``, by default the cluster's own scheduler. Raises InputError."""
+    name = None if gang is None else waiting_gang(cluster, gang).name
+    run = run_scheduler(cluster, policy, options)
+    placement, deadline = run.placement, time.monotonic() + time_limit
+    if name is None:
+        pending = diagnose(cluster, run.policy, run, options=options, time_limit=time_limit)
+        return PendingReport(run.policy, pending, placement.admitted, caveats=run.caveats)
+    pending = diagnose(cluster, run.policy, run, options=options, gangs={name}, time_limit=time_limit / 2)
+    caveats = tuple(each for each in run.caveats if each.gang in ("", name))
+    if not pending:
+        own = tuple(each for each in placement.assignments if each.application == name)
+        evictions = tuple(each for each in placement.evictions if each.preemptor == name)
+        fits = _fits(name, Placement(own, (name,), evictions=evictions))
+        return PendingReport(run.policy, (), (name,), fits, caveats, message=cluster.gangs()[name].message)
+    explanation = _refused(pending[0], run.policy)
+    if any(app.name == name for app in cluster.applications):
+        alone = fit_alone(settled(cluster, placement, name), name, max(deadline - time.monotonic(), time_limit / 2))
+        found = alone.explanation
+        assert found is not None
+        if found.status is Status.BLOCKED:
+            explanation, caveats = found, tuple(dict.fromkeys((*caveats, *alone.caveats)))
+        else:
+            explanation = replace(found, status=Status.BLOCKED, blocking=explanation.blocking)
+    return PendingReport(run.policy, pending, (), explanation, caveats)
+
+
+def fit_alone(cluster: Cluster, gang: str, time_limit: float = 10.0) -> PendingReport:
+    """Decide whether the gang fits beside the running pods, without any scheduler. Raises InputError."""
+    reduced, dropped = reduce_with_caveats(cluster, KNOWS, "explain-pending")
+    found = explain_pending(reduced, gang, time_limit=time_limit)
+    caveats = tuple(each for each in (*cluster.caveats, *dropped) if each.gang in ("", found.gang))
+    return PendingReport(None, (), explanation=found, caveats=caveats)
+
+
+def why_infeasible(request: SchedulingRequest, gang: str | None = None) -> PendingReport:
+    """Explain one placement group, or all demand, under Ray's autoscaler. Raises InputError for an unknown name."""
+    reply = schedule(request)
+    pending = diagnose_ray(request, reply)
+    starting = tuple(each.name for each in request.gangs if each not in reply.infeasible_gangs)
+    report = PendingReport("ray", pending, starting, to_launch=tuple(reply.to_launch.items()))
+    if gang is None:
+        return report
+    if gang in starting:
+        return replace(report, pending=(), starting=(gang,), explanation=_fits(gang, Placement((), (gang,))))
+    for each in pending:
+        if each.gang == gang:
+            return PendingReport("ray", (each,), explanation=_refused(each, "ray"))
+    names = sample([each.name for each in request.gangs]) or "there is none"
+    raise InputError(repr(gang), f"a pending placement group: {names}", where="GANG")
+
+
+def _fits(gang: str, placement: Placement) -> Explanation:
+    return Explanation(gang, Status.FITS, placement, (), (), (), True, True, True, 1, 0)
+
+
+def _refused(diagnosis: Diagnosis, policy: str) -> Explanation:
+    rule = Constraint(Kind.SCHEDULER, policy, diagnosis.reason.code.value, str(diagnosis.reason), "", None)
+    return Explanation(diagnosis.gang, Status.BLOCKED, None, (rule,), (), (), True, True, True, 1, 0)

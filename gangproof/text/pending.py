@@ -1,0 +1,94 @@
+"""The terminal output of ``explain-pending``."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator
+from typing import Final
+
+from gangproof.api.pending import PendingReport
+from gangproof.output import paragraph
+from gangproof.text.placement import caveats_text, cut
+from reference.cluster import ReasonCode
+from reference.errors import sample
+from solver_placement.explain import Diagnosis, Explanation, Kind, Outlook, Status
+
+_URGENCY: Final = (Outlook.STUCK, Outlook.NEVER, Outlook.EXTERNAL, Outlook.UNKNOWN, Outlook.WAIT)
+_OUTLOOKS: Final = {
+    Outlook.STUCK: "blocked by other pending gangs, so waiting will not help",
+    Outlook.NEVER: "waiting will not help",
+    Outlook.EXTERNAL: "a user or controller must act",
+    Outlook.UNKNOWN: "unknown whether waiting will help",
+    Outlook.WAIT: "can start after others finish",
+}
+_SHOWN: Final = 3
+
+
+def pending_text(report: PendingReport) -> str:
+    """Render the answer about one gang, or the summary of all."""
+    parts = list(_one(report, report.explanation) if report.explanation else _summary(report))
+    if report.to_launch:
+        parts.append(paragraph("Nodes to launch: " + ", ".join(f"{n} x {name}" for name, n in report.to_launch) + "."))
+    return "\n\n".join([*parts, caveats_text(report.caveats)] if report.caveats else parts)
+
+
+def _summary(report: PendingReport) -> Iterator[str]:
+    if not report.pending and not report.starting and not report.to_launch:
+        yield "Nothing is waiting."
+        return
+    yield paragraph(f"{report.policy}: {len(report.pending)} pending, {len(report.starting)} can start")
+    groups: dict[tuple[Outlook, ReasonCode], list[Diagnosis]] = {}
+    for each in report.pending:
+        groups.setdefault((each.outlook, each.reason.code), []).append(each)
+    for (outlook, code), own in sorted(groups.items(), key=lambda pair: (_URGENCY.index(pair[0][0]), -len(pair[1]))):
+        items = [f"{each.gang}{_progress(each)}: {each.reason}" for each in own[:_SHOWN]]
+        items += [f"also {sample([each.gang for each in own[_SHOWN:]])}"] if own[_SHOWN:] else []
+        yield _list(f"{code.value.replace('_', ' ').capitalize()} ({len(own)}): {_OUTLOOKS[outlook]}", items)
+    if report.pending:
+        yield "Add a gang's name for details, or --json for every gang."
+
+
+def _one(report: PendingReport, found: Explanation) -> Iterator[str]:
+    if found.status is Status.UNKNOWN:
+        yield paragraph(f"UNKNOWN: the time limit was reached before deciding whether {found.gang} fits.")
+        return
+    if found.status is Status.FITS and found.placement is not None:
+        how = f"is admitted by {report.policy}" if report.policy else "can be placed beside the running pods"
+        victims = [each.victim for each in found.placement.evictions]
+        yield paragraph(f"FITS: {found.gang} {how}" + (f" after evicting {sample(victims)}." if victims else "."))
+        if report.message:
+            yield paragraph(f"The cluster last reported: {report.message}", indent="  ")
+        if rows := [(each.node, f"{each.task_group} x{each.count}") for each in found.placement.assignments]:
+            yield cut(["node", "pods"], rows)
+        return
+    if not report.pending:
+        yield paragraph(f"BLOCKED: {found.gang} does not fit beside the running pods.")
+    for each in report.pending:
+        yield paragraph(f"BLOCKED: {each.gang}{_progress(each)} stays pending under {report.policy}.")
+        lines = [f"Cause: {each.reason}", f"Will waiting help? {each.advice}"]
+        lines += [f"The cluster reports: {each.message}"] if each.message else []
+        yield "\n".join(paragraph(line, indent="  ") for line in lines)
+    if found.placement is not None:
+        yield "It fits the free nodes and queue maxima: only the scheduler's rules block it."
+    if not any(each.kind is Kind.SCHEDULER for each in found.blocking):
+        yield from _constraints(found)
+    if not found.in_time:
+        yield "The time limit was reached, so the constraints may be incomplete or not minimal."
+    elif not found.complete:
+        yield "There may be more blocking sets and more corrections."
+
+
+def _constraints(found: Explanation) -> Iterator[str]:
+    yield _list("These constraints together block it:", (each.text for each in found.blocking))
+    for other in found.other_blocking:
+        yield _list("So do these:", (each.text for each in other))
+    for i, correction in enumerate(found.corrections):
+        changes = "this change" if len(correction.steps) == 1 else "all of these changes"
+        yield _list(f"{'Or' if i else 'It fits'} with {changes}:", correction.steps)
+
+
+def _progress(gang: Diagnosis) -> str:
+    return f" ({gang.bound} bound, minimum {gang.minimum})" if gang.bound else ""
+
+
+def _list(head: str, items: Iterable[str]) -> str:
+    return "\n".join([paragraph(head), *(paragraph(f"- {item}", indent="  ") for item in items)])

@@ -1,0 +1,178 @@
+"""Why the cluster's own scheduler leaves each gang pending, and whether waiting will help.
+
+The outlook comes from running the scheduler again: first after every gang that can run has finished, round by round,
+and then with each remaining gang alone. No new gang arrives, and pods outside the queues stay.
+"""
+
+# float: seconds only
+from __future__ import annotations
+
+import enum
+import time
+from collections import Counter
+from collections.abc import Collection, Mapping
+from dataclasses import dataclass, replace
+from typing import Final
+
+from reference.cluster import Cluster, GangState, Reason, ReasonCode
+from reference.framework import PolicyRun, get_policy
+from reference.schedulers.volcano import Step, StepKind
+from solver_placement.explain.edits import without_foreign
+
+
+class Outlook(enum.Enum):
+    """Whether waiting helps. The values are part of the JSON output."""
+
+    WAIT = "wait"
+    """It starts after other gangs finish."""
+    STUCK = "stuck"
+    """It would start alone, but other pending gangs block it even after all the rest have finished."""
+    NEVER = "never"
+    """It does not start even as the only gang."""
+    EXTERNAL = "external"
+    """The scheduler does not consider it until a user or a controller acts."""
+    UNKNOWN = "unknown"
+
+
+@dataclass(frozen=True, slots=True)
+class Diagnosis:
+    """One pending gang. ``advice`` answers "will waiting help?", and ``message`` is the real scheduler's."""
+
+    gang: str
+    reason: Reason
+    outlook: Outlook
+    advice: str
+    message: str = ""
+    bound: int = 0
+    minimum: int = 0
+
+
+_NEXT_STEP: Final = {
+    ReasonCode.GATED: "Only if a controller removes the scheduling gate.",
+    ReasonCode.SUSPENDED: "No. The workload must be resumed.",
+    ReasonCode.SHORT_OF_PODS: "Only if its controller creates the missing pods.",
+    ReasonCode.MISSING_QUEUE: "No. Create the queue, or submit the gang to another one.",
+    ReasonCode.MISSING_OBJECT: "Only if the missing object is created.",
+    ReasonCode.QUOTA: "Only if enough of that quota becomes free.",
+}
+
+
+def diagnose(
+    cluster: Cluster,
+    policy: str,
+    run: PolicyRun | None = None,
+    *,
+    options: Mapping[str, object] | None = None,
+    gangs: Collection[str] | None = None,
+    time_limit: float = 10.0,
+) -> tuple[Diagnosis, ...]:
+    """Diagnose the gangs that ``policy`` leaves pending, or only those among ``gangs``.
+
+    ``run`` is the policy's result on ``cluster``, if the caller has it. Outlooks still open after ``time_limit``
+    seconds are UNKNOWN.
+    """
+    run = run or get_policy(policy).run(cluster, options)
+    reasons = {name: Reason.of(why) for name, why in run.placement.pending.items() if gangs is None or name in gangs}
+    outlooks = _Forecast(cluster, run, options, time.monotonic() + time_limit).outlooks(reasons)
+    statuses, bound = cluster.gangs(), _bound_pods(cluster)
+    late = Outlook.UNKNOWN, "Unknown: the time limit was reached."
+    return tuple(
+        Diagnosis(name, why, *outlooks.get(name, late), statuses[name].message, bound[name], statuses[name].minimum)
+        for name, why in reasons.items()
+    )
+
+
+def only_gangs(cluster: Cluster, names: Collection[str]) -> Cluster:
+    """Return the cluster after all other gangs have finished and all terminating pods are gone."""
+    settings = cluster.settings
+    if settings.kueue:
+        workloads = tuple(each for each in settings.kueue.workloads if each.name in names)
+        settings = replace(settings, kueue=replace(settings.kueue, workloads=workloads))
+    return replace(
+        without_foreign(cluster, {pod.name for pod in cluster.foreign if pod.is_terminating}),
+        applications=tuple(app for app in cluster.applications if app.name in names),
+        statuses=tuple(each for each in cluster.statuses if each.name in names),
+        running=tuple(pod for pod in cluster.running if pod.application in names and not pod.is_terminating),
+        settings=settings,
+    )
+
+
+def _bound_pods(cluster: Cluster) -> Counter[str]:
+    return Counter(pod.application for pod in cluster.running if not pod.is_terminating)
+
+
+class _Forecast:
+    def __init__(self, cluster: Cluster, run: PolicyRun, options: Mapping[str, object] | None, deadline: float) -> None:
+        self._cluster, self._first, self._options, self._deadline = cluster, run, options, deadline
+        self._holds = cluster.on_hold()
+        self._found: dict[str, tuple[Outlook, str]] = {}
+        bound = _bound_pods(cluster)
+        self._elastic = {
+            name
+            for name, gang in cluster.gangs().items()
+            if gang.state is GangState.PARTLY_PLACED and bound[name] + gang.succeeded >= gang.minimum
+        }
+        """Gangs that have their minimum. They finish even if their other pods never start."""
+
+    def outlooks(self, reasons: Mapping[str, Reason]) -> dict[str, tuple[Outlook, str]]:
+        found = self._found
+        for name, reason in reasons.items():
+            if reason.code is ReasonCode.UNSUPPORTED:
+                found[name] = Outlook.UNKNOWN, "Unknown: gangproof does not model this gang."
+            elif reason == self._holds.get(name):
+                step = _NEXT_STEP.get(reason.code, "No. The workload or its queue must be changed.")
+                found[name] = Outlook.EXTERNAL, step
+        last = self._drain(reasons)
+        for name, reason in reasons.items():
+            if name in found or last is None or (alone := self._run(only_gangs(self._cluster, {name}))) is None:
+                continue
+            if not self._starts(name, alone):
+                subject = "Its remaining pods stay" if name in self._elastic else "It stays"
+                text = f"No. {subject} pending even without any other gang"
+                found[name] = Outlook.NEVER, _with_cause(text, alone.placement.pending[name], reason)
+            elif name in self._elastic:
+                found[name] = Outlook.WAIT, "Yes. It has its minimum, and can grow when other gangs are gone."
+            else:
+                text = "No. It would start alone, but other pending gangs block it even when nothing else runs"
+                found[name] = Outlook.STUCK, _with_cause(text, last.placement.pending[name], reason)
+        return found
+
+    def _drain(self, reasons: Mapping[str, Reason]) -> PolicyRun | None:
+        """Let gangs finish until none starts, and return the last run. None if that was not needed or took too long."""
+        cluster, run, first = self._cluster, self._first, self._first.placement.pending
+        left = set(first)
+        while reasons.keys() - self._found.keys():
+            cluster = _with_enqueued(only_gangs(cluster, left), run)
+            if (following := self._run(cluster)) is None:
+                break
+            run = following
+            started = {name for name in left if first[name] != self._holds.get(name) and self._starts(name, run)}
+            for name in started & reasons.keys():
+                if reasons[name].code is ReasonCode.PLACEHOLDER_TIMEOUT:
+                    self._found[name] = Outlook.WAIT, "Only if other gangs finish before its placeholders time out."
+                else:
+                    self._found[name] = Outlook.WAIT, "Yes. It starts after other gangs finish."
+            if not (finished := started or left & self._elastic):
+                return run
+            left -= finished
+        return None
+
+    def _starts(self, name: str, run: PolicyRun) -> bool:
+        """A gang whose pods are created only after admission counts as started once only its hold is left."""
+        return run.placement.pending.get(name) in (None, self._holds.get(name))
+
+    def _run(self, cluster: Cluster) -> PolicyRun | None:
+        if time.monotonic() >= self._deadline:
+            return None
+        return get_policy(self._first.policy).run(cluster, self._options)
+
+
+def _with_enqueued(cluster: Cluster, run: PolicyRun) -> Cluster:
+    """A PodGroup that Volcano has enqueued keeps its quota in later rounds."""
+    enqueued = {step.job for step in run.log if isinstance(step, Step) and step.kind is StepKind.ENQUEUE}
+    statuses = (replace(each, holds_quota=True) if each.name in enqueued else each for each in cluster.statuses)
+    return replace(cluster, statuses=tuple(statuses))
+
+
+def _with_cause(text: str, lasting: str, present: str) -> str:
+    return f"{text}." if lasting == present else f"{text}: {lasting}."
