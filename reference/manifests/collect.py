@@ -141,6 +141,9 @@ class Collection:
 
     def _add_object(self, field: Field, kind: str, group: str, is_named: bool) -> None:
         number, self.count = self.count, self.count + 1
+        if kind == SCHEDULER_CONFIGURATION:
+            self.scheduler_configs.append(field)
+            return
         groups = self._groups.get(kind, [])
         if not group and groups:
             if len(groups) > 1 and "batch" not in groups:

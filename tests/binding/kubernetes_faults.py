@@ -7,12 +7,12 @@ from collections.abc import Callable
 import pytest
 
 from reference.schedulers.kubernetes import Edition as CodeEdition
-from reference.schedulers.kubernetes import Options, Phase, Scheduler, TrackedPod, algorithm, postfilter
+from reference.schedulers.kubernetes import Options, Scheduler, algorithm, scheduler
 from reference.schedulers.kubernetes.algorithm import Algorithm, Code
-from reference.schedulers.kubernetes.groups import Registry
 from reference.schedulers.kubernetes.nodeinfo import NodeInfo
 from reference.schedulers.kubernetes.queue import SchedulingQueue
 from reference.schedulers.kubernetes.snapshot import Snapshot
+from reference.schedulers.kubernetes.victims import Candidates
 from specs.walking import Divergence
 
 Fault = Callable[[pytest.MonkeyPatch], None]
@@ -40,17 +40,8 @@ def forgets_nothing_when_a_binding_fails(patch: pytest.MonkeyPatch) -> None:
 
 
 def evicts_while_victims_leave(patch: pytest.MonkeyPatch) -> None:
-    patch.setattr(postfilter, "why_not_eligible", lambda registry, snapshot, tree: None)
-    patch.setattr(postfilter, "units", all_units)
-
-
-def all_units(registry: Registry, snapshot: Snapshot) -> list[postfilter.Victim]:
-    """Also of those that were asked to leave already."""
-    found: dict[str, list[TrackedPod]] = {}
-    for tracked in registry.pods.values():
-        if tracked.phase is Phase.BOUND:
-            found.setdefault(tracked.pod.pod_group, []).append(tracked)
-    return [postfilter.Victim(g, tuple(pods), registry.groups[g].priority, True) for g, pods in found.items()]
+    patch.setattr(scheduler, "why_not_eligible", lambda registry, snapshot, root, options: None)
+    patch.setattr(Candidates, "is_settled", lambda self, unit: True)
 
 
 def backs_off_not_at_all(patch: pytest.MonkeyPatch) -> None:

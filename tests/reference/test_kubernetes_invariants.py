@@ -41,7 +41,7 @@ def _drop(made: Scheduler) -> None:
 
 
 def _requested(made: Scheduler) -> None:
-    made.cache.infos["n"].requested["vcore"] += 1
+    made.cache.infos["n"].free["vcore"] -= 1
 
 
 def _nominate(made: Scheduler) -> None:

@@ -6,6 +6,7 @@ import pytest
 
 from reference.cluster import Constraints, Node, Operator, Requirement, Resources, Taint, TaintEffect, Toleration
 from reference.errors import InputError
+from reference.framework.scores import normalised, pod_affinity_scores, topology_spread_scores
 from reference.schedulers import POLICIES, schedule
 from reference.schedulers.kubernetes import (
     Code,
@@ -22,12 +23,10 @@ from reference.schedulers.kubernetes import (
     WhenUnsatisfiable,
     placement_feasible,
 )
-from reference.schedulers.kubernetes.affinity import affinity_scores
 from reference.schedulers.kubernetes.findnode import Filters, find_node, total_scores
 from reference.schedulers.kubernetes.nodeinfo import NodeInfo
-from reference.schedulers.kubernetes.scores import balanced_score, node_fit_score, normalised
+from reference.schedulers.kubernetes.scores import balanced_score, node_fit_score
 from reference.schedulers.kubernetes.snapshot import Cache, Snapshot
-from reference.schedulers.kubernetes.spread import spread_scores
 
 LEAST, MOST = ScoringStrategy.LEAST_ALLOCATED, ScoringStrategy.MOST_ALLOCATED
 APP = (Requirement("app", Operator.IN, ("a",)),)
@@ -108,9 +107,9 @@ def test_taints_and_preferences_weigh_as_by_default() -> None:
     wish = PreferredSchedulingTerm(10, (Requirement("zone", Operator.IN, ("z",)),))
     pod = Pod("p", PodSpec(Resources(vcore=1000, memory=1000), preferred_node_affinity=(wish,)))
     # 75 least allocated and 75 balanced; 300 for no taint, 200 for the zone
-    assert total_scores(taken, pod, taken.infos, taken.infos, Options()) == [150, 650, 350]
+    assert total_scores(taken, pod, taken.infos, Options()) == [150, 650, 350]
     tolerant = Pod("q", PodSpec(pod.spec.request, Constraints(tolerations=(Toleration("spot", True),))))
-    assert total_scores(taken, tolerant, taken.infos, taken.infos, Options()) == [450, 450, 450]
+    assert total_scores(taken, tolerant, taken.infos, Options()) == [450, 450, 450]
     found = find_node(taken, tolerant, "", taken.infos, Options())
     assert found is not None
     assert found.node.name == "a"
@@ -125,9 +124,10 @@ def test_affinity_scores_are_relative() -> None:
     )
     wants = PodSpec(Resources(), pod_affinity=PodAffinity((), (WeightedPodAffinityTerm(5, term),)))
     avoids = PodSpec(Resources(), pod_anti_affinity=PodAffinity((), (WeightedPodAffinityTerm(5, term),)))
-    assert affinity_scores(wants, taken.infos, taken.infos) == [100, 0, 0]
-    assert affinity_scores(avoids, taken.infos, taken.infos) == [0, 100, 100]
-    assert affinity_scores(PodSpec(Resources()), taken.infos, taken.infos) == [0, 0, 0]
+    nodes = [each.node for each in taken.infos]
+    assert pod_affinity_scores(taken.around, wants.neighbours, nodes) == [100, 0, 0]
+    assert pod_affinity_scores(taken.around, avoids.neighbours, nodes) == [0, 100, 100]
+    assert pod_affinity_scores(taken.around, PodSpec(Resources()).neighbours, nodes) == [0, 0, 0]
 
 
 def test_anti_affinity_of_a_pod_that_runs_keeps_others_away() -> None:
@@ -136,10 +136,7 @@ def test_anti_affinity_of_a_pod_that_runs_keeps_others_away() -> None:
     nodes = [Node("n0", size, {"zone": "z"}), Node("n1", size, {"zone": "z"}), Node("n2", size)]
     taken = snapshot(*nodes, pods=((Pod("x", loner), "n0"),))
     found = [
-        [
-            Filters(taken, Pod("p", PodSpec(Resources(), labels=labels)), taken.infos).why_not(i) is None
-            for i in taken.infos
-        ]
+        [Filters(taken, Pod("p", PodSpec(Resources(), labels=labels))).accept(i) for i in taken.infos]
         for labels in (LABELLED, {})
     ]
     assert found == [[False, False, True], [True, True, True]]
@@ -155,7 +152,7 @@ def test_spread_scores_prefer_emptier_domains() -> None:
     constraint = TopologySpreadConstraint(1, "zone", WhenUnsatisfiable.SCHEDULE_ANYWAY, APP)
     spec = PodSpec(Resources(), topology_spread_constraints=(constraint,))
     # two pods in z0 and one in z1, times ln 4, rounded: 3 and 1; the node without the label scores nothing
-    assert spread_scores(spec, taken.infos, taken.infos) == [33, 100, 33, 0]
+    assert topology_spread_scores(taken.around, spec.neighbours, spec.constraints, nodes) == [33, 100, 33, 0]
 
 
 @pytest.mark.parametrize(

@@ -1,4 +1,4 @@
-"""Rules between pods in YuniKorn and Volcano: their shared filter against kube-scheduler's, and what they place."""
+"""Rules between pods in YuniKorn and Volcano: their shared filter, and what they place."""
 
 from __future__ import annotations
 
@@ -7,16 +7,11 @@ from dataclasses import replace
 import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
-from test_neighbours import A_DB, APART, BESIDE_DB, DB, IS_DB, IS_WEB, NODES, ONE, SPREAD, WEB, question
+from test_neighbours import A_DB, APART, BESIDE_DB, DB, IS_DB, IS_WEB, NODES, SPREAD, WEB, question
 
 from reference.cluster import ANYWHERE, Cluster, Constraints, GangStyle, Neighbours, PodAffinityTerm, SpreadConstraint
 from reference.framework.neighbourhood import Neighbourhood
 from reference.schedulers import POLICIES, schedule
-from reference.schedulers.kubernetes.affinity import AffinityFilter
-from reference.schedulers.kubernetes.api import Pod
-from reference.schedulers.kubernetes.nodeinfo import NodeInfo
-from reference.schedulers.kubernetes.plan import pod_spec
-from reference.schedulers.kubernetes.spread import SpreadFilter
 from reference.validate import validate
 
 BORROWERS = ("yunikorn", "yunikorn-current", "volcano")
@@ -38,20 +33,17 @@ def gangs(*groups: tuple[int, Neighbours], running: tuple[tuple[str, Neighbours]
 
 
 @given(PODS, PLACED, PLACED, st.sampled_from((ANYWHERE, Constraints((("zone", "a"),)))))
-def test_the_filter_says_what_kube_scheduler_says(
+def test_pods_that_have_left_do_not_change_the_filter(
     pod: Neighbours, there: list[tuple[str, Neighbours]], gone: list[tuple[str, Neighbours]], where: Constraints
 ) -> None:
-    around, infos = Neighbourhood(), {node.name: NodeInfo(node) for node in NODES}
-    around.nodes = {node.name: node for node in NODES}
-    for pods, count in ((gone, 1), (there, 1), (gone, -1)):
+    around, fresh = Neighbourhood(NODES), Neighbourhood(NODES)
+    for index, pods, count in ((around, gone, 1), (around, there, 1), (around, gone, -1), (fresh, there, 1)):
         for node, other in pods:
-            around.change(node, other, count)
-    for number, (node, other) in enumerate(there):
-        infos[node].add(Pod(str(number), pod_spec(ONE, other, ANYWHERE, 0)))
-    ours, spec, every = around.filter(pod, where), pod_spec(ONE, pod, where, 0), list(infos.values())
-    for info in every:
-        theirs = AffinityFilter(spec, every).why_not(info) or SpreadFilter(spec, every).why_not(info)
-        assert (ours and ours.why_not(info.node)) == theirs
+            index.change(node, other, count)
+            around.filter(pod, where)  # fills its caches
+    updated, expected = around.filter(pod, where), fresh.filter(pod, where)
+    for each in NODES:
+        assert (updated and updated.why_not(each)) == (expected and expected.why_not(each))
 
 
 @settings(max_examples=settings.default.max_examples // 2)

@@ -81,6 +81,12 @@ def _policy(name: str) -> Object:
     return {"preemptionPolicy": "Never" if name == "polite" else "PreemptLowerPriority"}
 
 
+def priority_classes() -> list[Object]:
+    """Return the classes that the API server needs to accept the priorities of a case."""
+    head = {"apiVersion": "scheduling.k8s.io/v1", "kind": "PriorityClass"}
+    return [head | {"metadata": {"name": name}, "value": value} | _policy(name) for name, value in PRIORITIES.items()]
+
+
 def _selector(app: str) -> Object:
     return {"matchLabels": {"app": app}}
 
@@ -101,9 +107,6 @@ class _Generator:
 
     def case(self) -> Case:
         case = Case(self.pick(*PROFILES) if self.chance(35) else {})
-        for name, value in PRIORITIES.items():
-            head = {"apiVersion": "scheduling.k8s.io/v1", "kind": "PriorityClass", "metadata": {"name": name}}
-            case.existing.append(head | {"value": value} | _policy(name))
         case.existing += [self.node(f"n{i}") for i in range(self.number(2, 6))]
         for i in range(self.number(0, 5)):
             self.apps.append(name := f"service{i}")
@@ -227,7 +230,7 @@ class _Generator:
         return request, spec | {"affinity": self.affinity(app)}
 
     def term(self, app: str) -> Object:
-        target = self.pick(*self.apps) if self.chance(40) else app
+        target = self.pick(*self.apps, "g2", "g3") if self.chance(40) else app
         return {"topologyKey": self.pick(HOST, HOST, RACK, ZONE), "labelSelector": _selector(target)}
 
     def affinity(self, app: str) -> Object:

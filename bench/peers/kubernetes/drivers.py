@@ -8,7 +8,7 @@ import time
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 
-from bench.peers.kubernetes.clusters import Case, Object
+from bench.peers.kubernetes.clusters import Case, Object, priority_classes
 from bench.peers.kubernetes.control_plane import ControlPlane, find_program
 
 Driver = Callable[[Case], dict[str, str]]
@@ -39,6 +39,7 @@ def in_process() -> Iterator[Driver]:
 def on_control_plane() -> Iterator[Driver]:
     """Drive the kube-scheduler program through a real API server."""
     with ControlPlane() as plane:
+        create_priority_classes(plane)
 
         def run(case: Case) -> dict[str, str]:
             for each in case.existing:
@@ -78,6 +79,13 @@ def create(plane: ControlPlane, each: Object) -> None:
     plane.request("POST", path_of(each).rpartition("/")[0] + "?fieldValidation=Strict", each)
     if each["kind"] != "Node" and each.get("status") not in (None, {"phase": "Pending"}):
         plane.request("PATCH", path_of(each) + "/status", {"status": each["status"]})
+
+
+def create_priority_classes(plane: ControlPlane) -> None:
+    """Create the classes, and give the admission plugin's cache time to see them."""
+    for each in priority_classes():
+        create(plane, each)
+    time.sleep(2)
 
 
 def start_scheduler(plane: ControlPlane, **configuration: object) -> None:

@@ -229,6 +229,7 @@ class _Run:
             scheduler.create_pod(pod)
             if node := gang.nominated.pop(pod.name, ""):
                 scheduler.registry.nominated[pod.name] = node
+        idle = 0
         while waiting:
             record = scheduler.cycle()
             if record is None:
@@ -244,7 +245,11 @@ class _Run:
                 self.bindings += 1
             for name in record.evicted:
                 self._evict(name, gang.app.name)
-            if not record.assumed and not record.evicted:
+            if record.evicted:
+                self._overtake(gang.app.priority)
+            # Preemption can find nodes that the greedy cycle missed, and then nominates them without any victim.
+            idle = 0 if record.assumed or record.evicted else idle + 1
+            if idle > bool(record.nominated):
                 gang.reason = gang.reason or record.reason
                 break
             if waiting:
@@ -252,6 +257,13 @@ class _Run:
         for name in waiting:
             scheduler.delete_pod(name)
         return {pod.name for pod, _ in members} - waiting.keys()
+
+    def _overtake(self, priority: int) -> None:
+        """Offer freed room first to gangs of higher priority that cannot preempt. No nomination holds against them."""
+        profile = self.scheduler.options.profile
+        for gang in itertools.takewhile(lambda gang: gang.app.priority > priority, self.gangs):
+            if not (gang.app.can_preempt and (profile.groups_preempt if gang.roots[0][0].root else profile.pods_preempt)):
+                self._try(gang)
 
     def _evict(self, name: str, preemptor: str) -> None:
         victim = self.bound[name]

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import functools
 from collections import Counter
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Container, Iterable, Sequence
 from dataclasses import dataclass
 from typing import Final
 
@@ -76,18 +76,41 @@ def _for_group(candidates: Candidates, tree: Group, spared: set[Unit], options: 
     result = Algorithm(snapshot, candidates.index, options, tree.name).run(tree)
     if result.code is not Code.SUCCESS:
         return "it does not fit even without the pods of lower priority"
-    related = _related(candidates, [pod for pod, _ in result.assignments])
+    # Upstream also keeps the nodes that it found for pods of child groups that then failed.
+    proposed = [(pod, node) for pod, node in result.steps if node]
+    related = _related(candidates, [pod for pod, _ in proposed])
+    unaware = _unaware(snapshot, proposed)
 
     def fits(unit: Unit) -> bool:
         if unit in related:
-            return _fits(snapshot, tree.name, result.assignments, True)
+            return _fits(snapshot, tree.name, proposed, True, unaware)
         nodes = {node for _, node in candidates.pods[unit]}
-        return _fits(snapshot, tree.name, [each for each in result.assignments if each[1] in nodes], False)
+        return _fits(snapshot, tree.name, [each for each in proposed if each[1] in nodes], False)
 
-    units = (related | candidates.on({node for _, node in result.assignments})) - spared
-    violations = candidates.violations(unit for unit in candidates.pods if unit not in spared)
-    victims = _reprieve(candidates, snapshot, units, violations, fits)
+    if _fits(snapshot, tree.name, proposed, False):
+        units = (related | candidates.on({node for _, node in proposed})) - spared
+        violations = candidates.violations(unit for unit in candidates.pods if unit not in spared)
+        victims = _reprieve(candidates, snapshot, units, violations, fits)
+    else:  # those pods overfill a node, so every reprieve fails
+        victims = sorted(candidates.pods.keys() - spared)
+    if not victims and not _fits(snapshot, tree.name, result.assignments, True):
+        return "kube-scheduler does not evict the pods of lower priority whose anti-affinity keeps this group out"
     return Preemption(tuple(pod.name for pod, _ in candidates.members(*victims)), result.assignments)
+
+
+def _unaware(cleared: Snapshot, proposed: Sequence[Assignment]) -> set[str]:
+    """Return the pods for which upstream skips InterPodAffinity, because no term concerns them on the cleared cluster.
+
+    The plugin stays skipped during the reprieve, so the anti-affinity of the pods that come back goes unnoticed.
+    """
+    found, mark = set(), cleared.mark()
+    for pod, node in proposed:
+        own = pod.spec.neighbours
+        if not (own.affinity or own.anti_affinity or cleared.around.anti_affinity.selecting(own)):
+            found.add(pod.name)
+        cleared.assume(pod, node)
+    cleared.rollback(mark)
+    return found
 
 
 def _related(candidates: Candidates, pods: Sequence[Pod]) -> set[Unit]:
@@ -167,11 +190,16 @@ def _reprieve(
     return victims
 
 
-def _fits(snapshot: Snapshot, root: str, assignments: Iterable[Assignment], between_pods: bool) -> bool:
+def _fits(
+    snapshot: Snapshot, root: str, assignments: Iterable[Assignment], between_pods: bool, unaware: Container[str] = ()
+) -> bool:
     mark = snapshot.mark()
     try:
         for pod, node in assignments:
-            if not Filters(snapshot, pod, between_pods).accept_with_nominated(snapshot.by_name[node], root):
+            filters = Filters(snapshot, pod, between_pods)
+            if filters.around and pod.name in unaware:
+                filters.around.forbidden.clear()
+            if not filters.accept_with_nominated(snapshot.by_name[node], root):
                 return False
             snapshot.assume(pod, node)
         return True
