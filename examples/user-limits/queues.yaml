@@ -2,6 +2,7 @@ partitions:
 - name: default
   queues:
   - name: root
+    submitacl: "*"
     queues:
     - name: research
       limits:

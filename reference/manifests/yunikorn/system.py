@@ -9,6 +9,7 @@ from typing import Final
 from reference.cluster import Caveat
 from reference.cluster.settings.yunikorn import DEFAULT_PROPERTIES
 from reference.manifests.builder import ClusterBuilder
+from reference.manifests.kubernetes.resource_quotas import within_quotas
 from reference.manifests.pods import Pod
 from reference.manifests.queue_system import QueueSystem, System
 from reference.manifests.yunikorn.applications import ApplicationReader
@@ -41,7 +42,7 @@ def _read(builder: ClusterBuilder, pods: Sequence[Pod]) -> None:
     config = _configuration(builder, pods)
     queues = PlacementManager(config)
     from_pods = ApplicationReader(builder, queues, shim_options(builder.index))
-    from_pods.read(pods)
+    from_pods.read(within_quotas(builder, pods))
     from_dump = DumpReader(builder, queues)
     from_dump.read(builder.collection.dump, from_pods.names)
     builder.queues, builder.node_sort_policy = queues.tree(), config.node_sort_policy

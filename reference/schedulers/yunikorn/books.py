@@ -30,6 +30,9 @@ class Books:
         self.cluster = cluster
         self.options = options or Options()
         self.nodes = Nodes(cluster.nodes, self.options.node_order, cluster.running)
+        for pod in cluster.foreign:
+            if pod.node in self.nodes.index:
+                self.nodes.around.change(pod.node, pod.neighbours, 1, pod.is_terminating)
         self.queues = Queues(cluster)
         self.applications: dict[str, TrackedApplication] = {}
         self.earlier: list[TrackedApplication] = []

@@ -15,9 +15,10 @@ from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import replace
 from fractions import Fraction
 
-from reference.cluster import ALONE, MEMORY, PODS, VCORE, Constraints, Neighbours, Node, Resources, RunningPod
+from reference.cluster import ALONE, MEMORY, VCORE, Constraints, Neighbours, Node, Resources, RunningPod
 from reference.cluster.neighbours import Selector
 from reference.framework.neighbourhood import Neighbourhood, company, selects
+from reference.framework.node_state import NodeState, short_of
 from reference.schedulers.yunikorn.options import NodeOrder
 
 Pod = tuple[Resources, Constraints]
@@ -27,8 +28,8 @@ Score = tuple[float, Fraction | int, str, int]
 
 Rounding keeps order, so comparing doubles first changes nothing but the time it takes.
 """
-Want = list[tuple[str, int]]
-"""Amounts above 0 that a pod asks for."""
+_Survey = tuple[Counter[str | None], dict[str, list[int]], list[Node]]
+"""For one pod: the refusals, the free amounts of the nodes that are short of each resource, and the nodes with room."""
 
 
 class Nodes:
@@ -48,8 +49,7 @@ class Nodes:
         self.cordoned: set[str] = set()
         self._sign = 1 if order is NodeOrder.FAIR else -1
         self._free: list[dict[str, int]] = []
-        self._lists_pods: list[bool] = []
-        self._wants: dict[Resources, tuple[Want, Want]] = {}
+        self._states: list[NodeState] = []
         self._scores: list[Score] = []
         self._sorted: list[Score] = []
         # one object for one value: a comparison of tuples sees at once that they are the same
@@ -60,6 +60,7 @@ class Nodes:
         # them had been: room only shrinks else, so only the nodes after those need a second look
         self._given: list[str] = []
         self._no_room: dict[Pod, int] = {}
+        self._surveys: dict[Pod, _Survey] = {}
         self._reserved: set[int] = set()
         self._changed: list[int] = []
         self._version: dict[int, int] = {}
@@ -71,8 +72,8 @@ class Nodes:
             self._enter(node)
         self._closed_at_start = frozenset(self.cordoned)
         for pod in running:
-            self._change(self.index[pod.node], pod.resources, -1)
-            self.around.change(pod.node, pod.neighbours, 1)
+            self._states[self.index[pod.node]].change(pod.resources)
+            self.around.change(pod.node, pod.neighbours, 1, pod.is_terminating)
         self._scores = [self._score(i) for i in range(len(self.nodes))]
         self._sorted = sorted(self._scores)
 
@@ -81,8 +82,8 @@ class Nodes:
         i = self.index[node.name] = len(self.nodes)
         self.nodes.append(replace(node, schedulable=True))
         self.around.nodes[node.name] = self.nodes[i]
-        self._free.append(dict(node.available))
-        self._lists_pods.append(PODS in node.capacity)
+        self._states.append(NodeState(node))
+        self._free.append(self._states[i].free)
         if not node.schedulable:
             self.cordoned.add(node.name)
         return i
@@ -91,7 +92,7 @@ class Nodes:
         """A node that was not there, or is there again, with ``free`` left where pods are on it already."""
         i = self._enter(node)
         if free is not None:
-            self._free[i] = dict(free)
+            self._free[i] = self._states[i].free = dict(free)
         self._scores.append(self._score(i))
         bisect.insort(self._sorted, self._scores[i])
         self._allowed.clear()
@@ -127,7 +128,7 @@ class Nodes:
     def fits(self, node: str, resources: Resources, constraints: Constraints) -> bool:
         """Whether a pod may run on ``node`` and has room there now."""
         i = self.index[node]
-        return self._admits(constraints)[i] and self._has_room(i, self._wanted(resources))
+        return self._admits(constraints)[i] and short_of(resources, self._free[i]) is None
 
     def suits(self, node: str, constraints: Constraints, neighbours: Neighbours) -> bool:
         """Whether the pods that are placed now let a pod go to ``node``."""
@@ -154,16 +155,10 @@ class Nodes:
         return looked is None or any(n in self.index and self.fits(n, *pod) for n in set(self._given[looked:]))
 
     def _with_room(self, resources: Resources, constraints: Constraints) -> Iterator[str]:
-        allowed, wants, frees, lists = self._admits(constraints), self._wanted(resources), self._free, self._lists_pods
-        for score in self._sorted:
-            i = score[-1]
-            if allowed[i] and i not in self._reserved:
-                free = frees[i]
-                for name, amount in wants[lists[i]]:  # _has_room, without a call: this is the innermost loop
-                    if amount > free.get(name, 0):
-                        break
-                else:
-                    yield self.nodes[i].name
+        allowed, request = self._admits(constraints), dict(resources.items())
+        for _, _, name, i in self._sorted:
+            if allowed[i] and i not in self._reserved and short_of(request, self._free[i]) is None:
+                yield name
 
     def first(self, resources: Resources, constraints: Constraints, neighbours: Neighbours = ALONE) -> str | None:
         """The node that a pod goes to now, or None."""
@@ -177,8 +172,8 @@ class Nodes:
     def lacking(self, node: str, resources: Resources) -> dict[str, int]:
         """Return how much ``node`` is short of each resource of a pod."""
         i = self.index[node]
-        free, wants = self._free[i], self._wanted(resources)[self._lists_pods[i]]
-        return {name: short for name, amount in wants if (short := amount - free.get(name, 0)) > 0}
+        free, wants = self._free[i], self.nodes[i].counted(resources).items()
+        return {name: short for name, amount in wants if amount and (short := amount - free.get(name, 0)) > 0}
 
     def large_enough(self, resources: Resources) -> Mapping[str, int]:
         """Return the index of each schedulable node that could hold a pod if it were empty, in name order."""
@@ -186,9 +181,14 @@ class Nodes:
             self._large_enough[resources] = {
                 name: i
                 for name, i in sorted(self.index.items())
-                if name not in self.cordoned and self.nodes[i].counted(resources).fits_in(self.nodes[i].capacity)
+                if name not in self.cordoned and short_of(resources, self._states[i].allocatable) is None
             }
         return self._large_enough[resources]
+
+    def admitting(self, resources: Resources, constraints: Constraints) -> list[str]:
+        """Return the nodes of ``large_enough`` that match ``constraints``."""
+        allowed = self._admits(constraints)
+        return [name for name, i in self.large_enough(resources).items() if allowed[i]]
 
     def reserve(self, node: str) -> None:
         """Leave ``node`` out of ``choices`` and ``best_to_reserve``."""
@@ -220,17 +220,19 @@ class Nodes:
         return heap[0][1][-2] if heap else None
 
     def _touch(self, i: int) -> None:
+        self._surveys.clear()
         self._changed.append(i)
         self._version[i] = len(self._changed)
 
     def _forget_candidates(self) -> None:
+        self._surveys.clear()
         self._to_reserve.clear()
         self._large_enough.clear()
 
     def take(self, node: str, resources: Resources, neighbours: Neighbours = ALONE) -> bool:
         """A pod now runs on ``node``. True where that may open a node to a pod that has found none."""
         i = self.index[node]
-        self._change(i, resources, -1)
+        self._states[i].change(resources)
         self._sort_again(i)
         self.around.change(node, neighbours, 1)
         met = {selector for selector in self._awaited if selects(selector, neighbours)}
@@ -242,7 +244,7 @@ class Nodes:
         i = self.index.get(node)
         if i is None:
             return
-        self._change(i, resources, 1)
+        self._states[i].change(resources, -1)
         self._sort_again(i)
         self._given.append(node)
         self.around.change(node, neighbours, -1)
@@ -268,32 +270,41 @@ class Nodes:
         reason = self.nodes[i].why_not(constraints)
         if reason is not None:
             return reason
-        wants = self._wanted(resources)[self._lists_pods[i]]
-        short = next((name for name, amount in wants if amount > self._free[i].get(name, 0)), None)
+        short = short_of(resources, self._free[i])
         return None if short is None else f"not enough {short}"
 
     def why_none(
         self, resources: Resources, constraints: Constraints, neighbours: Neighbours = ALONE
     ) -> Counter[str | None]:
         """How many nodes keep a pod off for each reason (``why_not``); None counts those that could take it."""
-        refusals = self._refusals.get(constraints)
-        if refusals is None:
-            refusals = self._refusals[constraints] = [node.why_not(constraints) for node in self.nodes]
-        wants = self._wanted(resources)
+        refused, _, roomy = self._survey(resources, constraints)
         others = self.around.filter(neighbours, constraints)
-        counts: Counter[str | None] = Counter()
-        for node, i in self.index.items():
-            reason = "node is cordoned" if node in self.cordoned else refusals[i]
-            if reason is None:
-                free = self._free[i]
-                for name, amount in wants[self._lists_pods[i]]:
-                    if amount > free.get(name, 0):
-                        reason = f"not enough {name}"
-                        break
-            if reason is None and others is not None:
-                reason = others.why_not(self.nodes[i])
-            counts[reason] += 1
-        return counts
+        return refused + Counter(others.why_not(node) if others else None for node in roomy)
+
+    def scarcest(self, resources: Resources, constraints: Constraints) -> dict[str, int | str]:
+        """Return the ``resource`` that stops a pod on most nodes, the amount ``needed``, and the most ``available``."""
+        _, short, _ = self._survey(resources, constraints)
+        if not short:
+            return {}
+        name = max(short, key=lambda name: len(short[name]))
+        return {"resource": name, "needed": resources[name], "available": max(0, *short[name])}
+
+    def _survey(self, resources: Resources, constraints: Constraints) -> _Survey:
+        if (resources, constraints) not in self._surveys:
+            if constraints not in self._refusals:
+                self._refusals[constraints] = [node.why_not(constraints) for node in self.nodes]
+            refusals = self._refusals[constraints]
+            self._surveys[resources, constraints] = Counter(), {}, []
+            refused, short, roomy = self._surveys[resources, constraints]
+            for node, i in self.index.items():
+                if reason := "node is cordoned" if node in self.cordoned else refusals[i]:
+                    refused[reason] += 1
+                elif name := short_of(resources, self._free[i]):
+                    short.setdefault(name, []).append(self._free[i].get(name, 0))
+                else:
+                    roomy.append(self.nodes[i])
+            refused.update({f"not enough {name}": len(amounts) for name, amounts in short.items()})
+        return self._surveys[resources, constraints]
 
     def _admits(self, constraints: Constraints) -> list[bool]:
         allowed = self._allowed.get(constraints)
@@ -301,26 +312,6 @@ class Nodes:
             allowed = [node.name not in self.cordoned and node.admits(constraints) for node in self.nodes]
             self._allowed[constraints] = allowed
         return allowed
-
-    def _wanted(self, resources: Resources) -> tuple[Want, Want]:
-        """What counts on a node that does not list ``pods``, and on one that does (``Node.counted``)."""
-        wants = self._wants.get(resources)
-        if wants is None:
-            every = [(name, amount) for name, amount in resources.items() if amount > 0]
-            wants = self._wants[resources] = ([want for want in every if want[0] != PODS], every)
-        return wants
-
-    def _has_room(self, i: int, wants: tuple[Want, Want]) -> bool:
-        free = self._free[i]
-        for name, amount in wants[self._lists_pods[i]]:  # noqa: SIM110  # the innermost loop: all() costs twice as much
-            if amount > free.get(name, 0):
-                return False
-        return True
-
-    def _change(self, i: int, resources: Resources, sign: int) -> None:
-        free = self._free[i]
-        for name, amount in self._wanted(resources)[self._lists_pods[i]]:
-            free[name] = free.get(name, 0) + sign * amount
 
     def _score(self, i: int) -> Score:
         node, free = self.nodes[i], self._free[i]

@@ -63,7 +63,11 @@ def _why_no_placeholder(core: Core, app: TrackedApplication) -> Reason:
     shortage = core.queues.shortage(app.leaf, ask.resources)
     if shortage is not None:
         return why_no_quota(ask.task_group, shortage)
-    return why_no_node(ask.task_group, core.nodes.why_none(ask.resources, ask.constraints, ask.neighbours))
+    return why_no_node(
+        ask.task_group,
+        core.nodes.why_none(ask.resources, ask.constraints, ask.neighbours),
+        **core.nodes.scarcest(ask.resources, ask.constraints),
+    )
 
 
 def why_no_quota(group: str, shortage: Shortage) -> Reason:
@@ -71,12 +75,12 @@ def why_no_quota(group: str, shortage: Shortage) -> Reason:
     return exceeded(f"one more pod of {group} exceeds the quota of", shortage, ReasonCode.QUOTA)
 
 
-def why_no_node(group: str, reasons: Counter[str | None]) -> Reason:
+def why_no_node(group: str, reasons: Counter[str | None], /, **details: int | str) -> Reason:
     """Count the nodes by what keeps a pod of the task group off them."""
     told = sorted((-count, reason) for reason, count in reasons.items() if reason)
     text = "".join((", " if i else ": ") + f"{-count} {reason}" for i, (count, reason) in enumerate(told))
     text = f"{reasons[None]} of {reasons.total()} nodes can take a pod of {group}{text}"
-    return Reason(text, ReasonCode.NO_NODE_FITS, task_group=group, nodes=reasons.total())
+    return Reason(text, ReasonCode.NO_NODE_FITS, task_group=group, nodes=reasons.total(), **details)
 
 
 def exceeded(opening: str, shortage: Shortage, code: ReasonCode) -> Reason:

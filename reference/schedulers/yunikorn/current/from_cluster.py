@@ -53,6 +53,9 @@ class ClusterPartition(Partition):
         self._running: dict[str, list[RunningPod]] = {}
         for pod in cluster.running:
             self._running.setdefault(pod.node, []).append(pod)
+        self._foreign: dict[str, list[RunningPod]] = {}
+        for pod in cluster.foreign:
+            self._foreign.setdefault(pod.node, []).append(pod)
         self._away = dict(self._running)
         self._held_away = total(pod.resources for pod in cluster.running)
 
@@ -62,8 +65,8 @@ class ClusterPartition(Partition):
         held = total(pod.resources for pod in pods)
         self._held_away -= held
         added = super().add_node(replace(node, occupied=node.occupied + held))
-        for pod in pods:
-            self.nodes.around.change(node.name, pod.neighbours, 1)
+        for pod in (*pods, *self._foreign.get(node.name, ())) if added and self._first.get(node.name) is node else ():
+            self.nodes.around.change(node.name, pod.neighbours, 1, pod.is_terminating)
         return added
 
     def remove_node(self, name: str) -> Removed:

@@ -7,7 +7,6 @@ and any member of a running gang can be a victim.
 
 from __future__ import annotations
 
-import itertools
 import math
 from collections import Counter, defaultdict
 from collections.abc import Iterator, Mapping
@@ -19,13 +18,11 @@ from reference.cluster.settings.yunikorn import PreemptionPolicy
 from reference.schedulers.yunikorn.current.application import Obstacle, Request
 from reference.schedulers.yunikorn.current.books import Books
 from reference.schedulers.yunikorn.current.queue import QueueState
-from reference.schedulers.yunikorn.current.reservations import cancel_if_stale
+from reference.schedulers.yunikorn.current.reservations import RESERVATION_TIMEOUT_MS, cancel_if_stale
 from reference.schedulers.yunikorn.current.result import Result, ResultType
 from reference.schedulers.yunikorn.current.room import is_kept, passes
 
 RETRY_MS: Final = 15_000
-_BATCH: Final = 10
-"""The core compares this many nodes at a time, and stops at the first batch with a node that needs no penalty."""
 _ORIGINATOR, _OPTED_OUT, _NO_VICTIMS = 1, 2, 4
 
 
@@ -113,8 +110,9 @@ class _Search:
         priority = ask.priority
         for fence in leaf.path():
             priority = self._priorities[fence] = fence.shifted(priority)
-            full = not (fence.allocated + ask.resources).fits_in_limit(fence.max_set() or NOTHING)
-            full = full or not (fence.allocated + ask.resources).fits_in_limit(books.root.config.maximum or NOTHING)
+            projected = fence.allocated + ask.resources
+            full = not projected.fits_in_limit(fence.max_set() or NOTHING)
+            full = full or not projected.fits_in_limit(books.root.config.maximum or NOTHING)
             if full or fence.config.preemption_policy is PreemptionPolicy.FENCE:
                 break
         self._ceilings = dict(self._victim_leaves(fence, priority, fenced=False))
@@ -122,7 +120,7 @@ class _Search:
     def plan(self, nodes_tried: bool) -> _Plan | Obstacle:
         if not self._is_within_guarantee():
             return Obstacle.GUARANTEE_USED
-        for node in list(self._books.node_reservations):
+        for node in list(self._books.node_reservations) if self._books.now > RESERVATION_TIMEOUT_MS else ():
             cancel_if_stale(self._books, node, self._ask)
         if next(self._all_victims(), None) is None:
             return Obstacle.NO_VICTIMS
@@ -164,7 +162,7 @@ class _Search:
         return (
             pod.priority <= self._ceilings.get(self._queue_of(pod), -math.inf)
             and not (pod.required_node or pod.released or pod.preempted or pod.link)
-            and any(name in pod.resources for name in self._ask.resources)
+            and any(map(pod.resources.__contains__, self._ask.resources))
         )
 
     def _all_victims(self) -> Iterator[Request]:
@@ -185,15 +183,19 @@ class _Search:
 
     def _best_node(self, nodes_tried: bool) -> _Plan | None:
         passed: list[_Plan] = []
-        plans = self._node_plans(nodes_tried)
-        while all(plan.penalty for plan in passed) and (batch := list(itertools.islice(plans, _BATCH))):
-            passed += [plan for plan in batch if passes(self._books, self._ask, plan.node)]
+        for plan in self._node_plans(nodes_tried):
+            if passes(self._books, self._ask, plan.node):
+                if not plan.penalty:
+                    return plan
+                passed.append(plan)
         return min(passed, key=lambda plan: (plan.penalty, len(plan.victims)), default=None)
 
     def _node_plans(self, nodes_tried: bool) -> Iterator[_Plan]:
         """Yield a plan for each node that can make room, by number of victims and then by name."""
         books, ask = self._books, self._ask
-        usable = [node for node in books.nodes.large_enough(ask.resources) if not is_kept(books, ask, node)]
+        usable = [
+            node for node in books.nodes.admitting(ask.resources, ask.constraints) if not is_kept(books, ask, node)
+        ]
         for node in () if nodes_tried else usable:
             if not books.nodes.lacking(node, ask.resources):
                 yield _Plan(node, [], 0 if any(map(self._is_eligible, books.on_node[node].values())) else _NO_VICTIMS)
@@ -206,10 +208,12 @@ class _Search:
         yield from sorted(larger, key=lambda plan: len(plan.victims))
 
     def _plan_on(self, node: str) -> _Plan | None:
-        lacking = self._books.nodes.lacking(node, self._ask.resources)
-        if not lacking:
-            return None
         candidates = sorted(filter(self._is_eligible, self._books.on_node[node].values()), key=_victim_order)
+        lacking = self._books.nodes.lacking(node, self._ask.resources) if candidates else {}
+        if not lacking or any(
+            sum(pod.resources.amount(n) for pod in candidates) < short for n, short in lacking.items()
+        ):
+            return None
         guarantees, victims = _Guarantees(self._leaf), []
         for victim in self._affordable(candidates, guarantees):
             if any(map(victim.resources.amount, lacking)):

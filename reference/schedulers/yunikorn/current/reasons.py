@@ -42,7 +42,7 @@ def _why_no_room(books: Books, app: Application, ask: Request, group: str) -> Re
     nodes = books.nodes.why_none(ask.resources, ask.constraints, ask.neighbours)
     # The root's maximum is the sum of the nodes, so the nodes give the better reason.
     if None not in nodes:
-        return why_no_node(group, nodes)
+        return why_no_node(group, nodes, **books.nodes.scarcest(ask.resources, ask.constraints))
     if quota := _why_no_quota(app, ask, group, [root]):
         return quota
     holders = {
