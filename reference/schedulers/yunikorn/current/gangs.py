@@ -88,7 +88,7 @@ class Gang:
     recovered: set[str] = field(default_factory=set)
     """The keys of the snapshot's pods, and of the pods that replaced them on the same node."""
     unreserved: int = 0
-    """How many placeholders are not bound."""
+    """How many more placeholders the shim waits for."""
 
     def missing(self) -> Counter[str]:
         """Return by task group how many real pods the gang lacks."""
@@ -289,6 +289,8 @@ class Gangs:
         if name in self.ended and gang.timed_out:
             return gang.timed_out
         cause, bound, members = self._cause(gang), len(gang.bound), gang.needed.total()
+        if gang.timed_out and cause is gang.preempted:
+            return extended(cause, f"{cause}; {gang.timed_out}")
         if gang.timed_out:
             text = f"placeholder timeout, resumed without its gang (Soft): {bound} of {members} pods run; {cause}"
             return timed_out(cause, text, bound, members)
@@ -355,7 +357,7 @@ class Gangs:
     def _bind(self, gang: Gang, pod: Allocation) -> None:
         gang.bound[pod.key] = pod
         self.steps.append(Step(StepKind.ALLOCATION, gang.application.name, pod))
-        if pod.placeholder:
+        if pod.placeholder and gang.unreserved:
             gang.unreserved -= 1
             if not gang.unreserved:
                 self._start(gang, StepKind.RESERVED)
@@ -377,6 +379,10 @@ class Gangs:
             rule = EvictionRule.PREEMPT if preemptor in self._required_nodes else EvictionRule.RECLAIM
             self.evictions.append(Eviction(name, preemptor, rule if preemptor else EvictionRule.PLACEHOLDER_TIMEOUT))
         self._gone(release)
+        if gang and preemptor and gang.unreserved:
+            # The shim leaves Reserving when a placeholder is preempted, although the core still waits for the rest.
+            gang.unreserved = 0
+            self._starting.append((self.partition.now + self._interval_ms, gang))
         self.partition.release(release)
 
     def _gone(self, release: AllocationRelease) -> None:
