@@ -1,13 +1,8 @@
-"""Rules about a configuration before it ships: gangs that queues reject, or that can starve each other.
-
-Each rule says nothing more than what the files show: a gang that is found cannot be admitted (or two of them not
-together) as things are configured, whatever a scheduler does.
-"""
+"""Static checks of a configuration: gangs that cannot be admitted, and gangs that can deadlock."""
 
 from __future__ import annotations
 
 import enum
-import itertools
 import re
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
@@ -15,14 +10,18 @@ from fractions import Fraction
 
 from reference.cluster import (
     PODS,
+    VCORE,
     Application,
     Cluster,
     Constraints,
+    GangState,
     Queue,
+    ReasonCode,
     Resources,
     SortPolicy,
     TaskGroup,
     TopologyConstraint,
+    total,
 )
 from reference.errors import InputWarning
 from reference.manifests import LoadResult, Place, PlaceOf, System, load
@@ -36,7 +35,7 @@ Places = Mapping[tuple[PlaceOf, str], Place]
 
 
 class Rule(enum.Enum):
-    """What is looked for; `SOURCES` says where each comes from."""
+    """A lint rule. ``SOURCES`` names the upstream behaviour behind each."""
 
     FAIR = "gang-on-fair-queue"
     QUOTA = "ask-over-quota"
@@ -46,6 +45,8 @@ class Rule(enum.Enum):
     NODE = "pod-too-large"
     MINIMUM = "minimum-over-maximum"
     PLACEHOLDER = "pod-larger-than-placeholder"
+    REJECTED = "gang-rejected"
+    OBJECT = "inconsistent-object"
 
 
 SOURCES: Mapping[Rule, str] = {
@@ -57,12 +58,14 @@ SOURCES: Mapping[Rule, str] = {
     Rule.NODE: "Kubernetes' NodeResourcesFit: all requests of a pod have to fit one node",
     Rule.MINIMUM: "Ray's autoscaler: a worker group's minimum, and the maximum of all (R1)",
     Rule.PLACEHOLDER: "YuniKorn's core, tryPlaceholderAllocate: a placeholder that is too small is released",
+    Rule.REJECTED: "The scheduler's admission checks, such as placement rules and ACLs",
+    Rule.OBJECT: "The references between the objects of the input",
 }
 
 
 @dataclass(frozen=True, slots=True)
 class Finding:
-    """A ``rule`` that something breaks: ``where`` it stands, the first place first, and ``why`` in the user's words."""
+    """A violation of ``rule``. ``where`` lists source locations, the main one first."""
 
     rule: Rule
     where: tuple[str, ...]
@@ -71,29 +74,27 @@ class Finding:
 
 @dataclass(frozen=True, slots=True)
 class Linted:
-    """What was found, and what reading dropped or assumed."""
+    """The findings, and the other warnings from reading the input."""
 
     findings: tuple[Finding, ...]
     warnings: tuple[InputWarning, ...]
 
 
 @pipes_read_once()
-def lint(paths: Sequence[str]) -> Linted:
-    """Every finding in these files: manifests, queues, native JSON, or a Ray cluster's own. Raises InputError."""
+def lint(paths: Sequence[str], system: str | None = None) -> Linted:
+    """Check manifests, queue configurations, native JSON or a Ray cluster YAML. Raises InputError."""
     if _is_cluster_yaml(paths):
         files = read_files(paths)
         assert files.cluster is not None
         return Linted(tuple(ray_findings(files.cluster)), files.warnings)
-    result = load([*paths], require_nodes=False)
-    return Linted(cluster_findings(result, paths[0]), result.warnings)
+    result = load([*paths], require_nodes=False, system=system)
+    return Linted(cluster_findings(result, paths[0]), tuple(w for w in result.warnings if w not in result.findings))
 
 
 def cluster_findings(result: LoadResult, file: str) -> tuple[Finding, ...]:
-    """The findings in what was read; ``file`` stands for a place that is not known."""
-    # These admit a gang whole or not at all, so none ever holds a part of a quota.
-    atomic = result.system in (System.VOLCANO, System.KUEUE, System.KAI)
-    found = _Linter(result.cluster, result.places, file).findings()
-    return tuple(each for each in found if not (atomic and each.rule is Rule.STARVE))
+    """Check a loaded cluster. ``file`` is the location of findings that have no better one."""
+    faults = (Finding(Rule.OBJECT, (str(Place(w.file or file, w.line, w.where)),), w.text) for w in result.findings)
+    return (*_Linter(result.cluster, result.places, file).findings(), *faults)
 
 
 def _is_cluster_yaml(paths: Sequence[str]) -> bool:
@@ -110,7 +111,7 @@ def ray_findings(nodes: RayNodes) -> Iterator[Finding]:
         yield Finding(
             Rule.MINIMUM,
             (nodes.source.location,),
-            f"min_workers come to {sum(workers.values())} ({told}), and max_workers of the cluster is {most}",
+            f"min_workers add up to {sum(workers.values())} ({told}), but the cluster's max_workers is {most}",
         )
 
 
@@ -155,26 +156,40 @@ class _Linter:
         self._cluster = cluster
         self._places = places
         self._file = file
+        self._gangs = cluster.gangs()
+        self._sizes = {*(node.capacity for node in cluster.nodes), *(each.capacity for each in cluster.node_types)}
+        self._largest_domain: dict[object, int | None] = {}
 
     def findings(self) -> Iterator[Finding]:
-        """All of them, by gang in the order of submission, then by queue."""
-        for app in sorted(self._cluster.applications, key=lambda a: (a.submitted, a.name)):
-            yield from self._gang(app)
-        yield from self._undersized()
-        for queue in self._cluster.queues:
-            yield from self._starving(queue)
-        for (of, name), place in self._places.items():
-            if of is PlaceOf.PODS_THAT_DIFFER:
+        """Yield the findings by gang in order of submission, then by queue."""
+        for status in sorted(self._gangs.values(), key=lambda each: (each.definition.submitted, each.name)):
+            if status.hold is not None and status.hold.code is ReasonCode.REJECTED:
                 yield Finding(
-                    Rule.DIFFER,
-                    (str(place),),
-                    f"pods of {name!r} are not alike (selectors, affinity or requests) and are one role: a scheduler "
-                    "that remembers refusals by role refuses all for the error of one; give each kind a task-spec, or "
-                    "a role, of its own",
+                    Rule.REJECTED, (self._place(PlaceOf.GANG, status.name),), f"gang {status.name!r}: {status.hold}"
                 )
+            if status.definition.task_groups and status.state not in (GangState.RUNNING, GangState.FINISHED):
+                yield from self._gang(status.definition, status.succeeded)
+        yield from self._undersized()
+        # These systems admit a whole gang or nothing, so no gang holds part of a quota.
+        if self._cluster.system not in (System.VOLCANO.value, System.KUEUE.value, System.KAI.value):
+            for queue in self._cluster.queues:
+                yield from self._starving(queue)
+        for of, name in self._places:
+            if of is PlaceOf.PODS_THAT_DIFFER and self._cluster.system == System.VOLCANO.value:
+                why = (
+                    f"pods of role {name!r} differ in selectors, affinity or requests. Volcano caches predicate failures "
+                    "by role, so one pod's failure rejects the others: give each kind its own task-spec"
+                )
+                yield Finding(Rule.DIFFER, (self._place(of, name),), why)
+
+    def _label(self, resource: str) -> str:
+        return "cpu" if resource == VCORE and self._cluster.system not in ("", System.YUNIKORN.value) else resource
+
+    def _amount(self, resource: str, amount: int) -> str:
+        return f"{show(resource, amount)} of {self._label(resource)}"
 
     def _undersized(self) -> Iterator[Finding]:
-        settings, gangs = self._cluster.settings.yunikorn, self._cluster.gangs()
+        settings, gangs = self._cluster.settings.yunikorn, self._gangs
         for each in settings.undersized if settings else ():
             groups = gangs[each.gang].definition.task_groups if each.gang in gangs else ()
             for group in (group for group in groups if group.name == each.task_group):
@@ -193,19 +208,30 @@ class _Linter:
         found = self._places.get((of, name))
         return str(found) if found is not None else self._file
 
-    def _gang(self, app: Application) -> Iterator[Finding]:
+    def _gang(self, app: Application, succeeded: int) -> Iterator[Finding]:
         here = self._place(PlaceOf.GANG, app.name)
         path = self._cluster.queues.path(app.queue)
-        if app.members > 1 and path and path[-1].sort_policy is SortPolicy.FAIR:
+        if (
+            app.is_gang
+            and (app.members > 1 or self._cluster.system == System.YUNIKORN.value)
+            and path
+            and path[-1].sort_policy is SortPolicy.FAIR
+        ):
             places = (here, self._place(PlaceOf.QUEUE, app.queue))
-            why = f"gang {app.name!r} of {app.members} pods is in {app.queue}, which sorts by fair: gangs need fifo"
+            why = (
+                f"gang {app.name!r} is in {app.queue}, whose sort policy is fair: YuniKorn accepts gangs only with fifo"
+            )
             yield Finding(Rule.FAIR, places, why)
+        if succeeded:  # its minimum includes pods that need no resources any more
+            return
         for queue in path:
             for resource, most in queue.maximum.items():
                 if (asked := _least_ask(app, resource)) > most:
                     places = (here, self._place(PlaceOf.QUEUE, queue.name))
-                    told = f"{show(resource, asked)} of {resource} in all"
-                    why = f"gang {app.name!r} asks for {told}, and {queue.name} has at most {show(resource, most)}"
+                    told = self._amount(resource, asked)
+                    why = (
+                        f"gang {app.name!r} requests {told}, but the maximum of {queue.name} is {show(resource, most)}"
+                    )
                     yield Finding(Rule.QUOTA, places, why)
         if self._cluster.nodes:
             large = {group.name: self._too_large(app, group) for group in app.task_groups}
@@ -216,16 +242,16 @@ class _Linter:
 
     def _too_large(self, app: Application, group: TaskGroup) -> list[str]:
         """Why no node holds one pod of ``group``, even empty, nor any that could be launched."""
-        sizes = [*(node.capacity for node in self._cluster.nodes), *(t.capacity for t in self._cluster.node_types)]
+        sizes = self._sizes
         ask = {r: n for r, n in group.pod_resource.items() if r != PODS and n > 0}
         if not group.min_member or any(all(n <= size.amount(r) for r, n in ask.items()) for size in sizes):
             return []
-        who = f"a pod of {app.name!r} (group {group.name!r}) asks for"
+        who = f"a pod of {app.name!r} (group {group.name!r}) requests"
         for r, n in ask.items():
             if n > (most := max(size.amount(r) for size in sizes)):
-                return [f"{who} {show(r, n)} of {r}, and no node has more than {show(r, most)}"]
-        told = ", ".join(f"{show(r, n)} of {r}" for r, n in ask.items())
-        return [f"{who} {told}, and no node has all of that"]
+                return [f"{who} {self._amount(r, n)}, but no node has more than {show(r, most)}"]
+        told = ", ".join(self._amount(r, n) for r, n in ask.items())
+        return [f"{who} {told}, but no single node has all of it"]
 
     def _domains(self, app: Application) -> list[str]:
         """Groups that no domain holds, unless the gang can do without them; else the gang as a whole."""
@@ -248,45 +274,52 @@ class _Linter:
     def _too_small(self, group: TaskGroup, near: Sequence[TopologyConstraint], who: str) -> list[str]:
         if not (keys := together(near)):
             return []
-        held = room_by_domain(self._cluster.nodes, group, keys)
-        best = max(held.values(), default=0)
-        most = f"the largest holds {best}" if held else "no node has these labels"
-        why = (
-            f"{group.min_member} pods of {who} have to be in one domain of {', '.join(keys)}, and {most}, were it empty"
-        )
-        return [why] if group.min_member > best else []
+        key = (group.min_resource, group.constraints, group.most, tuple(keys))
+        if key not in self._largest_domain:
+            self._largest_domain[key] = max(room_by_domain(self._cluster.nodes, group, keys).values(), default=None)
+        best = self._largest_domain[key]
+        most = "no node has these labels" if best is None else f"the largest holds only {best} when it is empty"
+        why = f"{group.min_member} pods of {who} must share one domain of {', '.join(keys)}, but {most}"
+        return [why] if group.min_member > (best or 0) else []
 
     def _starving(self, parent: Queue) -> Iterator[Finding]:
-        """Two gangs of different leaves below ``parent``, each of which fits, and which do not fit together: reserved
-        in part, each can keep from the other what it lacks."""
+        """Report the worst pair of gangs in different leaves of ``parent`` that fit alone but not together."""
         if parent.is_leaf or not parent.maximum:
             return
-        usage = self._cluster.queue_usage(parent.name)
+        pods = [pod for pod in self._cluster.running if f"{pod.queue}.".startswith(f"{parent.name}.")]
+        started = {pod.application for pod in pods if not pod.is_placeholder}
+        waiting = (self._gangs[app.name].definition for app in self._cluster.applications if app.name not in started)
+        below = {app.name: app for app in waiting if app.queue.startswith(f"{parent.name}.") and app.members > 1}
+        usage = total(pod.resources for pod in pods if pod.application not in below)
         left = {r: max(0, most - usage.amount(r)) for r, most in parent.maximum.items()}
-        below = [a for a in self._cluster.applications if a.queue.startswith(parent.name + ".") and a.members > 1]
-        gangs = [a for a in below if self._fits(a, left)]
-        pairs = [
-            (a, b, r)
-            for a, b in itertools.combinations(gangs, 2)
-            if a.queue != b.queue
-            for r in parent.maximum
-            if a.placeholder_ask.amount(r) + b.placeholder_ask.amount(r) > left[r]
-        ]
-        if pairs:
-            # by what is asked of what is left: bytes and cores do not compare
-            a, b, r = max(pairs, key=lambda p: Fraction(sum(g.placeholder_ask.amount(p[2]) for g in p[:2]), left[p[2]]))
-            places = [self._place(PlaceOf.QUEUE, parent.name)]
-            places += [self._place(PlaceOf.GANG, each.name) for each in (a, b)]
-            more = len({(x.name, y.name) for x, y, _ in pairs}) - 1
+        asks = {name: app.placeholder_ask for name, app in below.items() if self._fits(app, left)}
+        worst: tuple[Fraction, str, list[str]] | None = None
+        concerned: set[str] = set()
+        for r, free in left.items():
+            sizes = {name: ask.amount(r) for name, ask in asks.items()}
+            ranked = sorted(sizes, key=sizes.__getitem__, reverse=True)
+            rival = next((name for name in ranked if below[name].queue != below[ranked[0]].queue), None)
+            if rival is None or sizes[ranked[0]] + sizes[rival] <= free:
+                continue
+            for name in ranked:
+                if sizes[name] + sizes[rival if below[name].queue == below[ranked[0]].queue else ranked[0]] > free:
+                    concerned.add(name)
+            excess = Fraction(sizes[ranked[0]] + sizes[rival], free)
+            if worst is None or excess > worst[0]:
+                worst = excess, r, [name for name in asks if name in (ranked[0], rival)]
+        if worst is not None:
+            _, r, pair = worst
+            needs = " and ".join(
+                f"{name!r} in {below[name].queue} needs {show(r, asks[name].amount(r))}" for name in pair
+            )
             why = (
-                f"{parent.name} has {show(r, left[r])} of {r} left; gang {a.name!r} of {a.queue} asks for "
-                f"{show(r, a.placeholder_ask.amount(r))} and gang {b.name!r} of {b.queue} for "
-                f"{show(r, b.placeholder_ask.amount(r))}: each fits alone, and reserved in part each can keep from the "
-                "other what it lacks"
+                f"{parent.name} has {self._amount(r, left[r])} left; gang {needs}. Each fits alone, but their partial "
             )
-            yield Finding(
-                Rule.STARVE, tuple(places), why + (f" (and {more} more pair{'s' * (more > 1)})" if more else "")
+            why += "reservations can deadlock" + (
+                f" ({len(concerned)} gangs are at risk)" if len(concerned) > 2 else ""
             )
+            places = (self._place(PlaceOf.QUEUE, parent.name), *(self._place(PlaceOf.GANG, name) for name in pair))
+            yield Finding(Rule.STARVE, places, why)
 
     def _fits(self, app: Application, left: Mapping[str, int]) -> bool:
         path = self._cluster.queues.path(app.queue)

@@ -8,22 +8,25 @@ import click
 
 from gangproof.ci.options import Reports, with_reports
 from gangproof.ci.suites import of_lint
+from gangproof.inputs import system_option
 from gangproof.output import WIDTH, print_json, warn
 
 
 @click.command("lint")
 @click.argument("paths", nargs=-1, required=True, metavar="INPUT...")
-@click.option("--json", "as_json", is_flag=True, help="Answer in JSON.")
+@system_option
+@click.option("--json", "as_json", is_flag=True, help="Print JSON.")
 @with_reports
-def command(paths: tuple[str, ...], as_json: bool, reports: Reports) -> int:
-    """Gangs in INPUT that their queues will reject, or that can starve each other: manifests, queues, native JSON, or
-    the cluster YAML of Ray's launcher. docs/lint.md lists the rules.
+def command(paths: tuple[str, ...], system: str | None, as_json: bool, reports: Reports) -> int:
+    """Find gangs that cannot be admitted or that can deadlock.
 
-    Exit status: 0 nothing was found, 1 something was, 2 bad input.
+    INPUT is manifests, a queue configuration, native JSON, or a Ray cluster YAML. docs/lint.md lists the rules.
+
+    Exit status: 0 no findings, 1 findings, 2 bad input.
     """
     from gangproof.linting import SOURCES, lint
 
-    result = lint(paths)
+    result = lint(paths, system)
     warnings = [str(each) for each in result.warnings]
     warn(warnings)
     if as_json:

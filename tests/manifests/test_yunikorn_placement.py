@@ -61,6 +61,11 @@ def test_placement(queues: str, asked: str | None, expected: str | ReasonCode, l
     assert (status.hold.code if status.hold else status.definition.queue) == expected
 
 
+@pytest.mark.parametrize(("queues", "rule"), [(config(acl="bob"), Rule.REJECTED), (config(queues=""), Rule.OBJECT)])
+def test_lint_reports_a_gang_without_a_queue(queues: str, rule: Rule, load_objects: Load) -> None:
+    assert [each.rule for each in cluster_findings(load_objects(node(), gang(queue="a"), queues=queues), "")] == [rule]
+
+
 def test_the_default_installation_has_a_queue_for_each_namespace(load_objects: Load) -> None:
     first = gang(queue="root.ignored")
     first["metadata"]["namespace"] = "ml"

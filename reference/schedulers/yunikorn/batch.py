@@ -72,18 +72,21 @@ def _place(cluster: Cluster, options: Options) -> tuple[ScheduleResult, dict[str
     cells = Counter(
         (name, pod.task_group, pod.node) for name in admitted for pod in core.applications[name].reals.values()
     )
-    cells -= Counter((name, pod.task_group, pod.node) for name, pods in held.items() for pod in pods)
+    evictions: list[Eviction] = []
+    for pod in (pod for pods in held.values() for pod in pods):
+        # A real pod that takes the node of a bound placeholder is not a new assignment.
+        if cells[cell := (pod.application, pod.task_group, pod.node)]:
+            cells[cell] -= 1
+        else:
+            evictions.append(Eviction(pod.name, "", EvictionRule.PLACEHOLDER_TIMEOUT))
     pending = {
         name: app.reason or why_pending(core, app)
         for name, app in sorted(core.applications.items())
         if name not in admitted
     }
-    assignments = tuple(Assignment(*cell, count) for cell, count in sorted(cells.items()))
+    assignments = tuple(Assignment(*cell, count) for cell, count in sorted(cells.items()) if count)
     killed = {name: why for name, why in pending.items() if core.applications[name].state is ApplicationState.KILLED}
-    evictions = sorted(
-        Eviction(pod.name, "", EvictionRule.PLACEHOLDER_TIMEOUT) for name in killed for pod in held.get(name, ())
-    )
-    placement = Placement(assignments, tuple(sorted(admitted)), pending, evictions=tuple(evictions))
+    placement = Placement(assignments, tuple(sorted(admitted)), pending, evictions=tuple(sorted(evictions)))
     return ScheduleResult("yunikorn", placement, tuple(log)), killed
 
 
