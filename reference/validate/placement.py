@@ -256,7 +256,8 @@ class _Judge:
             running: set[str] = set()
             for pod in self.cluster.running:
                 if pod.queue == queue.name or pod.queue.startswith(queue.name + "."):
-                    _add(used, pod.resources, 1)
+                    # Volcano stops charging a pod to its queue as soon as it terminates.
+                    _add(used, pod.resources, 0 if pod.is_terminating and self.cluster.settings.volcano else 1)
                     running |= {pod.application} - {""}
             for name, limit in queue.maximum.items():
                 if added.get(name, 0) > 0 and used[name] > max(limit, 0):

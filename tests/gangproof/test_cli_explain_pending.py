@@ -25,7 +25,7 @@ def test_beside_a_scheduler_the_quota_blocks(capsys: pytest.CaptureFixture[str])
 
 
 def test_alone_it_fits(capsys: pytest.CaptureFixture[str]) -> None:
-    status, said, _ = answer(capsys, "explain-pending", str(EXAMPLE), "churn-features")
+    status, said, _ = answer(capsys, "explain-pending", str(EXAMPLE), "churn-features", "--alone")
     assert (status, said["status"], said["blocking"], said["corrections"]) == (0, "FITS", [], [])
     assert said["placements"]
 
@@ -42,7 +42,7 @@ def test_the_text_fits_80_columns(capsys: pytest.CaptureFixture[str], arguments:
     ("arguments", "told"),
     [
         (["nobody"], "a gang that waits: churn-features"),
-        (["hourly-report", "--after", "yunikorn"], "which yunikorn admits"),
+        (["--alone"], "--alone needs a GANG"),
         (["churn-features", "--after", "lifo"], "--after is one of yunikorn"),
         ([], "no/such"),
     ],
@@ -73,3 +73,48 @@ def test_a_namespace_may_be_left_out_where_that_is_clear(capsys: pytest.CaptureF
     assert answer(capsys, "explain-pending", str(path), "fat", "--after", "yunikorn")[1]["gang"] == "ml/fat"
     assert run(["explain-pending", str(path), "x"]) == 2
     assert "several namespaces" in capsys.readouterr().err
+
+
+def test_an_admitted_gang_is_an_answer(capsys: pytest.CaptureFixture[str]) -> None:
+    status, said, _ = answer(capsys, "explain-pending", str(EXAMPLE), "hourly-report")
+    assert (status, said["status"], said["after"], said["pending"]) == (0, "FITS", "yunikorn-current", [])
+    assert sum(each["count"] for each in said["placements"]) == 4
+
+
+def test_a_share_blocks_a_gang_that_fits_the_nodes(capsys: pytest.CaptureFixture[str]) -> None:
+    _, said, _ = answer(capsys, "explain-pending", str(EXAMPLE.parent / "volcano-weights/after"), "pretrain")
+    assert (said["status"], [each["kind"] for each in said["blocking"]]) == ("BLOCKED", ["scheduler"])
+    (own,) = said["pending"]
+    assert (own["code"], own["outlook"], own["details"]["deserved"]) == ("fair_share", "stuck", 4800)
+
+
+def test_without_a_gang_all_are_summarised(capsys: pytest.CaptureFixture[str]) -> None:
+    files = sorted(map(str, (EXAMPLE.parent / "volcano-weights/before").glob("*.yaml")))
+    status, said, _ = answer(capsys, "explain-pending", *files)
+    assert (status, said["admitted"]) == (0, ["ml/pretrain"])
+    assert [(each["gang"], each["outlook"]) for each in said["pending"]] == [("ml/ablation", "wait")]
+    assert run(["explain-pending", *files]) == 0
+    assert "ml/ablation" in capsys.readouterr().out
+
+
+def test_a_gang_may_be_named_like_a_directory(
+    capsys: pytest.CaptureFixture[str], tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    (tmp_path / "nightly-etl").mkdir()
+    monkeypatch.chdir(tmp_path)
+    assert answer(capsys, "explain-pending", str(EXAMPLE), "nightly-etl")[1]["gang"] == "nightly-etl"
+
+
+def test_ray_demand(capsys: pytest.CaptureFixture[str], tmp_path: Path) -> None:
+    sizes = {"a": ("PACK", 2), "b": ("PACK", 2), "packed": ("STRICT_PACK", 2), "wide": ("STRICT_SPREAD", 3)}
+    gangs = [{"id": name, "strategy": how, "bundles": [{"CPU": 4}] * n} for name, (how, n) in sizes.items()]
+    path = tmp_path / "demand.json"
+    path.write_text(json.dumps({"node_types": {"small": {"resources": {"CPU": 4}, "max": 2}}, "gangs": gangs}))
+    _, said, _ = answer(capsys, "explain-pending", str(path))
+    assert (said["admitted"], said["to_launch"]) == (["a"], {"small": 2})
+    assert {each["gang"]: (each["code"], each["outlook"]) for each in said["pending"]} == {
+        "b": ("quota", "wait"),
+        "packed": ("no_node_fits", "never"),
+        "wide": ("quota", "never"),
+    }
+    assert [answer(capsys, "explain-pending", str(path), name)[1]["status"] for name in "ab"] == ["FITS", "BLOCKED"]

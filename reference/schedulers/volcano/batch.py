@@ -15,6 +15,7 @@ from reference.schedulers.result import ScheduleResult
 from reference.schedulers.volcano.api import PodGroupPhase, TaskStatus
 from reference.schedulers.volcano.diagnosis import Diagnosis
 from reference.schedulers.volcano.options import Edition, Options
+from reference.schedulers.volcano.scheduler import Record
 from reference.schedulers.volcano.snapshot import Snapshot
 from reference.schedulers.volcano.statement import Step, StepKind
 
@@ -78,7 +79,7 @@ class _Run:
         self.log: list[Step] = []
         self._evictions: list[Eviction] = []
         self._preempted: dict[str, Reason] = {}
-        self._pipelined: set[str] = set()
+        self._pipelined: dict[str, str] = {}
 
     def settle(self) -> None:
         """Run sessions until the state repeats. A pod is bound and evicted at most once, so this ends."""
@@ -100,9 +101,21 @@ class _Run:
             terminating = record.evicted
             self.snapshot.create_pods()
             if (state := self._state()) in seen:
-                self._pipelined = {step.job for step in record.steps if step.kind is StepKind.LEAVE}
+                self._pipelined = self._left_pipelined(record)
                 return
             seen.add(state)
+
+    def _left_pipelined(self, record: Record) -> dict[str, str]:
+        """Return the jobs that kept resources from allocate without being bound, and the action that pipelined them."""
+        actions, kept = self._scheduler.configuration.actions, dict(record.pipelined)
+        earlier = actions[: actions.index("allocate")] if "allocate" in actions else ()
+        commits = {(step.job, step.action) for step in record.steps if step.kind is StepKind.COMMIT}
+        return {
+            step.job: step.action
+            for step in reversed(record.steps)
+            if step.kind is StepKind.LEAVE
+            or (step.action in earlier and step.task in kept and (step.job, step.action) in commits)
+        }
 
     def _state(self) -> Hashable:
         tasks = self._scheduler.tasks

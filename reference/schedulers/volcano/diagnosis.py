@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import sys
 from collections import Counter
-from collections.abc import Hashable, Iterable, Mapping
+from collections.abc import Hashable, Mapping
 from typing import Final
 
 from reference.cluster import Reason, ReasonCode, total
@@ -30,10 +30,10 @@ _HOLDER_IS: Final = {
 
 
 class Diagnosis:
-    """Asks the plugins in a session that is never closed. ``pipelined`` are the jobs that the last one left waiting."""
+    """Asks the plugins in a session that is never closed. ``pipelined`` maps pipelined jobs to the action."""
 
-    def __init__(self, snapshot: Snapshot, pipelined: Iterable[str]) -> None:
-        self._snapshot, self._pipelined = snapshot, sorted(pipelined)
+    def __init__(self, snapshot: Snapshot, pipelined: Mapping[str, str]) -> None:
+        self._snapshot, self._pipelined = snapshot, pipelined
         self._session = session = snapshot.scheduler.open_session()
         self._actions = session.configuration.actions
         self._reserved = [(job, held) for job in session.jobs.values() if (held := job.inqueue())]
@@ -86,6 +86,9 @@ class Diagnosis:
 
     def _not_allocated(self, job: Job) -> Reason:
         session, failure = self._session, job.failure
+        if (action := self._pipelined.get(job.name, "allocate")) != "allocate":
+            text = f"{action} runs before allocate and pipelines its pods in every session, so they are never bound"
+            return Reason(text, ReasonCode.NODE_RESERVED, action=action)
         if job.name in self._pipelined:
             return Reason("it is pipelined: it starts when terminating pods are gone", ReasonCode.NODE_RESERVED)
         if invalid := session.job_valid(job):
@@ -119,7 +122,10 @@ class Diagnosis:
 
     def _over_quota(self, job: Job) -> Reason:
         session = self._session
-        request = total(task.resreq for task in self._needed(job))
+        tasks = self._needed(job)
+        if job.failure and job.failure.task not in tasks:
+            tasks = [*(task for task, _ in job.failure.placed), job.failure.task]
+        request = total(task.resreq for task in tasks)
         for name, amount in request.items():
             if name in dimensions(request) and not session.total.get(name):
                 text = f"it needs {quantity(name, amount)} and no node has that resource"
@@ -132,8 +138,8 @@ class Diagnosis:
         return Reason(f"queue {job.queue} has used its share", ReasonCode.FAIR_SHARE, queue=job.queue)
 
     def _behind_pipelined(self) -> Reason:
-        text = f"the free resources are kept for {sample(self._pipelined)} until terminating pods are gone"
-        return Reason(text, ReasonCode.NODE_RESERVED, holder=self._pipelined[0])
+        text = f"the free resources are kept for the pipelined pods of {sample(sorted(self._pipelined))}"
+        return Reason(text, ReasonCode.NODE_RESERVED, holder=min(self._pipelined))
 
     def _no_node(self, job: Job, failure: Failure) -> Reason:
         session, task = self._session, failure.task

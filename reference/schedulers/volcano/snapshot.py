@@ -177,7 +177,8 @@ class Snapshot:
                 neighbours=pod.neighbours,
                 order=(pod_index(pod.name), pod.created),
             )
-            status = TaskStatus.RELEASING if pod.is_terminating else TaskStatus.RUNNING
+            # Volcano does not charge a terminating pod to its queue, but the queues of other systems do.
+            status = TaskStatus.RELEASING if pod.is_terminating and self.settings else TaskStatus.RUNNING
             self.scheduler.restore_task(job, task, status, pod.node)
         return job
 

@@ -121,9 +121,10 @@ def test_who_has_less_may_preempt(edition: Edition, running: dict[str, tuple[str
     assert bool(made.run_session().evicted) is evicted
 
 
-def test_victims_are_what_all_plugins_choose() -> None:
-    """V9: gang can spare one of a, priority gives b alone, and so nobody goes."""
-    chosen = Configuration(("preempt",), tiers(("priority", "gang", "conformance")))
+@pytest.mark.parametrize(("edition", "evicted"), [(Edition.SEED, ()), (Edition.CURRENT, ("b-0",))])
+def test_victims_are_what_all_plugins_choose(edition: Edition, evicted: tuple[str, ...]) -> None:
+    """V9: gang offers a pod of a, and priority only b. The real scheduler then takes conformance's choice alone."""
+    chosen = Configuration(("preempt",), tiers(("priority", "gang", "conformance")), edition)
     made = scheduler(3, configuration=chosen)
     for spec, priority in ((job("a", 2, 1), 5), (job("b", 1, 1), 0)):
         with_priority = JobSpec(
@@ -131,7 +132,7 @@ def test_victims_are_what_all_plugins_choose() -> None:
         )
         made.add_job(with_priority, {task.name: "n" for task in spec.tasks})
     made.add_job(JobSpec("c", "q", 1, (TaskSpec("c-0", Resources(vcore=1)),), priority=3, phase=PodGroupPhase.INQUEUE))
-    assert made.run_session().evicted == ()
+    assert made.run_session().evicted == evicted
 
 
 def test_many_pods_of_one_user_do_not_keep_back_the_few_of_another() -> None:

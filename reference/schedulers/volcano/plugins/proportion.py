@@ -172,7 +172,8 @@ class Proportion(Plugin):
                 return attr.over_capability(queue, name, needed, used, 0, total)
             uses = f", uses {rounded(name, used)}," if used else ""
             return Reason(
-                f"queue {queue.name} deserves {quantity(name, deserved)}{uses} and this job needs {rounded(name, needed)}",
+                f"queue {queue.name} deserves {quantity(name, deserved)}{uses} "
+                f"and this job needs {rounded(name, needed)}",
                 ReasonCode.FAIR_SHARE,
                 queue=queue.name,
                 resource=name,
