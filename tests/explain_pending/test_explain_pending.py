@@ -253,13 +253,13 @@ def explained(cluster: Cluster) -> Explanation:
         (
             worker(min_member=3),
             {Kind.NODE_CAPACITY},
-            "vcore on nodes: up to 4 for one pod, 12 for the gang; free are 8, at most 4 on one node",
+            "vcore on nodes: up to 4 for one pod, 12 for the gang; 8 free, at most 4 on one node",
             "more vcore on nodes, or more such nodes",
         ),
         (
             worker(min_resource=Resources({GPU: 1000})),
             {Kind.NODE_CAPACITY},
-            f"{GPU} on nodes: up to 1 for one pod, 2 for the gang; free are 0, at most 0 on one node",
+            f"{GPU} on nodes: up to 1 for one pod, 2 for the gang; 0 free, at most 0 on one node",
             f"more {GPU} on nodes, or more such nodes",
         ),
     ],
@@ -337,7 +337,7 @@ def test_beside_what_a_scheduler_admits() -> None:
     answer = explained(after)
     assert [c.text for c in answer.blocking] == [
         "2 running pods of gang first",
-        "vcore on nodes: up to 4 for one pod, 8 for the gang; free are 0, at most 0 on one node",
+        "vcore on nodes: up to 4 for one pod, 8 for the gang; 0 free, at most 0 on one node",
     ]
 
 
