@@ -177,8 +177,8 @@ class _Linter:
         for of, name in self._places:
             if of is PlaceOf.PODS_THAT_DIFFER and self._cluster.system == System.VOLCANO.value:
                 why = (
-                    f"pods of role {name!r} differ in selectors, affinity or requests. Volcano caches predicate failures "
-                    "by role, so one pod's failure rejects the others: give each kind its own task-spec"
+                    f"pods of role {name!r} differ in selectors, affinity or requests. Volcano caches predicate "
+                    "failures by role, so one pod's failure rejects the others: give each kind its own task-spec"
                 )
                 yield Finding(Rule.DIFFER, (self._place(of, name),), why)
 

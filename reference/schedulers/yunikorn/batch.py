@@ -68,9 +68,9 @@ def _place(cluster: Cluster, options: Options) -> tuple[ScheduleResult, dict[str
     cluster, held = _reserving(cluster, options)
     core = Core(cluster, options)
     log = list(_run(core, held))
-    admitted = {name for name, app in core.applications.items() if app.state is ApplicationState.RUNNING}
+    admitted = {name for name, app in core.applications.items() if len(app.reals) == app.application.members}
     cells = Counter(
-        (name, pod.task_group, pod.node) for name in admitted for pod in core.applications[name].reals.values()
+        (name, pod.task_group, pod.node) for name, app in core.applications.items() for pod in app.reals.values()
     )
     evictions: list[Eviction] = []
     for pod in (pod for pods in held.values() for pod in pods):
@@ -84,9 +84,13 @@ def _place(cluster: Cluster, options: Options) -> tuple[ScheduleResult, dict[str
         for name, app in sorted(core.applications.items())
         if name not in admitted
     }
-    assignments = tuple(Assignment(*cell, count) for cell, count in sorted(cells.items()) if count)
+    placed = tuple(Assignment(*cell, count) for cell, count in sorted(cells.items()) if count)
     killed = {name: why for name, why in pending.items() if core.applications[name].state is ApplicationState.KILLED}
-    placement = Placement(assignments, tuple(sorted(admitted)), pending, evictions=tuple(sorted(evictions)))
+    assignments = tuple(each for each in placed if each.application in admitted)
+    partial = tuple(each for each in placed if each.application not in admitted)
+    placement = Placement(
+        assignments, tuple(sorted(admitted)), pending, evictions=tuple(sorted(evictions)), partial=partial
+    )
     return ScheduleResult("yunikorn", placement, tuple(log)), killed
 
 

@@ -57,7 +57,7 @@ def why_pending(core: Core, app: TrackedApplication) -> Reason:
 
 
 def _why_no_placeholder(core: Core, app: TrackedApplication) -> Reason:
-    ask = next(iter(app.placeholder_asks.values()), None)
+    ask = next(iter((app.placeholder_asks or app.real_asks).values()), None)
     if ask is None:
         return Reason("no placeholder ask is pending")
     shortage = core.queues.shortage(app.leaf, ask.resources)
@@ -70,16 +70,21 @@ def _why_no_placeholder(core: Core, app: TrackedApplication) -> Reason:
     )
 
 
+def pod_of(group: str) -> str:
+    """Name a pod by its task group. A single pod has the group ``pod``, which says nothing."""
+    return "pod" if group == "pod" else f"pod of {group}"
+
+
 def why_no_quota(group: str, shortage: Shortage) -> Reason:
     """Name the quota that has no room for a pod of the task group."""
-    return exceeded(f"one more pod of {group} exceeds the quota of", shortage, ReasonCode.QUOTA)
+    return exceeded(f"one more {pod_of(group)} exceeds the quota of", shortage, ReasonCode.QUOTA)
 
 
 def why_no_node(group: str, reasons: Counter[str | None], /, **details: int | str) -> Reason:
     """Count the nodes by what keeps a pod of the task group off them."""
     told = sorted((-count, reason) for reason, count in reasons.items() if reason)
     text = "".join((", " if i else ": ") + f"{-count} {reason}" for i, (count, reason) in enumerate(told))
-    text = f"{reasons[None]} of {reasons.total()} nodes can take a pod of {group}{text}"
+    text = f"{reasons[None]} of {reasons.total()} nodes can take a {pod_of(group)}{text}"
     return Reason(text, ReasonCode.NO_NODE_FITS, task_group=group, nodes=reasons.total(), **details)
 
 

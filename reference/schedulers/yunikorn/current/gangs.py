@@ -33,7 +33,7 @@ from reference.schedulers.yunikorn.current.reasons import why_waiting
 from reference.schedulers.yunikorn.current.reservations import RESERVATION_DELAY_MS
 from reference.schedulers.yunikorn.current.states import ApplicationState
 from reference.schedulers.yunikorn.options import NodeOrder
-from reference.schedulers.yunikorn.reasons import extended, timed_out
+from reference.schedulers.yunikorn.reasons import extended, pod_of, timed_out
 
 _BEFORE_ANY_POD: Final = -(2**62)
 
@@ -370,7 +370,7 @@ class Gangs:
         gang, name = self._gang_of.get(pod.key), self._pod_names.pop(pod.key, "")
         preemptor = self._gang_of[pod.preemptor].application.name if pod.preemptor else ""
         if gang and preemptor:
-            text = f"a pod of {pod.task_group} is preempted for {preemptor}"
+            text = f"a {pod_of(pod.task_group)} is preempted for {preemptor}"
             gang.preempted = Reason(text, ReasonCode.PREEMPTED, task_group=pod.task_group, preemptor=preemptor)
         if name and gang and pod.link and pod.link.node == pod.node:
             self._pod_names[pod.link.key] = name

@@ -15,7 +15,7 @@ from reference.schedulers.yunikorn.current.queue import QueueState
 from reference.schedulers.yunikorn.current.room import passes
 from reference.schedulers.yunikorn.current.states import ApplicationState
 from reference.schedulers.yunikorn.queues import Shortage
-from reference.schedulers.yunikorn.reasons import exceeded, extended, why_no_node, why_no_quota
+from reference.schedulers.yunikorn.reasons import exceeded, extended, pod_of, why_no_node, why_no_quota
 
 
 def why_waiting(books: Books, app: Application, ask: Request) -> Reason:
@@ -52,8 +52,8 @@ def _why_no_room(books: Books, app: Application, ask: Request, group: str) -> Re
         for other in asks.values()
     }
     if not holders:
-        return Reason(f"a pod of {group} waits for its turn", ReasonCode.QUEUE_ORDER, queue=app.queue.name)
-    text = f"every node with room for a pod of {group} is reserved for a pending pod of {sample(sorted(holders))}"
+        return Reason(f"a {pod_of(group)} waits for its turn", ReasonCode.QUEUE_ORDER, queue=app.queue.name)
+    text = f"every node with room for a {pod_of(group)} is reserved for a pending pod of {sample(sorted(holders))}"
     return Reason(text, ReasonCode.NODE_RESERVED, task_group=group, holder=min(holders))
 
 
@@ -98,6 +98,6 @@ def _why_limited(books: Books, app: Application, ask: Request, group: str) -> Re
             if ask.resources.amount(name) and needed[name] > most:
                 shortage = Shortage(queue, name, needed[name], most, ask.resources[name])
                 return exceeded(
-                    f"one more pod of {group} exceeds the limit of {who} in", shortage, ReasonCode.USER_LIMIT
+                    f"one more {pod_of(group)} exceeds the limit of {who} in", shortage, ReasonCode.USER_LIMIT
                 )
     return None
