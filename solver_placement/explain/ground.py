@@ -13,11 +13,11 @@ import numpy.typing as npt
 
 from reference.cluster import PODS, Application, Cluster, Queue, TaskGroup
 from reference.cluster.node import CORDON
-from solver_placement.classes.neighbours import Apart, Rule, Together, rules_of
+from solver_placement.classes.neighbours import Apart, Rule, Together
 from solver_placement.classes.problem import ProblemTooLarge
 from solver_placement.explain import edits
 from solver_placement.explain.constraints import COMPANY, Constraint, Kind, owners, repels, taint_text, topologies
-from solver_placement.explain.neighbours import allowed
+from solver_placement.explain.neighbours import allowed, neighbour_rules
 
 Amounts = npt.NDArray[np.int64]
 Mask = npt.NDArray[np.bool_]
@@ -182,7 +182,7 @@ class Ground:
         if lifted not in self._known_rules:
             edited = edits.all_of([lift for i in sorted(lifted) if (lift := self.constraints[i].lift)])(self.cluster)
             app = next(each for each in edited.applications if each.name == self.app.name)
-            self._known_rules[lifted] = rules_of(edited, app.task_groups, edited.nodes)
+            self._known_rules[lifted] = neighbour_rules(edited, app)
         return self._known_rules[lifted]
 
     def _more_applications(self, queue: str, lifted: frozenset[int]) -> bool:

@@ -7,12 +7,13 @@ not among those that may end, and a spread goes together with any node selector 
 from __future__ import annotations
 
 from collections.abc import Sequence
+from dataclasses import replace
 from typing import TYPE_CHECKING
 
 import numpy as np
 
-from reference.cluster import Operator, PodAffinityTerm, SpreadConstraint
-from solver_placement.classes.neighbours import Apart, Even, Level, Mask, Numbers, Rule, Together
+from reference.cluster import Application, Cluster, Operator, PodAffinityTerm, SpreadConstraint
+from solver_placement.classes.neighbours import Apart, Even, Level, Mask, Numbers, Rule, Together, rules_of
 
 if TYPE_CHECKING:
     from solver_placement.explain.ground import Question
@@ -29,6 +30,20 @@ def term_text(term: PodAffinityTerm | SpreadConstraint) -> str:
         else:
             parts.append(f"{each.key} {each.operator.value.lower()} ({','.join(each.values)})")
     return f"{'pods ' + ','.join(parts) if parts else 'all pods'} by {term.topology_key}"
+
+
+def neighbour_rules(cluster: Cluster, app: Application) -> list[Rule]:
+    """Return the rules between the gang and all bound pods. A host port is anti-affinity within a node."""
+    bound, groups = (*cluster.running, *cluster.foreign), app.task_groups
+    rules = rules_of(replace(cluster, running=bound, foreign=()), groups, cluster.nodes)
+    for port in dict.fromkeys(port for group in groups for port in group.neighbours.host_ports):
+        carriers = frozenset(g for g, group in enumerate(groups) if port in group.neighbours.host_ports)
+        rivals = frozenset(g for g, group in enumerate(groups) if any(map(port.conflicts, group.neighbours.host_ports)))
+        taken = {pod.node for pod in bound if any(map(port.conflicts, pod.neighbours.host_ports))}
+        running = np.array([*(node.name in taken for node in cluster.nodes), 0], np.int64)
+        level = Level(np.arange(len(cluster.nodes), dtype=np.int64), running)
+        rules.append(Apart(carriers, rivals, level, np.zeros_like(running)))
+    return rules
 
 
 def levels(rule: Rule) -> Sequence[Level]:

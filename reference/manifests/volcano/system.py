@@ -99,8 +99,12 @@ def _read(builder: ClusterBuilder, pods: Sequence[Pod]) -> None:
     for each in groups:
         with builder.isolated(each.source, each.name, each.pods):
             gangs.add(each)
-    statuses = tuple(queue_status(each, queues.paths[each.name]) for each in objects if each.name in queues.paths)
-    settings = replace(settings, queues=statuses, pod_groups=tuple(gangs.statuses))
+    statuses = (queue_status(each, queues.paths[each.name]) for each in objects if each.name in queues.paths)
+    settings = replace(
+        settings,
+        queues=tuple(sorted(statuses, key=lambda each: each.name)),
+        pod_groups=tuple(sorted(gangs.statuses, key=lambda each: each.name)),
+    )
     builder.settings = replace(builder.settings, volcano=settings)
 
 

@@ -108,7 +108,7 @@ class _Run:
     def _left_pipelined(self, record: Record) -> dict[str, str]:
         """Return the jobs that kept resources from allocate without being bound, and the action that pipelined them."""
         actions, kept = self._scheduler.configuration.actions, dict(record.pipelined)
-        earlier = actions[: actions.index("allocate")] if "allocate" in actions else ()
+        earlier = actions[: actions.index("allocate") + 1] if "allocate" in actions else ()
         commits = {(step.job, step.action) for step in record.steps if step.kind is StepKind.COMMIT}
         return {
             step.job: step.action
