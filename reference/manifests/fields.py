@@ -181,6 +181,7 @@ ANNOTATIONS: Final = {
     "gpu-fraction": _SHARED_GPU,
     "gpu-memory": _SHARED_GPU,
     "gpu-fraction-num-devices": _SHARED_GPU,
+    "volcano.sh/task-priority": "the pod's own priority orders it within its job",
     "volcano.sh/numa-topology-policy": "NUMA topology is ignored",
     "volcano.sh/task-topology-affinity": "it does not steer placement",
     "volcano.sh/task-topology-anti-affinity": "it does not steer placement",

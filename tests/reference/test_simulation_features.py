@@ -51,7 +51,9 @@ def test_a_gang_waits_for_a_domain_and_grows_only_there(policy: str) -> None:
     later = node("b", 2, zone="y", rack="1"), node("c", 9, zone="a", rack="1"), node("d", 1, zone="y", rack="1")
     changes = tuple(NodeChange(60_000 * i, each.name, each) for i, each in enumerate(later, 1))
     found = run(policy, cluster([9], QUEUE), job(elastic("a", 2, 4, "zone", "rack"), 0, 600_000), changes=changes)
-    assert [(time // 60_000, name) for time, name in bound(found, "a")] == [(1, "b"), (1, "b"), (3, "d")]
+    # Volcano only tries a HyperNode with room for all pending pods.
+    expected = [(2, "c")] * 4 if policy == "volcano" else [(1, "b"), (1, "b"), (3, "d")]
+    assert [(time // 60_000, name) for time, name in bound(found, "a")] == expected
 
 
 def test_volcano_rejects_domains_that_cut_across_its_tree() -> None:

@@ -59,6 +59,8 @@ class PodGroupStatus:
     """The task groups whose waiting pods cannot be evicted once they run."""
     awaits_enqueue: bool = False
     """Whether its controller creates the pods only after the PodGroup is enqueued."""
+    has_topology: bool = False
+    """Whether it has a networkTopology. Even one that restricts nothing keeps it from preempting."""
 
 
 def pod_index(name: str) -> int:

@@ -64,13 +64,16 @@ def _caveats(cluster: Cluster, placement: Placement) -> Iterator[Caveat]:
     if placement.assignments and len(cluster.nodes) > _NODES_ALWAYS_SCORED:
         text = f"above {_NODES_ALWAYS_SCORED} nodes Volcano scores only a sample, so it may choose other nodes"
         yield Caveat("percentage-nodes-to-find", text)
-    # Volcano lists the nodes that have pods with anti-affinity only when a session opens.
-    pods = [(app.name, group.neighbours) for app in cluster.applications for group in app.task_groups]
-    terms = {term for _, pod in pods for term in pod.anti_affinity}
-    exposed = {gang for term in terms for gang, p in pods if selects(term.selector, p) and term not in p.anti_affinity}
-    for gang in sorted(exposed):
-        text = "Volcano can miss the anti-affinity of a pod placed in the same session; gangproof enforces it"
-        yield Caveat("podAntiAffinity", text, gang)
+    # Volcano lists the nodes that have pods with affinity terms only when a session opens.
+    pods = [
+        (app.name, pod, {*pod.anti_affinity, *(term for _, term in pod.preferred)})
+        for app in cluster.applications
+        for pod in (group.neighbours for group in app.task_groups)
+    ]
+    terms = {term for *_, own in pods for term in own}
+    for gang in sorted({name for name, pod, own in pods if any(selects(t.selector, pod) for t in terms - own)}):
+        text = "Volcano can miss the affinity terms of a pod placed in the same session; gangproof applies them"
+        yield Caveat("affinity", text, gang)
 
 
 class _Run:

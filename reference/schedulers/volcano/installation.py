@@ -10,7 +10,7 @@ from collections.abc import Iterator
 from dataclasses import replace
 from typing import Final
 
-from reference.cluster import NOTHING, PODS, Cluster, QueueTree
+from reference.cluster import NOTHING, PODS, Cluster, QueueTree, Resources
 from reference.cluster import Queue as ClusterQueue
 from reference.cluster.settings.volcano import PluginSettings, QueueStatus, VolcanoSettings
 from reference.errors import InputError
@@ -63,6 +63,10 @@ def installation(cluster: Cluster, options: Options) -> tuple[Configuration, lis
         status = statuses.get(common.name) or QueueStatus(common.name)
         own = replace(queue, guarantee=common.guaranteed, hierarchy=status.hierarchy)
         queues.append(replace(own, is_open=status.is_open, created=status.created))
+    if tree.root.maximum and settings.is_configured:
+        # Only the root gets none of a resource that its capability leaves out.
+        unlisted = {name: 0 for node in cluster.nodes for name in node.capacity if name != PODS}
+        queues[0] = replace(queues[0], capability=Resources({**unlisted, **tree.root.maximum}))
     return configuration, queues
 
 

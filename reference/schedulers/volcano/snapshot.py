@@ -21,7 +21,16 @@ from reference.cluster.settings.volcano import PendingPod, PodGroupStatus, pod_i
 from reference.cluster.status import required_pods
 from reference.errors import InputError
 from reference.schedulers.names import part, pod_name
-from reference.schedulers.volcano.api import ROOT, Job, JobSpec, PodGroupPhase, TaskSpec, TaskStatus
+from reference.schedulers.volcano.api import (
+    ROOT,
+    Job,
+    JobSpec,
+    NetworkTopology,
+    PodGroupPhase,
+    TaskSpec,
+    TaskStatus,
+    TopologyMode,
+)
 from reference.schedulers.volcano.gangs import namespace_of, network_of, topology_of, why_inexpressible
 from reference.schedulers.volcano.installation import installation, own_settings
 from reference.schedulers.volcano.options import Options
@@ -134,6 +143,8 @@ class Snapshot:
             self._phase(gang, stored, placed.total()),
             topology_of(rest, self._network) if rest else None,
         )
+        if stored and stored.has_topology and spec.network_topology is None:
+            spec = replace(spec, network_topology=NetworkTopology(TopologyMode.HARD))
         if held and self.settings and (rest or _is_held_by_pods(gang)):
             is_short = gang.hold is not None and gang.hold.code is not ReasonCode.GATED
             spec = replace(spec, unready=total(held)) if is_short else replace(spec, gated=total(held))
@@ -188,6 +199,11 @@ class Snapshot:
         existing: dict[str, list[tuple[int, PendingPod]]] = {}
         for rank, pod in enumerate(stored.pending if stored else ()):
             existing.setdefault(pod.task_group, []).append((rank, pod))
+        # allocate keeps a job in its HyperNode and reclaim does not, so the remainder's pinned selector is not used.
+        whole = self.gangs[rest.name].definition
+        unpinned = {
+            g.name: g.constraints for g in whole.task_groups if stored and whole.topology and not whole.composites
+        }
         for group in rest.task_groups:
             own = existing.get(group.name, [])
             for i in range(group.most):
@@ -203,7 +219,7 @@ class Snapshot:
                     name,
                     group.min_resource,
                     roles[group.name],
-                    group.constraints,
+                    unpinned.get(group.name, group.constraints),
                     rest.priority if group.priority is None else group.priority,
                     preemptable=not stored or group.name not in stored.protected,
                     preempts=rest.can_preempt,
