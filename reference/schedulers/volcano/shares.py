@@ -32,7 +32,7 @@ def queue_shares(cluster: Cluster) -> dict[str, QueueShare]:
     snapshot = Snapshot(cluster, Options())
     snapshot.create_pods(of_all=True)
     return {
-        name: QueueShare(*map(_rounded, (attr.deserved, attr.real_capability, attr.allocated, attr.request)))
+        name: QueueShare(_rounded(attr.deserved), *map(_rounded, (attr.real_capability, attr.allocated, attr.request)))
         for plugin in snapshot.scheduler.open_session().plugins.values()
         if isinstance(plugin, Proportion | Capacity)
         for name, attr in plugin.attrs.items()
