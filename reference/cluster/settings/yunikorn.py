@@ -57,3 +57,5 @@ class YuniKornSettings:
     undersized: tuple[UndersizedGroup, ...] = ()
     required_nodes: tuple[tuple[str, str], ...] = ()
     """The node of each DaemonSet pod, by the name of the bound pod or of the waiting gang of one."""
+    snapshot_time: int = 0
+    """The latest timestamp of the input in microseconds since 1970. Placeholder timers have run until then."""

@@ -46,6 +46,8 @@ class Dump:
     applications: list[tuple[int, Field]] = field(default_factory=list)
     partitions: list[Field] = field(default_factory=list)
     config: Field | None = None
+    time: int = 0
+    """When the full state dump was taken, in microseconds since 1970."""
     _node_sources: dict[str, Field] = field(default_factory=dict)
 
     def __bool__(self) -> bool:
@@ -80,6 +82,7 @@ class Dump:
             self.applications.append((number, root))
         else:
             self.config = self.config or root.get("config")
+            self.time = root.optional("timestamp", lambda f: f.integer(0, INT64_MAX), 0) // 1000
             for key in _DUMP:
                 for each in _flat(root.get(key)):
                     self.take(each, number)

@@ -46,7 +46,8 @@ def try_preemption(books: Books, leaf: QueueState, ask: Request, nodes_tried: bo
     if next_attempt(leaf, ask, books.now) != books.now:
         return None
     ask.preemption_checked = books.now
-    key, state = (leaf, ask.shape, ask.priority), (books.epoch, books.nodes.changes)
+    own_node = books.applications[ask.application].reservations.get(ask.key)
+    key, state = (leaf, ask.shape, ask.priority, own_node), (books.epoch, books.nodes.changes)
     known = books.failed_preemptions.get(key)
     plan = known[1] if known and known[0] == state else _Search(books, leaf, ask).plan(nodes_tried)
     if isinstance(plan, Obstacle):

@@ -32,7 +32,7 @@ def start(cluster: Cluster, node_order: NodeOrder | None = None, *, submit: bool
     for node in cluster.nodes:
         run.partition.add_node(node)
     times = [max(pod.created, pod.started) for pod in (*cluster.running, *cluster.foreign)]
-    run.snapshot_time = max([0, *times, *(app.created for app in cluster.applications)])
+    run.snapshot_time = max([settings.snapshot_time, *times, *(app.created for app in cluster.applications)])
     definitions = {name: status.definition for name, status in cluster.gangs().items()}
     for app in _by_age(cluster, recovered):
         if submit or app.counts_as in recovered:
