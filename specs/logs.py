@@ -4,17 +4,19 @@ from __future__ import annotations
 
 import codecs
 import importlib
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
+from contextlib import contextmanager
 from dataclasses import dataclass
 from io import StringIO, TextIOWrapper
 from itertools import chain
 from pathlib import Path
+from types import ModuleType
 from typing import TYPE_CHECKING, Final
 
 from model.errors import FileError
 
 if TYPE_CHECKING:
-    from model.conform import Log
+    from model.conform import Conformance, Log
     from model.language import Machine
 
 
@@ -41,8 +43,32 @@ _PIECE: Final = 1 << 16
 def read(machine: Machine, path: Path, form: str = "auto", formats: Mapping[str, Format] = FORMATS) -> Log:
     """The log in ``path``: ``form`` is one of ``formats``, jsonl, or auto. FileError where it is none, or one of
     another system's spec."""
+    with _opened(machine, path, form, formats) as (reader, lines):
+        return _read(machine, reader, lines, path)
+
+
+def read_or_audit(
+    machine: Machine, path: Path, form: str, formats: Mapping[str, Format] = FORMATS
+) -> Log | Conformance:
+    """Like ``read``, but return the verdict if the format has an ``audit``, which needs no parameters of the spec."""
+    with _opened(machine, path, form, formats) as (reader, lines):
+        if reader is None or not hasattr(reader, "audit"):
+            return _read(machine, reader, lines, path)
+        found: Conformance = reader.audit(lines, str(path))
+        return found
+
+
+def _read(machine: Machine, reader: ModuleType | None, lines: Iterator[str], path: Path) -> Log:
     from model.conform import parse_log
 
+    return reader.read(machine, lines, str(path)) if reader else parse_log(lines, str(path))
+
+
+@contextmanager
+def _opened(
+    machine: Machine, path: Path, form: str, formats: Mapping[str, Format]
+) -> Iterator[tuple[ModuleType | None, Iterator[str]]]:
+    """Yield the module that reads the file, or None for JSON lines, and the lines."""
     try:
         with open(0, "rb", closefd=False) if path == Path("-") else path.open("rb") as stream:
             is_utf16 = stream.peek(2).startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE))
@@ -53,16 +79,13 @@ def read(machine: Machine, path: Path, form: str = "auto", formats: Mapping[str,
                 name for name, each in formats.items() if importlib.import_module(each.module).looks_like(beginning)
             )
             found = next(fitting, "jsonl") if form == "auto" else form
-            if found == "jsonl":
-                return parse_log(lines, str(path))
-            if machine.name != formats[found].spec:
+            if found != "jsonl" and machine.name != formats[found].spec:
                 raise FileError(f"{path}: a log of {formats[found].spec}, expected one of {machine.name}")
-            log: Log = importlib.import_module(formats[found].module).read(machine, lines, str(path))
-            return log
+            yield None if found == "jsonl" else importlib.import_module(formats[found].module), lines
     except OSError as error:
         raise FileError(f"{path}: {error.strerror}") from None
     except UnicodeDecodeError as error:
         raise FileError(f"{path}: not a text file in UTF-8: {error.reason} at byte {error.start}") from None
 
 
-__all__ = ["FORMATS", "Format", "read"]
+__all__ = ["FORMATS", "Format", "read", "read_or_audit"]

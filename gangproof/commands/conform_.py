@@ -12,7 +12,7 @@ from gangproof.ci.suites import of_conformance
 from gangproof.output import print_json
 from gangproof.sizes import Seconds
 from gangproof.text.progress import Bar
-from specs.logs import FORMATS, Format, read
+from specs.logs import FORMATS, Format, read, read_or_audit
 
 if TYPE_CHECKING:
     from model.conform import Conformance
@@ -56,7 +56,8 @@ def command(
     """Whether the recorded run in LOG is one of SPEC: a shipped name or FILE.py:FUNCTION.
 
     LOG is a log of a real system, or a file of JSON lines: actions that happened, as far as they are known, and what
-    was seen. docs/logs.md and docs/conformance.md have the formats.
+    was seen. docs/logs.md and docs/conformance.md have the formats. Without parameters, YuniKorn's events and dumps
+    may have any size, and are checked against the life cycle and accounting rules only.
 
     All runs of SPEC that it may be are followed at once; where none is
     left, the first record that nothing explains is told, with what SPEC would have allowed there. A property that all
@@ -66,7 +67,7 @@ def command(
     the log has no record that could be refused.
     """
     from gangproof.text.conformance import conformance_text
-    from model.conform import Ending, Limits, conform
+    from model.conform import Ending, Limits, Log, conform
     from model.errors import FileError
     from specs.loading import load_spec
 
@@ -74,18 +75,18 @@ def command(
     if not (file == "-" or Path(file).is_file() or Path(file).is_fifo()):
         raise FileError(f"{file}: expected a log as the last argument, found no such file")
     machine = load_spec(spec, parameters)
-    log = read(machine, Path(file), form, _FORMATS)
+    log = (read if parameters else read_or_audit)(machine, Path(file), form, _FORMATS)
     with Bar() as bar:
 
         def tell(matched: int, records: int, candidates: int) -> None:
             bar.show(f"{matched:,} of {records:,} records  {candidates:,} candidates")
 
         try:
-            found = conform(machine, log, Limits(max_candidates, time_limit), tell)
+            found = conform(machine, log, Limits(max_candidates, time_limit), tell) if isinstance(log, Log) else log
         except FileError as error:
             raise FileError(f"{file}: {error}") from None
     if as_json:
-        print_json(_json(machine.name, dict(machine.parameters), found))
+        print_json(_json(machine.name, dict(machine.parameters) if isinstance(log, Log) else {}, found))
     else:
         click.echo(conformance_text(machine, found, show_run=show_run))
     reports.write(lambda: of_conformance(" ".join([spec, *parameters]), file, machine, found))
@@ -109,4 +110,5 @@ def _json(spec: str, parameters: dict[str, object], found: Conformance) -> dict[
         "states": [dict(state) for state in found.samples],
         "run": [] if found.run is None else found.run.to_json(),
         "budget": found.budget,
+        "not_checked": list(found.not_checked),
     }

@@ -21,7 +21,11 @@ def conformance_text(machine: Machine, found: Conformance, *, show_run: bool) ->
         f"breaks {b.property}: every run that explains the log has violated it by {b.where}, {b.record}"
         for b in found.broken
     ]
-    if found.divergence is not None:
+    if found.not_checked:
+        parts.append("\n".join(_wrapped("not checked", each) for each in found.not_checked))
+    if found.divergence is not None and found.divergence.run is None:
+        parts.insert(1, _wrapped("expected", ", ".join(found.divergence.expected)))
+    elif found.divergence is not None and found.divergence.run is not None:
         parts.append(_divergence(machine, found.divergence))
         parts.append(f"a run that explains all before it:\n\n{found.divergence.run.table(WIDTH)}")
     elif show_run and found.run is not None:
@@ -33,6 +37,8 @@ def _verdict(machine: Machine, found: Conformance) -> str:
     records = "1 record" if found.records == 1 else f"{found.records:,} records"
     states = "1 state" if found.candidates == 1 else f"{found.candidates:,} states"
     match found.ending:
+        case Ending.CONFORMS if not found.candidates:
+            return f"CONFORMS to the life cycle and accounting rules of {machine.name}: {records}"
         case Ending.CONFORMS:
             return f"CONFORMS to {machine.name}: {records}; {machine.name} may be in {states} after them"
         case Ending.VACUOUS:

@@ -48,7 +48,7 @@ class Divergence:
     seen: Mapping[str, tuple[str, ...]]
     fault: str | None
     nearest: tuple[str, tuple[int, ...]] | None
-    run: Trace
+    run: Trace | None
     states: int
 
     def to_json(self) -> dict[str, Any]:
@@ -84,6 +84,8 @@ class Conformance:
     run: Trace | None
     samples: tuple[NamedState, ...]
     budget: str | None = None
+    not_checked: tuple[str, ...] = ()
+    """The parts of the log that the verdict does not cover."""
 
 
 __all__ = ["Broken", "Conformance", "Divergence", "Ending"]

@@ -134,6 +134,7 @@ class _Pass:
             run,
             tuple(named_state(machine, s) for s in states[:_SAMPLES]),
             budget,
+            self._work.log.not_checked,
         )
 
 

@@ -89,6 +89,8 @@ class Log:
     unobserved: tuple[Pattern, ...] = ()
     names: Mapping[str, Mapping[str, str]] = field(default_factory=dict)
     observed: tuple[str, ...] = ()
+    not_checked: tuple[str, ...] = ()
+    """The parts of the source that the spec cannot express, and that have no records."""
 
 
 def groups(records: Sequence[Record]) -> list[list[Record]]:

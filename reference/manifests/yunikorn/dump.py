@@ -62,7 +62,7 @@ class Dump:
         """Sorts an answer in; False where it is none of YuniKorn's."""
         if isinstance(root.value, list):
             parts = root.elements()
-            if not parts or not all(map(_is_answer, parts)):
+            if not all(map(_is_answer, parts)):  # an empty list is the response for no applications
                 return False
             for each in parts:
                 self.take(each, number)
@@ -103,7 +103,7 @@ def _is_answer(root: Field) -> bool:
 
 def is_state_dump(value: dict[str, object]) -> bool:
     """Whether this is a full state dump, which has a list of partitions as queues.yaml has."""
-    return all(key in value for key in ("partitions", "applications", "nodes"))
+    return "partitions" in value and "nodes" in value
 
 
 def _flat(each: Field | None) -> Iterator[Field]:

@@ -12,7 +12,7 @@ from model.language import Machine
 from specs.yunikorn.current.life_cycle import CORE
 from specs.yunikorn.parameters import Edition
 
-_EDGES: Final = {(source.name, target.name) for source, targets in CORE.items() for target in targets}
+EDGES: Final = {(source.name, target.name) for source, targets in CORE.items() for target in targets}
 _WAITS: Final = ("COMPLETING", "FAILING", "RESUMING")
 """States in which an application waits for its allocations to go. The step that enters one may also leave it."""
 
@@ -21,8 +21,13 @@ def check_scope(machine: Machine, name: str) -> None:
     """FileError where the file ``name`` cannot be read for ``machine``."""
     if Edition(machine.parameters["edition"]) is not Edition.CURRENT:
         raise FileError(f"{name}: events and dumps are those of today's YuniKorn: say edition=current")
-    if machine.parameters["groups"] > 1:
-        raise FileError(f"{name}: events and dumps are read for one task group: say groups=1")
+
+
+def without_task_groups(names: Iterable[str]) -> tuple[str, ...]:
+    """Return the note on applications that are left out, because the spec has only gangs."""
+    listed = sorted(names)
+    more = f" and {len(listed) - 5:,} more" if len(listed) > 5 else ""
+    return (f"applications without task groups: {', '.join(listed[:5])}{more}",) if listed else ()
 
 
 def with_transients(records: Iterable[Record]) -> tuple[Record, ...]:
@@ -42,9 +47,9 @@ def with_transients(records: Iterable[Record]) -> tuple[Record, ...]:
 def _passes(cell: str, before: Told, value: Told, after: Told) -> bool:
     if cell.startswith("core["):
         # None: the application is removed
-        return (before, value) in _EDGES and (after is None or (value in _WAITS and (value, after) in _EDGES))
+        return (before, value) in EDGES and (after is None or (value in _WAITS and (value, after) in EDGES))
     # pods that go together, with a node or an application, are counted down one by one
     return cell.startswith("reals[") and isinstance(value, int) and (before, after) == (value + 1, value - 1)
 
 
-__all__ = ["check_scope", "with_transients"]
+__all__ = ["EDGES", "check_scope", "with_transients", "without_task_groups"]

@@ -9,18 +9,21 @@ released, nor anything of timers or the shim; all possibilities stay candidates.
 
 from __future__ import annotations
 
+import itertools
 import re
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, field
 
+from model.conform import Conformance
 from model.conform.fields import Fields
 from model.conform.log import Log, Record, Told
 from model.conform.stream import values
 from model.errors import FileError
 from model.language import Machine
 from specs.yunikorn.current.state import Core, Member
-from specs.yunikorn.logs.common import check_scope, with_transients
+from specs.yunikorn.logs.audit import RuleError, expect, expect_transition, verdict
+from specs.yunikorn.logs.common import check_scope, with_transients, without_task_groups
 
 
 @dataclass(frozen=True, slots=True)
@@ -44,11 +47,47 @@ def read(machine: Machine, lines: Iterable[str], name: str) -> Log:
     applications = [app for dump in dumps for app in dump.applications]
     if not applications:
         raise FileError(f"{name}: found no application, expected the REST answer on applications or a full state dump")
+    plain = {app.name("applicationID") for app in applications if _is_plain(app)}
+    plain -= {app.name("applicationID") for app in applications if app.objects("placeholderData")}
+    if plain:  # the sums of nodes and queues include them
+        dumps = [_Dump(d.where, [a for a in d.applications if a.name("applicationID") not in plain]) for d in dumps]
+        applications = [app for dump in dumps for app in dump.applications]
     # A node that never holds anything needs no element of the spec.
     nodes = {each.name("nodeId") for app in applications for each in app.objects("allocations")}
     nodes |= {node.name("nodeID") for dump in dumps for node in dump.nodes if node.objects("allocations")}
     reader = _Reader(machine, sorted(nodes))
-    return Log(with_transients(record for dump in dumps for record in reader.records(dump)), observed=("core",))
+    return Log(
+        with_transients(record for dump in dumps for record in reader.records(dump)),
+        observed=("core",),
+        not_checked=without_task_groups(plain),
+    )
+
+
+def audit(lines: Iterable[str], name: str) -> Conformance:
+    """Check each application of dumps of any size by itself, without the spec's parameters."""
+    dumps = [_dump(value, name, f"dump {n}") for n, value in enumerate(values("".join(lines), name), 1)]
+    applications = [app for dump in dumps for app in dump.applications]
+    for number, app in enumerate(applications, 1):
+        history = ["NEW", *map(_state, app.objects("stateLog"))]
+        pods = (*app.objects("requests"), *app.objects("allocations"))
+        live = Counter(pod.get("taskGroupName", str) for pod in pods if pod.get("placeholder", bool))
+        try:
+            for before, after in itertools.pairwise(history):
+                expect_transition(before, after)
+            expect(history[-1] == _state(app), f"{history[-1].title()}, the last state of its stateLog")
+            for group in app.objects("placeholderData"):
+                counted = live[group.get("taskGroupName", str)] + group.get("replaced", int)
+                expect(counted <= group.get("count", int), "no more live and replaced placeholders than their count")
+        except RuleError as error:
+            return verdict(
+                len(applications), (number, app.where, f"{app.name('applicationID')} is {_state(app).title()}", error)
+            )
+    return verdict(len(applications), None, (), "the sums of nodes and queues, because a dump is not atomic")
+
+
+def _is_plain(app: Fields) -> bool:
+    pods = (*app.objects("requests"), *app.objects("allocations"))
+    return _state(app) not in ("NEW", "REJECTED") and not any(pod.get("placeholder", bool) for pod in pods)
 
 
 def _dump(value: object, name: str, where: str) -> _Dump:
@@ -77,6 +116,7 @@ class _Reader:
         self._parameters, self._members, self._nodes = machine.parameters, machine.sorts[Member].names, nodes
         self._history: dict[str, list[tuple[int, str]]] = {}
         self._member_of: dict[str, dict[str, str]] = {}
+        self._groups: dict[str, dict[str, int]] = {}
         self._listed: set[str] = set()
 
     def records(self, dump: _Dump) -> Iterator[Record]:
@@ -118,20 +158,23 @@ class _Reader:
 
     def _application(self, app: Fields) -> Record:
         a, groups = app.name("applicationID"), app.objects("placeholderData")
-        if len(groups) > 1:
-            raise app.error("placeholderData", "one task group")
         state: dict[str, Told] = {f"core[{a}]": _state(app)}
-        for variable, key in (("count", "count"), ("replaced", "replaced"), ("timed_out", "timedout")):
-            state[f"{variable}[{a}]"] = sum(group.get(key, int) for group in groups)
         asks, allocations = app.objects("requests"), app.objects("allocations")
-        state[f"real_asks[{a}]"] = sum(not ask.get("placeholder", bool) for ask in asks)
+        groups.sort(key=lambda group: -group.get("count", int))  # the spec's first group is the larger one
+        for g in range(self._parameters["groups"]):
+            index = f"{a}, group{g + 1}" if self._parameters["groups"] > 1 else a
+            own = [group for group in groups if self._group(a, group) == g]
+            for variable, key in (("count", "count"), ("replaced", "replaced"), ("timed_out", "timedout")):
+                state[f"{variable}[{index}]"] = sum(group.get(key, int) for group in own)
+            real = (ask for ask in asks if not ask.get("placeholder", bool))
+            state[f"real_asks[{index}]"] = sum(self._group(a, ask) == g for ask in real)
         reals = Counter(each.name("nodeId") for each in allocations if not each.get("placeholder", bool))
         state |= {f"reals[{a}, {node}]": reals[node] for node in self._nodes}
         pending = {self._member(a, ask) for ask in asks if ask.get("placeholder", bool)}
         placed = {self._member(a, each): each.name("nodeId") for each in allocations if each.get("placeholder", bool)}
         # An unlisted member was not asked for yet, or is gone. The count says which, if each is asked for once.
         once = not (self._parameters["duplicates"] or self._parameters["restarts"])
-        all_asked = once and state[f"count[{a}]"] == len(self._members)
+        all_asked = once and sum(group.get("count", int) for group in groups) == len(self._members)
         for p in self._members:
             if p in placed or p in pending or all_asked:
                 state[f"placeholder[{a}, {p}]"] = "ALLOCATED" if p in placed else "PENDING" if p in pending else "GONE"
@@ -141,14 +184,22 @@ class _Reader:
         )
         return Record(app.where, state=state, told=told)
 
+    def _group(self, a: str, of: Fields) -> int:
+        """Return the spec's number of a task group. If the spec has fewer groups, several share one."""
+        known = self._groups.setdefault(a, {})
+        return known.setdefault(of.get("taskGroupName", str), len(known) % self._parameters["groups"])
+
     def _member(self, a: str, placeholder: Fields) -> str:
         """Members are alike, so they are given out in the order in which keys are seen."""
         known, key = self._member_of.setdefault(a, {}), placeholder.name("allocationKey")
         if key not in known:
-            if len(known) == len(self._members):
-                raise placeholder.error("allocationKey", f"at most size={len(known)} placeholders of {a}")
-            known[key] = self._members[len(known)]
+            members = self._members[self._group(a, placeholder) :: self._parameters["groups"]]
+            free = [member for member in members if member not in known.values()]
+            if not free:
+                most = f"at most size={len(self._members)} placeholders of {a}, shared evenly by its groups"
+                raise placeholder.error("allocationKey", most)
+            known[key] = free[0]
         return known[key]
 
 
-__all__ = ["looks_like", "read"]
+__all__ = ["audit", "looks_like", "read"]

@@ -12,52 +12,27 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, field
-from typing import Any, Final
+from typing import Final
 
-from model.conform import Log, Record
-from model.conform.fields import Fields
+from model.conform import Conformance, Log, Record
 from model.conform.log import Told
-from model.conform.stream import values
 from model.errors import FileError
 from model.language import Machine
 from specs.yunikorn.current.state import Member
-from specs.yunikorn.logs.common import check_scope, with_transients
+from specs.yunikorn.logs.audit import audit_events
+from specs.yunikorn.logs.common import check_scope, with_transients, without_task_groups
+from specs.yunikorn.logs.event_stream import (
+    ALLOCATION_REMOVALS,
+    ASK_REMOVALS,
+    STATES,
+    Change,
+    Detail,
+    Event,
+    Subject,
+    parse,
+)
 
 OBSERVED: Final = ("core", "removed", "placeholder", "placed", "reals")
-_APP, _NODE = 2, 3
-_SET, _ADD, _REMOVE = 1, 2, 3
-_STATES: Final = {
-    202: "REJECTED",
-    204: "ACCEPTED",
-    206: "RUNNING",
-    207: "COMPLETING",
-    208: "COMPLETED",
-    209: "FAILING",
-    210: "FAILED",
-    211: "RESUMING",
-    212: "EXPIRED",
-}
-_ALLOCATION, _ASK, _ON_NODE, _REPLACED = 200, 201, 303, 503
-_REMOVED_ASKS: Final = (100, 102)
-_REMOVED_ALLOCATIONS: Final = (500, 501, 502, 503, 504)
-
-
-@dataclass(frozen=True, slots=True)
-class Event:
-    """One record. ``where`` says which of the file."""
-
-    where: str
-    type: int
-    change: int
-    detail: int
-    subject: str
-    key: str
-
-    def __str__(self) -> str:
-        kind = {_APP: "APP", _NODE: "NODE"}[self.type]
-        change = {_SET: "SET", _ADD: "ADD", _REMOVE: "REMOVE"}.get(self.change, str(self.change))
-        state = f" {_STATES[self.detail]}" if self.detail in _STATES else ""
-        return f"{kind} {change} {self.detail}{state} {self.subject} {self.key}".rstrip()
 
 
 @dataclass(slots=True)
@@ -72,6 +47,9 @@ class _Application:
     nodes: dict[str, str] = field(default_factory=dict)
     reals: dict[str, int] = field(default_factory=dict)
     left: str | None = None
+    allocated: set[str] = field(default_factory=set)
+    has_ended: bool = False
+    is_removed: bool = False
 
 
 def looks_like(text: str) -> bool:
@@ -82,46 +60,45 @@ def looks_like(text: str) -> bool:
 def read(machine: Machine, lines: Iterable[str], name: str) -> Log:
     """The log in ``lines``; ``name`` is what messages call the file. FileError for what has no such records."""
     check_scope(machine, name)
-    told = list(_told("".join(lines), name))
+    if machine.parameters["groups"] not in (1, machine.parameters["size"]):
+        raise FileError(f"{name}: events do not name task groups: use groups=1 for gangs with any number of them")
+    told = list(parse("".join(lines), name))
+    plain = _plain(each for each in told if isinstance(each, Event)) if machine.parameters["size"] > 1 else set()
+    told = [each for each in told if isinstance(each, str) or each.type != Subject.APP or each.subject not in plain]
     nodes: dict[str, str] = {}
     for event in told:
-        if isinstance(event, Event) and (event.type, event.change, event.detail) == (_NODE, _ADD, _ON_NODE):
+        if isinstance(event, Event) and (event.type, event.change, event.detail) == (
+            Subject.NODE,
+            Change.ADD,
+            Detail.ON_NODE,
+        ):
             nodes.setdefault(event.key, event.subject)
-    return Log(with_transients(_records(told, nodes, machine.sorts[Member].names)), observed=OBSERVED)
+    return Log(
+        with_transients(_records(told, nodes, machine.sorts[Member].names)),
+        observed=OBSERVED,
+        not_checked=without_task_groups(plain),
+    )
 
 
-def _told(text: str, name: str) -> Iterator[Event | str]:
-    """The events of applications and nodes; for a gap, where it is."""
-    core, following, number = "", None, 0
-    earlier: set[str] = set()
-    for value, where in _values(text, name):
-        batch = Fields(value, name, where)
-        now = batch.get("InstanceUUID", str) or core
-        if core not in ("", now) or (following is not None and batch.get("LowestID", int) > following):
-            yield where
-        core = now
-        if "EventRecords" in value:
-            following = batch.get("HighestID", int) + 1
-        records = [value] if "type" in value else batch.get("EventRecords", list)
-        for each in records:
-            number += 1
-            record = Fields(each, name, f"record {number}")
-            # Batches that were polled overlap, and a stream that is opened again repeats its history.
-            if (kind := record.get("type", int)) in (_APP, _NODE) and repr(each) not in earlier:
-                change, detail = record.get("eventChangeType", int), record.get("eventChangeDetail", int)
-                yield Event(record.where, kind, change, detail, record.name("objectID"), record.get("referenceID", str))
-        earlier |= {repr(each) for each in records if "timestampNano" in each}
+def audit(lines: Iterable[str], name: str) -> Conformance:
+    """Check a log of any size without the spec's parameters."""
+    return audit_events(list(parse("".join(lines), name)))
 
 
-def _values(text: str, name: str) -> Iterator[tuple[Mapping[str, Any], str]]:
-    """The JSON objects of the file, one after the other, or those of one list."""
-    count = 0
-    for value in values(text, name):
-        for each in value if isinstance(value, list) else [value]:
-            count += 1
-            if not isinstance(each, dict):
-                raise FileError(f"{name}: object {count}: found {each!r}, expected a batch or a record of events")
-            yield each, f"object {count}"
+def _plain(events: Iterable[Event]) -> set[str]:
+    """Return the applications that run with their first allocation and show no sign of a placeholder."""
+    fresh: set[str] = set()
+    plain: set[str] = set()
+    for event in (each for each in events if each.type == Subject.APP):
+        if event.detail == Detail.NEW:
+            fresh.add(event.subject)
+        elif event.detail == Detail.ALLOCATION:
+            fresh.discard(event.subject)
+        elif STATES.get(event.detail) == "RUNNING" and event.subject in fresh:
+            plain.add(event.subject)
+        elif event.detail in (Detail.REPLACED, Detail.TIMEOUT, Detail.ASK_TIMEOUT):
+            plain.discard(event.subject)
+    return plain
 
 
 def _records(told: Iterable[Event | str], nodes: Mapping[str, str], members: tuple[str, ...]) -> Iterator[Record]:
@@ -131,39 +108,46 @@ def _records(told: Iterable[Event | str], nodes: Mapping[str, str], members: tup
         if isinstance(event, str):
             whole = False
             yield Record(event, gap=True)
-        elif event.type == _APP:
+        elif event.type == Subject.APP:
             state = _state(event, nodes, applications.setdefault(event.subject, _Application(members)))
             if state:
-                new = whole and (event.change == _SET or event.detail in (_ALLOCATION, *_REMOVED_ALLOCATIONS))
+                new = whole and (
+                    event.change == Change.SET or event.detail in (Detail.ALLOCATION, *ALLOCATION_REMOVALS)
+                )
                 yield Record(event.where, state=state, told=str(event), new=new)
 
 
 def _state(event: Event, nodes: Mapping[str, str], app: _Application) -> dict[str, Told]:
     """The cells that an application's event tells of; none for those that the spec does not have."""
     a, key = event.subject, event.key
-    if event.change == _SET and event.detail in _STATES:
-        state = _STATES[event.detail]
+    if event.change == Change.SET and event.detail in STATES:
+        state = STATES[event.detail]
         app.reserves = app.reserves and state in ("ACCEPTED", "COMPLETING")
-        return {f"core[{a}]": state}
-    if event.change == _ADD and event.detail == _ASK:
+        app.has_ended = state in ("COMPLETED", "FAILED", "EXPIRED")
+        return {} if app.is_removed and state == "COMPLETING" else {f"core[{a}]": state}
+    if event.change == Change.ADD and event.detail == Detail.ASK:
         if key not in app.placeholders:
             if not app.reserves or len(app.placeholders) == len(app.members):
                 return {}
             app.placeholders[key] = app.members[len(app.placeholders)]
         return {f"placeholder[{a}, {app.placeholders[key]}]": "PENDING"}
-    if event.change == _ADD and event.detail == _ALLOCATION:
+    if event.change == Change.ADD and event.detail == Detail.ALLOCATION:
+        app.allocated.add(key)
         return _allocated(a, key, nodes, app)
-    if event.change == _REMOVE and (p := app.placeholders.get(key)) is not None:
-        if event.detail in _REMOVED_ASKS:
+    if event.change == Change.REMOVE and (p := app.placeholders.get(key)) is not None:
+        # The core also removes the ask of an allocated placeholder, which stays until its own record.
+        if event.detail in ASK_REMOVALS and key not in app.allocated:
             return {f"placeholder[{a}, {p}]": "GONE"}
-        if event.detail in _REMOVED_ALLOCATIONS:
+        if event.detail in ALLOCATION_REMOVALS:
             node = app.nodes.pop(key, None)
-            app.left = node if event.detail == _REPLACED else None
+            app.left = node if event.detail == Detail.REPLACED else None
             placed: dict[str, Told] = {} if node is None else {f"placed[{a}, {p}, {node}]": False}
             return {f"placeholder[{a}, {p}]": "GONE", **placed}
-    if event.change == _REMOVE and event.detail in _REMOVED_ALLOCATIONS and key in app.nodes:
+    if event.change == Change.REMOVE and event.detail in ALLOCATION_REMOVALS and key in app.nodes:
         return _counted(a, app.nodes.pop(key), app, -1)
-    if event.change == _REMOVE and event.detail == 0:
+    # The same record is written when an application that has ended leaves its queue.
+    if event.change == Change.REMOVE and event.detail == Detail.NONE and not app.has_ended:
+        app.is_removed = True
         return {f"removed[{a}]": True, f"core[{a}]": None}
     return {}
 
@@ -190,4 +174,4 @@ def _counted(a: str, node: str, app: _Application, more: int) -> dict[str, Told]
     return {f"reals[{a}, {node}]": app.reals[node]}
 
 
-__all__ = ["OBSERVED", "looks_like", "read"]
+__all__ = ["OBSERVED", "audit", "looks_like", "read"]

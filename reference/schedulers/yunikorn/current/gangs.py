@@ -426,6 +426,7 @@ class Gangs:
 
     def _recover(self, name: str, pods: Sequence[RunningPod], gang: Gang | None) -> None:
         for pod in sorted(pods, key=lambda pod: pod.created):
+            is_later = gang is not None and 0 < gang.application.created < pod.created  # than a pod that waits
             message = Allocation(
                 next(self._keys),
                 name,
@@ -436,7 +437,7 @@ class Gangs:
                 pod.priority,
                 self._time(pod.created),
                 self._required_nodes.get(pod.name, ""),
-                self._is_originator(name, pod.is_placeholder),
+                not is_later and self._is_originator(name, pod.is_placeholder),
                 neighbours=pod.neighbours,
                 preemptable=pod.preemptable,
             )

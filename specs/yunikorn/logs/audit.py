@@ -1,0 +1,211 @@
+"""Checks logs of any size in one pass, without an instance of the spec.
+
+Each application must follow the spec's life cycle, each pod must be allocated and released once, and the scheduler must
+stay within the capacities and maxima that the log states. Rules that need a history apply only to applications and
+nodes whose first record is in the log.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field
+from typing import Final
+
+from model.conform import Broken, Conformance, Divergence, Ending
+from specs.yunikorn.logs.common import EDGES
+from specs.yunikorn.logs.event_stream import ALLOCATION_REMOVALS, ASK_REMOVALS, STATES, Change, Detail, Event, Subject
+
+_BEYOND: Final = "timers, gang sizes and the shim; give the spec's parameters to check a small log against all of it"
+
+
+class RuleError(Exception):
+    """A record contradicts the earlier ones. The message says what was expected."""
+
+
+def expect(condition: object, expected: str) -> None:
+    """Raise RuleError unless ``condition`` holds."""
+    if not condition:
+        raise RuleError(expected)
+
+
+def expect_transition(before: str, after: str) -> None:
+    """Raise RuleError unless the spec's life cycle has this edge."""
+    if (before, after) not in EDGES:
+        allowed = " or ".join(sorted(target.title() for source, target in EDGES if source == before))
+        raise RuleError(f"{allowed or 'no state'} after {before.title()}")
+
+
+def verdict(
+    records: int, failed: tuple[int, str, str, RuleError] | None, broken: Sequence[Broken] = (), *not_checked: str
+) -> Conformance:
+    """Return the answer. ``failed`` has the number, place and text of the first bad record."""
+    ending, matched, divergence = Ending.CONFORMS if records else Ending.VACUOUS, records, None
+    if failed is not None:
+        number, where, record, error = failed
+        ending, matched = Ending.DIVERGES, number - 1
+        divergence = Divergence(number, where, record, 1, (str(error),), {}, None, None, None, 0)
+    return Conformance(
+        ending, matched, records, 0, 0, {}, divergence, tuple(broken[:1]), None, (), None, (_BEYOND, *not_checked)
+    )
+
+
+@dataclass(slots=True)
+class _Application:
+    is_whole: bool
+    """Whether the log has all of its records."""
+    state: str = ""
+    queue: str = ""
+    has_left: bool = False
+    asks: set[str] = field(default_factory=set)
+    allocations: dict[str, Mapping[str, int]] = field(default_factory=dict)
+    replaced: Event | None = None
+    """The release of the placeholder whose real pod is allocated next."""
+
+
+class _Ledger:
+    """The state since the last gap."""
+
+    def __init__(self) -> None:
+        self.applications: dict[str, _Application] = {}
+        self._reused: set[str] = set()
+        self._pending: set[str] = set()
+        self._allocated: set[str] = set()
+        self._on_node: dict[str, tuple[str, Mapping[str, int]]] = {}
+        self._keys: dict[str, set[str]] = {}
+        self._whole_nodes: set[str] = set()
+        self._limits: dict[tuple[Subject, str], Mapping[str, int]] = {}
+        self._used: dict[tuple[Subject, str], Counter[str]] = {}
+
+    def add(self, event: Event) -> None:
+        name, key = event.subject, event.key
+        match event.type, event.change, event.detail:
+            case Subject.APP, Change.ADD, Detail.NEW:
+                earlier = self.applications.get(name)
+                # The records of a rejected duplicate mix with those of the live application.
+                is_alone = earlier is None or earlier.has_left or earlier.state == "REJECTED"
+                self.applications[name] = _Application(is_alone, "NEW" if is_alone else "")
+                if earlier is not None:
+                    self._reused.add(name)
+                    for amounts in earlier.allocations.values():
+                        self._charge_queues(earlier, amounts, -1)
+            case Subject.APP, _, _:
+                self._application(self.applications.setdefault(name, _Application(False)), event)
+            case Subject.QUEUE, Change.ADD, Detail.QUEUE_APP if key in self.applications:
+                self.applications[key].queue = name
+            case Subject.QUEUE, Change.SET, Detail.QUEUE_MAX if name != "root":  # the root's record has the old value
+                self._limits[Subject.QUEUE, name] = event.resources if any(event.resources.values()) else {}
+            case (Subject.NODE, Change.ADD, Detail.NONE) | (Subject.NODE, Change.SET, Detail.CAPACITY):
+                self._limits[Subject.NODE, name] = event.resources
+                if event.change == Change.ADD:
+                    self._whole_nodes.add(name)
+            case Subject.NODE, Change.REMOVE, Detail.DECOMMISSION:
+                for each in list(self._keys.get(name, ())):
+                    self._take_off(each)
+            case Subject.NODE, Change.ADD, Detail.ON_NODE:
+                expect(key not in self._on_node, "a pod that is on no node yet")
+                self._put_on(name, event, is_scheduled=key in self._pending)
+            case Subject.NODE, Change.REMOVE, Detail.ON_NODE:
+                expect(key not in self._allocated, "the release of the pod by its application first")
+                expect(self._take_off(key) == name or name not in self._whole_nodes, "a pod that is on this node")
+
+    def _application(self, app: _Application, event: Event) -> None:
+        key = event.key
+        match event.change, event.detail:
+            case Change.SET, detail if detail in STATES:
+                state = STATES[detail]
+                if event.subject not in self._reused or (app.is_whole and state != "EXPIRED"):
+                    if app.state:
+                        expect_transition(app.state, state)
+                    app.state = state
+            case Change.ADD, Detail.ASK:
+                expect(key not in app.asks, "an ask with a new key")
+                expect(app.state not in ("NEW", "REJECTED"), "the application to be accepted first")
+                app.asks.add(key)
+                self._pending.add(key)
+            case Change.ADD, Detail.ALLOCATION:
+                self._allocate(app, event)
+            case Change.REMOVE, detail if detail in ASK_REMOVALS:
+                expect(key in app.asks or not app.is_whole, "an ask of this application")
+                app.asks.discard(key)
+                self._pending.discard(key)
+            case Change.REMOVE, detail if detail in ALLOCATION_REMOVALS:
+                expect(key in app.allocations or not app.is_whole, "an allocation of this application")
+                self._charge_queues(app, app.allocations.pop(key, {}), -1)
+                self._allocated.discard(key)
+                app.replaced = event if detail == Detail.REPLACED else None
+            case Change.REMOVE, Detail.NONE:
+                for amounts in app.allocations.values():
+                    self._charge_queues(app, amounts, -1)
+                app.has_left, app.queue = True, ""
+
+    def _allocate(self, app: _Application, event: Event) -> None:
+        key, placeholder, app.replaced = event.key, app.replaced, None
+        expect(key not in app.allocations, "a pod that is not allocated yet")
+        expect(app.state not in ("NEW", "REJECTED"), "the application to be accepted first")
+        if placeholder is not None:
+            fits = all(amount <= placeholder.resources.get(name, 0) for name, amount in event.resources.items())
+            expect(fits, f"a pod that is no larger than its placeholder {placeholder.key}")
+            # A replacement on the same node has no node record.
+            if key not in self._on_node and (node := self._take_off(placeholder.key)):
+                self._put_on(node, event, is_scheduled=False)
+        if app.is_whole:
+            expect(key in self._on_node, "a node record for the pod, or the replacement of a placeholder")
+            expect(self._on_node[key][1] == event.resources, "the resources of the node record")
+        self._charge_queues(app, event.resources, 1, is_scheduled=key in self._pending and placeholder is None)
+        app.asks.add(key)  # a recovered pod has no record of its ask
+        app.allocations[key] = event.resources
+        self._pending.discard(key)
+        self._allocated.add(key)
+
+    def _put_on(self, node: str, event: Event, is_scheduled: bool) -> None:
+        self._on_node[event.key] = node, event.resources
+        self._keys.setdefault(node, set()).add(event.key)
+        self._charge((Subject.NODE, node), event.resources, 1, is_scheduled)
+
+    def _take_off(self, key: str) -> str:
+        node, amounts = self._on_node.pop(key, ("", {}))
+        self._keys.get(node, set()).discard(key)
+        self._charge((Subject.NODE, node), amounts, -1, False)
+        return node
+
+    def _charge_queues(
+        self, app: _Application, amounts: Mapping[str, int], sign: int, is_scheduled: bool = False
+    ) -> None:
+        queue = app.queue
+        while queue:
+            self._charge((Subject.QUEUE, queue), amounts, sign, is_scheduled)
+            queue = queue.rpartition(".")[0]
+
+    def _charge(self, owner: tuple[Subject, str], amounts: Mapping[str, int], sign: int, is_scheduled: bool) -> None:
+        """Recovered and foreign pods may exceed a limit. Pods that the core schedules may not."""
+        used, limit = self._used.setdefault(owner, Counter()), self._limits.get(owner, {})
+        for name, amount in amounts.items():
+            used[name] += sign * amount
+            if is_scheduled and amount and name in limit and used[name] > limit[name]:
+                raise RuleError(f"at most {limit[name]} of {name} in use on {owner[1]}, not {used[name]}")
+
+
+def audit_events(stream: Sequence[Event | str]) -> Conformance:
+    """Check events in order. A text stands for a gap."""
+    ledger, number, total = _Ledger(), 0, sum(isinstance(each, Event) for each in stream)
+    broken: list[Broken] = []
+    partial: set[str] = set()
+    for event in stream:
+        if isinstance(event, str):
+            ledger = _Ledger()
+            continue
+        number += 1
+        try:
+            ledger.add(event)
+        except RuleError as error:
+            return verdict(total, (number, event.where, str(event), error), broken)
+        if event.type == Subject.APP:
+            app = ledger.applications[event.subject]
+            if not app.is_whole:
+                partial.add(event.subject)
+            if (app.state, event.change, event.detail) == ("COMPLETED", Change.ADD, Detail.ALLOCATION):
+                broken.append(Broken("terminal_holds_nothing", event.where, str(event)))
+    notes = ["queue maxima that the log does not state"]
+    notes += [f"the earlier history of {len(partial):,} of the applications"] if partial else []
+    return verdict(total, None, broken, *notes)

@@ -1,0 +1,130 @@
+"""Parses the core's events: responses of ``/ws/v1/events/batch``, or the records of ``/ws/v1/events/stream``.
+
+The numbers are those of EventRecord in the scheduler interface.
+"""
+
+from __future__ import annotations
+
+import enum
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass, field
+from typing import Any, Final
+
+from model.conform.fields import Fields
+from model.conform.stream import values
+from model.errors import FileError
+
+
+class Subject(enum.IntEnum):
+    """The types of record that are read."""
+
+    APP = 2
+    NODE = 3
+    QUEUE = 4
+
+
+class Change(enum.IntEnum):
+    """``eventChangeType``."""
+
+    SET = 1
+    ADD = 2
+    REMOVE = 3
+
+
+class Detail(enum.IntEnum):
+    """The values of ``eventChangeDetail`` that need a name."""
+
+    NONE = 0
+    ASK_TIMEOUT = 102
+    ALLOCATION = 200
+    ASK = 201
+    NEW = 203
+    DECOMMISSION = 300
+    ON_NODE = 303
+    CAPACITY = 304
+    QUEUE_MAX = 403
+    QUEUE_APP = 405
+    TIMEOUT = 502
+    REPLACED = 503
+
+
+STATES: Final = {
+    202: "REJECTED",
+    204: "ACCEPTED",
+    206: "RUNNING",
+    207: "COMPLETING",
+    208: "COMPLETED",
+    209: "FAILING",
+    210: "FAILED",
+    211: "RESUMING",
+    212: "EXPIRED",
+}
+ASK_REMOVALS: Final = (100, 102)
+ALLOCATION_REMOVALS: Final = (500, 501, 502, 503, 504)
+_SUBJECTS: Final = frozenset(Subject)
+
+
+@dataclass(frozen=True, slots=True)
+class Event:
+    """One record. ``where`` says which of the file."""
+
+    where: str
+    type: int
+    change: int
+    detail: int
+    subject: str
+    key: str
+    resources: Mapping[str, int] = field(default_factory=dict)
+
+    def __str__(self) -> str:
+        kind = Subject(self.type).name
+        change = {each.value: each.name for each in Change}.get(self.change, str(self.change))
+        state = f" {STATES[self.detail]}" if self.detail in STATES else ""
+        return f"{kind} {change} {self.detail}{state} {self.subject} {self.key}".rstrip()
+
+
+def parse(text: str, name: str) -> Iterator[Event | str]:
+    """Yield the events of applications, nodes and queues. For a gap, yield its location."""
+    core, following, number = "", None, 0
+    earlier: set[str] = set()
+    for value, where in _values(text, name):
+        batch = Fields(value, name, where)
+        now = batch.get("InstanceUUID", str) or core
+        if core not in ("", now) or (following is not None and batch.get("LowestID", int) > following):
+            yield where
+        core = now
+        if "EventRecords" in value:
+            following = batch.get("HighestID", int) + 1
+        records = [value] if "type" in value else batch.get("EventRecords", list)
+        for each in records:
+            number += 1
+            record = Fields(each, name, f"record {number}")
+            # Batches that were polled overlap, and a stream that is opened again repeats its history.
+            if (kind := record.get("type", int)) in _SUBJECTS and repr(each) not in earlier:
+                change, detail = record.get("eventChangeType", int), record.get("eventChangeDetail", int)
+                yield Event(
+                    record.where,
+                    kind,
+                    change,
+                    detail,
+                    record.name("objectID"),
+                    record.get("referenceID", str),
+                    _resources(record),
+                )
+        earlier |= {repr(each) for each in records if "timestampNano" in each}
+
+
+def _values(text: str, name: str) -> Iterator[tuple[Mapping[str, Any], str]]:
+    """The JSON objects of the file, one after the other, or those of one list."""
+    count = 0
+    for value in values(text, name):
+        for each in value if isinstance(value, list) else [value]:
+            count += 1
+            if not isinstance(each, dict):
+                raise FileError(f"{name}: object {count}: found {each!r}, expected a batch or a record of events")
+            yield each, f"object {count}"
+
+
+def _resources(record: Fields) -> dict[str, int]:
+    quantities = Fields(record.get("resource", dict), record.file, record.where).get("resources", dict)
+    return {name: Fields(each, record.file, record.where).get("value", int) for name, each in quantities.items()}
