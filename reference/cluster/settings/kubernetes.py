@@ -42,6 +42,15 @@ class DisruptionUnit:
 
 
 @dataclass(frozen=True, slots=True)
+class DisruptionGroup:
+    """The task groups below a group with ``disruptionMode: all``, whether their pods are bound or not."""
+
+    gang: str
+    task_groups: tuple[str, ...]
+    is_composite: bool = False
+
+
+@dataclass(frozen=True, slots=True)
 class WaitingPods:
     """The task group and nominatedNodeName of each waiting pod of a gang, oldest first."""
 
@@ -59,3 +68,4 @@ class KubernetesSettings:
     disruption_units: tuple[DisruptionUnit, ...] = ()
     waiting: tuple[WaitingPods, ...] = ()
     """Lists only gangs with unequal or nominated pods."""
+    disruption_groups: tuple[DisruptionGroup, ...] = ()

@@ -18,7 +18,13 @@ from reference.cluster import (
     ReasonCode,
     TopologyConstraint,
 )
-from reference.cluster.settings.kubernetes import DisruptionUnit, KubernetesSettings, Profile, WaitingPods
+from reference.cluster.settings.kubernetes import (
+    DisruptionGroup,
+    DisruptionUnit,
+    KubernetesSettings,
+    Profile,
+    WaitingPods,
+)
 from reference.manifests.builder import ClusterBuilder, replicas, short_of_pods
 from reference.manifests.gangs import Part, leaf_group, pod_count, split_by_shape, workload_parts
 from reference.manifests.kubernetes.configuration import read_profiles
@@ -62,7 +68,9 @@ def read_gangs(
                     if node := _nominated(pod):
                         reader.waiting.append(WaitingPods(pod.full_name, (("pod", node),)))
     profile, names = read_profiles(builder, [*pods, *claimed])
-    settings = KubernetesSettings(profile or Profile(), profile is not None, tuple(reader.units), tuple(reader.waiting))
+    settings = KubernetesSettings(
+        profile or Profile(), profile is not None, tuple(reader.units), tuple(reader.waiting), tuple(reader.disrupted)
+    )
     builder.settings = replace(builder.settings, kubernetes=settings)
     return names
 
@@ -106,6 +114,7 @@ class PodGroups:
     children: dict[str, list[str]] = field(default_factory=dict)
     units: list[DisruptionUnit] = field(default_factory=list)
     waiting: list[WaitingPods] = field(default_factory=list)
+    disrupted: list[DisruptionGroup] = field(default_factory=list)
 
     def read(self, pods: Sequence[Pod], claimed: Iterable[Pod]) -> list[Pod]:
         """Add every group, and return the pods that are in none."""
@@ -131,12 +140,12 @@ class PodGroups:
         for name, hold in self._roots().items():
             group = self.groups.get(name)
             with builder.isolated(group.source if group else self.composites[name], name):
-                self._find_units(name)
                 if group is None:
                     self._composite(name, hold)
                 # The groups that a v1alpha1 Workload lists may exist as replicas only.
                 elif group.pods or not any(other.startswith(name + "/") for other in self.groups):
                     parts = split_by_shape(group.name, group.members, 0, builder.shapes)
+                    self._find_units(name, name, parts)
                     self._add(
                         name, group.source, group.spec, _Tree(parts, [], group.pods, hold), group.least, group.near
                     )
@@ -255,6 +264,7 @@ class PodGroups:
         tree, root = _Tree(), self.composites[name]
         short = self._descend(name, tree)
         tree.hold = hold or short
+        self._find_units(name, name, tree.parts)
         self._add(name, root, root.spec, tree)
 
     def _descend(self, name: str, tree: _Tree) -> Reason | None:
@@ -297,20 +307,24 @@ class PodGroups:
     def _source(self, name: str) -> Object:
         return self.groups[name].source if name in self.groups else self.composites[name]
 
-    def _bound_below(self, name: str) -> list[str]:
+    def _pods_below(self, name: str) -> list[Pod]:
         if name in self.groups:
-            return [pod.full_name for pod in self.groups[name].pods if pod.is_bound]
-        return [pod for child in self.children.get(name, ()) for pod in self._bound_below(child)]
+            return self.groups[name].pods
+        return [pod for child in self.children.get(name, ()) for pod in self._pods_below(child)]
 
-    def _find_units(self, name: str) -> None:
+    def _find_units(self, name: str, gang: str, parts: Sequence[Part]) -> None:
         """Record the highest groups with ``disruptionMode: all``, which v1alpha2 spells ``PodGroup``."""
         mode = self._source(name).spec.get("disruptionMode")
         if mode and (mode.value in ("PodGroup", "All") if isinstance(mode.value, str) else "all" in mode.mapping()):
-            if pods := self._bound_below(name):
+            below = self._pods_below(name)
+            names = {pod.full_name for pod in below}
+            own = (part.name for part in parts if name == gang or any(pod.full_name in names for pod in part.pods))
+            self.disrupted.append(DisruptionGroup(gang, tuple(own), name not in self.groups))
+            if pods := [pod.full_name for pod in below if pod.is_bound]:
                 self.units.append(DisruptionUnit(tuple(pods), name not in self.groups))
         elif name not in self.groups:
             for child in self.children.get(name, ()):
-                self._find_units(child)
+                self._find_units(child, gang, parts)
 
     def _note_order(self, gang: str, parts: Sequence[Part]) -> None:
         pods = [(pod, part.name) for part in parts for pod in part.pods if pod.is_waiting and not pod.is_template]

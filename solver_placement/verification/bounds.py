@@ -1,0 +1,216 @@
+"""Counting arguments which prove that a gang finds room, wherever the scheduler puts the other pods.
+
+A node has a number of slots for a pod. Another pod takes away at most ceil(its request / this request) of them, in the
+resource where that is largest. If all competing pods together cannot take every slot, the pod fits.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from dataclasses import dataclass
+from functools import cached_property, partial
+from typing import Final
+
+from reference.cluster import ALONE, PODS, Constraints, Neighbours, Resources, RunningPod, TaskGroup, total
+from reference.framework.neighbourhood import Neighbourhood, selects
+from solver_placement.verification.inventory import Inventory
+from solver_placement.verification.quotas import Quota, Quotas
+
+UNLIMITED: Final = 2**40
+
+
+def slots_in(free: Mapping[str, int], request: Resources) -> int:
+    """Return how many pods of this size fit on a node."""
+    counts = (free.get(name, 0) // n for name, n in request.items() if n > 0 and (name != PODS or PODS in free))
+    return max(min(counts, default=UNLIMITED), 0)
+
+
+@dataclass(eq=False)
+class Shape:
+    """Pods that the filters cannot tell apart. ``neighbours`` is None if no rule between pods concerns them."""
+
+    request: Resources
+    constraints: Constraints
+    neighbours: Neighbours | None
+
+
+@dataclass(eq=False)
+class Claim:
+    """The pods that a gang asks for, and the bound pods that it keeps meanwhile."""
+
+    name: str
+    asks: list[tuple[Shape, int]]
+    bound: Sequence[RunningPod]
+    quotas: tuple[Quota, ...]
+
+    @cached_property
+    def size(self) -> Resources:
+        """The sum of all its pods."""
+        return total([*(shape.request * count for shape, count in self.asks), *(pod.resources for pod in self.bound)])
+
+
+class Room:
+    """The nodes and quotas of a snapshot. Unless ``busy``, the running work has finished."""
+
+    def __init__(self, inventory: Inventory, *, busy: bool = False) -> None:
+        cluster = inventory.cluster
+        self.inventory, self._busy, self.quotas = inventory, busy, Quotas(cluster)
+        self._fixed = cluster.running if busy else ()
+        self._used = self.quotas.usage(self._fixed)
+        self.overrun = self.quotas.overrun()
+        free = cluster.free_by_node() if busy else {node.name: node.available for node in cluster.nodes}
+        self.free = {name: dict(amounts.items()) for name, amounts in free.items()}
+        competing = [group.neighbours for app in cluster.applications for group in app.task_groups]
+        competing += [pod.neighbours for name in inventory.holders for pod in inventory.pods[name]]
+        self._competing_terms = {term for each in competing for term in each.anti_affinity}
+        self._shapes: dict[tuple[Resources, Constraints, Neighbours | None], Shape] = {}
+        self._eligible: dict[Constraints, frozenset[str]] = {}
+        self._slots: dict[Shape, tuple[dict[str, int], int, int]] = {}
+        self._costs: dict[tuple[Shape, Shape], int] = {}
+
+    @cached_property
+    def _around(self) -> Neighbourhood:
+        cluster, around = self.inventory.cluster, Neighbourhood()
+        around.nodes.update((node.name, node) for node in cluster.nodes)
+        has_rules = any(group.neighbours.minds_others for app in cluster.applications for group in app.task_groups)
+        for pod in (*self._fixed, *cluster.foreign):
+            if (has_rules or pod.neighbours.anti_affinity) and pod.node in around.nodes:
+                around.change(pod.node, pod.neighbours, 1)
+        return around
+
+    def claim(self, name: str, count: Callable[[TaskGroup], int] = lambda group: group.most) -> Claim:
+        """Return the claim of a gang that asks for ``count`` pods of each task group."""
+        app = self.inventory.left[name]
+        asks = [(self._shape(group), count(group)) for group in app.task_groups if count(group)]
+        bound = () if self._busy else self.inventory.pods.get(name, ())
+        return Claim(name, asks, bound, self.quotas.of(app.queue, app.user))
+
+    def _shape(self, group: TaskGroup) -> Shape:
+        own = group.neighbours
+        has_rules = (
+            own.minds_others
+            or any(selects(term.selector, own) for term in self._competing_terms)
+            or any(self._around.anti_affinity.selecting(own))
+        )
+        key = (group.pod_resource, group.constraints, own if has_rules else None)
+        return self._shapes.setdefault(key, Shape(*key))
+
+    def eligible(self, constraints: Constraints) -> frozenset[str]:
+        """Return the schedulable nodes that selectors, affinity and taints allow."""
+        if constraints not in self._eligible:
+            nodes = self.inventory.cluster.nodes
+            self._eligible[constraints] = frozenset(n.name for n in nodes if n.schedulable and n.admits(constraints))
+        return self._eligible[constraints]
+
+    def short_of_nodes(self, claims: Iterable[Claim], rivals: Sequence[Claim] = (), *, stuck: bool = False) -> set[str]:
+        """Return the claims that may find no node. With ``stuck``, all have started and each rival lacks a pod."""
+        found: set[str] = set()
+        users: dict[Shape, list[Claim]] = {}
+        for claim in claims:
+            if any(near.required for near in self.inventory.left[claim.name].all_topology):
+                found.add(claim.name)
+            for shape, _ in claim.asks:
+                users.setdefault(shape, []).append(claim)
+        for shape, own in users.items():
+            found.update(self._short(self._slots_of(shape)[1], partial(self._slots_taken, shape), own, rivals, stuck))
+        return found
+
+    def short_of_quota(self, claims: Iterable[Claim], rivals: Sequence[Claim] = (), *, stuck: bool = False) -> set[str]:
+        """Return the claims that a quota may stop. The arguments are those of ``short_of_nodes``."""
+        found: set[str] = set()
+        sharing = _by_quota(rivals)
+        for quota, own in _by_quota(claims).items():
+            others = sharing.get(quota, [])
+            if not stuck and not self._busy and quota.applications is not None and len(others) >= quota.applications:
+                found.update(claim.name for claim in own if not claim.bound)
+            for name, limit in quota.maximum.items():
+                left = limit - (self._used[quota].amount(name) if quota in self._used else 0)
+                asking = [claim for claim in own if claim.size.amount(name)]
+                found.update(self._short(left, partial(_amount_taken, name), asking, others, stuck))
+        return found
+
+    def blockable(self, claims: Sequence[Claim], rivals: Sequence[Claim] = (), *, stuck: bool = False) -> set[str]:
+        """Return the claims that nodes or quotas may stop."""
+        return self.short_of_nodes(claims, rivals, stuck=stuck) | self.short_of_quota(claims, rivals, stuck=stuck)
+
+    def _short(
+        self,
+        supply: int,
+        taken: Callable[[Claim], tuple[int, int]],
+        claims: Iterable[Claim],
+        rivals: Iterable[Claim],
+        stuck: bool,
+    ) -> Iterator[str]:
+        """``taken`` gives the demand of a whole claim and of its smallest pod."""
+        groups: dict[Quota | None, list[tuple[int, str]]] = {}
+        for rival in rivals:
+            whole, smallest = taken(rival)
+            groups.setdefault(self._gate(rival) if stuck else None, []).append((whole - smallest * stuck, rival.name))
+        counted: dict[str, int] = {}
+        displaced: dict[Quota | None, int] = {}
+        for gate, demands in groups.items():
+            # Only maxapplications gangs hold anything, and the claim itself is one of them.
+            if gate and gate.applications and len(demands) >= gate.applications:
+                demands[:] = sorted(demands)[-gate.applications :]
+                displaced[gate] = demands[0][0]
+            counted.update((name, demand) for demand, name in demands)
+        demand = sum(counted.values())
+        for claim in claims:
+            if demand - counted.get(claim.name, displaced.get(self._gate(claim), 0)) + taken(claim)[0] > supply:
+                yield claim.name
+
+    def _gate(self, claim: Claim) -> Quota | None:
+        """Return the tightest limit on applications, and of equal ones the highest in the tree."""
+        limits = [each for each in claim.quotas if each.applications and each not in self.overrun]
+        return min(limits, key=lambda each: (each.applications, len(each.queue))) if limits else None
+
+    def _slots_of(self, shape: Shape) -> tuple[dict[str, int], int, int]:
+        """Return the slots by node, their sum and their maximum."""
+        if shape not in self._slots:
+            counts = ((node, slots_in(self.free[node], shape.request)) for node in self.eligible(shape.constraints))
+            slots = {node: count for node, count in counts if count}
+            if shape.neighbours is not None:
+                slots = dict.fromkeys(self._without_conflict(shape, slots), 1)
+            self._slots[shape] = slots, sum(slots.values()), max(slots.values(), default=0)
+        return self._slots[shape]
+
+    def _without_conflict(self, shape: Shape, nodes: Iterable[str]) -> list[str]:
+        """Return the nodes that stay usable until a competing pod lands on them. Wider rules leave none."""
+        own, around = shape.neighbours or ALONE, self._around
+        terms = [*own.anti_affinity, *(term for term in self._competing_terms if selects(term.selector, own))]
+        for key in {term.topology_key for term in terms}:
+            values = [node.labels[key] for node in around.nodes.values() if key in node.labels]
+            if len(set(values)) < len(values):
+                return []
+        if own.affinity or own.spread:
+            return []
+        rules = around.filter(own, shape.constraints)
+        return [node for node in nodes if rules is None or rules.why_not(around.nodes[node]) is None]
+
+    def _slots_taken(self, shape: Shape, claim: Claim) -> tuple[int, int]:
+        slots, _, most = self._slots_of(shape)
+        whole = sum(min(_ratio(pod.resources, shape.request), slots.get(pod.node, 0)) for pod in claim.bound)
+        smallest = UNLIMITED if claim.asks else 0
+        for other, count in claim.asks:
+            if (cost := self._costs.get((shape, other))) is None:
+                meets = not self.eligible(other.constraints).isdisjoint(self.eligible(shape.constraints))
+                cost = 1 if other is shape else min(_ratio(other.request, shape.request), most) * meets
+                self._costs[shape, other] = cost
+            whole, smallest = whole + cost * count, min(smallest, cost)
+        return whole, smallest
+
+
+def _ratio(other: Resources, request: Resources) -> int:
+    return max(1, *(-(-other.amount(name) // amount) for name, amount in request.items() if amount > 0))
+
+
+def _amount_taken(resource: str, claim: Claim) -> tuple[int, int]:
+    return claim.size.amount(resource), min((shape.request.amount(resource) for shape, _ in claim.asks), default=0)
+
+
+def _by_quota(claims: Iterable[Claim]) -> dict[Quota, list[Claim]]:
+    found: dict[Quota, list[Claim]] = {}
+    for claim in claims:
+        for quota in claim.quotas:
+            found.setdefault(quota, []).append(claim)
+    return found

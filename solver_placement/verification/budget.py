@@ -1,0 +1,30 @@
+"""The time and state limits of one search."""
+
+from __future__ import annotations
+
+import time
+
+
+class Exhausted(Exception):
+    """A search stopped without an answer. The message says why."""
+
+
+class Budget:
+    """Counts from its creation."""
+
+    def __init__(self, seconds: float, states: int) -> None:
+        self._seconds, self._states = seconds, states
+        self._deadline, self._spent = time.monotonic() + seconds, 0
+
+    @property
+    def seconds_left(self) -> float:
+        """The time until the deadline."""
+        return max(self._deadline - time.monotonic(), 0.0)
+
+    def spend(self) -> None:
+        """Count one state. Raises Exhausted at either limit."""
+        self._spent += 1
+        if self._spent > self._states:
+            raise Exhausted(f"the limit of {self._states:,} states was reached")
+        if not self.seconds_left:
+            raise Exhausted(f"the time limit of {self._seconds:g} s was reached")

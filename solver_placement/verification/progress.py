@@ -1,0 +1,119 @@
+"""Deadlock and starvation under a scheduler that tries a whole gang at a time: Volcano and kube-scheduler."""
+
+from __future__ import annotations
+
+import itertools
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+from functools import cached_property
+from typing import Final
+
+from solver_placement.verification.bounds import Claim, Room
+from solver_placement.verification.budget import Exhausted
+from solver_placement.verification.inventory import listed, prefixed
+from solver_placement.verification.results import Event, Question, Result, Verdict, Violation
+from solver_placement.verification.rules import Rules
+from solver_placement.verification.runs import Runs, State
+
+MAX_ORDERS: Final = 12
+"""How many gangs are each tried as the first to arrive."""
+
+
+class Progress:
+    """Rules out gangs by counting, and runs the scheduler on the rest."""
+
+    def __init__(self, rules: Rules, runs: Runs) -> None:
+        self._rules, self._runs, self._now = rules, runs, runs.inventory
+        self._alone: dict[str, bool] = {}
+
+    def never_starts(self) -> Result:
+        """Decide whether a gang can be left waiting with nothing left to finish. Raises Exhausted."""
+        question, (blocked, suspects) = Question.NEVER_STARTS, self._suspects
+        if not suspects:
+            return Result(question, Verdict.HOLDS, "each waiting gang fits once the running work has finished")
+        found: list[Violation] = []
+        try:
+            for state in self._likely_states(blocked, suspects):
+                if state.stuck.keys() - {name for each in found for name in each.reasons}:
+                    found = [each for each in found if each.reasons.keys() - state.stuck.keys()]
+                    found.append(self._starvation(state))
+                    if len(state.stuck) == len(suspects):
+                        break
+        except Exhausted:
+            if not found:
+                raise
+        if not found and (last := next((each for each in self._other_states(suspects) if each.stuck), None)):
+            found.append(self._starvation(last))
+        if found:
+            return Result.violated(question, *found)
+        return Result(question, Verdict.HOLDS, "every order of arrival and completion was tried")
+
+    def deadlock(self) -> Result:
+        """Decide whether partly placed gangs can block each other. Raises Exhausted."""
+        question, is_atomic = Question.DEADLOCK, self._rules.is_atomic
+        if is_atomic and len(self._now.holders) < 2:
+            return Result(question, Verdict.HOLDS, "the scheduler binds a gang's minimum all at once", by_design=True)
+        blocked, suspects = self._suspects
+        if sum(name in self._now.pods or not is_atomic for name in suspects) < 2:
+            return Result(question, Verdict.HOLDS, "at most one gang can stay partly placed")
+        first = self._runs.play([()], drained=True)
+        for state in itertools.chain(first, self._likely_states(blocked, suspects), self._other_states(suspects)):
+            now, stuck = state.now, state.stuck
+            if stuck and len(now.holders) > 1 and any(self._grows_alone(state, name) for name in now.holders):
+                held = {name: f"holds {len(now.pods[name])} of {now.gangs[name].minimum} pods" for name in now.holders}
+                reasons = {name: prefixed(text, stuck[name]) for name, text in held.items()}
+                already = all(step.event is Event.FINISH for step in state.steps)
+                text = f"{listed(reasons)} {'are deadlocked' if already else 'can deadlock'}, each holding a part"
+                return Result.violated(question, now.violation(text, reasons, state.steps, in_snapshot=already))
+        return Result(question, Verdict.HOLDS, "every order of arrival and completion was tried")
+
+    def _grows_alone(self, state: State, name: str) -> bool:
+        return any(step.event is Event.BIND for step in self._runs.alone(state.now, name).steps)
+
+    def _starvation(self, state: State) -> Violation:
+        text = f"{listed(state.stuck)} can wait forever, even after all other work has finished"
+        return self._now.violation(text, state.stuck, state.steps)
+
+    def _likely_states(self, blocked: Sequence[str], suspects: Sequence[str]) -> Iterator[State]:
+        yield from self._runs.play([suspects], drained=True)
+        if blocked and blocked != suspects:
+            yield from self._runs.play([blocked, suspects], drained=True)
+
+    def _other_states(self, suspects: Sequence[str]) -> Iterator[State]:
+        for name in [name for name in suspects if name in self._runs.initial.absent][:MAX_ORDERS]:
+            yield from self._runs.play([[name], suspects], drained=True)
+        yield from self._runs.explore()
+
+    @cached_property
+    def _suspects(self) -> tuple[list[str], list[str]]:
+        """The gangs that may find no room in a final state, and all gangs that may wait in one.
+
+        A gang that is admitted and placed whichever of the suspects wait is no suspect. Removing it may clear others.
+        """
+        rules, room = self._rules, Room(self._now)
+        claims = [self._claim(room, name) for name in self._now.waiting]
+        while True:
+            rivals = [replace(each, asks=[]) for each in claims if each.bound] if rules.is_atomic else claims
+            blocked = rules.short_of_quota(room, claims, rivals)
+            unproved = room.short_of_nodes(claims, rivals)
+            for name in (each.name for each in claims if each.name not in blocked):
+                if name in unproved or not rules.is_regular(self._now.left[name]):
+                    is_alone = rules.is_atomic and all(rival.name == name for rival in rivals)
+                    if not (is_alone and self._starts_alone(name)):
+                        blocked.add(name)
+            suspects = blocked | rules.not_admitted([c.name for c in claims if c.name not in blocked], blocked)
+            if len(suspects) == len(claims):
+                return [each.name for each in claims if each.name in blocked], [each.name for each in claims]
+            claims = [each for each in claims if each.name in suspects]
+
+    def _claim(self, room: Room, name: str) -> Claim:
+        """With several roles, pods above the minimum of one may be placed before the minimum of another."""
+        app = self._now.left[name]
+        if len(app.task_groups) > 1:
+            return room.claim(name)
+        return room.claim(name, lambda group: max(group.min_member, app.min_members or 1))
+
+    def _starts_alone(self, name: str) -> bool:
+        if name not in self._alone:
+            self._alone[name] = name not in self._runs.alone(self._now, name).now.waiting
+        return self._alone[name]

@@ -1,0 +1,128 @@
+"""The questions about a cluster, and their answers."""
+
+from __future__ import annotations
+
+import enum
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+from typing import Final
+
+from reference.cluster import VCORE, Caveat, Reason
+
+
+class Question(enum.Enum):
+    """A property of a cluster. The values are part of the JSON output."""
+
+    DEADLOCK = "no_deadlock"
+    BELOW_MINIMUM = "gangs_keep_minimum"
+    QUOTA = "quotas_honoured"
+    NEVER_STARTS = "every_gang_can_start"
+
+    @property
+    def title(self) -> str:
+        """A short name."""
+        return self.value.replace("_", " ")
+
+    @property
+    def claim(self) -> str:
+        """The meaning of HOLDS."""
+        return _CLAIMS[self]
+
+
+_CLAIMS: Final = {
+    Question.DEADLOCK: "Partly placed gangs never block each other once the running work has finished.",
+    Question.BELOW_MINIMUM: "No gang runs with fewer pods than its minimum.",
+    Question.QUOTA: "No queue exceeds its maximum, and all guarantees can be met together.",
+    Question.NEVER_STARTS: "Every waiting gang starts once the running work has finished.",
+}
+
+
+class Verdict(enum.Enum):
+    """HOLDS has a proof. VIOLATED has a run of the reference scheduler, or evidence in the snapshot."""
+
+    HOLDS = "holds"
+    VIOLATED = "violated"
+    UNKNOWN = "unknown"
+    NOT_CHECKED = "not_checked"
+
+
+class Event(enum.Enum):
+    """The kind of a step."""
+
+    ARRIVE = "arrive"
+    ENQUEUE = "enqueue"
+    BIND = "bind"
+    EVICT = "evict"
+    FINISH = "finish"
+    TIMEOUT = "timeout"
+
+
+@dataclass(frozen=True, slots=True)
+class Step:
+    """One step of a counterexample. ``nodes`` has an entry for each pod that is bound or evicted."""
+
+    event: Event
+    gangs: tuple[str, ...]
+    text: str
+    task_group: str = ""
+    nodes: tuple[str, ...] = ()
+
+
+@dataclass(frozen=True, slots=True)
+class Violation:
+    """A bad state, and the steps from the snapshot to it."""
+
+    summary: str
+    reasons: Mapping[str, Reason] = field(default_factory=dict)
+    """The gangs concerned, each with its situation in the bad state."""
+    steps: tuple[Step, ...] = ()
+    queues: tuple[str, ...] = ()
+    resources: tuple[str, ...] = ()
+    in_snapshot: bool = False
+    """Whether the snapshot is already in the bad state."""
+
+
+@dataclass(frozen=True, slots=True)
+class Result:
+    """The answer to one question. ``summary`` gives the proof, the first violation or the reason for no answer."""
+
+    question: Question
+    verdict: Verdict
+    summary: str
+    by_design: bool = False
+    """It holds for any workload under this scheduler configuration."""
+    violations: tuple[Violation, ...] = ()
+    caveats: tuple[Caveat, ...] = ()
+
+    @classmethod
+    def violated(cls, question: Question, *violations: Violation) -> Result:
+        """Return a VIOLATED result."""
+        more = f" (and {len(violations) - 1} more)" if violations[1:] else ""
+        return cls(question, Verdict.VIOLATED, violations[0].summary + more, violations=violations)
+
+    @property
+    def gangs(self) -> tuple[str, ...]:
+        """The gangs of all violations."""
+        return tuple(sorted({name for each in self.violations for name in each.reasons}))
+
+    @property
+    def queues(self) -> tuple[str, ...]:
+        """The queues of those gangs, and the queues whose limits are involved."""
+        return tuple(sorted({name for each in self.violations for name in each.queues}))
+
+    @property
+    def resources(self) -> tuple[str, ...]:
+        """The resources that run out, by their Kubernetes names."""
+        return tuple(sorted({"cpu" if name == VCORE else name for each in self.violations for name in each.resources}))
+
+
+@dataclass(frozen=True, slots=True)
+class Verification:
+    """The answers for one cluster. ``policy`` is the reference scheduler, or empty if nothing was checked."""
+
+    system: str
+    policy: str
+    results: tuple[Result, ...]
+
+    def __getitem__(self, question: Question) -> Result:
+        return {each.question: each for each in self.results}[question]
