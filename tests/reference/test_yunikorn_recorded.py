@@ -14,7 +14,7 @@ from reference.cluster.features import reduce_to
 from reference.schedulers import KNOWS, schedule
 from reference.validate import validate
 
-RECORDS = list(map(json.loads, (Path(__file__).parents[1] / "data/yunikorn_core.jsonl").read_text().splitlines()))
+RECORDS = list(map(json.loads, (Path(__file__).parents[1] / "data/recorded/yunikorn.jsonl").read_text().splitlines()))
 
 
 @pytest.mark.parametrize("record", RECORDS, ids=lambda record: str(record["seed"]))

@@ -21,7 +21,9 @@ from reference.schedulers.yunikorn.current import (
 )
 from reference.schedulers.yunikorn.current.invariants import broken_invariants
 
-RUNS = list(map(json.loads, (Path(__file__).parents[2] / "data/yunikorn_findings.jsonl").read_text().splitlines()))
+RUNS = list(
+    map(json.loads, (Path(__file__).parents[2] / "data/recorded/yunikorn_findings.jsonl").read_text().splitlines())
+)
 CORE = Resources(vcore=1000)
 LOSES_A_POD = {"completed_with_a_parked_pod", "deleted_while_it_is_replaced"}
 """The reference does not copy these faults, nor the panics (``current/releases.py``)."""
