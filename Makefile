@@ -121,12 +121,14 @@ $(VENV)/peer-ray/.ready $(VENV)/peer-ray-2.48/.ready: | $(READY)
 
 # Optimisation is off because compiling takes longer than any test run.
 KUBE_VERSION := k8s.io/component-base/version
+KUBE_BUILD   := CGO_ENABLED=0 go build -C bench/peers/kubernetes -gcflags='all=-N -l -dwarf=false'
 
 .PHONY: peer-kubernetes
 peer-kubernetes: $(VENV)/peer-kubernetes/kube-apiserver
 
-$(VENV)/peer-kubernetes/kube-apiserver: bench/peers/kubernetes/main.go bench/peers/kubernetes/go.mod | $(READY)
-	CGO_ENABLED=0 go build -C bench/peers/kubernetes -gcflags='all=-N -l -dwarf=false' -o $(abspath $@) \
+$(VENV)/peer-kubernetes/kube-apiserver: $(addprefix bench/peers/kubernetes/,main.go inprocess/main.go go.mod) | $(READY)
+	$(KUBE_BUILD) -o $(abspath $(@D))/kube-scheduler-inprocess ./inprocess
+	$(KUBE_BUILD) -o $(abspath $@) \
 		-ldflags '-X $(KUBE_VERSION).gitVersion=v1.37.2 -X $(KUBE_VERSION).gitMajor=1 -X $(KUBE_VERSION).gitMinor=37'
 	ln -sf kube-apiserver $(@D)/kube-scheduler
 

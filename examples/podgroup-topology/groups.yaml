@@ -1,3 +1,12 @@
+apiVersion: v1
+kind: Namespace
+metadata: {name: ns}
+---
+apiVersion: scheduling.k8s.io/v1
+kind: PriorityClass
+metadata: {name: serving}
+value: 100
+---
 apiVersion: scheduling.k8s.io/v1alpha3
 kind: CompositePodGroup
 metadata: {name: serve, namespace: ns, creationTimestamp: "2026-08-01T09:00:00Z"}
@@ -5,6 +14,7 @@ spec:
   workloadRef: {workloadName: serve, templateName: root}
   schedulingPolicy: {gang: {minGroupCount: 1}}
   schedulingConstraints: {topology: [{key: topology.kubernetes.io/zone}]}
+  priorityClassName: serving
 ---
 apiVersion: scheduling.k8s.io/v1beta1
 kind: PodGroup
@@ -14,7 +24,7 @@ spec:
   workloadRef: {workloadName: serve, templateName: replica}
   schedulingPolicy: {gang: {minCount: 3}}
   schedulingConstraints: {topology: [{key: topology.kubernetes.io/rack}]}
-  priority: 100
+  priorityClassName: serving
 ---
 apiVersion: scheduling.k8s.io/v1beta1
 kind: PodGroup
@@ -24,7 +34,7 @@ spec:
   workloadRef: {workloadName: serve, templateName: replica}
   schedulingPolicy: {gang: {minCount: 3}}
   schedulingConstraints: {topology: [{key: topology.kubernetes.io/rack}]}
-  priority: 100
+  priorityClassName: serving
 ---
 apiVersion: scheduling.k8s.io/v1beta1
 kind: PodGroup

@@ -9,7 +9,9 @@ items:
     parallelism: 3
     template:
       spec:
+        restartPolicy: Never
         schedulingGroup: {podGroupName: serve-0}
+        priorityClassName: serving
         containers: [{name: main, image: serve, resources: {requests: {cpu: "2", memory: 1Gi}}}]
 - apiVersion: batch/v1
   kind: Job
@@ -18,7 +20,9 @@ items:
     parallelism: 3
     template:
       spec:
+        restartPolicy: Never
         schedulingGroup: {podGroupName: serve-1}
+        priorityClassName: serving
         containers: [{name: main, image: serve, resources: {requests: {cpu: "2", memory: 1Gi}}}]
 - apiVersion: batch/v1
   kind: Job
@@ -27,5 +31,6 @@ items:
     parallelism: 4
     template:
       spec:
+        restartPolicy: Never
         schedulingGroup: {podGroupName: batch}
         containers: [{name: main, image: batch, resources: {requests: {cpu: "1", memory: 1Gi}}}]

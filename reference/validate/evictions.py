@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from dataclasses import replace
 
 from reference.cluster import Application, Cluster, Eviction, EvictionRule, Placement, Resources, RunningPod
+from reference.cluster.status import remainder
 from reference.validate.gangs import Fault
 
 
@@ -57,14 +58,33 @@ def after_evictions(cluster: Cluster, placement: Placement) -> Cluster:
         if pod.name in victims:
             lost.setdefault(pod.application, Counter())[pod.task_group] += 1
     whole = {each.name: each.definition for each in cluster.statuses if each.name in lost}
+    labels = {node.name: node.labels for node in cluster.nodes}
+    staying = [
+        (pod, labels[pod.node]) for pod in cluster.running if pod.application in lost and pod.name not in victims
+    ]
     return replace(
         cluster,
         nodes=tuple(replace(node, occupied=Resources(occupied[node.name])) for node in cluster.nodes),
         applications=tuple(
-            _regrown(a, whole[a.name], lost[a.name]) if a.name in whole else a for a in cluster.applications
+            _regrown(_repinned(a, whole[a.name], staying), whole[a.name], lost[a.name]) if a.name in whole else a
+            for a in cluster.applications
         ),
         running=tuple(pod for pod in cluster.running if pod.name not in victims),
         foreign=tuple(pod for pod in cluster.foreign if pod.name not in victims),
+    )
+
+
+def _repinned(
+    left: Application, whole: Application, staying: list[tuple[RunningPod, Mapping[str, str]]]
+) -> Application:
+    """Only the pods that stay tie the rest of a gang to their topology domain."""
+    if not whole.all_topology:
+        return left
+    own = [(pod.task_group, labels) for pod, labels in staying if pod.application == left.name]
+    rest = remainder(whole, Counter(group for group, _ in own), dict(own)) or left
+    pins = {group.name: group.constraints for group in rest.task_groups}
+    return replace(
+        left, task_groups=tuple(replace(g, constraints=pins.get(g.name, g.constraints)) for g in left.task_groups)
     )
 
 

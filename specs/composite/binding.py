@@ -183,7 +183,7 @@ class Subject:
         for rack in self.racks:
             other = scheduler.cache.pods.get(f"other-{rack}")
             seen[f"busy[{rack}]"] = other.spec.request["vcore"] // UNIT if other else 0
-            used = scheduler.snapshot.by_name[rack].requested.get("vcore", 0) // UNIT if running else 0
+            used = scheduler.snapshot.by_name[rack].used("vcore") // UNIT if running else 0
             seen[f"snapshot[{rack}]"] = used
         for block in self.blocks:
             seen[f"outcome[{block}]"] = Tried.UNTRIED.name

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 
-from model.language import Expr, Machine, after, all_, any_, count_, each, implies, sum_, weak
+from model.language import Expr, Machine, after, all_, any_, count_, each, implies, weak
 from specs.kubernetes.parameters import Scope
 from specs.kubernetes.state import Condition, Misfit, Node, PodGroup, Queue, State
 
@@ -183,24 +183,21 @@ def declare_preemption(m: Machine, s: State) -> None:
             implies(evicted(v), any_(s.cycles(g) & (s.priority[v] < s.priority[g]) for g in PodGroup)) for v in PodGroup
         )
 
+    def has_room_without(v: PodGroup, g: PodGroup, n: Node) -> Expr:
+        """As in Filter, the nominations of less important groups hold no room against ``g``."""
+        wanted = after(s.nominated[g, n])
+        fits = s.every(
+            lambda r: s.used(n, r) - r.of(v, s.bound[v, n]) + s.kept(g, n, r) + r.of(g, wanted) <= r.capacity
+        )
+        return implies(wanted > 0, fits)
+
     @m.step
     def eviction_makes_the_group_feasible() -> Expr:
         """Pods are evicted only if the group that preempts then meets minCount within the nodes (K7, K8)."""
         return all_(
             implies(
                 evicted(v),
-                any_(s.cycles(g) & s.is_feasible(g) for g in PodGroup)
-                & all_(
-                    s.every(
-                        lambda r: (
-                            s.used(n, r)
-                            - r.of(v, s.bound[v, n])
-                            + sum_(r.of(g, after(s.nominated[g, n])) for g in PodGroup)
-                            <= r.capacity
-                        )
-                    )
-                    for n in Node
-                ),
+                any_(s.cycles(g) & s.is_feasible(g) & all_(has_room_without(v, g, n) for n in Node) for g in PodGroup),
             )
             for v in PodGroup
         )

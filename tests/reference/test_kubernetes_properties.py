@@ -117,7 +117,7 @@ def test_the_index_answers_as_the_plain_rule(seed: int, options: Options) -> Non
             snapshot.update(cache)
         pod = Pod(f"p{i}", draw.choice(kinds))
         found = index.find(pod)
-        assert found is find_node(snapshot, pod, "", snapshot.infos, options)
+        assert found is find_node(snapshot, pod, snapshot.infos, options)
         if found is not None:
             tried.append((snapshot.mark(), pod))
             snapshot.assume(pod, found.node.name)

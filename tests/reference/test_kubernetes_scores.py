@@ -110,7 +110,7 @@ def test_taints_and_preferences_weigh_as_by_default() -> None:
     assert total_scores(taken, pod, taken.infos, Options()) == [150, 650, 350]
     tolerant = Pod("q", PodSpec(pod.spec.request, Constraints(tolerations=(Toleration("spot", True),))))
     assert total_scores(taken, tolerant, taken.infos, Options()) == [450, 450, 450]
-    found = find_node(taken, tolerant, "", taken.infos, Options())
+    found = find_node(taken, tolerant, taken.infos, Options())
     assert found is not None
     assert found.node.name == "a"
 

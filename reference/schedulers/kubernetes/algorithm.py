@@ -83,11 +83,10 @@ def placement_feasible(least: int, remaining: int, scheduled: int) -> Code:
 class Algorithm:
     """One root's cycle on one snapshot."""
 
-    def __init__(self, snapshot: Snapshot, index: Index, options: Options, root: str) -> None:
+    def __init__(self, snapshot: Snapshot, index: Index, options: Options) -> None:
         self.snapshot = snapshot
         self.index = index
         self.options = options
-        self.root = root
         self.tried: list[Tried] = []
 
     def run(self, tree: Group) -> Result:
@@ -248,7 +247,7 @@ class Algorithm:
         if nodes is None and self.options.indexed and self.index.answers(pod):
             return self.index.find(pod)
         everywhere = self.snapshot.infos if nodes is None else nodes
-        return find_node(self.snapshot, pod, self.root, everywhere, self.options)
+        return find_node(self.snapshot, pod, everywhere, self.options)
 
 
 def _too_few(least: int, remaining: int, scheduled: int) -> Reason:

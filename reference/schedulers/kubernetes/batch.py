@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import itertools
 from collections import Counter
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Final
 
@@ -30,7 +30,7 @@ from reference.cluster.status import is_whole
 from reference.errors import InputError
 from reference.schedulers.kubernetes.api import MOST_LEVELS
 from reference.schedulers.kubernetes.bound_pods import load_cluster
-from reference.schedulers.kubernetes.events import Record
+from reference.schedulers.kubernetes.events import Outcome, Record
 from reference.schedulers.kubernetes.findnode import reworded
 from reference.schedulers.kubernetes.options import Options
 from reference.schedulers.kubernetes.plan import Member, Plan, is_pooled, keys_of, plain_pods, plan_of
@@ -106,7 +106,6 @@ class _Gang:
 
     app: Application
     roots: list[tuple[Plan, list[Member]]]
-    nominated: dict[str, str] = field(default_factory=dict)
     placed: Counter[tuple[str, str]] = field(default_factory=Counter)
     reason: str = ""
     tried_at: tuple[int, int] | None = None
@@ -139,8 +138,7 @@ class _Run:
         self.statuses = cluster.gangs()
         bound, orders = cluster.pods_by_gang(), {each.gang: each.pods for each in settings.waiting}
         gangs = [self._gang(app, bound.get(app.name, ()), orders.get(app.name, ())) for app in cluster.applications]
-        # A nomination holds its node against gangs of the same priority.
-        self.gangs = sorted(gangs, key=lambda g: (-g.app.priority, not g.nominated, g.app.submitted, g.app.name))
+        self.gangs = sorted(gangs, key=lambda g: (-g.app.priority, g.app.submitted, g.app.name))
         self.bound = load_cluster(self.scheduler, cluster, self.statuses, self.pod_groups)
 
     def _gang(self, app: Application, bound: Sequence[RunningPod], order: Sequence[tuple[str, str]]) -> _Gang:
@@ -161,7 +159,7 @@ class _Run:
                     position, node = stated[group.name].pop() if stated.get(group.name) else (len(order), "")
                     waiting.append((position, (pod, group)))
                     if node:
-                        gang.nominated[pod.name] = node
+                        self.scheduler.parked[pod.name] = pod, node
             gang.roots.append((root, [member for _, member in sorted(waiting, key=lambda each: each[0])]))
         return gang
 
@@ -227,8 +225,6 @@ class _Run:
         waiting = {pod.name: group for pod, group in members}
         for pod, _ in members:
             scheduler.create_pod(pod)
-            if node := gang.nominated.pop(pod.name, ""):
-                scheduler.registry.nominated[pod.name] = node
         idle = 0
         while waiting:
             record = scheduler.cycle()
@@ -237,6 +233,7 @@ class _Run:
                 break
             if record.assumed or record.evicted or gang.tried_at is None:
                 self.log.append(record)
+            self._keep_nominations(record, waiting)
             for pod, node in record.assumed:
                 self.log.append(scheduler.bind_succeeded(pod.name))
                 group = waiting.pop(pod.name)
@@ -249,7 +246,7 @@ class _Run:
                 self._overtake(gang.app.priority)
             # Preemption can find nodes that the greedy cycle missed, and then nominates them without any victim.
             idle = 0 if record.assumed or record.evicted else idle + 1
-            if idle > bool(record.nominated):
+            if idle > (record.outcome is Outcome.PREEMPTING):
                 gang.reason = gang.reason or record.reason
                 break
             if waiting:
@@ -258,11 +255,24 @@ class _Run:
             scheduler.delete_pod(name)
         return {pod.name for pod, _ in members} - waiting.keys()
 
+    def _keep_nominations(self, record: Record, pods: Iterable[str]) -> None:
+        """Until its group is scheduled, a pod that finds no node keeps its nomination, and with it the room."""
+        parked = self.scheduler.parked
+        self.scheduler.registry.nominated.clear()
+        for pod, node in record.steps if parked and not record.nominated else ():
+            if node or not pod.pod_group:
+                parked.pop(pod.name, None)
+        for name in pods if record.assumed else ():
+            parked.pop(name, None)
+        parked.update((pod.name, (pod, node)) for pod, node in record.nominated)
+
     def _overtake(self, priority: int) -> None:
         """Offer freed room first to gangs of higher priority that cannot preempt. No nomination holds against them."""
         profile = self.scheduler.options.profile
         for gang in itertools.takewhile(lambda gang: gang.app.priority > priority, self.gangs):
-            if not (gang.app.can_preempt and (profile.groups_preempt if gang.roots[0][0].root else profile.pods_preempt)):
+            if not (
+                gang.app.can_preempt and (profile.groups_preempt if gang.roots[0][0].root else profile.pods_preempt)
+            ):
                 self._try(gang)
 
     def _evict(self, name: str, preemptor: str) -> None:

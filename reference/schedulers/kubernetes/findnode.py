@@ -39,16 +39,13 @@ class Filters:
         spec, node = self.pod.spec, info.node
         return info.has_room(spec) and node.admits(spec.constraints) and not (self.around and self.around.why_not(node))
 
-    def accept_with_nominated(self, info: NodeInfo, root: str) -> bool:
-        """Return whether it also passes with the nominated pods of other roots that have at least this priority."""
+    def accept_with_nominated(self, info: NodeInfo) -> bool:
+        """Return whether it also passes with the pods that are nominated for it."""
         snapshot = self.snapshot
         passes = self.accept(info)
-        if passes and (nominated := snapshot.nominated.get(info.node.name)):
+        if passes and info.node.name in snapshot.nominated:
             mark = snapshot.mark()
-            for each in nominated:
-                counts = each.root != root and each.pod.spec.priority >= self.pod.spec.priority
-                if counts and each.pod.name not in info.pods:
-                    snapshot.assume(each.pod, each.node)
+            snapshot.assume_nominated(info.node.name, self.pod)
             passes = Filters(snapshot, self.pod, self.between_pods).accept(info)
             snapshot.rollback(mark)
         return passes
@@ -74,13 +71,13 @@ def total_scores(snapshot: Snapshot, pod: Pod, feasible: Placement, options: Opt
     return [sum(weight * scores[i] for weight, scores in weighted) for i in range(len(feasible))]
 
 
-def find_node(snapshot: Snapshot, pod: Pod, root: str, nodes: Placement, options: Options) -> NodeInfo | None:
+def find_node(snapshot: Snapshot, pod: Pod, nodes: Placement, options: Options) -> NodeInfo | None:
     """Return the pod's nominated node if that passes, or else the feasible node with the highest score."""
     filters = Filters(snapshot, pod)
     own = snapshot.by_name.get(snapshot.nominated_node.get(pod.name, ""))
-    if own is not None and own in nodes and filters.accept_with_nominated(own, root):
+    if own is not None and own in nodes and filters.accept_with_nominated(own):
         return own
-    feasible = [info for info in nodes if filters.accept_with_nominated(info, root)]
+    feasible = [info for info in nodes if filters.accept_with_nominated(info)]
     if not feasible:
         return None
     totals = total_scores(snapshot, pod, feasible, options)

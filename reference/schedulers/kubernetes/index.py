@@ -5,7 +5,7 @@ every node's score and asks a node again only after it has changed. Two parts of
 feasible nodes, those of taints and of preferred node affinity; nodes that are alike in both form a bucket, a heap in
 the order of the rest of the score. The best node is the best of the heads.
 
-It does not answer where other pods matter (affinity, spreading, nominated pods), nor for a part of the nodes; then the
+It does not answer where other pods matter (affinity, spreading, host ports), nor for a part of the nodes; then the
 plain rule does.
 """
 
@@ -125,14 +125,28 @@ class Index:
 
     def answers(self, pod: Pod) -> bool:
         """Whether the index may be asked."""
-        if pod.spec.minds_others or self.snapshot.nominated:
+        if pod.spec.minds_others or pod.name in self.snapshot.nominated_node:
+            return False
+        if any(each.pod.spec.has_affinity for here in self.snapshot.nominated.values() for each in here):
             return False
         around, own = self.snapshot.around, pod.spec.neighbours
         return not (around.anti_affinity.selecting(own) or around.affects_score(own))
 
     def find(self, pod: Pod) -> NodeInfo | None:
         """The node that the plain rule finds among all nodes of the snapshot."""
-        spec = pod.spec
+        snapshot = self.snapshot
+        mark = snapshot.mark()
+        # Nominated pods count for the filters but not for the scores, so they stay only where they fill the node.
+        for node in filter(snapshot.by_name.__contains__, snapshot.nominated):
+            before = snapshot.mark()
+            snapshot.assume_nominated(node, pod)
+            if snapshot.by_name[node].has_room(pod.spec):
+                snapshot.rollback(before)
+        best = self._best(pod.spec)
+        snapshot.rollback(mark)
+        return best
+
+    def _best(self, spec: PodSpec) -> NodeInfo | None:
         key = (spec.request, spec.constraints, spec.preferred_node_affinity)
         kind = self.kinds.get(key)
         if kind is None or not kind.catch_up(self.snapshot, self.options):

@@ -8,6 +8,7 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterator
 
+from reference.cluster import PODS
 from reference.schedulers.kubernetes.events import Outcome, Record
 from reference.schedulers.kubernetes.groups import Phase
 from reference.schedulers.kubernetes.queue import Place
@@ -93,8 +94,9 @@ def _overfull(scheduler: Scheduler, record: Record) -> Iterator[str]:
         asked = {what for pod, node in record.assumed if node == name for what, n in pod.spec.amounts if n > 0}
         for what in sorted(asked):
             most = info.allocatable.get(what, 0)
-            if info.used(what) > most:
-                yield f"node {name}: {what} {info.used(what)} given away, it has {most}"
+            used = sum(pod.spec.demand.get(what, 0) for pod in info.pods.values()) + info.node.occupied.amount(what)
+            if used > most and (what != PODS or PODS in info.allocatable):
+                yield f"node {name}: {what} {used} given away, it has {most}"
 
 
 def _partial(scheduler: Scheduler, record: Record) -> Iterator[str]:

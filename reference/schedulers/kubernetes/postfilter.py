@@ -30,8 +30,10 @@ NO_CANDIDATES: Final = "no pods of lower priority"
 class Preemption:
     """The pods that have to leave, and the nodes that the preemptor is nominated for."""
 
-    victims: tuple[str, ...]
-    nominations: tuple[Assignment, ...]
+    victims: tuple[str, ...] = ()
+    nominations: tuple[Assignment, ...] = ()
+    failure: str = ""
+    """Why no room is made. Upstream may nominate nodes even then."""
 
 
 def why_not_eligible(registry: Registry, snapshot: Snapshot, root: str, options: Options) -> str | None:
@@ -50,7 +52,7 @@ def why_not_eligible(registry: Registry, snapshot: Snapshot, root: str, options:
     return None
 
 
-def post_filter(candidates: Candidates, tree: Group, busy_nodes: Iterable[str], options: Options) -> Preemption | str:
+def post_filter(candidates: Candidates, tree: Group, busy_nodes: Iterable[str], options: Options) -> Preemption:
     """Return the preemption that makes room for ``tree``, or why there is none.
 
     ``busy_nodes`` are those on which a pod may be coming or going. Such a pod's unit is not preempted.
@@ -58,7 +60,7 @@ def post_filter(candidates: Candidates, tree: Group, busy_nodes: Iterable[str], 
     candidates.update()
     spared = {unit for unit in candidates.on(busy_nodes) if not candidates.is_settled(unit)}
     if len(spared) == len(candidates.pods):
-        return NO_CANDIDATES
+        return Preemption(failure=NO_CANDIDATES)
     if not candidates.registry.is_group(tree.name):
         return _for_pod(candidates, tree.pods[0], spared)
     try:
@@ -67,15 +69,15 @@ def post_filter(candidates: Candidates, tree: Group, busy_nodes: Iterable[str], 
         candidates.cleared.rollback(0)
 
 
-def _for_group(candidates: Candidates, tree: Group, spared: set[Unit], options: Options) -> Preemption | str:
+def _for_group(candidates: Candidates, tree: Group, spared: set[Unit], options: Options) -> Preemption:
     """The nodes are chosen once, on the cleared cluster, so the set of victims need not be the smallest."""
     snapshot = candidates.cleared
     snapshot.scheduled = {leaf.name: dict(candidates.source.scheduled_of(leaf.name)) for leaf in tree.leaves()}
     for pod, node in candidates.members(*spared):
         snapshot.assume(pod, node)
-    result = Algorithm(snapshot, candidates.index, options, tree.name).run(tree)
+    result = Algorithm(snapshot, candidates.index, options).run(tree)
     if result.code is not Code.SUCCESS:
-        return "it does not fit even without the pods of lower priority"
+        return Preemption(failure="it does not fit even without the pods of lower priority")
     # Upstream also keeps the nodes that it found for pods of child groups that then failed.
     proposed = [(pod, node) for pod, node in result.steps if node]
     related = _related(candidates, [pod for pod, _ in proposed])
@@ -83,19 +85,20 @@ def _for_group(candidates: Candidates, tree: Group, spared: set[Unit], options: 
 
     def fits(unit: Unit) -> bool:
         if unit in related:
-            return _fits(snapshot, tree.name, proposed, True, unaware)
+            return _fits(snapshot, proposed, True, unaware)
         nodes = {node for _, node in candidates.pods[unit]}
-        return _fits(snapshot, tree.name, [each for each in proposed if each[1] in nodes], False)
+        return _fits(snapshot, [each for each in proposed if each[1] in nodes], False)
 
-    if _fits(snapshot, tree.name, proposed, False):
+    if _fits(snapshot, proposed, False):
         units = (related | candidates.on({node for _, node in proposed})) - spared
         violations = candidates.violations(unit for unit in candidates.pods if unit not in spared)
         victims = _reprieve(candidates, snapshot, units, violations, fits)
     else:  # those pods overfill a node, so every reprieve fails
         victims = sorted(candidates.pods.keys() - spared)
-    if not victims and not _fits(snapshot, tree.name, result.assignments, True):
-        return "kube-scheduler does not evict the pods of lower priority whose anti-affinity keeps this group out"
-    return Preemption(tuple(pod.name for pod, _ in candidates.members(*victims)), result.assignments)
+    if not victims and not _fits(snapshot, result.assignments, True):
+        why = "kube-scheduler does not evict the pods of lower priority whose anti-affinity keeps this group out"
+        return Preemption((), tuple(proposed), why)
+    return Preemption(tuple(pod.name for pod, _ in candidates.members(*victims)), tuple(proposed))
 
 
 def _unaware(cleared: Snapshot, proposed: Sequence[Assignment]) -> set[str]:
@@ -132,7 +135,7 @@ def _related(candidates: Candidates, pods: Sequence[Pod]) -> set[Unit]:
     return {unit for unit in candidates.on(nodes) if any(map(is_related, candidates.pods[unit].values()))}
 
 
-def _for_pod(candidates: Candidates, pod: Pod, spared: set[Unit]) -> Preemption | str:
+def _for_pod(candidates: Candidates, pod: Pod, spared: set[Unit]) -> Preemption:
     """Try each node on its own, and take the one whose victims matter least."""
     snapshot = candidates.source
     enough = max(MIN_CANDIDATE_NODES, len(snapshot.infos) // 10)
@@ -144,14 +147,14 @@ def _for_pod(candidates: Candidates, pod: Pod, spared: set[Unit]) -> Preemption 
             if len(found) >= enough and any(cost[0] == 0 for cost, _ in found):
                 break
     if not found:
-        return "it fits on no node even without that node's pods of lower priority"
+        return Preemption(failure="it fits on no node even without that node's pods of lower priority")
     return min(found, key=lambda each: each[0])[1]
 
 
 def _on_node(candidates: Candidates, target: Assignment, units: set[Unit]) -> tuple[tuple[int, ...], Preemption] | None:
     """Return the cost and the victims of making room on one node, or None if that is impossible."""
     snapshot, violations = candidates.source, candidates.violations(units)
-    fits = functools.partial(_fits, snapshot, target[0].name, [target], True)
+    fits = functools.partial(_fits, snapshot, [target], True)
     mark = snapshot.mark()
     for pod, node in candidates.members(*units):
         snapshot.evict(pod, node)
@@ -191,7 +194,7 @@ def _reprieve(
 
 
 def _fits(
-    snapshot: Snapshot, root: str, assignments: Iterable[Assignment], between_pods: bool, unaware: Container[str] = ()
+    snapshot: Snapshot, assignments: Iterable[Assignment], between_pods: bool, unaware: Container[str] = ()
 ) -> bool:
     mark = snapshot.mark()
     try:
@@ -199,7 +202,7 @@ def _fits(
             filters = Filters(snapshot, pod, between_pods)
             if filters.around and pod.name in unaware:
                 filters.around.forbidden.clear()
-            if not filters.accept_with_nominated(snapshot.by_name[node], root):
+            if not filters.accept_with_nominated(snapshot.by_name[node]):
                 return False
             snapshot.assume(pod, node)
         return True

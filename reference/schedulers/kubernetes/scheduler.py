@@ -49,6 +49,8 @@ class Scheduler:
         self.index = Index(self.snapshot, self.options)
         self.conditions: dict[str, Condition] = {}
         self.running: Cycle | None = None
+        self.parked: dict[str, Assignment] = {}
+        """Nominations that a run over a snapshot keeps itself, also for pods that are not queued at the moment."""
         self._binding: set[str] = set()
         self._candidates: Candidates | None = None
 
@@ -205,7 +207,7 @@ class Scheduler:
         if self.queue.entries.get(root) is not cycle.entry:
             return Record(EventName.CYCLE, root, Outcome.HIERARCHY_CHANGED, reason="the group was deleted")
         self.snapshot.nominate(self._nominations())
-        algorithm = Algorithm(self.snapshot, self.index, self.options, root)
+        algorithm = Algorithm(self.snapshot, self.index, self.options)
         result = algorithm.run(cycle.tree)
         return replace(self._decided(cycle, result), tried=tuple(algorithm.tried))
 
@@ -221,22 +223,31 @@ class Scheduler:
             return self._succeed(cycle, result)
         preemption = self._post_filter(cycle.tree)
         self._tell_tree(cycle.tree, Reason.UNSCHEDULABLE)
-        if isinstance(preemption, Preemption):
+        if not preemption.failure:
             return self._preempt(cycle, result, preemption)
         if cycle.event_seen:
             self.queue.back_off(cycle.entry)
         else:
             self.queue.set_aside(cycle.entry)
         self._drop_if_done(root)
-        reason = reworded(result.reason, f"{result.reason}; preemption: {preemption}", preemption=preemption)
-        return Record(EventName.CYCLE, root, Outcome.UNSCHEDULABLE, steps=result.steps, reason=reason)
+        reason = reworded(
+            result.reason, f"{result.reason}; preemption: {preemption.failure}", preemption=preemption.failure
+        )
+        return Record(
+            EventName.CYCLE,
+            root,
+            Outcome.UNSCHEDULABLE,
+            nominated=preemption.nominations,
+            steps=result.steps,
+            reason=reason,
+        )
 
-    def _post_filter(self, tree: Group) -> Preemption | str:
+    def _post_filter(self, tree: Group) -> Preemption:
         registry = self.registry
         if not registry.is_group(tree.name) and tree.name not in registry.pods:
-            return "the pod was deleted"
+            return Preemption(failure="the pod was deleted")
         if refusal := why_not_eligible(registry, self.snapshot, tree.name, self.options):
-            return refusal
+            return Preemption(failure=refusal)
         known, priority = self._candidates, registry.priority(tree.name)
         if known is None or (known.priority, known.shape) != (priority, self.snapshot.shape):
             known = self._candidates = Candidates(registry, self.snapshot, priority, self.options)
@@ -397,7 +408,7 @@ class Scheduler:
 
     def _nominations(self) -> list[Nominated]:
         found = ((self.registry.pods[name].pod, node) for name, node in sorted(self.registry.nominated.items()))
-        return [Nominated(pod, node, self.registry.key_of(pod) or "") for pod, node in found]
+        return [Nominated(pod, node) for pod, node in (*found, *self.parked.values())]
 
     def _clear_nominations(self, tree: Group) -> None:
         for leaf in tree.leaves():

@@ -67,11 +67,10 @@ class Cache:
 
 @dataclass(frozen=True, slots=True)
 class Nominated:
-    """A pod that waits for victims to leave ``node``; ``root`` is the group that is scheduled as one with it."""
+    """A pod that waits for victims to leave ``node``."""
 
     pod: Pod
     node: str
-    root: str
 
 
 class Snapshot:
@@ -167,6 +166,14 @@ class Snapshot:
         """As if ``pod`` ran on ``node``."""
         self._put(pod, node)
         self._journal.append((True, pod, node))
+
+    def assume_nominated(self, node: str, rival: Pod) -> None:
+        """Assume the pods that hold ``node`` against ``rival``: those of other groups with at least its priority."""
+        for pod in (each.pod for each in self.nominated[node]):
+            is_own = (pod.pod_group or pod.name) == (rival.pod_group or rival.name)
+            is_placed = pod.name in self.by_name[node].pods or pod.name in self.scheduled_of(pod.pod_group)
+            if not is_own and not is_placed and pod.spec.priority >= rival.spec.priority:
+                self.assume(pod, node)
 
     def evict(self, pod: Pod, node: str) -> None:
         """As if ``pod`` had left ``node``."""

@@ -9,6 +9,7 @@ import (
 	"encoding/json"
 	"io"
 	"maps"
+	"math/rand/v2"
 	"os"
 	"os/signal"
 	"strconv"
@@ -133,7 +134,8 @@ func run(input request) map[string]string {
 	time.Sleep(cycleTime / 2)
 	for _, batch := range input.Batches[1:] {
 		create(client, batch)
-		settle(ctx, client, batchInterval)
+		// The spacing decides whose backoff ends first, so repeated runs show both sides of such races.
+		settle(ctx, client, batchInterval+rand.N[time.Duration](6)*time.Second)
 	}
 	nodes := settle(ctx, client, longerBackoff)
 	cancel()
