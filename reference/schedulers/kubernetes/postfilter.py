@@ -97,8 +97,8 @@ def _for_group(candidates: Candidates, tree: Group, spared: set[Unit], options: 
         victims = sorted(candidates.pods.keys() - spared)
     if not victims and not _fits(snapshot, result.assignments, True):
         why = "kube-scheduler does not evict the pods of lower priority whose anti-affinity keeps this group out"
-        return Preemption((), tuple(proposed), why)
-    return Preemption(tuple(pod.name for pod, _ in candidates.members(*victims)), tuple(proposed))
+        return Preemption((), result.assignments, why)
+    return Preemption(tuple(pod.name for pod, _ in candidates.members(*victims)), result.assignments)
 
 
 def _unaware(cleared: Snapshot, proposed: Sequence[Assignment]) -> set[str]:
