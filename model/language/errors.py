@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import enum
+import functools
 import linecache
 import os
 import sys
@@ -50,6 +51,12 @@ class SpecError(Exception):
 def is_language(code: CodeType) -> bool:
     """Whether ``code`` is of this package, and so not the user's."""
     return code.co_filename.startswith(_LANGUAGE)
+
+
+@functools.lru_cache(maxsize=1_000)
+def folder_of(file: str) -> Path:
+    """Return the folder of a source file. Functions in a spec's folder count as its helpers."""
+    return Path(file).parent
 
 
 def user_frame(frame: FrameType) -> FrameType:

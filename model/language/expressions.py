@@ -12,7 +12,9 @@ import enum
 import itertools
 from typing import TYPE_CHECKING, Any, Final, TypeAlias
 
+from model.language.discarded import note_built
 from model.language.errors import Location, SpecError, where
+from model.language.per_element import refuse_text
 from model.language.refused import NoPythonValue
 from model.language.types import BOOL, INT, Domain, EnumType, SortType, Type, domain_type
 
@@ -33,6 +35,7 @@ class Expr(NoPythonValue):
     def __init__(self, type_: Type) -> None:
         self.type = type_
         self.at = where()
+        note_built(self)
 
     def operand(self) -> Expr:
         """The expression to use where this one is an operand (scalars note the read here)."""
@@ -128,16 +131,27 @@ _symbol_numbers = itertools.count()
 class Symbol(Expr):
     """A name that stands for one value of a domain: an action's parameter, a choice, or a bound variable."""
 
-    __slots__ = ("domain", "name", "uid")
+    __slots__ = ("_name", "domain", "uid")
 
     def __init__(self, name: str, domain: Domain) -> None:
         super().__init__(domain_type(domain))
-        self.name = name
+        self._name = name
         self.domain: Final = domain
         self.uid = next(_symbol_numbers)
 
+    @property
+    def name(self) -> str:
+        """The symbol's name in the source. It is not the name of an element."""
+        refuse_text(self._name)
+        return self._name
+
+    @name.setter
+    def name(self, name: str) -> None:
+        self._name = name
+
     def __repr__(self) -> str:
-        return self.name
+        refuse_text(self._name)
+        return self._name
 
 
 class Read(Expr):
@@ -151,6 +165,7 @@ class Read(Expr):
         self.indices = indices
 
     def __repr__(self) -> str:
+        refuse_text(self.variable.name)
         return self.variable.name + (f"[{', '.join(map(repr, self.indices))}]" if self.indices else "")
 
     def __iadd__(self, amount: Operand) -> Any:

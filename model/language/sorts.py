@@ -16,6 +16,7 @@ from typing import NoReturn, TypeVar
 from model.language.blocks import Names
 from model.language.errors import SpecError, line_of
 from model.language.expressions import Symbol
+from model.language.per_element import LoopState
 from model.language.tracing import OPEN, Kind, record
 
 S = TypeVar("S", bound="Sort")
@@ -83,8 +84,10 @@ def _one_symbol(cls: type[S]) -> Iterator[S]:
                 "(built-in sum, any, max, list, ... see one symbol, not the elements)",
                 line_of(frame),
             )
-        OPEN.quantifiers[-1].symbols.append(symbol)
+        state, bound = LoopState(frame, cls.__name__), OPEN.quantifiers[-1].symbols
+        bound.append(symbol)
         yield symbol
+        state.check()
     else:
         yield from _for_statement(symbol, frame)
 
@@ -113,7 +116,7 @@ def _for_statement(symbol: S, frame: FrameType) -> Iterator[S]:
             "to compute a value use sum_, count_, all_, any_, min_ or max_",
             at,
         )
-    names = Names(frame, record.__code__)
+    names, state = Names(frame, record.__code__), LoopState(frame, type(symbol).__name__)
     recording.loops.append(symbol)
     try:
         yield symbol
@@ -129,6 +132,7 @@ def _for_statement(symbol: S, frame: FrameType) -> Iterator[S]:
             f"so {name} would not go through the elements; use sum_, count_, min_ or max_",
             at,
         )
+    state.check()
 
 
 def is_sort(value: object) -> bool:

@@ -7,13 +7,16 @@ one `Recording` that is open. Nothing here survives the end of the body.
 from __future__ import annotations
 
 import enum
+import sys
+from collections.abc import Iterator
 from dataclasses import dataclass, field
 from types import FrameType
 from typing import TYPE_CHECKING, Any, Protocol
 
+from model.language.discarded import STATEMENTS, Statements
 from model.language.errors import Location, SpecError, explained, raised_at, where
 from model.language.expressions import Expr, Symbol
-from model.language.walking import conjunction
+from model.language.walking import conjunction, walk
 
 if TYPE_CHECKING:
     from model.language.variables import VariableBase
@@ -106,6 +109,15 @@ class Recording:
         condition = conjunction(tuple(self.conditions))
         self.updates.append(Update(variable, indices, adds, value, tuple(self.loops), condition, where()))
 
+    def expressions(self, result: object) -> Iterator[Expr]:
+        """Yield every expression in the guards, the writes and the body's ``result``."""
+        roots = list(result) if isinstance(result, tuple) else [result]
+        roots += [guard.condition for guard in self.guards]
+        roots += [part for update in self.updates for part in (update.condition, update.value)]
+        for root in roots:
+            if isinstance(root, Expr):
+                yield from walk(root)
+
     def finish(self) -> None:
         """Put together what waits for the end of the body; raise what can only be seen there."""
         for each in self.pending.values():
@@ -135,14 +147,18 @@ def record(name: str, kind: Kind, body: Any, arguments: tuple[Symbol, ...]) -> t
     """Run ``body`` on ``arguments``; what it recorded, and what it returned. Whatever it raises becomes a SpecError."""
     recording = Recording(name, kind, arguments)
     OPEN.recording = recording
+    statements = Statements(sys._getframe())
+    token = STATEMENTS.set(statements)
     try:
         result = body(*arguments)
         recording.finish()
+        statements.check(recording.expressions(result))
     except SpecError:
         raise
     except Exception as error:
         raise SpecError(f"{name}: {explained(error)}", raised_at(error.__traceback__)) from error
     finally:
+        STATEMENTS.reset(token)
         OPEN.recording = None
         OPEN.quantifiers.clear()
     return recording, result
@@ -161,4 +177,6 @@ def recording(use: str, *kinds: Kind) -> Recording:
         found = "outside of any action and property" if current is None else f"in {current.kind.with_article}"
         allowed = " or ".join(k.with_article for k in kinds)
         raise SpecError(f"{use} belongs in {allowed}, found it {found}", where())
+    if current.kind is Kind.ACTION and (statements := STATEMENTS.get()) is not None:
+        statements.took_effect()
     return current

@@ -12,11 +12,10 @@ import functools
 import inspect
 import itertools
 from collections.abc import Collection, Iterator, Mapping
-from pathlib import Path
 from types import CodeType, FunctionType
 
 from model.language.data.base import Handle
-from model.language.errors import Location, SpecError, is_language
+from model.language.errors import Location, SpecError, folder_of, is_language
 from model.language.expressions import Expr
 from model.language.variables import Table, VariableBase
 
@@ -52,11 +51,6 @@ def _names(code: CodeType) -> tuple[str, ...]:
     return tuple(dict.fromkeys([*code.co_names, *code.co_freevars, *nested]))
 
 
-@functools.lru_cache(maxsize=1_000)
-def _folder(file: str) -> Path:
-    return Path(file).parent
-
-
 def _codes(
     function: FunctionType, seen: set[CodeType], bound: object
 ) -> Iterator[tuple[CodeType, Mapping[str, object]]]:
@@ -72,7 +66,7 @@ def _codes(
             values[name] = cell.cell_contents
         except ValueError:  # the name has no value yet
             values.pop(name, None)
-    folder = _folder(function.__code__.co_filename)
+    folder = folder_of(function.__code__.co_filename)
     todo = [(function.__code__, values)]
     while todo:
         code, around = todo.pop()
@@ -83,7 +77,7 @@ def _codes(
         yield code, visible
         todo += [(c, visible) for c in code.co_consts if isinstance(c, CodeType)]
         for helper, owner in _helpers(_instructions(code), visible):
-            if _folder(helper.__code__.co_filename) == folder:
+            if folder_of(helper.__code__.co_filename) == folder:
                 yield from _codes(helper, seen, owner)
 
 
@@ -133,6 +127,24 @@ class _Code:
                 self._check_called(right, each)
             elif each.opname in _TRUTH:
                 self._check_called(_operand(self.instructions, i), each)
+            elif each.opname == "POP_TOP" and each.positions == self.instructions[i - 1].positions:
+                self._check_statement(i)
+
+    def _check_statement(self, end: int) -> None:
+        """Reject a bare name or generator. Neither builds an expression, so `discarded` cannot see it."""
+        last = self.instructions[end - 1]
+        if last.opname in _NAMES or last.opname == "LOAD_ATTR":
+            problem = f"{last.argval} is not called, assigned, returned or passed to require()"
+        elif last.opname == "CALL" and any(
+            isinstance(each.argval, CodeType)
+            and each.argval.co_name == "<genexpr>"
+            and each.positions == last.positions
+            for each in self.instructions[:end]
+        ):
+            problem = "the generator never runs; use a for statement, or require(all_(...))"
+        else:
+            return
+        raise SpecError(f"this statement has no effect: {problem}", _location(last, self.code))
 
     def _check_called(self, operand: range, use: dis.Instruction) -> None:
         held, length = self._held(operand)

@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Any, Generic, NoReturn, TypeAlias, TypeVar
 
 from model.language.errors import Location, SpecError, where
 from model.language.expressions import Expr, Lookup, Operand, Read, Symbol, integer, lift
+from model.language.per_element import refuse_text
 from model.language.sorts import Sort
 from model.language.tracing import OPEN, Kind, recording
 from model.language.types import INT, Domain, SortType, check_value_domain, domain_type
@@ -175,6 +176,10 @@ class Scalar(VariableBase, Expr):
 
     def operand(self) -> Expr:
         return self._read(())
+
+    def __repr__(self) -> str:
+        refuse_text(self.name)
+        return self.name
 
     def __iadd__(self, _: Operand) -> NoReturn:
         raise SpecError(f"{self.name} is a variable; write {self.name}.next += ...", where())

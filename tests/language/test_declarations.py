@@ -592,7 +592,7 @@ def property_that_returns_nothing() -> None:
 
     @s.m.always
     def claim() -> None:  # ERR
-        s.clock < 3
+        _ = s.clock < 3
 
 
 @mistakes("claim must return a boolean expression, found clock")

@@ -176,7 +176,7 @@ def leads_to_of_nothing() -> None:
 
     @s.m.leads_to(fairness=[])
     def done() -> None:  # ERR
-        s.busy
+        _ = s.busy
 
 
 @mistakes("done must return a boolean expression, found (clock + 0)")
@@ -203,7 +203,7 @@ def eventually_nothing() -> None:
 
     @s.m.eventually(fairness=[])
     def done() -> None:  # ERR
-        s.busy
+        _ = s.busy
 
 
 @mistakes("property done: parameter n must be annotated with a sort, found int")

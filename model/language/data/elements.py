@@ -34,6 +34,7 @@ from model.language.data.base import (
 )
 from model.language.errors import SpecError, where
 from model.language.expressions import Const, Expr, Op, Symbol, compare
+from model.language.per_element import refuse_text
 from model.language.refused import NoPythonValue
 from model.language.sorts import Sort
 from model.language.types import BOOL
@@ -60,6 +61,7 @@ class ElementValue(NoPythonValue, Generic[S]):
         return self._variable.sorts[-1]
 
     def __repr__(self) -> str:
+        refuse_text(self._name)
         return self._name
 
     def is_(self, element: S) -> Expr:

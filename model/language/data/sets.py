@@ -34,8 +34,10 @@ from model.language.data.base import (
     write,
 )
 from model.language.data.shown import SetText
+from model.language.discarded import note_built
 from model.language.errors import SpecError, where
 from model.language.expressions import Const, Expr, Op, logic
+from model.language.per_element import refuse_text
 from model.language.refused import NoPythonValue
 from model.language.sorts import Sort
 from model.language.types import BOOL
@@ -58,6 +60,7 @@ class SetValue(NoPythonValue, Generic[T]):
         self._holds = holds
 
     def __repr__(self) -> str:
+        refuse_text(self._name)
         return self._name
 
     def contains(self, element: T) -> Expr:
@@ -83,9 +86,11 @@ class SetValue(NoPythonValue, Generic[T]):
 
     def _combined(self, op: str, other: object, how: Callable[[Expr, Expr], Expr]) -> SetValue[T]:
         second = self._other(other, f"'{op}'")
-        return SetValue(
+        combined: SetValue[T] = SetValue(
             f"({self._name} {op} {second._name})", self._sorts, lambda s: how(self._holds(s), second._holds(s))
         )
+        note_built(combined)
+        return combined
 
     def __or__(self, other: SetValue[T]) -> SetValue[T]:
         return self._combined("|", other, lambda a, b: logic("|", a, b))

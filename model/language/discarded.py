@@ -1,0 +1,80 @@
+"""Finds statements that compute an expression and drop it, such as ``x[a] == 1`` written for ``x[a] = 1``.
+
+A statement is reported if Python discards its value, it records no guard or write, and none of the expressions that it
+builds ends up in the spec. This also covers a helper that is called without ``require``.
+"""
+
+from __future__ import annotations
+
+import dis
+import sys
+from collections.abc import Iterable, Iterator
+from contextvars import ContextVar
+from types import CodeType, FrameType
+
+from model.language.errors import Location, SpecError, is_language
+
+_Site = tuple[int, int]
+"""The identity of a code object, and the offset of the instruction that drops the value."""
+
+
+class Statements:
+    """The expression statements of one body, which runs below the frame ``top``."""
+
+    def __init__(self, top: FrameType) -> None:
+        self._top = top
+        self._built: dict[_Site, tuple[Location, list[object]]] = {}
+        self._effective: set[_Site] = set()
+
+    def _running(self) -> Iterator[tuple[_Site, FrameType]]:
+        frame: FrameType | None = sys._getframe(2)
+        while frame is not None and frame is not self._top:
+            code = frame.f_code
+            if not is_language(code) and (offset := _dropped_at(code, frame.f_lasti)):
+                yield (id(code), offset), frame
+            frame = frame.f_back
+
+    def built(self, value: object) -> None:
+        """Note that the running statements have built ``value``."""
+        for site, frame in self._running():
+            if site not in self._built:
+                self._built[site] = Location(frame.f_code.co_filename, frame.f_lineno), []
+            self._built[site][1].append(value)
+
+    def took_effect(self) -> None:
+        """Note that the running statements record a guard, a choice or a write."""
+        self._effective.update(site for site, _ in self._running())
+
+    def check(self, used: Iterable[object]) -> None:
+        """Raise SpecError for the first statement without an effect. ``used`` are all expressions of the body."""
+        suspects = [found for site, found in self._built.items() if site not in self._effective]
+        kept = set(map(id, used)) if suspects else set()
+        for at, values in suspects:
+            if kept.isdisjoint(map(id, values)):
+                raise SpecError(
+                    f"this statement has no effect: {values[-1]!r} is computed and discarded; "
+                    "use = for a write, require(...) for a guard, or return in a property",
+                    at,
+                )
+
+
+STATEMENTS: ContextVar[Statements | None] = ContextVar("statements of the open body", default=None)
+
+
+def note_built(value: object) -> None:
+    """Report a new expression to the body that is being read, if there is one."""
+    if (statements := STATEMENTS.get()) is not None:
+        statements.built(value)
+
+
+def _dropped_at(code: CodeType, offset: int) -> int:
+    """Return the offset of the POP_TOP that takes the result of the instruction at ``offset``, or 0."""
+    raw = code.co_code
+    while (offset := offset + 2) < len(raw):
+        name = dis.opname[raw[offset]]
+        if name == "JUMP_FORWARD":
+            offset += 2 * raw[offset + 1]
+        # A CALL only follows its own PRECALL, which runs some built-in functions itself.
+        elif name not in ("CACHE", "CALL", "BUILD_TUPLE", "BUILD_LIST"):
+            return offset if name == "POP_TOP" else 0
+    return 0

@@ -1,0 +1,147 @@
+"""Slips that Python accepts, and that would silently change a spec, are errors with their line."""
+
+from __future__ import annotations
+
+import runpy
+from pathlib import Path
+
+import pytest
+
+from model.language import Machine, SpecError
+
+SPEC = """
+import collections, itertools, random, sys
+from model.language import *
+class Job(Sort): pass
+class Dealer:
+    def __init__(self): self.cards, self.dealt = iter([4, 1]), 0
+    def draw(self): return next(self.cards)
+    def count(self):
+        self.dealt += 1
+        return self.dealt
+def spec():
+    m = Machine("slip")
+    m.sort(Job, names=["big", "small"])
+    x = m.variable("x", Job, range(9), init=0)
+    done, waiting, holder = m.scalar("done", bool, init=False), m.set("waiting", Job), m.element("holder", Job)
+    weights, numbers, queue, dealer, calls = [4, 1], itertools.count(), collections.deque([4, 1]), Dealer(), 0
+    def idle(j):
+        found = x[j] == 0
+        return found
+    def take(j):
+        waiting.add(j)
+        return x[j] + 1
+    def collect(into, j): into.append(x[j] < 3)
+    def draw(): return next(numbers)
+    def counted():
+        nonlocal calls
+        calls += 1
+        return calls
+    @m.action
+    def act(j: Job):
+        {action}
+        done.next = True
+    @m.always
+    def claim():
+        {claim}
+        return done | ~done
+    return m
+"""
+
+
+def build(folder: Path, place: str, line: str) -> Machine:
+    path = folder / "slip.py"
+    path.write_text(SPEC.format(**{"action": "pass", "claim": "pass", place: line}))
+    machine: Machine = runpy.run_path(str(path))["spec"]()
+    return machine
+
+
+def error_of(folder: Path, place: str, line: str) -> str:
+    with pytest.raises(SpecError) as caught:
+        build(folder, place, line)
+    assert caught.value.at is not None
+    assert SPEC.splitlines()[caught.value.at.line - 1].strip() == f"{{{place}}}"
+    return caught.value.message
+
+
+@pytest.mark.parametrize(
+    "line",
+    [
+        "x[j] == 1",
+        "x[j] + 1",
+        "x[j]",
+        "~done",
+        "done",
+        "holder == j",
+        "idle(j)",
+        "x[j] == 1, x[j] == 2",
+        "x[j] == 1 if weights else None",
+        "waiting.contains(j)",
+        "waiting - waiting",
+        "waiting.clear",
+        "all_(idle(k) for k in Job)",
+        "implies(done, idle(j))",
+        "[x[j] == k for k in weights]",
+        "(waiting.add(k) for k in Job)",
+        "for k in Job: x[k] == 0",
+        "with when(done): x[j] == 0",
+    ],
+)
+def test_a_statement_without_effect_in_an_action(tmp_path: Path, line: str) -> None:
+    assert "has no effect" in error_of(tmp_path, "action", line)
+
+
+def test_a_condition_that_a_property_does_not_return(tmp_path: Path) -> None:
+    assert "has no effect" in error_of(tmp_path, "claim", "all_(idle(k) for k in Job)")
+
+
+@pytest.mark.parametrize(
+    ("place", "line"), [("claim", "return sum_(x[k] * ({}) for k in Job) < 5"), ("action", "for k in Job: x[k] = {}")]
+)
+@pytest.mark.parametrize(
+    "value",
+    [
+        "4 if str(k) == 'big' else 1",
+        "len(repr(k))",
+        "len(f'{k}')",
+        "len('%s' % (k,))",
+        "len(k.name)",
+        "len(str(x[k] + 1))",
+        "len(str(done))",
+        "len(str(holder))",
+        "id(k) % 2",
+        "next(numbers)",
+        "draw()",
+        "dealer.draw()",
+        "dealer.count()",
+        "counted()",
+        "weights.pop()",
+        "queue.popleft()",
+        "random.randint(1, 4)",
+    ],
+)
+def test_a_python_value_per_element(tmp_path: Path, place: str, line: str, value: str) -> None:
+    message = error_of(tmp_path, place, line.format(value))
+    assert "m.constant" in message or "runs once" in message
+
+
+def test_a_counter_inside_a_generator(tmp_path: Path) -> None:
+    assert "runs once" in error_of(tmp_path, "claim", "n = 0; return sum_((n := n + 1) * x[k] for k in Job) < 5")
+
+
+@pytest.mark.parametrize(
+    ("line", "guards"),
+    [
+        ("take(j)", 0),
+        ("unused = idle(j)", 0),
+        ("print(j, f'{x[j]}')", 0),
+        ("for k in Job: print(k, file=sys.stderr)", 0),
+        ("parts = []; collect(parts, j); require(*parts)", 1),
+        ("parts = []; parts.extend(x[j] != k for k in weights); require(*parts)", 2),
+        ("[require(x[j] != k) for k in weights]", 2),
+        ("n = next(numbers); require(all_(x[k] >= n for k in Job))", 1),
+        ("require(all_(x[k] < next(iter(weights)) for k in Job))", 1),
+    ],
+)
+def test_similar_code_that_means_what_it_says(tmp_path: Path, line: str, guards: int) -> None:
+    assert len(build(tmp_path, "action", line).actions[0].guards) == guards
