@@ -28,6 +28,7 @@ from gangproof.sweeps.grid import value_text
 from gangproof.text.verdict import headline
 from model.explore import explore
 from model.language import Machine
+from model.language.partial import with_definedness
 from model.language.properties import NO_FAULT
 from model.trace import Value
 from model.verdict import Outcome, Verdict
@@ -73,13 +74,14 @@ def assert_holds(
     step, such as a value out of range, always fails: it hides the states behind it from every property.
     """
     __tracebackhide__ = True
-    verdict = explore(machine_of(spec, **parameters), symmetry=symmetry, time_limit=time_limit)
+    machine = machine_of(spec, **parameters)
+    verdict = explore(machine, symmetry=symmetry, time_limit=time_limit)
     known = [p.name for p in verdict.properties]
     for name in only:
         if name not in known:
             raise ValueError(f"{verdict.spec} has no property {name!r}: {', '.join(known)}")
     faults = [p.name for p in verdict.properties if p.name in NO_FAULT and p.outcome is Outcome.VIOLATED]
-    asked = [*only, *faults] if only else known
+    asked = [*with_definedness(machine, only), *faults] if only else known
     failing = [p for p in verdict.properties if p.outcome is not Outcome.HOLDS and p.name in asked]
     if failing:
         told = [f"{p.name} {p.outcome.value}: {p.how}" for p in failing]

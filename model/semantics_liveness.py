@@ -44,15 +44,17 @@ def demands(machine: Machine, instances: Sequence[Instance], fairness: Sequence[
     found: list[Demand] = []
     for each in fairness:
         groups: dict[tuple[int, ...], set[int]] = {}
+        apart = {one.action: one.parameters for one in each.members()}
         for number, instance in enumerate(instances):
-            if any(instance.action is a for a in each.actions):
+            if instance.action in apart:
                 env = instance.environment()
-                groups.setdefault(tuple(env[p.uid] for p in each.apart), set()).add(number)
+                groups.setdefault(tuple(env[p.uid] for p in apart[instance.action]), set()).add(number)
         for values, numbers in sorted(groups.items()):
-            known = {p.uid: machine.show(p.domain, v) for p, v in zip(each.apart, values, strict=True)}
-            shown = ", ".join(known.get(p.uid, "any") for p in each.actions[0].parameters)
-            what = str(each) if each.progress else f"{each.actions[0].name}({shown})"
-            label = what if each.progress else f"{'strong' if each.strong else 'weak'} fairness of {what}"
+            known = {
+                p.uid: machine.show(p.domain, v) for own in apart.values() for p, v in zip(own, values, strict=True)
+            }
+            what = " or ".join(f"{a.name}({', '.join(known.get(p.uid, 'any') for p in a.parameters)})" for a in apart)
+            label = str(each) if each.progress else f"{'strong' if each.strong else 'weak'} fairness of {what}"
             found.append(Demand(label, each.strong, frozenset(numbers)))
     return tuple(found)
 

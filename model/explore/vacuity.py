@@ -163,7 +163,7 @@ def _cut_short(opened: tuple[int, str]) -> str:
 
 def _asked(machine: Machine, verdict: Verdict) -> list[str]:
     """The properties that hold, and that can be broken at all: a machine may declare that it may end anywhere."""
-    names = [p.name for p in machine.properties]
+    names = [p.name for p in machine.properties if not p.is_generated]
     if not any(isinstance(t.condition, Const) and t.condition.raw for t in machine.terminals):
         names.append(_DEADLOCK)
     return [name for name in names if verdict[name].outcome is Outcome.HOLDS]

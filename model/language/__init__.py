@@ -20,6 +20,7 @@ Python from meaning something else; `data` makes sets, records, channels and tim
 """
 
 from model.language.data import Delivery, Message, Order, Record, RecordType, record
+from model.language.data.subsets import choose_subset
 from model.language.errors import Location, SpecError
 from model.language.expressions import (
     After,
@@ -38,6 +39,7 @@ from model.language.expressions import (
 )
 from model.language.fairness import Fairness, each, strong, weak
 from model.language.machine import Action, Cell, Machine, SortDeclaration, describe_domain
+from model.language.order import predecessor, successor
 from model.language.properties import Property, PropertyKind
 from model.language.quantifiers import all_, any_, count_, first, max_, min_, sum_
 from model.language.sorts import Sort
@@ -82,6 +84,7 @@ __all__ = [
     "among",
     "any_",
     "choose",
+    "choose_subset",
     "count_",
     "describe_domain",
     "each",
@@ -91,9 +94,11 @@ __all__ = [
     "max_",
     "min_",
     "one_of",
+    "predecessor",
     "record",
     "require",
     "strong",
+    "successor",
     "sum_",
     "weak",
     "when",

@@ -83,9 +83,13 @@ class Expr(NoPythonValue):
         return compare(">=", self, other)
 
     def __eq__(self, other: object) -> Expr:  # type: ignore[override]
+        if isinstance(other, NoPythonValue) and other._compares_with_symbols:
+            return NotImplemented
         return compare("==", self, other)
 
     def __ne__(self, other: object) -> Expr:  # type: ignore[override]
+        if isinstance(other, NoPythonValue) and other._compares_with_symbols:
+            return NotImplemented
         return compare("!=", self, other)
 
     def __and__(self, other: Operand) -> Expr:

@@ -8,6 +8,7 @@ fairness says what must. Without any fairness no progress can be claimed, as in 
     strong(finish)                finish is taken again and again if it is enabled again and again
     weak(each(finish))            the same for every combination of arguments separately: no application is passed over
     strong(each(allocate, "a"))   for every a separately, with some n
+    weak(each(ask), each(enter))  a group: for every argument separately, one of the two is taken
     m.progress()                  some action is taken as long as any is enabled: a run stops only where it must
 
 Weak fairness is for what stays enabled until it happens (a timer, a worker that comes to its task); strong fairness for
@@ -45,7 +46,7 @@ class Each:
 class Fairness:
     """What runs are assumed to do about any of ``actions``, for each combination of values of ``apart`` separately.
 
-    ``apart`` are parameters of the only action. ``strong``: taken infinitely often if enabled infinitely often; else
+    ``apart`` are parameters of the first action. ``strong``: taken infinitely often if enabled infinitely often; else
     (weak): if enabled from some point on.
     """
 
@@ -54,22 +55,34 @@ class Fairness:
     apart: tuple[Symbol, ...]
     at: Location
     progress: bool = False
+    also_apart: tuple[tuple[Symbol, ...], ...] = ()
+    """For each further action of a group, the parameters that take the values of ``apart``."""
+
+    def members(self) -> list[Each]:
+        """Return each action with its parameters that correspond to ``apart``."""
+        others = self.also_apart or ((),) * (len(self.actions) - 1)
+        return [Each(*pair) for pair in zip(self.actions, (self.apart, *others), strict=True)]
 
     def __repr__(self) -> str:
         if self.progress:
             return f"progress of {', '.join(a.name for a in self.actions)}"
-        inside = repr(Each(self.actions[0], self.apart)) if self.apart else self.actions[0].name
+        inside = ", ".join(repr(one) if self.apart else one.action.name for one in self.members())
         return f"{'strong' if self.strong else 'weak'}({inside})"
 
 
-def weak(action: Callable[..., Any] | Action | Each) -> Fairness:
-    """An action that stays enabled is taken at last. See the module for ``each``."""
-    return _fairness("weak()", False, action)
+def weak(action: Callable[..., Any] | Action | Each, *others: Callable[..., Any] | Action | Each) -> Fairness:
+    """An action that stays enabled is eventually taken.
+
+    Several actions form a group, like a disjunction in TLA+: if at every moment one of them is enabled, one of them is
+    eventually taken. ``weak(each(enter), each(leave))`` assumes this for each process. The actions' parameters are
+    paired by name or, if their names differ, in the order of declaration.
+    """
+    return _fairness("weak()", False, (action, *others))
 
 
-def strong(action: Callable[..., Any] | Action | Each) -> Fairness:
-    """An action that is enabled again and again is taken again and again. See the module for ``each``."""
-    return _fairness("strong()", True, action)
+def strong(action: Callable[..., Any] | Action | Each, *others: Callable[..., Any] | Action | Each) -> Fairness:
+    """An action that is enabled infinitely often is taken infinitely often. Groups work as for ``weak``."""
+    return _fairness("strong()", True, (action, *others))
 
 
 def each(action: Callable[..., Any] | Action, *parameters: str) -> Each:
@@ -92,10 +105,24 @@ def each(action: Callable[..., Any] | Action, *parameters: str) -> Each:
     return Each(found, tuple(kept))
 
 
-def _fairness(use: str, is_strong: bool, action: object) -> Fairness:
-    if isinstance(action, Each):
-        return Fairness(is_strong, (action.action,), action.parameters, where())
-    return Fairness(is_strong, (_declared(use, action),), (), where())
+def _fairness(use: str, is_strong: bool, given: Sequence[object]) -> Fairness:
+    first, *others = (one if isinstance(one, Each) else Each(_declared(use, one), ()) for one in given)
+    actions = tuple(one.action for one in (first, *others))
+    if len(set(actions)) < len(actions):
+        raise SpecError(f"{use} names an action twice", where())
+    paired = tuple(_paired(use, first, other) for other in others)
+    return Fairness(is_strong, actions, first.parameters, where(), also_apart=paired)
+
+
+def _paired(use: str, first: Each, other: Each) -> tuple[Symbol, ...]:
+    """Return the parameters of ``other`` in the order of those of ``first``."""
+    names, by_name = [p.name for p in first.parameters], {p.name: p for p in other.parameters}
+    paired = tuple(by_name[name] for name in names) if by_name.keys() == set(names) else other.parameters
+    if [p.type for p in paired] != [p.type for p in first.parameters]:
+        raise SpecError(
+            f"{use}: {first.action.name} and {other.action.name} need each() over the same sorts, or no each()", where()
+        )
+    return paired
 
 
 def _declared(use: str, function: object) -> Action:

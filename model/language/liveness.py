@@ -7,7 +7,7 @@ import sys
 from collections.abc import Callable
 from typing import TYPE_CHECKING, Any, TypeVar
 
-from model.language import checks
+from model.language import checks, partial
 from model.language.errors import SpecError, where
 from model.language.expressions import Quantified
 from model.language.fairness import check_fairness
@@ -33,7 +33,7 @@ def declaration(machine: Machine, kind: PropertyKind, misplaced: object, fairnes
         name = function.__name__
         parameters = checks.parameters(machine, function, sys._getframe(1), at, "property")
         check_code(function, ())
-        _, result = record(name, Kind.PROPERTY, function, parameters)
+        _, result = record(name, Kind.PROPERTY, function, parameters, machine)
         trigger = None
         bound = frozenset(p.uid for p in parameters)
         if kind is PropertyKind.LEADS_TO:
@@ -45,6 +45,7 @@ def declaration(machine: Machine, kind: PropertyKind, misplaced: object, fairnes
         premises = () if trigger is None else (Quantified("any", parameters, trigger) if parameters else trigger,)
         doc = inspect.cleandoc(function.__doc__ or "")
         machine.properties.append(Property(name, doc, kind, expr, premises, at, parameters, trigger, assumed))
+        partial.check_property(machine, machine.properties[-1])
         return body
 
     return declare

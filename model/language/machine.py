@@ -9,7 +9,7 @@ from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Any, TypeVar, overload
 
-from model.language import checks, enabling, liveness
+from model.language import checks, enabling, liveness, partial
 from model.language.data.declarations import DataDeclarations
 from model.language.displayed import Displayed
 from model.language.errors import Location, SpecError, definition, where
@@ -255,7 +255,7 @@ class Machine(Displayed, DataDeclarations):
             raise SpecError(f"action {name} comes after {before}, which speaks of all actions; declare it before", at)
 
     def _add_action(self, name: str, parameters: tuple[Symbol, ...], body: Callable[..., Any], at: Location) -> Action:
-        recorded, result = record(name, Kind.ACTION, body, parameters)
+        recorded, result = record(name, Kind.ACTION, body, parameters, self)
         if result is not None:
             raise SpecError(f"action {name} returns {result!r}; an action returns nothing", at)
         if not recorded.updates:
@@ -263,6 +263,7 @@ class Machine(Displayed, DataDeclarations):
         doc, choices = inspect.cleandoc(body.__doc__ or ""), tuple(recorded.choices)
         action = edited(Action(name, doc, parameters, choices, tuple(recorded.guards), tuple(recorded.updates), at))
         checks.check_action(self, action)
+        partial.check_action(self, action)
         self.actions.append(action)
         body.__gangproof_action__ = action  # type: ignore[attr-defined]
         return action
@@ -276,10 +277,11 @@ class Machine(Displayed, DataDeclarations):
             )
         check_code(function, ())
         reads_after = Kind.STEP if kind is PropertyKind.STEP else Kind.PROPERTY
-        _, result = record(name, reads_after, function, ())
+        _, result = record(name, reads_after, function, (), self)
         expr = checks.claim(self, name, result, frozenset(), at)
         doc = inspect.cleandoc(function.__doc__ or "")
         into.append(Property(name, doc, kind, expr, premises(expr) if kind.is_universal else (), at))
+        partial.check_property(self, into[-1])
 
     def always(self, body: F) -> F:
         """Holds in every reachable state."""

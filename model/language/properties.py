@@ -3,12 +3,14 @@
 from __future__ import annotations
 
 import enum
+import itertools
 from dataclasses import dataclass
 
 from model.language.errors import Location
 from model.language.expressions import Expr, Op, Quantified, Symbol
 from model.language.fairness import Fairness
 from model.language.types import BOOL
+from model.language.walking import children, conjunction, disjunction
 
 BUILT_IN = ("deadlock_free", "values_in_range", "one_write_per_cell")
 """Properties that every machine has: no state without a step but the terminal ones, no value outside its domain, and no
@@ -58,11 +60,27 @@ class Property:
     parameters: tuple[Symbol, ...] = ()
     trigger: Expr | None = None
     fairness: tuple[Fairness, ...] = ()
+    is_generated: bool = False
+    """Whether the language added it, to check that an index is never none."""
+
+
+class AllCases(Op):
+    """``all_`` over Python values: the conjunction of two or more ``cases``."""
+
+    __slots__ = ("cases",)
+
+    def __init__(self, cases: tuple[Expr, ...]) -> None:
+        super().__init__("&", BOOL, *children(conjunction(cases)))
+        self.cases = cases
 
 
 def premises(expr: Expr) -> tuple[Expr, ...]:
     """The premises of the implications that ``expr`` is made of, each closed under its quantifiers."""
     match expr:
+        case AllCases(cases=cases):
+            # As over a sort, a premise has to be reachable for some value, not for each.
+            columns = itertools.zip_longest(*map(premises, cases))
+            return tuple(disjunction([each for each in column if each is not None]) for column in columns)
         case Op(op="=>", args=(premise, conclusion)):
             return (premise, *(Op("&", BOOL, premise, inner) for inner in premises(conclusion)))
         case Op(op="&", args=(left, right)):

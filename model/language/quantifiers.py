@@ -1,27 +1,35 @@
-"""``sum_ count_ all_ any_ min_ max_`` close a generator over sorts; ``first`` is for ordered ones."""
+"""``sum_ count_ all_ any_ min_ max_`` close a generator over sorts or Python values; ``first`` needs an order."""
 
 from __future__ import annotations
 
 import functools
+import itertools
 from collections.abc import Callable, Iterable
 from types import GeneratorType
 from typing import Any, TypeVar
 
 from model.language.errors import SpecError, where
 from model.language.expressions import (
+    Const,
     Expr,
     Operand,
     Quantified,
+    Symbol,
     boolean,
     implies,
     integer,
+    ite,
     logic,
 )
+from model.language.properties import AllCases
 from model.language.sorts import Sort
 from model.language.tracing import OPEN, Quantifier
 
 S = TypeVar("S", bound=Sort)
 F = TypeVar("F", bound=Callable[..., Expr])
+
+MAX_CASES = 1_000
+_OF_NOTHING = {"all": True, "any": False, "sum": 0, "count": 0}
 
 _OF_TWO = {
     "sum_": "the sum of two values is a + b",
@@ -54,19 +62,40 @@ def _close(kind: str, generator: object, check: Callable[[object, str], Expr]) -
     at = where()
     if not isinstance(generator, GeneratorType) or generator.gi_frame is None:
         raise SpecError(f"{kind}_ takes one generator over sorts, as in {kind}_(x[a] for a in App)", at)
-    frame = generator.gi_frame
-    OPEN.quantifiers.append(Quantifier(frame))
+    quantifier = Quantifier(generator.gi_frame)
+    OPEN.quantifiers.append(quantifier)
     try:
-        bodies = list(generator)
+        # A loop over a sort yields once. Loops over Python values, such as a range, are unrolled.
+        bodies = [(tuple(quantifier.symbols), body) for body in itertools.islice(generator, MAX_CASES + 1)]
     finally:
-        symbols = OPEN.quantifiers.pop().symbols if OPEN.quantifiers else []
-    if len(bodies) != 1 or not symbols:
-        raise SpecError(
-            f"{kind}_ takes one generator over sorts, as in {kind}_(x[a] for a in App); this one gives {len(bodies)} "
-            f"values over {len(symbols)} sorts (Python values are combined with + & |)",
-            at,
-        )
-    return Quantified(kind, tuple(symbols), check(bodies[0], f"{kind}_"))
+        del OPEN.quantifiers[-1:]
+    if len(bodies) > MAX_CASES:
+        raise SpecError(f"{kind}_ ranges over more than {MAX_CASES:,} Python values", at)
+    cases = tuple(_case(kind, symbols, check(body, f"{kind}_")) for symbols, body in bodies)
+    if not cases:
+        if quantifier.has_sort:  # most likely a Python filter that was meant for each element
+            raise SpecError(f"{kind}_: this generator over a sort gives 0 values; filter with implies() or ite()", at)
+        if kind not in _OF_NOTHING:
+            raise SpecError(f"{kind}_ needs at least one value, but the generator is empty", at)
+        return Const(_OF_NOTHING[kind])
+    return AllCases(cases) if kind == "all" and len(cases) > 1 else _fold(kind, cases)
+
+
+def _case(kind: str, symbols: tuple[Symbol, ...], body: Expr) -> Expr:
+    if symbols:
+        return Quantified(kind, symbols, body)
+    return ite(body, 1, 0) if kind == "count" else body
+
+
+def _fold(kind: str, cases: tuple[Expr, ...]) -> Expr:
+    """Combine ``cases`` in halves, which keeps the expression shallow."""
+    if len(cases) == 1:
+        return cases[0]
+    half = len(cases) // 2
+    left, right = _fold(kind, cases[:half]), _fold(kind, cases[half:])
+    if kind in ("min", "max"):
+        return ite(left < right if kind == "min" else left > right, left, right)
+    return left | right if kind == "any" else left + right
 
 
 @_of_one_generator

@@ -37,6 +37,9 @@ class NoPythonValue:
 
     __slots__ = ()
 
+    _compares_with_symbols = False
+    """Whether ``a == self`` is left to this object's own ``==``."""
+
     def __bool__(self) -> bool:
         name = _compared_by(user_frame(sys._getframe(1)))
         if name is not None:

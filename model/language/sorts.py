@@ -85,8 +85,10 @@ def _one_symbol(cls: type[S]) -> Iterator[S]:
                 line_of(frame),
             )
         state, bound = LoopState(frame, cls.__name__), OPEN.quantifiers[-1].symbols
+        OPEN.quantifiers[-1].has_sort = True
         bound.append(symbol)
         yield symbol
+        bound.pop()
         state.check()
     else:
         yield from _for_statement(symbol, frame)

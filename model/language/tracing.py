@@ -19,6 +19,7 @@ from model.language.expressions import Expr, Symbol
 from model.language.walking import conjunction, walk
 
 if TYPE_CHECKING:
+    from model.language.machine import Machine
     from model.language.variables import VariableBase
 
 
@@ -59,10 +60,11 @@ class Update:
 
 @dataclass(slots=True)
 class Quantifier:
-    """A quantifier that is consuming its generator: the generator's frame, and the symbols bound so far."""
+    """A quantifier that is consuming its generator: the generator's frame, and the symbols of its open loops."""
 
     frame: FrameType
     symbols: list[Symbol] = field(default_factory=list)
+    has_sort: bool = False
 
 
 class Pending(Protocol):
@@ -88,6 +90,7 @@ class Recording:
     unentered: dict[int, tuple[object, Location]] = field(default_factory=dict)
     late_reads: dict[int, tuple[Expr, SpecError]] = field(default_factory=dict)
     pending: dict[object, Pending] = field(default_factory=dict)
+    machine: Machine | None = None
 
     def note_read(self, read: Expr, variable: VariableBase) -> None:
         """Remember a read of a variable that this body wrote before; ``+=`` takes its own read back."""
@@ -143,9 +146,11 @@ class _Open:
 OPEN = _Open()
 
 
-def record(name: str, kind: Kind, body: Any, arguments: tuple[Symbol, ...]) -> tuple[Recording, object]:
+def record(
+    name: str, kind: Kind, body: Any, arguments: tuple[Symbol, ...], machine: Machine | None = None
+) -> tuple[Recording, object]:
     """Run ``body`` on ``arguments``; what it recorded, and what it returned. Whatever it raises becomes a SpecError."""
-    recording = Recording(name, kind, arguments)
+    recording = Recording(name, kind, arguments, machine=machine)
     OPEN.recording = recording
     statements = Statements(sys._getframe())
     token = STATEMENTS.set(statements)

@@ -3,12 +3,14 @@
 from __future__ import annotations
 
 import enum
+import operator
 from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, Generic, NoReturn, TypeAlias, TypeVar
 
 from model.language.errors import Location, SpecError, where
 from model.language.expressions import Expr, Lookup, Operand, Read, Symbol, integer, lift
+from model.language.indexing import ComputedElement, Selection
 from model.language.per_element import refuse_text
 from model.language.sorts import Sort
 from model.language.tracing import OPEN, Kind, recording
@@ -38,12 +40,13 @@ Initial: TypeAlias = "Value | OneOf | list[Any] | tuple[Any, ...]"
 class Addition(Expr):
     """What ``x[i] += e`` hands to ``__setitem__``; it has no other use."""
 
-    __slots__ = ("amount", "read")
+    __slots__ = ("amount", "read", "selection")
 
-    def __init__(self, read: Read, amount: Expr) -> None:
+    def __init__(self, read: Read, amount: Expr, selection: Selection | None = None) -> None:
         super().__init__(read.type)
         self.read = read
         self.amount = amount
+        self.selection = selection
 
     def operand(self) -> Expr:
         raise SpecError(
@@ -52,6 +55,28 @@ class Addition(Expr):
 
     def __repr__(self) -> str:
         return f"{self.read!r} += {self.amount!r}"
+
+
+class _SelectedCell(Expr):
+    """``x[holder]``. It remembers the cell for ``+=``; as an operand it is an ordinary expression."""
+
+    __slots__ = ("_read", "_selection", "_value")
+
+    def __init__(self, selection: Selection, read: Read) -> None:
+        self._selection, self._read, self._value = selection, read, selection.read(read)
+        super().__init__(read.type)
+
+    def operand(self) -> Expr:
+        return self._value
+
+    def __iadd__(self, amount: Operand) -> Any:
+        return Addition(self._read, integer(amount, "+="), self._selection)
+
+    def __isub__(self, amount: Operand) -> Any:
+        return Addition(self._read, -integer(amount, "-="), self._selection)
+
+    def __repr__(self) -> str:
+        return f"{self._read.variable.name}[{', '.join(map(repr, self._selection.given))}]"
 
 
 class _NoValue:
@@ -155,11 +180,21 @@ class VariableBase:
 class Variable(_NoValue, VariableBase, Generic[I]):
     """A variable over one to three sorts: ``x[a]``, ``x[a, n]``; in an action also ``x[a] = e``, ``x[a] += e``."""
 
-    def __getitem__(self, index: I) -> Expr:
-        return self._read(self._indices(index))
+    def __getitem__(self, index: I | ComputedElement[I]) -> Expr:
+        selection = Selection(index)
+        read = self._read(self._indices(selection.indices))
+        return _SelectedCell(selection, read) if selection.computed else read
 
-    def __setitem__(self, index: I, value: Operand) -> None:
-        self._write(self._indices(index), value)
+    def __setitem__(self, index: I | ComputedElement[I], value: Operand) -> None:
+        selection = Selection(index)
+        if (
+            isinstance(value, Addition)
+            and value.selection
+            and all(map(operator.is_, value.selection.given, selection.given))
+        ):
+            selection = value.selection  # += writes through the symbols that it read through
+        with selection.writing(self.name):
+            self._write(self._indices(selection.indices), value)
 
 
 class Scalar(VariableBase, Expr):
@@ -210,8 +245,9 @@ class Table(_NoValue, Generic[I]):
         self.sorts = sorts
         self.values = values
 
-    def __getitem__(self, index: I) -> Expr:
-        return Lookup(self, check_indices(self.name, self.sorts, index))
+    def __getitem__(self, index: I | ComputedElement[I]) -> Expr:
+        selection = Selection(index)
+        return selection.read(Lookup(self, check_indices(self.name, self.sorts, selection.indices)))
 
     if not TYPE_CHECKING:
 

@@ -65,7 +65,7 @@ def substitute(expr: Expr, by: dict[int, Expr]) -> Expr:
         case Op(op=op, args=args):
             return Op(op, expr.type, *(substitute(x, by) for x in args))
         case Ite(condition=c, then=t, otherwise=e):
-            return Ite(substitute(c, by), substitute(t, by), substitute(e, by))
+            return type(expr)(substitute(c, by), substitute(t, by), substitute(e, by))
         case Quantified(kind=kind, symbols=symbols, body=body):
             return Quantified(kind, symbols, substitute(body, by))
         case After(body=body):

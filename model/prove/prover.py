@@ -15,6 +15,7 @@ import numpy as np
 
 from model.explore import Exploration
 from model.language import Machine, PropertyKind, SpecError
+from model.language.partial import with_definedness
 from model.language.properties import BUILT_IN
 from model.lowering.lower import Event, EventKind, Program, lower
 from model.proof import Blocked, Claimed, Lemma, Method, Proof
@@ -71,6 +72,7 @@ def prove(
     property that is about runs. KeyError for an unknown property.
     """
     deadline = Deadline(time_limit, stop)
+    properties = with_definedness(machine, properties)
     try:
         prover = _Prover(machine, properties, deadline, progress or (lambda _: None), limits)
     except OutOfTime as out:

@@ -65,15 +65,17 @@ CHAPTERS: Final = (
         Machine,
         "m.",
     ),
-    Chapter("Inside an action", "", ("require", "when", "choose")),
+    Chapter("Inside an action", "", ("require", "when", "choose", "choose_subset")),
     Chapter(
         "Expressions",
         "`+ - *`, `//` and `%` by a positive constant, `== != < <= > >=`, `& | ~`; and these.",
-        ("ite", "implies", "among", "first"),
+        ("ite", "implies", "among", "first", "successor", "predecessor"),
     ),
     Chapter(
         "Quantifiers",
-        "Over all elements of one or more sorts: `sum_(held[j] for j in Job)`.",
+        "Over all elements of one or more sorts: `sum_(held[j] for j in Job)`. A generator may also take a range,\n"
+        "an enum or a list, which is unrolled (at most 1,000 values): "
+        "`all_(held[j] != k for j in Job for k in range(2, 5))`.",
         ("all_", "any_", "sum_", "count_", "min_", "max_"),
     ),
     Chapter(

@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 import pytest
-from mistakes import App, Ghost, Mistakes, Node, State, check_mistake, small
+from mistakes import App, Ghost, Mistakes, Node, check_mistake, small
 
-from model.language import Expr, all_, any_, choose, count_, max_, require, sum_
+from model.language import Expr, all_, any_, choose, count_, max_, min_, require, sum_
 from model.language.expressions import Quantified
 
 mistakes = Mistakes()
@@ -277,7 +277,7 @@ def generator_with_a_filter() -> None:
         return sum_(s.tasks[a] for a in App if s.ready[a]) <= 3  # ERR
 
 
-@mistakes(f"sum_ {ONE_GENERATOR}", "0 values")
+@mistakes("sum_: this generator over a sort", "0 values")
 def generator_that_python_filters_empty() -> None:
     s = small()
     strict = False
@@ -287,23 +287,22 @@ def generator_that_python_filters_empty() -> None:
         return sum_(s.tasks[a] for a in App if strict) <= 3  # ERR
 
 
-@mistakes(f"sum_ {ONE_GENERATOR}", "3 values over 1 sorts")
-def generator_over_a_sort_and_a_range() -> None:
+@mistakes("more than 1,000")
+def generator_over_a_huge_range() -> None:
     s = small()
 
     @s.m.always
     def claim() -> Expr:
-        return sum_(s.tasks[a] * k for a in App for k in range(3)) <= 3  # ERR
+        return all_(s.clock != k for k in range(10**9))  # ERR
 
 
-@mistakes(f"all_ {ONE_GENERATOR}", "3 values over 0 sorts")
-def generator_over_an_enum() -> None:
+@mistakes("at least one value")
+def minimum_of_an_empty_range() -> None:
     s = small()
 
-    @s.m.action
-    def act(a: App) -> None:
-        require(all_(s.state[a] != each for each in State))  # ERR
-        s.ready[a] = True
+    @s.m.always
+    def claim() -> Expr:
+        return min_(s.clock + k for k in range(0)) > 0  # ERR
 
 
 @mistakes(f"max_ {ONE_GENERATOR}")

@@ -145,16 +145,17 @@ class Claims:
         if fairness.progress and len(fairness.actions) == len(self.machine.actions):
             return f"WF_{self.vars}({self.next})"
         parts = []
-        for action in fairness.actions:
-            names = self.writer.naming.bind(action.symbols, {})
-            call = self.writer.call(self.calls[id(action)][0], [names[s.uid] for s in action.parameters])
-            rest = tuple(s for s in action.parameters if not any(s is a for a in fairness.apart))
+        shared = self.writer.naming.bind(fairness.apart, {})
+        for one in fairness.members():
+            names = {own.uid: shared[s.uid] for own, s in zip(one.parameters, fairness.apart, strict=True)}
+            rest = tuple(s for s in one.action.parameters if s.uid not in names)
+            names = self.writer.naming.bind(rest, names)
+            call = self.writer.call(self.calls[id(one.action)][0], [names[s.uid] for s in one.action.parameters])
             parts.append(f"\\E {self.writer.bounds(rest, names)} : {call}" if rest else call)
-        action_names = self.writer.naming.bind(fairness.actions[0].symbols, {})
         some = parts[0] if len(parts) == 1 else " \\/ ".join(f"({part})" for part in parts)
         demand = f"{sign}_{self.vars}({some})"
         if fairness.apart:
-            return f"\\A {self.writer.bounds(fairness.apart, action_names)} : {demand}"
+            return f"\\A {self.writer.bounds(fairness.apart, shared)} : {demand}"
         return demand
 
     def _demands(self, fairness: Fairness) -> int:

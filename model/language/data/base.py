@@ -12,10 +12,11 @@ from typing import TYPE_CHECKING, Any, NoReturn, TypeAlias
 
 from model.language.errors import Location, SpecError, where
 from model.language.expressions import Const, Expr, Op, Quantified, Read, Symbol, arithmetic, boolean, ite
+from model.language.indexing import bound_symbol, element_of
 from model.language.sorts import Sort, is_sort
 from model.language.tracing import OPEN, Kind, Recording, Update, recording
-from model.language.types import BOOL, Domain, SortType
-from model.language.variables import Value, VariableBase
+from model.language.types import BOOL, Domain
+from model.language.variables import Initial, VariableBase
 
 if TYPE_CHECKING:
     from model.language.machine import Machine
@@ -128,21 +129,13 @@ def sorts_of(machine: Machine, name: str, index: object, most: int) -> tuple[typ
 
 
 def variable_over(
-    machine: Machine, name: str, sorts: tuple[type[Sort], ...], domain: Domain, init: Value, label: str | None = None
+    machine: Machine, name: str, sorts: tuple[type[Sort], ...], domain: Domain, init: Initial, label: str | None = None
 ) -> VariableBase:
     """A new variable over ``sorts``, or a single cell; ``label`` is what people see."""
     declare: Any = machine.variable
     made: VariableBase = declare(name, sorts, domain, init) if sorts else machine.scalar(name, domain, init)
     made.label = label or name
     return made
-
-
-def element_of(name: str, sort: type[Sort], given: object) -> Symbol:
-    """``given`` as an element of ``sort``, or SpecError that names ``name``."""
-    if isinstance(given, Symbol) and given.type == SortType(sort):
-        return given
-    found = f"{given!r}, which is {given.type}" if isinstance(given, Expr) else repr(given)
-    raise SpecError(f"{name} takes an element of {sort.__name__}, found {found}", where())
 
 
 def elements_of(name: str, sorts: tuple[type[Sort], ...], given: Sequence[object]) -> Indices:
@@ -155,7 +148,7 @@ def elements_of(name: str, sorts: tuple[type[Sort], ...], given: Sequence[object
 
 def fresh(sorts: tuple[type[Sort], ...]) -> Indices:
     """A new symbol for each sort, to be bound."""
-    return tuple(sort(sort.__name__.lower()) for sort in sorts)
+    return tuple(map(bound_symbol, sorts))
 
 
 def read(variable: VariableBase, indices: Indices) -> Expr:

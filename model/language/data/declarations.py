@@ -51,14 +51,22 @@ class DataDeclarations:
         return declare_set(self._machine, name, of, over, full)
 
     @overload
-    def element(self, name: str, sort: type[S], over: None = None) -> ElementScalar[S]: ...
+    def element(self, name: str, sort: type[S], over: None = None, *, init: int | None = None) -> ElementScalar[S]: ...
     @overload
-    def element(self, name: str, sort: type[S], over: type[T]) -> ElementArray[T, S]: ...
+    def element(self, name: str, sort: type[S], over: type[T], *, init: int | None = None) -> ElementArray[T, S]: ...
     @overload
-    def element(self, name: str, sort: type[S], over: tuple[type[T], type[U]]) -> ElementArray[tuple[T, U], S]: ...
-    def element(self, name: str, sort: Any, over: Any = None) -> Any:
-        """A variable that holds an element of ``sort`` or none, which it does at the start."""
-        return declare_element(self._machine, name, sort, over)
+    def element(
+        self, name: str, sort: type[S], over: tuple[type[T], type[U]], *, init: int | None = None
+    ) -> ElementArray[tuple[T, U], S]: ...
+    def element(self, name: str, sort: Any, over: Any = None, *, init: int | None = None) -> Any:
+        """A variable that holds an element of ``sort`` or none. It starts as none, or at position ``init``.
+
+        Positions count from 0, and -1 is the last. The value can index variables, constants and sets: ``load[holder]``.
+        An action or property NAME that does so gets the property ``NAME_is_well_defined``, which is violated if the
+        index is none where it is evaluated. Guards, ``&``, ``|``, ``implies`` and ``ite`` evaluate from left to right,
+        so write ``require(~holder.is_none(), load[holder] < 3)``.
+        """
+        return declare_element(self._machine, name, sort, over, init=init)
 
     def record(self, name: str, index: Any, fields: RecordType, init: Mapping[str, Any]) -> Record:
         """A group of variables over ``index`` (a sort, several, or None), one for each of the ``fields``.

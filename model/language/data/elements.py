@@ -20,11 +20,9 @@ from model.language.data.base import (
     Shown,
     View,
     before,
-    element_of,
     elements_of,
     fresh,
     in_action,
-    negation,
     note,
     quantified,
     read,
@@ -33,12 +31,10 @@ from model.language.data.base import (
     write,
 )
 from model.language.errors import SpecError, where
-from model.language.expressions import Const, Expr, Op, Symbol, compare
-from model.language.per_element import refuse_text
-from model.language.refused import NoPythonValue
+from model.language.expressions import Const, Expr, Symbol, compare
+from model.language.indexing import ComputedElement, Selection, element_of
 from model.language.sorts import Sort
-from model.language.types import BOOL
-from model.language.variables import VariableBase
+from model.language.variables import Initial, VariableBase
 from model.language.walking import conjunction
 
 if TYPE_CHECKING:
@@ -48,65 +44,41 @@ S = TypeVar("S", bound=Sort)
 I = TypeVar("I")  # noqa: E741
 
 
-class ElementValue(NoPythonValue, Generic[S]):
+class ElementValue(ComputedElement[S]):
     """The element that a variable holds before the step, or none: ``== a``, ``== other``, ``is_none()``."""
 
-    def __init__(self, name: str, variable: VariableBase, over: Indices) -> None:
+    def __init__(self, name: str, variable: VariableBase, over: Indices, selection: Selection | None = None) -> None:
         self._name = name
         self._variable = variable
         self._over = over
-
-    @property
-    def _sort(self) -> type[Sort]:
-        return self._variable.sorts[-1]
-
-    def __repr__(self) -> str:
-        refuse_text(self._name)
-        return self._name
+        self._sort = variable.sorts[-1]
+        self._selection = selection or Selection(over)
 
     def is_(self, element: S) -> Expr:
         """Whether it is ``element``."""
         return self._holds(element_of(self._name, self._sort, element))
-
-    def is_none(self) -> Expr:
-        """Whether it is no element."""
-        (symbol,) = fresh((self._sort,))
-        return quantified("all", (symbol,), negation(self._holds(symbol)))
 
     def consistent(self) -> Expr:
         """That it is not two elements at once: true in every reachable state, for provers that do not explore."""
         (symbol,) = fresh((self._sort,))
         return compare("<=", quantified("count", (symbol,), self._holds(symbol)), 1)
 
-    def __eq__(self, other: object) -> Expr:  # type: ignore[override]
-        if other is None:
-            return self.is_none()
-        if isinstance(other, ElementValue):
-            (symbol,) = fresh((self._sort,))
-            same = Op("==", BOOL, self._holds(symbol), _value_at(self._sort, other, symbol, f"{self._name} =="))
-            return quantified("all", (symbol,), same)
-        return self._holds(element_of(f"{self._name} ==", self._sort, other))
-
-    def __ne__(self, other: object) -> Expr:  # type: ignore[override]
-        return negation(self == other)
-
-    __hash__ = NoPythonValue.__hash__
-
     def _holds(self, symbol: Symbol) -> Expr:
-        return before(self._variable, (*self._over, symbol))
+        return self._selection.read(before(self._variable, (*self._over, symbol)))
 
     def _assign(self, value: object) -> None:
         current, (symbol,) = in_action(f"writing {self._name}"), fresh((self._sort,))
         new = _value_at(self._sort, value, symbol, self._name)
-        binders, condition = (*current.loops, symbol), conjunction(tuple(current.conditions))
-        write(current, self._variable, (*self._over, symbol), new, binders=binders, condition=condition)
+        with self._selection.writing(self._name):
+            binders, condition = (*current.loops, symbol), conjunction(tuple(current.conditions))
+            write(current, self._variable, (*self._over, symbol), new, binders=binders, condition=condition)
 
 
 def _value_at(sort: type[Sort], value: object, symbol: Symbol, use: str) -> Expr:
     """Whether ``value`` (an element, another variable's value, or None) is ``symbol``."""
     if value is None:
         return Const(False)
-    if isinstance(value, ElementValue):
+    if isinstance(value, ComputedElement):
         if value._sort is not sort:
             raise SpecError(f"{use} takes an element of {sort.__name__}, found {value!r}", where())
         return value._holds(symbol)
@@ -131,7 +103,7 @@ class ElementScalar(ElementValue[S], Handle):
         raise SpecError(f"{self._name}.next is assigned, it cannot be read", where())
 
     @next.setter
-    def next(self, value: S | ElementValue[S] | None) -> None:
+    def next(self, value: S | ComputedElement[S] | None) -> None:
         self._assign(value)
 
 
@@ -146,25 +118,35 @@ class ElementArray(Derived, Generic[I, S]):
         self.variable = variable
 
     def _value(self, index: object) -> ElementValue[S]:
-        given = index if isinstance(index, tuple) else (index,)
-        over = elements_of(f"{self.label}[...]", self.variable.sorts[:-1], given)
-        return ElementValue(f"{self.label}[{', '.join(map(repr, over))}]", self.variable, over)
+        selection = Selection(index)
+        over = elements_of(f"{self.label}[...]", self.variable.sorts[:-1], selection.indices)
+        return ElementValue(f"{self.label}[{', '.join(map(repr, selection.given))}]", self.variable, over, selection)
 
-    def __getitem__(self, index: I) -> ElementValue[S]:
+    def __getitem__(self, index: I | ComputedElement[I]) -> ElementValue[S]:
         note(self.variable)
         return self._value(index)
 
-    def __setitem__(self, index: I, value: S | ElementValue[S] | None) -> None:
+    def __setitem__(self, index: I | ComputedElement[I], value: S | ComputedElement[S] | None) -> None:
         self._value(index)._assign(value)
 
 
-def declare_element(machine: Machine, name: str, sort: object, over: object, label: str | None = None) -> Any:
+def declare_element(
+    machine: Machine, name: str, sort: object, over: object, label: str | None = None, init: int | None = None
+) -> Any:
     """What ``m.element(...)`` returns."""
     sorts = sorts_of(machine, name, over, 2)
     of = sorts_of(machine, name, sort, 1)
     if not of:
         raise SpecError(f"{name}: expected a sort, found {sort!r}", where())
-    variable = variable_over(machine, name, (*sorts, *of), bool, False, label)
+    initial: Initial = False
+    if init is not None:
+        size = machine.sorts[of[0]].size
+        if type(init) is not int or not -size <= init < size:
+            raise SpecError(f"{name}: init is a position from {-size} to {size - 1}, found {init!r}", where())
+        initial = [position == init % size for position in range(size)]
+        for outer in reversed(sorts):
+            initial = [initial] * machine.sorts[outer].size
+    variable = variable_over(machine, name, (*sorts, *of), bool, initial, label)
     machine.views.append(View((variable,), lambda values: _show(machine, variable, values)))
     if sorts:
         return ElementArray(machine, name, variable.label, variable)

@@ -37,6 +37,7 @@ from model.language.data.shown import SetText
 from model.language.discarded import note_built
 from model.language.errors import SpecError, where
 from model.language.expressions import Const, Expr, Op, logic
+from model.language.indexing import ComputedElement, Selection
 from model.language.per_element import refuse_text
 from model.language.refused import NoPythonValue
 from model.language.sorts import Sort
@@ -63,10 +64,10 @@ class SetValue(NoPythonValue, Generic[T]):
         refuse_text(self._name)
         return self._name
 
-    def contains(self, element: T) -> Expr:
+    def contains(self, element: T | ComputedElement[T]) -> Expr:
         """Whether ``element`` is in the set."""
-        given = element if isinstance(element, tuple) else (element,)
-        return self._holds(elements_of(f"{self._name}.contains()", self._sorts, given))
+        selection = Selection(element)
+        return selection.read(self._holds(elements_of(f"{self._name}.contains()", self._sorts, selection.indices)))
 
     def size(self) -> Expr:
         """How many elements it has."""
@@ -147,8 +148,11 @@ class SetValue(NoPythonValue, Generic[T]):
 class BoundedSet(SetValue[T], Handle):
     """A set that is part of the state. In an action ``add``, ``discard``, ``assign`` and ``clear`` change it."""
 
-    def __init__(self, name: str, variable: VariableBase, over: Indices) -> None:
-        super().__init__(name, variable.sorts[len(over) :], lambda symbols: read(variable, (*over, *symbols)))
+    def __init__(self, name: str, variable: VariableBase, over: Indices, selection: Selection | None = None) -> None:
+        self._selection = selection or Selection(over)
+        super().__init__(
+            name, variable.sorts[len(over) :], lambda symbols: self._selection.read(read(variable, (*over, *symbols)))
+        )
         self._variable = variable
         self._over = over
 
@@ -156,18 +160,23 @@ class BoundedSet(SetValue[T], Handle):
     def now(self) -> SetValue[T]:
         """The set before the step, read at this point: for a name that is used after the set is written."""
         note(self._variable)
-        return SetValue(self._name, self._sorts, lambda symbols: before(self._variable, (*self._over, *symbols)))
+        return SetValue(
+            self._name,
+            self._sorts,
+            lambda symbols: self._selection.read(before(self._variable, (*self._over, *symbols))),
+        )
 
-    def _write(self, element: T, use: str, value: bool) -> None:
-        given = element if isinstance(element, tuple) else (element,)
-        symbols = elements_of(f"{self._name}.{use}()", self._sorts, given)
-        self._variable._write((*self._over, *symbols), value)
+    def _write(self, element: T | ComputedElement[T], use: str, value: bool) -> None:
+        selection = Selection(element)
+        symbols = elements_of(f"{self._name}.{use}()", self._sorts, selection.indices)
+        with self._selection.writing(self._name), selection.writing(self._name):
+            self._variable._write((*self._over, *symbols), value)
 
-    def add(self, element: T) -> None:
+    def add(self, element: T | ComputedElement[T]) -> None:
         """``element`` is in the set after the step."""
         self._write(element, "add", True)
 
-    def discard(self, element: T) -> None:
+    def discard(self, element: T | ComputedElement[T]) -> None:
         """``element`` is not in the set after the step."""
         self._write(element, "discard", False)
 
@@ -182,8 +191,9 @@ class BoundedSet(SetValue[T], Handle):
 
     def _assign(self, use: str, symbols: Indices, value: Expr) -> None:
         current = in_action(f"{self._name}.{use}()")
-        binders, condition = (*current.loops, *symbols), conjunction(tuple(current.conditions))
-        write(current, self._variable, (*self._over, *symbols), value, binders=binders, condition=condition)
+        with self._selection.writing(self._name):
+            binders, condition = (*current.loops, *symbols), conjunction(tuple(current.conditions))
+            write(current, self._variable, (*self._over, *symbols), value, binders=binders, condition=condition)
 
     if not TYPE_CHECKING:
 
@@ -239,10 +249,12 @@ class SetFamily(Derived, Generic[I, T]):
         super().__init__(handle.machine, handle.name)
         self._handle = handle
 
-    def __getitem__(self, index: I) -> BoundedSet[T]:
-        given = index if isinstance(index, tuple) else (index,)
-        over = elements_of(f"{self.name}[...]", self._handle.over, given)
-        return BoundedSet(f"{self.name}[{', '.join(map(repr, over))}]", self._handle.variable, over)
+    def __getitem__(self, index: I | ComputedElement[I]) -> BoundedSet[T]:
+        selection = Selection(index)
+        over = elements_of(f"{self.name}[...]", self._handle.over, selection.indices)
+        return BoundedSet(
+            f"{self.name}[{', '.join(map(repr, selection.given))}]", self._handle.variable, over, selection
+        )
 
 
 def declare_set(machine: Machine, name: str, of: object, over: object, full: bool) -> Any:

@@ -10,6 +10,7 @@ from model.explore import Exploration
 from model.export.columns import Column
 from model.language import Expr, Machine, PropertyKind, Quantified, SpecError
 from model.language.errors import standing_at
+from model.language.partial import with_definedness
 from model.language.properties import BUILT_IN, Property
 from model.proof import AnySize, Blocked, Claimed, Lemma, Method, Proof
 from model.prove.any_size.candidates import Samples, Vocabulary, candidates, ordered_sums, variables_in
@@ -86,7 +87,7 @@ class _Prover:
         self._tell: Final = tell
         self._machine = build(**parameters).finish()
         self._shown: Final = self._machine.parameters or self._parameters
-        self._wanted: Final = self._claims(properties)
+        self._wanted: Final = self._claims(with_definedness(self._machine, properties))
         about_runs = [p.name for p in self._machine.properties if not p.kind.is_universal]
         # That some step is possible takes much longer than the rest, and follows from no step.
         self._left_out: Final = () if properties else (*about_runs, _DEADLOCK)

@@ -1,0 +1,52 @@
+"""A nondeterministic subset of a sort, lowered to one boolean choice per element."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Any, TypeVar
+
+from model.language.data.sets import SetValue
+from model.language.errors import SpecError, where
+from model.language.expressions import Lookup
+from model.language.sizes import Names
+from model.language.sorts import Sort, is_sort
+from model.language.statements import choose
+from model.language.tracing import Kind, recording
+from model.language.variables import Table
+from model.language.walking import disjunction
+
+if TYPE_CHECKING:
+    from model.language.machine import Machine
+
+S = TypeVar("S", bound=Sort)
+
+
+def choose_subset(sort: type[S], name: str = "subset") -> SetValue[S]:
+    """Any subset of ``sort``, including the empty one. The action has an instance for each.
+
+    Narrow it with a guard, such as ``require(quorum <= alive, quorum.size() >= 2)``. A trace shows one boolean for each
+    element. Symmetry reduction does not exchange the elements of ``sort``, and proofs cover one size of it.
+    """
+    machine = recording("choose_subset()", Kind.ACTION).machine
+    if machine is None or not is_sort(sort) or sort not in machine.sorts:
+        raise SpecError(f"choose_subset() takes a sort of this machine, found {sort!r}", where())
+    elements = machine.sorts[sort].names
+    if isinstance(elements, Names):
+        elements.size._used("is enumerated by choose_subset()")
+    labels = [f"{name}_{element}" for element in elements]
+    chosen = [choose(bool, label if label.isidentifier() else f"{name}_{i}") for i, label in enumerate(labels, 1)]
+    position = _positions(machine, sort)
+    return SetValue(
+        name, (sort,), lambda at: disjunction([(Lookup(position, at) == i) & each for i, each in enumerate(chosen)])
+    )
+
+
+def _positions(machine: Machine, sort: type[Sort]) -> Table[Any]:
+    """Return a table that numbers the elements of ``sort``, and add one if the machine has none."""
+    values: dict[tuple[int, ...], int] = {(i,): i for i in range(machine.sorts[sort].size)}
+    for table in machine.tables:
+        if table.sorts == (sort,) and table.values == values:
+            return table
+    name = f"position_in_{sort.__name__}"
+    machine._check_new(name)
+    machine.tables.append(Table(name, (sort,), values))
+    return machine.tables[-1]

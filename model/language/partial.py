@@ -1,0 +1,111 @@
+"""Expressions that are undefined in some states, such as ``x[holder]`` while ``holder`` is none.
+
+Engines see an ordinary ``ite`` with a default. A generated property checks that the default is never evaluated, so no
+verdict can rest on it. As in TLC, evaluation goes from left to right and stops once the result is known.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Sequence
+from typing import TYPE_CHECKING
+
+from model.language.errors import Location, SpecError, standing_at
+from model.language.expressions import After, Expr, Ite, Op, Quantified, Symbol
+from model.language.properties import Property, PropertyKind
+from model.language.walking import children, conjunction
+
+if TYPE_CHECKING:
+    from model.language.machine import Action, Machine
+
+
+class Partial(Ite):
+    """``then``, which is defined only where ``condition`` holds."""
+
+    __slots__ = ()
+
+
+def check_action(machine: Machine, action: Action) -> None:
+    """Add the property that the guard is defined, and that the writes are wherever they happen."""
+    of = _Definedness().of
+    with standing_at(action.at):
+        writes = [_for_all(u.binders, _all(of(u.condition), _if(u.condition, of(u.value)))) for u in action.updates]
+        guard = action.guard
+        defined = _for_all(action.symbols, _all(of(guard), _if(guard, _all(*writes))))
+    _declare(machine, action.name, PropertyKind.ALWAYS, defined, action.at)
+
+
+def check_property(machine: Machine, claim: Property) -> None:
+    """Add the property that ``claim`` is defined wherever it is evaluated."""
+    of = _Definedness().of
+    parts = [claim.condition] if claim.trigger is None else [claim.trigger, claim.condition]
+    with standing_at(claim.at):
+        defined = _for_all(claim.parameters, _all(*map(of, parts)))
+    if defined is not None and claim.kind is PropertyKind.INITIALLY:
+        raise SpecError(
+            f"{claim.name}: an initial constraint cannot use an index that may be none; "
+            "write all_(implies(holder == a, x[a]) for a in App)",
+            claim.at,
+        )
+    kind = PropertyKind.STEP if claim.kind is PropertyKind.STEP else PropertyKind.ALWAYS
+    _declare(machine, claim.name, kind, defined, claim.at)
+
+
+def with_definedness(machine: Machine, selected: Collection[str]) -> tuple[str, ...]:
+    """Add the generated properties, on which every verdict depends, to a selection. An empty one already means all."""
+    return (*selected, *(each.name for each in machine.properties if each.is_generated)) if selected else ()
+
+
+def _declare(machine: Machine, owner: str, kind: PropertyKind, defined: Expr | None, at: Location) -> None:
+    if defined is not None:
+        name = f"{owner}_is_well_defined"
+        while any(each.name == name for each in machine.properties):
+            name += "_"
+        doc = f"{owner} never uses none where it needs an element, such as in an index."
+        machine.properties.append(Property(name, doc, kind, defined, (), at, is_generated=True))
+
+
+class _Definedness:
+    """Computes the condition under which an expression is defined. None means always."""
+
+    def __init__(self) -> None:
+        self._known: dict[int, Expr | None] = {}
+
+    def of(self, expr: Expr) -> Expr | None:
+        if id(expr) not in self._known:
+            below = list(map(self.of, children(expr)))
+            is_total = not isinstance(expr, Partial) and all(each is None for each in below)
+            self._known[id(expr)] = None if is_total else _combined(expr, below)
+        return self._known[id(expr)]
+
+
+def _combined(expr: Expr, below: Sequence[Expr | None]) -> Expr | None:
+    match expr:
+        case Partial(condition=condition):
+            return _all(below[0], condition, below[1])
+        case Ite(condition=condition):
+            return _all(below[0], _if(condition, below[1]), _if(~condition, below[2]))
+        case Op(op="&" | "=>", args=(left, _)):
+            return _all(below[0], _if(left, below[1]))
+        case Op(op="|", args=(left, _)):
+            return _all(below[0], _if(~left, below[1]))
+        case Quantified(symbols=symbols):
+            return _for_all(symbols, below[0])
+        case After() if below[0] is not None:
+            return After(below[0])
+    return _all(*below)
+
+
+def _all(*parts: Expr | None) -> Expr | None:
+    kept = tuple(each for each in parts if each is not None)
+    return conjunction(kept) if kept else None
+
+
+def _if(condition: Expr, defined: Expr | None) -> Expr | None:
+    return None if defined is None else ~condition | defined
+
+
+def _for_all(symbols: tuple[Symbol, ...], defined: Expr | None) -> Expr | None:
+    if defined is None or not symbols:
+        return defined
+    # Over the values of a choice, engines support only the existential quantifier.
+    return ~Quantified("any", symbols, ~defined)
