@@ -41,6 +41,20 @@ class PlacementMetrics:
     cost: int
 
 
+def idle_resources(cluster: Cluster, placement: Placement) -> Resources:
+    """Return what stays free on the nodes that are not cordoned. ``cluster`` is without the victims of evictions."""
+    free = cluster.free_by_node()
+    groups = {(app.name, group.name): group for app in cluster.applications for group in app.task_groups}
+    for a in (*placement.assignments, *placement.partial):
+        free[a.node] -= groups[a.application, a.task_group].pod_resource * a.count
+    held = {pod.name: pod.resources for pod in cluster.running} if placement.moves else {}
+    for move in placement.moves:
+        free[move.source] += held[move.pod]
+        free[move.target] -= held[move.pod]
+    usable = (node for node in cluster.nodes if node.schedulable)
+    return total(Resources({r: max(free[node.name][r], 0) for r in node.capacity}) for node in usable)
+
+
 def measure(cluster: Cluster, placement: Placement) -> PlacementMetrics:
     """The metrics of ``placement``, which is good for ``cluster``, after its moves."""
     if target := {move.pod: move.target for move in placement.moves}:

@@ -48,6 +48,21 @@ class Phase:
         """Whether nothing better is possible in this phase."""
         return self.value == self.bound
 
+    @property
+    def sign(self) -> int:
+        """1 if more is better, otherwise -1."""
+        return 1 if self.sense == "maximise" else -1
+
+    @property
+    def gap(self) -> Fraction:
+        """The distance to the bound, as a fraction of the larger of value and bound."""
+        return Fraction(max(self.sign * (self.bound - self.value), 0), max(self.bound, self.value, 1))
+
+    @property
+    def counts_weight(self) -> bool:
+        """Whether the value is the weight of admitted gangs, in all or at one priority."""
+        return self.name.partition(" ")[0] in ("admission", "priority")
+
 
 @dataclass(frozen=True, slots=True)
 class Solution:
@@ -80,7 +95,11 @@ class Solution:
 
     @property
     def gap(self) -> Fraction:
-        """(bound - weight) / bound; 0 where the bound is 0."""
+        """(bound - weight) / bound. If the weight is not an objective, the gap of the first unproven phase."""
+        if self.status is Status.OPTIMAL:
+            return Fraction(0)
+        if self.phases and not any(phase.counts_weight for phase in self.phases):
+            return next((phase.gap for phase in self.phases if not phase.proven), Fraction(0))
         return gap(self.objective.weight, self.bound)
 
     @property

@@ -50,6 +50,7 @@ KNOWS = frozenset(
         Feature.MIN_MEMBERS,
         Feature.COMPOSITE,
         Feature.RESERVED,
+        Feature.USER_LIMITS,
         Feature.DEVICES,
         Feature.POD_AFFINITY,
         Feature.SPREAD,
@@ -75,6 +76,11 @@ DEFAULT = ("admission", "nodes")
 NEIGHBOURS = frozenset({Feature.POD_AFFINITY, Feature.SPREAD})
 
 TOO_MANY_PATTERNS = "method patterns: the nodes have too many maximal patterns to list; use method nodes or auto"
+
+
+def supported_features(objectives: Iterable[str] = (), *, launch: bool = False) -> frozenset[Feature]:
+    """Return the features of a cluster that the solver obeys, or that these objectives read."""
+    return (KNOWS_LAUNCHES if launch else KNOWS).union(*(READS.get(name, ()) for name in objectives))
 
 
 def by_patterns(problem: Problem, start: Packing, effort: Effort) -> Found:
@@ -147,6 +153,7 @@ def solve(
     objectives: Sequence[str] = (),
     launch: bool = False,
     watch: Watch | None = None,
+    first: frozenset[str] = frozenset(),
 ) -> Solution:
     """Place the waiting gangs of ``cluster`` beside its running pods.
 
@@ -155,7 +162,8 @@ def solve(
     second phase is left out, and the status is OPTIMAL as soon as the weight is proven. ``objectives`` names others
     (``OBJECTIVES``), the first one first; with ``moves``, running pods may move. With ``launch``, nodes of the
     cluster's node types may be launched, at the least price unless ``objectives`` says otherwise. ``watch`` is told of
-    progress, and may ask for an end: the answer is then the best so far.
+    progress, and may ask for an end: the answer is then the best so far. Before any objective, as many of the gangs
+    in ``first`` are admitted as possible.
 
     A phase ends once its value is within ``gap`` (a fraction) of its bound, or its search has taken ``steps`` steps.
     The same input and seed give the same answer unless the clock or ``watch`` ends a phase, or a part of one.
@@ -176,17 +184,19 @@ def solve(
         began + time_limit, workers, seed, fewest_nodes=fewest_nodes, gap=gap, steps=steps, watch=watch or Watch()
     )
     lowered = as_resources(offered.cluster)
-    if names == DEFAULT and not features(lowered) & NEIGHBOURS:
+    if names == DEFAULT and not first and not features(lowered) & NEIGHBOURS:
         placement, phases = _plain(lowered, method, starts, effort)
     else:
         names = names[:1] if names == DEFAULT and not fewest_nodes else names
-        placement, phases = _in_phases(Question(offered, names), names, method, starts, effort)
+        placement, phases = _in_phases(Question(offered, names, first), names, method, starts, effort)
+        phases = phases[bool(first) :]
     placement = replace(placement, pending={**placement.pending, **contradictions(offered.cluster)})
     weights = {app.name: max(app.weight, 0) for app in cluster.applications}
     weight = sum(weights[name] for name in placement.admitted)
     # where running pods may move, the phase counts their nodes too
     nodes = next((phase.value for phase in phases if phase.name == "nodes"), placement.nodes_used())
-    bound = next((phase.bound for phase in phases if phase.name == "admission"), sum(weights.values()))
+    by_priority = {phase.name: phase.bound for phase in phases if phase.counts_weight}
+    bound = by_priority.get("admission", sum((by_priority or weights).values()))
     if weight > bound:
         raise Unsound(f"a weight of {weight} was placed, yet the bound is {bound}")
     answered, launched = offered.launched(placement)
@@ -241,7 +251,7 @@ def _in_phases(
 ) -> Answer:
     """Any objectives and rules. A large question that begins with admission begins with its plain, coarser self."""
     phases = Lexicographic(question, names, method, starts)
-    if names[0] == "admission" and not phases.exact and not phases.first_is_proven:
+    if names[0] == "admission" and not question.first and not phases.exact and not phases.first_is_proven:
         plain, _ = reduce_to(as_resources(question.cluster), frozenset(Feature) - NEIGHBOURS, "")
         part = replace(effort.until(0.4 * effort.left()), fewest_nodes=False)
         placement, (admission,) = _plain(plain, method, (), part)

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
-from gangproof.inputs import KUEUE, cluster_input, read_for_policies, solver
+from gangproof.inputs import cluster_input, new_warnings, objective_option, policy_options, read_snapshot, system_option
 from gangproof.output import paragraph, print_json, table, warn
 from gangproof.sizes import Seconds
 
@@ -23,12 +23,15 @@ UNPROVED = 3
 
 @click.command("compare")
 @cluster_input
+@system_option
 @click.option(
     "--policy",
     "policies",
     multiple=True,
-    help="Repeat for more; `all` for all but kueue. Default: the scheduler whose objects INPUT has, else yunikorn.",
+    help="A policy of `gangproof schedule`, or `all`. May be repeated.  [default: the cluster's own scheduler]",
 )
+@policy_options
+@objective_option
 @click.option("--time-limit", type=Seconds(), default=60.0, show_default=True, help="Seconds in all.")
 @click.option("--plots", "plots", metavar="DIR", help="Write plots there, as SVG.")
 @click.option(
@@ -37,58 +40,66 @@ UNPROVED = 3
     type=click.IntRange(min=1),
     help="Also look for the fewest nodes that are enough, in this many random orders; each policy runs many times.",
 )
-@click.option("--json", "as_json", is_flag=True, help="Answer in JSON.")
+@click.option("--json", "as_json", is_flag=True, help="Print JSON.")
 def command(
     paths: tuple[str, ...],
     gang_seed: int,
+    system: str | None,
+    options: dict[str, object],
+    objectives: tuple[str, ...],
     policies: tuple[str, ...],
     time_limit: float,
     plots: str | None,
     trials: int | None,
     as_json: bool,
 ) -> int:
-    """Run reference schedulers, heuristics and the solver on INPUT; say what greedy leaves, and show the smallest part
-    of the input on which the first policy that falls short does so.
+    """Compare schedulers with the optimum on INPUT, and show the smallest input on which one falls short.
 
-    Exit status: 0 answered and proved, 3 answered but the optimum is not proved within the time limit, 1 the
-    independent judge refuses a placement, 2 bad input.
+    Both sides have the same quotas, user limits and evictions. If gangs differ in priority, the default objective is
+    priority, otherwise admission.
+
+    Exit status: 0 proved, 1 placement validation failed, 2 bad input, 3 the optimum is not proved in time.
     """
+    from gangproof.answers import snapshot_json
+    from gangproof.api.compare import compare_policies
     from gangproof.names import known_policy
-    from reference.schedulers import kueue
-    from reference.schedulers.all_policies import ALL_POLICIES
+    from gangproof.text.placement import snapshot_text
+    from reference.framework import policy_names
     from solver_placement.comparison.compaction import compaction
-    from solver_placement.comparison.compare import compare
 
     for name in policies:
-        known_policy(name, *ALL_POLICIES, KUEUE, "all")
+        known_policy(name, "all")
     if plots is not None:
         try:
             Path(plots).mkdir(parents=True, exist_ok=True)
         except OSError as error:
             raise click.BadParameter(f"--plots {plots}: {error.strerror}") from None
-    chosen = tuple(name for each in policies for name in (ALL_POLICIES if each == "all" else [each]))
-    cluster, warnings, chosen = read_for_policies(paths, gang_seed, chosen, solver())
-    runs = {name: kueue.place if name == KUEUE else ALL_POLICIES[name] for name in chosen}
-    comparison = compare(cluster, runs, time_limit=time_limit)
+    snapshot, warnings = read_snapshot(paths, gang_seed, system)
+    chosen = [name for each in policies for name in (policy_names() if each == "all" else [each])]
+    found = compare_policies(snapshot, chosen, options, objectives=objectives, time_limit=time_limit)
+    cluster, comparison, runs = found.cluster, found.comparison, found.policies
+    warnings += new_warnings(snapshot, found.caveats)
+    about = snapshot, comparison.policies[0].placement, found.caveats
     enough = {} if trials is None else {name: compaction(cluster, run, trials=trials) for name, run in runs.items()}
     if plots is not None:
         from gangproof.plots import write_plots
 
         write_plots(Path(plots), cluster, comparison)
     if as_json:
-        print_json(_json(comparison, enough, warnings))
+        print_json(_json(comparison, enough, warnings) | snapshot_json(*about) | {"objectives": list(found.objectives)})
     else:
-        click.echo(_text(cluster, comparison, enough))
+        click.echo(_text(cluster, comparison, enough) + snapshot_text(*about))
     refusals = [f"{p.name}: {r}" for p in comparison.policies for r in p.refusals]
     refusals += [f"optimal: {r}" for r in comparison.solution_refusals]
     if refusals:
         warn([f"REFUSED by the judge: {r}" for r in refusals])
         return 1
-    return 0 if comparison.solution.weight_proven else UNPROVED
+    return 0 if all(each.standing.proven for each in comparison.policies) else UNPROVED
 
 
 def _json(comparison: Comparison, enough: Mapping[str, tuple[int, ...]], warnings: list[str]) -> dict[str, Any]:
     from gangproof.answers import fraction_json, placement_json
+    from gangproof.text.gap import gap_json
     from gangproof.text.metrics import metrics_json
 
     solution = comparison.solution
@@ -99,6 +110,7 @@ def _json(comparison: Comparison, enough: Mapping[str, tuple[int, ...]], warning
                 "objective": p.objective.weight,
                 "nodes_used": p.objective.nodes,
                 "gap": fraction_json(p.gap),
+                **gap_json(p),
                 "seconds": round(p.seconds, 3),
                 "refusals": list(p.refusals),
                 "metrics": None if p.metrics is None else metrics_json(p.metrics),
@@ -143,10 +155,11 @@ def _witness_json(witness: Witness) -> dict[str, Any]:
 def _text(cluster: Cluster, comparison: Comparison, enough: Mapping[str, tuple[int, ...]]) -> str:
     from gangproof.answers import percent
     from gangproof.text.amounts import show_limit
+    from gangproof.text.gap import gap_text
     from gangproof.text.metrics import compaction_text, metrics_text
     from gangproof.witness_rows import free, members, reasons
 
-    gangs, solution = len(cluster.applications), comparison.solution
+    gangs, solution = len(cluster.applications) + len(cluster.on_hold()), comparison.solution
     rows: list[tuple[object, ...]] = [
         (
             p.name,
@@ -169,7 +182,9 @@ def _text(cluster: Cluster, comparison: Comparison, enough: Mapping[str, tuple[i
         )
     )
     parts = [table(["policy", "weight", "gangs", "nodes", "gap", "seconds"], rows)]
-    parts.append(paragraph(f"No placement has more weight than {solution.bound}; gaps are fractions of that bound."))
+    parts.append("\n".join(paragraph(gap_text(each)) for each in comparison.policies))
+    if any(each.placement.evictions for each in comparison.policies):
+        parts.append(paragraph("Each policy is measured against the best placement with the same evictions."))
     if len(comparison.policies) > 1 or enough:
         parts.append(metrics_text(comparison))
     parts += [compaction_text(enough)] if enough else []

@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
-from gangproof.inputs import cluster_input, read_cluster, solver
+from gangproof.inputs import cluster_input, new_warnings, objective_option, read_snapshot, system_option
 from gangproof.interrupts import Interrupts
 from gangproof.output import paragraph, print_json, warn
 from gangproof.sizes import Seconds
@@ -35,57 +35,54 @@ def _gap(_context: click.Context, _option: click.Parameter, text: str) -> Fracti
 
 @click.command("place")
 @cluster_input
+@system_option
 @click.option("--time-limit", type=Seconds(), default=60.0, show_default=True, help="Seconds.")
 @click.option("--method", default="auto", show_default=True, help="Or patterns, nodes, search, greedy, relaxation.")
 @click.option("--gap", default="0", callback=_gap, help="End a phase this near to its bound: 0.001 or 0.1%.")
 @click.option(
     "--steps", type=click.IntRange(0, 10**9), help="End a search after so many steps; repeatable, unlike time."
 )
-@click.option(
-    "--objective",
-    default="",
-    help="The first one first, joined by commas: admission, priority, guaranteed, fairness, topology, members, cost, "
-    "moves, fragmentation, nodes.",
-)
+@objective_option
 @click.option("--gang", "gangs", multiple=True, help="Place only this gang; repeat for more.")
-@click.option("--seed", type=int, default=0, show_default=True, help="Of the solver.")
-@click.option("--shared-gpus", is_flag=True, help="For openb: pods that share a GPU do, instead of taking a whole one.")
-@click.option("--json", "as_json", is_flag=True, help="Answer in JSON.")
+@click.option("--seed", type=int, default=0, show_default=True, help="Solver random seed.")
+@click.option("--shared-gpus", is_flag=True, help="Allow fractional GPU requests in an openb trace.")
+@click.option("--json", "as_json", is_flag=True, help="Print JSON.")
 def command(
     paths: tuple[str, ...],
     gang_seed: int,
+    system: str | None,
     time_limit: float,
     method: str,
     gap: Fraction,
     steps: int | None,
-    objective: str,
+    objectives: tuple[str, ...],
     gangs: tuple[str, ...],
     seed: int,
     shared_gpus: bool,
     as_json: bool,
 ) -> int:
-    """The placement of most weight, then fewest nodes, on INPUT, and how far from the best it can be.
+    """Compute the best placement of the waiting gangs of INPUT, and a bound on any other.
 
-    Nodes of the cluster's node types are launched where that admits more, at the least price. Ctrl-C ends the search;
-    the answer is then the best so far, with its bound. A first greedy placement is always finished, whatever the time
-    limit; so is compiling the search, some seconds on its first use.
+    By default it admits the most weight, then uses the fewest nodes. Nodes of the cluster's node types are launched
+    if that admits more. No pod is evicted. Ctrl-C ends the search and prints the best placement so far.
 
-    A defragmentation plan, the fewest running pods to move to let a gang in: --gang NAME --objective admission,moves.
+    To move the fewest running pods that let a gang in, use --gang NAME --objective admission,moves.
 
-    Exit status: 0 proved optimal, 3 answered but not proved within the limits, 1 the independent judge refuses the
-    placement, 2 bad input.
+    Exit status: 0 proved optimal, 1 placement validation failed, 2 bad input, 3 not proved within the limits.
     """
-    from gangproof.text.placement import refusals_text
-    from solver_placement import METHODS, OBJECTIVES, Status
+    from gangproof.answers import snapshot_json
+    from gangproof.text.placement import refusals_text, snapshot_text
+    from reference.cluster.features import reduce_with_caveats
+    from reference.framework.policy import with_gangs_on_hold
+    from solver_placement import METHODS, Status
+    from solver_placement.solve import supported_features
 
     if method not in METHODS:
         raise click.BadParameter(f"--method is one of {', '.join(METHODS)}, found {method!r}")
-    objectives = tuple(name.strip() for name in objective.split(",")) if objective else ()
-    for name in objectives:
-        if name not in OBJECTIVES:
-            raise click.BadParameter(f"--objective is some of {', '.join(OBJECTIVES)}, found {name!r}")
-    engines = solver(launches=True, objectives=objectives)
-    cluster, warnings = read_cluster(paths, gang_seed, engines, shared_gpus)
+    snapshot, warnings = read_snapshot(paths, gang_seed, system, shared_gpus)
+    cluster, dropped = reduce_with_caveats(snapshot, supported_features(objectives, launch=True), "the solver")
+    caveats = (*snapshot.caveats, *dropped)
+    warnings += new_warnings(snapshot, caveats)
     if gangs:
         from solver_placement.explain import waiting_gang
 
@@ -93,11 +90,12 @@ def command(
         cluster = replace(cluster, applications=tuple(chosen.values()))
     options = {"time_limit": time_limit, "method": method, "seed": seed, "objectives": objectives, "launch": True}
     solution = _solve(cluster, {**options, "gap": gap, "steps": steps})
+    solution = replace(solution, placement=with_gangs_on_hold(cluster, solution.placement))
     refusals = list(solution.refusals)
     if as_json:
-        print_json(_json(solution, refusals, warnings))
+        print_json(_json(solution, refusals, warnings) | snapshot_json(snapshot, solution.placement, caveats))
     else:
-        click.echo(_text(cluster, solution))
+        click.echo(_text(solution) + snapshot_text(snapshot, solution.placement, caveats))
     if refusals:
         warn([refusals_text(refusals)])
         return 1
@@ -148,14 +146,17 @@ def _json(solution: Solution, refusals: list[Violation], warnings: list[str]) ->
     }
 
 
-def _text(cluster: Cluster, solution: Solution) -> str:
+def _text(solution: Solution) -> str:
     from gangproof.answers import percent
     from gangproof.text.placement import placement_text
 
+    most = f" of at most {solution.bound}" if any(phase.counts_weight for phase in solution.phases) else ""
+    least = f" of at least {solution.nodes_bound}" if any(phase.name == "nodes" for phase in solution.phases) else ""
+    gangs = len(solution.placement.admitted) + len(solution.placement.pending)
     head = (
-        f"{solution.status.value}: weight {solution.objective.weight} of at most {solution.bound} "
-        f"(gap {percent(solution.gap)}), {solution.objective.nodes} nodes of at least {solution.nodes_bound}; "
-        f"{len(solution.placement.admitted)} of {len(cluster.applications)} gangs admitted "
+        f"{solution.status.value}: weight {solution.objective.weight}{most} "
+        f"(gap {percent(solution.gap)}), {solution.objective.nodes} nodes{least}; "
+        f"{len(solution.placement.admitted)} of {gangs} gangs admitted "
         f"({solution.method}, {solution.seconds:.2f} s)"
     )
     parts = [paragraph(head)]

@@ -3,20 +3,25 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from fractions import Fraction
+from typing import Any
 
-from gangproof.inputs import solver
-from reference.cluster import Cluster, Placement
-from reference.cluster.features import reduce_to
+from gangproof.api.compare import compare_policies
+from gangproof.text.gap import gap_json, gap_text
+from reference.cluster import Caveat, Cluster, Placement
 from reference.errors import InputError
-from reference.schedulers import KNOWS, POLICIES, kueue, schedule
+from reference.framework import PolicyRun, policy_names
 from reference.schedulers.ray import SchedulingRequest
 from reference.schedulers.ray.as_cluster import Decision, decide
 from reference.validate import validate
-from solver_placement import Solution, Status, Witness, compare, solve
+from solver_placement import Solution, Status, Witness, solve
 from solver_placement.answer import gap
+from solver_placement.comparison.compare import PolicyResult
+
+MAX_DETAILED_NODES = 64
+"""A review of a larger cluster leaves the witness and the fewest nodes to ``gangproof compare``."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -34,42 +39,76 @@ class Placed:
     witness: Witness | None = None
     launched: Mapping[str, int] = field(default_factory=dict)
     cautions: tuple[str, ...] = ()
+    result: PolicyResult | None = None
+    run: PolicyRun | None = None
+    """Like ``result``, None for Ray's autoscaler."""
+    caveats: tuple[Caveat, ...] = ()
+
+    @property
+    def proven(self) -> bool:
+        """Whether the optimum is known."""
+        return self.result.standing.proven if self.result else self.solution.weight_proven
+
+    @property
+    def gap_text(self) -> str:
+        """The gap in words, with the idle GPUs and CPUs. Empty for Ray's autoscaler."""
+        return gap_text(self.result) if self.result else ""
+
+    def idle_json(self) -> dict[str, Any]:
+        """Return the JSON members that explain the gap."""
+        return gap_json(self.result) if self.result else {}
 
     @property
     def gap(self) -> Fraction:
-        """What greedy leaves of the bound on the weight, as a fraction of that bound."""
-        return gap(self.weight, self.solution.bound)
+        """Greedy's distance from the bound, in the first objective where it has one."""
+        return self.result.gap if self.result else gap(self.weight, self.solution.bound)
 
     @property
     def falls_short(self) -> bool:
-        """Whether a better placement was found: more weight, or as much with fewer launches."""
+        """Whether a better placement was found. For Ray that is more weight, or as much with fewer launches."""
+        if self.result:
+            return self.result.standing.falls_short
         best = self.solution
         return (self.weight, -sum(self.launched.values())) < (best.objective.weight, -sum(best.launched.values()))
 
 
-def place(question: Cluster | SchedulingRequest, policy: str, seconds: float) -> Placed:
-    """Schedule, solve within ``seconds``, and judge. InputError for a policy that cannot answer this question."""
-    known = dict.fromkeys([*POLICIES, "kueue"] if isinstance(question, Cluster) else ["ray"])
-    if policy not in known:
+def place(
+    question: Cluster | SchedulingRequest,
+    policy: str | None,
+    seconds: float,
+    options: Mapping[str, object] | None = None,
+    objectives: Sequence[str] = (),
+) -> Placed:
+    """Schedule, solve within ``seconds``, and validate. Raises InputError for a policy that cannot answer this."""
+    known = policy_names() if isinstance(question, Cluster) else ("ray",)
+    if policy is not None and policy not in known:
         raise InputError(repr(policy), f"for this input one of {', '.join(known)}", where="policy")
-    return _pods(question, policy, seconds) if isinstance(question, Cluster) else _launches(question, seconds)
-
-
-def _pods(cluster: Cluster, policy: str, seconds: float) -> Placed:
-    def greedy(part: Cluster) -> Placement:
-        return kueue.place(part) if policy == "kueue" else schedule(part, policy=policy).placement
-
-    knows, dropped = (kueue.KNOWS, list(kueue.LEFT_OUT)) if policy == "kueue" else (KNOWS[policy], [])
-    for who, known in {policy: knows, **solver()}.items():
-        cluster, reduced = reduce_to(cluster, known, who)
-        dropped += reduced
-    dropped.append("one instant: all gangs wait at once, and nothing that runs ends or is preempted")
-    dropped.append("the optimum admits the most weight; it owes nothing to order of arrival or to fair shares")
-    found = compare(cluster, {policy: greedy}, time_limit=seconds)
-    (row,) = found.policies
-    refusals = (*(f"{policy}: {v}" for v in row.refusals), *(f"optimal: {v}" for v in found.solution_refusals))
-    weight = row.objective.weight
-    return Placed(policy, cluster, row.placement, weight, found.solution, refusals, tuple(dropped), found.witness)
+    if not isinstance(question, Cluster):
+        if objectives or options:
+            raise InputError("--objective and --option do not apply to Ray's autoscaler", "")
+        return _launches(question, seconds)
+    policies, quick = [policy] if policy else [], len(question.nodes) > MAX_DETAILED_NODES
+    found = compare_policies(question, policies, options, objectives=objectives, time_limit=seconds, quick=quick)
+    comparison = found.comparison
+    (row,) = comparison.policies
+    dropped = [
+        *dict.fromkeys(each.text for each in found.caveats if each not in question.caveats),
+        "all gangs wait at once and no running pod finishes; the optimum has the same evictions as the scheduler",
+        f"the objectives are {', '.join(found.objectives)}; order of arrival and fair shares do not limit the optimum",
+    ]
+    return Placed(
+        row.name,
+        found.cluster,
+        row.placement,
+        row.objective.weight,
+        comparison.solution,
+        (*(f"{row.name}: {v}" for v in row.refusals), *(f"optimal: {v}" for v in comparison.solution_refusals)),
+        tuple(dropped),
+        comparison.witness,
+        result=row,
+        run=found.runs[row.name],
+        caveats=found.caveats,
+    )
 
 
 def _launches(request: SchedulingRequest, seconds: float) -> Placed:

@@ -13,7 +13,8 @@ from dataclasses import replace
 
 from reference.cluster.cluster import Cluster
 from reference.cluster.gang import Application, TaskGroup
-from reference.cluster.neighbours import ALONE, Neighbours
+from reference.cluster.neighbours import ALONE, Neighbours, PodAffinityTerm
+from reference.cluster.node import Operator
 from reference.cluster.queue import Queue, QueueTree
 from reference.cluster.reasons import Caveat
 from reference.cluster.resources import NOTHING
@@ -68,7 +69,7 @@ def features(cluster: Cluster) -> frozenset[Feature]:
             found.add(Feature.USER_LIMITS)
         if queue.weight != 1 or queue.priority or not queue.deserved.is_zero():
             found.add(Feature.SHARES)
-    if Feature.POD_AFFINITY not in found and _is_repelled(cluster):
+    if Feature.POD_AFFINITY not in found and repelling_terms(cluster):
         found.add(Feature.POD_AFFINITY)
     if any(weight != 1 for _, weight in cluster.namespace_weights):
         found.add(Feature.NAMESPACE_WEIGHTS)
@@ -152,7 +153,7 @@ def reduce_with_caveats(cluster: Cluster, known: frozenset[Feature], who: str) -
     for app in cluster.applications if lost else ():
         for feature in lost.intersection(gang_features(app)):
             users[feature].append(app.name)
-    if Feature.POD_AFFINITY in lost and _is_repelled(cluster):
+    if Feature.POD_AFFINITY in lost and repelling_terms(cluster):
         users[Feature.POD_AFFINITY] = []
     caveats = (Caveat(f.value, _note(f, who), gang) for f, gangs in users.items() for gang in gangs or [""])
     return _without(cluster, lost), tuple(caveats)
@@ -162,11 +163,18 @@ def _note(feature: Feature, who: str) -> str:
     return f"{who} does not know {feature.value}: {_MADE[feature]}"
 
 
-def _is_repelled(cluster: Cluster) -> bool:
-    """Return whether the anti-affinity of a bound pod selects a waiting pod."""
-    selectors = {t.selector for pod in (*cluster.running, *cluster.foreign) for t in pod.neighbours.anti_affinity}
+def repelling_terms(cluster: Cluster) -> set[PodAffinityTerm]:
+    """Return the anti-affinity terms of bound pods that select a waiting pod."""
+    terms = {term for pod in (*cluster.running, *cluster.foreign) for term in pod.neighbours.anti_affinity}
     waiting = {group.neighbours.labels for app in cluster.applications for group in app.task_groups}
-    return any(all(r.matches(labels) for r in selector) for labels in map(dict, waiting) for selector in selectors)
+    pairs = {pair for labels in waiting for pair in labels}
+    return {
+        term
+        for term in terms
+        # Most terms name a label value that no waiting pod has.
+        if all(r.operator is not Operator.IN or any((r.key, v) in pairs for v in r.values) for r in term.selector)
+        and any(all(r.matches(labels) for r in term.selector) for labels in map(dict, waiting))
+    }
 
 
 _MADE = {
@@ -175,7 +183,7 @@ _MADE = {
     Feature.MIN_MEMBERS: "the minima of its groups are raised to it, in their order",
     Feature.COMPOSITE: "the first groups that are enough are taken as required, their topology for the whole gang",
     Feature.RESERVED: "dropped, other queues may use them",
-    Feature.USER_LIMITS: "dropped, they may be exceeded (schedule and simulate obey them under yunikorn-current)",
+    Feature.USER_LIMITS: "dropped, they may be exceeded (yunikorn-current obeys them)",
     Feature.NODE_TYPES: "dropped, only nodes that are there are used",
     Feature.DEVICES: "dropped, shares may add up across the devices of a node",
     Feature.POD_AFFINITY: "dropped, pods may be placed beside any others",

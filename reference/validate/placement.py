@@ -281,7 +281,8 @@ class _Judge:
             return
         before: dict[str, dict[str, int]] = {}
         for pod in self.cluster.running:
-            _add(before.setdefault(pod.queue, {}), pod.resources, 1)
+            if not (pod.is_terminating and self.cluster.settings.volcano):
+                _add(before.setdefault(pod.queue, {}), pod.resources, 1)
         after = {name: dict(amounts) for name, amounts in before.items()}
         for a in self.known:
             queue = self.apps[a.application].queue

@@ -14,7 +14,7 @@ from solver_placement.classes.neighbours import company, selects
 def contradictions(cluster: Cluster) -> dict[str, str]:
     """The reason for each such gang. Groups inside composites are not looked at: the gang may do without them."""
     labels = {g.neighbours.labels for app in cluster.applications for g in app.task_groups}
-    labels |= {pod.neighbours.labels for pod in cluster.running}
+    labels |= {pod.neighbours.labels for pod in (*cluster.running, *cluster.foreign)}
 
     @functools.cache
     def values(constraints: Constraints, key: str) -> set[str | None]:

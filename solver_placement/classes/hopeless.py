@@ -9,9 +9,9 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Mapping, Sequence
 
-from reference.cluster import Application, Cluster, Constraints, Queue, TaskGroup
-from reference.errors import one_line
+from reference.cluster import Application, Cluster, Constraints, Queue, Reason, ReasonCode, TaskGroup
 from reference.schedulers.amounts import show
+from solver_placement.classes.accounts import Accounts
 from solver_placement.classes.kinds import NodeKind
 from solver_placement.classes.movers import NO_QUEUE
 from solver_placement.classes.options import required_keys
@@ -20,14 +20,19 @@ UNLIMITED = 2**62
 """Members that a node holds where nothing that they ask for is limited on it."""
 
 
-def find_hopeless(cluster: Cluster, kinds: Sequence[NodeKind], weightless: bool = False) -> dict[str, str]:
+def find_hopeless(
+    cluster: Cluster, kinds: Sequence[NodeKind], accounts: Accounts, weightless: bool = False
+) -> dict[str, str]:
     """The reason per gang that can never be admitted beside the running pods; ``kinds`` are the cluster's nodes.
 
     With ``weightless``, gangs of no weight may be admitted.
     """
     verdicts: dict[tuple[Constraints, tuple[tuple[str, int], ...]], tuple[int, str]] = {}
-    usage = {q.name: cluster.queue_usage(q.name) for q in cluster.queues if q.maximum}
-    begun = {q.name: len(cluster.running_applications(q.name)) for q in cluster.queues}
+    usage = {
+        q.name: sum((accounts.usage[each.name] for each in q.walk()), Counter[str]())
+        for q in cluster.queues
+        if q.maximum
+    }
     free: Counter[str] = Counter()
     for kind in kinds:
         free.update({r: (UNLIMITED if n is None else n) * len(kind.names) for r, n in kind.free.items()})
@@ -38,7 +43,7 @@ def find_hopeless(cluster: Cluster, kinds: Sequence[NodeKind], weightless: bool 
         # of a composite group some children are enough: what all of them need says nothing
         needed = () if app.composites else tuple(g for g in app.task_groups if g.min_member)
         if reason is None and not app.composites:
-            reason = _larger_than_queue(app, cluster.queues.path(app.queue), usage, begun)
+            reason = _larger_than_queue(app, cluster.queues.path(app.queue), usage) or _over_account(app, accounts)
         for group in sorted(needed, key=lambda g: g.name):
             if reason is not None:
                 break
@@ -53,7 +58,9 @@ def find_hopeless(cluster: Cluster, kinds: Sequence[NodeKind], weightless: bool 
         if reason is None and len(needed) > 1:
             reason = _larger_than_cluster(app, free)
         if reason is not None:
-            found[app.name] = one_line(reason)
+            found[app.name] = (
+                reason if isinstance(reason, Reason) or not wanted else Reason(reason, ReasonCode.NO_NODE_FITS)
+            )
     return found
 
 
@@ -61,8 +68,9 @@ def why_no_way(app: Application) -> str:
     """The reason for a gang none of whose ways to be whole has room, where ``find_hopeless`` knows none."""
     keys = sorted({", ".join(keys) for keys in required_keys(app)})
     if keys:
-        return one_line(f"no domain of {' and of '.join(keys)} has room for the pods that have to be in one together")
-    return "the nodes have no room for enough of its groups and members"
+        text = f"no domain of {' and of '.join(keys)} has room for the pods that have to be in one together"
+        return Reason(text, ReasonCode.NO_TOPOLOGY_DOMAIN)
+    return Reason("the nodes have no room for enough of its groups and members", ReasonCode.NO_NODE_FITS)
 
 
 def _larger_than_cluster(app: Application, free: Counter[str]) -> str | None:
@@ -75,9 +83,7 @@ def _larger_than_cluster(app: Application, free: Counter[str]) -> str | None:
     return next((f"larger than the cluster: {each}" for each in short), None)
 
 
-def _larger_than_queue(
-    app: Application, path: Sequence[Queue], usage: Mapping[str, Mapping[str, int]], begun: Mapping[str, int]
-) -> str | None:
+def _larger_than_queue(app: Application, path: Sequence[Queue], usage: Mapping[str, Mapping[str, int]]) -> str | None:
     """The first queue, from the root, that the gang overflows on its own."""
     ask = app.placeholder_ask
     for queue in path:
@@ -86,10 +92,24 @@ def _larger_than_queue(
             room, need = max(limit - running, 0), ask.amount(name)
             if need > room and need > 0:
                 held = f" (maximum {show(name, limit)}, running pods hold {show(name, running)})" if running else ""
-                return f"larger than queue maximum {queue.name}: {name} {show(name, need)} > {show(name, room)}{held}"
-        if queue.max_applications is not None and queue.max_applications - begun[queue.name] < 1:
-            held = f", {begun[queue.name]} run" if begun[queue.name] else ""
-            return f"queue {queue.name} allows {queue.max_applications} applications{held}"
+                text = f"larger than queue maximum {queue.name}: {name} {show(name, need)} > {show(name, room)}{held}"
+                return Reason(text, ReasonCode.QUOTA, queue=queue.name, resource=name, needed=need, available=room)
+    return None
+
+
+def _over_account(app: Application, accounts: Accounts) -> Reason | None:
+    for account in reversed(accounts.of(app)):
+        for name, limit in account.maximum.items():
+            room, need = max(limit - account.held[name], 0), app.placeholder_ask.amount(name)
+            if need > room:
+                text = f"larger than the limit of {account.name}: {name} {show(name, need)} > {show(name, room)}"
+                return Reason(text, ReasonCode.USER_LIMIT, resource=name, needed=need, available=room)
+        if account.counts(app) and account.applications_left < 1:
+            held = f", {len(account.running)} run" if account.running else ""
+            text = f"{account.name} allows {account.max_applications} applications{held}"
+            if account.is_personal:
+                return Reason(f"the limit of {text}", ReasonCode.USER_LIMIT)
+            return Reason(f"queue {text}", ReasonCode.MAX_APPLICATIONS, queue=account.name)
     return None
 
 

@@ -7,6 +7,7 @@ from collections.abc import Mapping
 from dataclasses import replace
 
 from reference.cluster import PODS, Application, Assignment, Cluster, Move, Placement, Resources, RunningPod, TaskGroup
+from solver_placement.classes.host_ports import ports_as_anti_affinity
 from solver_placement.classes.kinds import node_kinds
 from solver_placement.classes.neighbours import company, selects
 
@@ -24,11 +25,11 @@ def movable(cluster: Cluster) -> dict[str, RunningPod]:
     """
     nodes, free = {node.name: node for node in cluster.nodes}, cluster.free_by_node()
     everyone = {g.neighbours for app in cluster.applications for g in app.task_groups}
-    everyone |= {pod.neighbours for pod in cluster.running}
+    everyone |= {pod.neighbours for pod in (*cluster.running, *cluster.foreign)}
     selectors = {selector for each in everyone for selector in company(each)}
     tied = {n for n in everyone if n.affinity or n.spread or any(selects(each, n.labels) for each in selectors)}
     clashing, crowded = (
-        _clashing(cluster),
+        _clashing(ports_as_anti_affinity(cluster, of_bound_pods=True)),
         {name for kind in node_kinds(cluster) if kind.crowded for name in kind.names},
     )
     return {
@@ -37,6 +38,7 @@ def movable(cluster: Cluster) -> dict[str, RunningPod]:
         if nodes[pod.node].admits(pod.constraints)
         and min(free[pod.node].values(), default=0) >= 0
         and pod.node not in crowded
+        and not pod.is_terminating
         and not (pod.neighbours in tied or pod.name in clashing or pod.resources.is_zero())
     }
 
@@ -44,14 +46,15 @@ def movable(cluster: Cluster) -> dict[str, RunningPod]:
 def _clashing(cluster: Cluster) -> set[str]:
     """Running pods that share a domain in spite of the anti-affinity of one of them."""
     labels = {node.name: node.labels for node in cluster.nodes}
-    keys = {term.topology_key for pod in cluster.running for term in pod.neighbours.anti_affinity}
+    bound = [pod for pod in (*cluster.running, *cluster.foreign) if pod.node in labels]
+    keys = {term.topology_key for pod in bound for term in pod.neighbours.anti_affinity}
     inside: dict[tuple[str, str | None], list[RunningPod]] = {}
-    for pod in cluster.running:
+    for pod in bound:
         for key in keys & labels[pod.node].keys():
             inside.setdefault((key, labels[pod.node][key]), []).append(pod)
     return {
         name
-        for pod in cluster.running
+        for pod in bound
         for term in pod.neighbours.anti_affinity
         for other in inside.get((term.topology_key, labels[pod.node].get(term.topology_key)), ())
         if other is not pod and selects(term.selector, other.neighbours.labels)

@@ -16,6 +16,7 @@ import numpy as np
 import numpy.typing as npt
 
 from reference.cluster import Cluster, Neighbours, Node, TaskGroup
+from reference.cluster.features import repelling_terms
 from reference.cluster.neighbours import Selector
 
 Numbers = npt.NDArray[np.int64]
@@ -120,8 +121,10 @@ def rules_of(
     everyone = dict.fromkeys((*tables.classes, *tables.running))
     for term in dict.fromkeys(term for each in everyone for term in each.anti_affinity):
         carriers = frozenset(t for each, ts in tables.classes.items() if term in each.anti_affinity for t in ts)
+        if not carriers and not tables.selected(term.selector):
+            continue
         domains = tables.domains(term.topology_key)
-        guards = tables.count(domains, [each for each in tables.running if term in each.anti_affinity])
+        guards = tables.count(domains, [nodes for each, nodes in tables.running.items() if term in each.anti_affinity])
         rules.append(Apart(carriers, tables.selected(term.selector), tables.level(domains, term.selector), guards))
     for terms, each in {each.affinity: each for each in tables.classes if each.affinity}.items():
         carriers = frozenset(t for t, group in enumerate(groups) if group.neighbours.affinity == terms)
@@ -136,7 +139,7 @@ def rules_of(
         for one in spread:
             domains = _numbered(eligible, one.topology_key)
             certain = frozenset(d for name, d in domains.items() if name not in optional)
-            level = tables.level(domains, one.selector)
+            level = tables.level(domains, one.selector, is_spread=True)
             rules.append(Even(carriers, tables.selected(one.selector), level, certain, one.max_skew, one.min_domains))
     return [rule for rule in rules if rule.carriers or rule.selected]
 
@@ -157,8 +160,11 @@ class _Tables:
         for t, group in enumerate(groups):
             self.classes.setdefault(group.neighbours, []).append(t)
         self.running: dict[Neighbours, list[str]] = {}
-        for pod in cluster.running:
+        self.lasting: dict[Neighbours, list[str]] = {}
+        for pod in (*cluster.running, *cluster.foreign):
             self.running.setdefault(pod.neighbours, []).append(pod.node)
+            if not pod.is_terminating:
+                self.lasting.setdefault(pod.neighbours, []).append(pod.node)
 
     @functools.cached_property
     def bare(self) -> list[Node]:
@@ -168,14 +174,15 @@ class _Tables:
     def selected(self, selector: Selector) -> frozenset[int]:
         return frozenset(t for each, ts in self.classes.items() if selects(selector, each.labels) for t in ts)
 
-    def count(self, domains: dict[str, int], pods: Sequence[Neighbours]) -> Numbers:
+    def count(self, domains: dict[str, int], nodes: Sequence[list[str]]) -> Numbers:
         found = np.zeros(max(domains.values(), default=-1) + 2, np.int64)
-        for d, n in Counter(domains[node] for each in pods for node in self.running[each] if node in domains).items():
+        for d, n in Counter(domains[node] for each in nodes for node in each if node in domains).items():
             found[d] = n
         return found
 
-    def level(self, domains: dict[str, int], selector: Selector) -> Level:
-        running = self.count(domains, [each for each in self.running if selects(selector, each.labels)])
+    def level(self, domains: dict[str, int], selector: Selector, is_spread: bool = False) -> Level:
+        pods = self.lasting if is_spread else self.running  # topology spread ignores terminating pods
+        running = self.count(domains, [nodes for each, nodes in pods.items() if selects(selector, each.labels)])
         return Level(np.array([domains.get(node.name, -1) for node in self.places], np.int64), running)
 
 
@@ -185,7 +192,7 @@ class Tags:
     def __init__(self, cluster: Cluster) -> None:
         groups = [group for app in cluster.applications for group in app.task_groups]
         waiting = {group.neighbours for group in groups}
-        repelling = {term for each in waiting | {p.neighbours for p in cluster.running} for term in each.anti_affinity}
+        repelling = {term for each in waiting for term in each.anti_affinity} | repelling_terms(cluster)
         self.company = {selector for each in waiting for selector in company(each)}
         self._selectors = self.company | {term.selector for term in repelling}
         self._selecting: dict[Neighbours, frozenset[Selector]] = {}

@@ -6,11 +6,14 @@ of its own. Other demands on neighbours cannot be said so.
 
 from __future__ import annotations
 
+import functools
 from collections import Counter
 from collections.abc import Mapping
 from dataclasses import replace
 
-from reference.cluster import Cluster, PodAffinityTerm, Resources, TaskGroup
+from reference.cluster import Cluster, Neighbours, PodAffinityTerm, Resources, RunningPod, TaskGroup
+from reference.cluster.features import repelling_terms
+from solver_placement.classes.host_ports import ports_as_anti_affinity
 from solver_placement.classes.neighbours import selects
 
 MOST_RESOURCES = 16
@@ -22,32 +25,43 @@ def as_resources(cluster: Cluster) -> Cluster:
 
     Those are terms that can be a resource, and terms of running pods that select no waiting pod.
     """
+    cluster = ports_as_anti_affinity(cluster)
     groups = [group for app in cluster.applications for group in app.task_groups]
     pods: Counter[PodAffinityTerm] = Counter()
     for group in groups:
         pods.update(dict.fromkeys(group.neighbours.anti_affinity, group.most))
-    of_running = {term for pod in cluster.running for term in pod.neighbours.anti_affinity}
-    if not pods and not of_running:
-        return cluster
+    if not pods and not repelling_terms(cluster):
+        is_minded = any(group.neighbours.minds_others for group in groups)
+        return cluster if is_minded else replace(cluster, foreign=())
     waiting = {group.neighbours for group in groups}
     names: dict[PodAffinityTerm, str] = {}
     for term, _ in pods.most_common():
         mutual = ((term in each.anti_affinity) == selects(term.selector, each.labels) for each in waiting)
         if len(names) < MOST_RESOURCES and all(mutual) and _names_nodes(cluster, term.topology_key):
             names[term] = f"pod anti-affinity {len(names) + 1} ({term.topology_key})"
-    idle = {term for term in of_running if not any(selects(term.selector, each.labels) for each in waiting)}
-    taken, running = set(), []
-    for pod in cluster.running:
+    relevant = repelling_terms(cluster) - names.keys()
+    taken: set[tuple[str, PodAffinityTerm]] = set()
+
+    @functools.cache
+    def blocked(own: Neighbours) -> list[PodAffinityTerm]:
+        return [term for term in names if term in own.anti_affinity or selects(term.selector, own.labels)]
+
+    def bound(pod: RunningPod) -> RunningPod:
         own = pod.neighbours
-        taken |= {(pod.node, t) for t in names if t in own.anti_affinity or selects(t.selector, own.labels)}
-        kept = tuple(term for term in own.anti_affinity if term not in names and term not in idle)
-        running.append(replace(pod, neighbours=replace(own, anti_affinity=kept)))
+        if names:
+            taken.update((pod.node, term) for term in blocked(own))
+        if relevant.issuperset(own.anti_affinity):
+            return pod
+        kept = tuple(term for term in own.anti_affinity if term in relevant)
+        return replace(pod, neighbours=replace(own, anti_affinity=kept))
+
+    running, foreign = tuple(map(bound, cluster.running)), tuple(map(bound, cluster.foreign))
     nodes = (
         replace(n, capacity=n.capacity + Resources({name: int((n.name, t) not in taken) for t, name in names.items()}))
         for n in cluster.nodes
     )
     apps = (replace(a, task_groups=tuple(_asking(g, names) for g in a.task_groups)) for a in cluster.applications)
-    return replace(cluster, nodes=tuple(nodes), applications=tuple(apps), running=tuple(running))
+    return replace(cluster, nodes=tuple(nodes), applications=tuple(apps), running=running, foreign=foreign)
 
 
 def _names_nodes(cluster: Cluster, key: str) -> bool:

@@ -61,6 +61,8 @@ class GangClass:
     missed: int = 0
     spare: Pattern = ()
     extra: int = 0
+    opens: tuple[int, ...] = ()
+    """If set, this class has no pods. It indicates that the application of these gang classes has started."""
 
     @property
     def count(self) -> int:
@@ -250,7 +252,7 @@ class Problem:
         Gangs that are in no class (worth nothing) are left out, and so are pods that no way of their gang has.
         """
         classes = {(g.family, g.form): i for i, g in enumerate(self.gangs) if not g.extra}
-        extras = {(g.family, g.pods[0][0]): i for i, g in enumerate(self.gangs) if g.extra}
+        extras = {(g.family, g.pods[0][0]): i for i, g in enumerate(self.gangs) if g.extra and g.pods}
         family_of = {name: g.family for g in self.gangs for name in g.members}
         node_of = {name: c for c, node in enumerate(self.nodes) for name in node.members}
         placed: dict[str, dict[str, Counter[str]]] = {}
@@ -274,6 +276,9 @@ class Problem:
                     taken = min(left, count)
                     left -= taken
                     held.setdefault(node, Counter())[piece.pods] += taken
+        for g, gang in enumerate(self.gangs):
+            if gang.opens:
+                gangs[g] = int(any(gangs[each] for each in gang.opens))
         slots: list[list[Counter[int]]] = [[] for _ in self.nodes]
         for node, counts in held.items():
             if node in node_of:
@@ -304,6 +309,8 @@ class Problem:
         extra: Counter[tuple[int, int]] = Counter()
         used: Counter[int] = Counter()
         for gang, n in zip(self.gangs, packing.gangs, strict=True):
+            if gang.opens:
+                continue
             if gang.extra:
                 extra[gang.family, gang.pods[0][0]] = n
                 continue

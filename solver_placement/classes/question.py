@@ -30,7 +30,8 @@ class Question:
     ``staying`` is the cluster without those. Of pod classes in ``counted`` a surplus cannot just be trimmed away.
     """
 
-    def __init__(self, offered: Offer, names: Sequence[str]) -> None:
+    def __init__(self, offered: Offer, names: Sequence[str], first: frozenset[str] = frozenset()) -> None:
+        self.first = first
         self.offered, self.cluster = offered, offered.cluster
         self.movers = movers.movable(self.cluster) if "moves" in names else {}
         lifted = frozenset(pod.name for pod in self.movers.values())
@@ -63,7 +64,7 @@ class Question:
         tags = Tags(lowered)
 
         def gang_tag(app: Application) -> Hashable:
-            return "priority" in names and app.priority, "fairness" in names and app.namespace
+            return "priority" in names and app.priority, "fairness" in names and app.namespace, app.name in self.first
 
         def pod_tag(group: TaskGroup) -> Hashable:
             return tags.pod(group), group.name == movers.GROUP

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import itertools
 import math
-from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 
-from reference.cluster import Cluster, Queue, Resources
+from reference.cluster import Application, Cluster, Queue, Resources
+from solver_placement.classes.accounts import Account, Accounts
 from solver_placement.classes.problem import GangClass, Limit, ProblemTooLarge
 
 MOST_FORMS = 4096
@@ -17,14 +17,14 @@ Form = tuple[frozenset[str], int]
 """A sum: what these queues use (what is below them not included), and a constant."""
 
 
-def queue_rows(cluster: Cluster, gangs: Sequence[GangClass], asks: Sequence[Resources]) -> tuple[Limit, ...]:
+def queue_rows(
+    cluster: Cluster, accounts: Accounts, gangs: Sequence[GangClass], asks: Sequence[Resources]
+) -> tuple[Limit, ...]:
     """Rows of all queues that can bind, scaled by their common divisor; ``asks[g]`` is what a gang of class g takes.
 
     A limit that the running pods break already is one at what they hold. Raises ProblemTooLarge.
     """
-    usage: dict[str, Counter[str]] = {queue.name: Counter() for queue in cluster.queues}
-    for pod in cluster.running:
-        usage[pod.queue].update(pod.resources)
+    usage = accounts.usage
     rows: list[Limit] = []
     for queue in cluster.queues:
         names = frozenset(each.name for each in queue.walk())
@@ -34,12 +34,42 @@ def queue_rows(cluster: Cluster, gangs: Sequence[GangClass], asks: Sequence[Reso
             wanted[f"{queue.name}: {r}"] = (_uses(gangs, asks, names, r), limit - running)
             for i, (uses, room) in enumerate(_reserved(queue, gangs, asks, usage, r, limit)):
                 wanted[f"{queue.name}: {r} beside what is reserved, {i + 1}"] = (uses, room)
-        if queue.max_applications is not None:
-            below = {g: 1 for g, gang in enumerate(gangs) if gang.queue in names and not gang.extra}
-            left = queue.max_applications - len(cluster.running_applications(queue.name))
-            wanted[f"{queue.name}: applications"] = (below, left)
         rows += _binding(gangs, wanted)
     return tuple(rows)
+
+
+def account_rows(
+    accounts: Accounts, apps: Mapping[str, Application], gangs: Sequence[GangClass], asks: Sequence[Resources]
+) -> tuple[tuple[GangClass, ...], list[Limit]]:
+    """Return the rows of the accounts that can bind, and the indicator classes that they need after ``gangs``.
+
+    Gangs of one application count once: its indicator takes their place in the row, and they depend on it.
+    """
+    charged: dict[Account, dict[int, Application]] = {}
+    for g, gang in enumerate(gangs):
+        for account in accounts.of(app := apps[gang.members[0]]):
+            charged.setdefault(account, {})[g] = app
+    indicators: list[GangClass] = []
+    rows: list[Limit] = []
+    for account, members in charged.items():
+        for r, limit in account.maximum.items():
+            uses = {g: n for g in members if (n := asks[g].amount(r)) > 0}
+            rows += _binding(gangs, {f"{account.name}: {r}": (uses, limit - account.held[r])})
+        starting: dict[str, list[int]] = {}
+        for g, app in members.items():
+            if account.counts(app) and not gangs[g].extra:
+                starting.setdefault(accounts.shared_id(app), []).append(g)
+        uses, room = dict.fromkeys(starting.pop("", ()), 1), max(account.applications_left, 0)
+        if sum(gangs[g].count for g in uses) + len(starting) <= room:
+            continue
+        for name, classes in starting.items():
+            first, indicator = gangs[classes[0]], len(gangs) + len(indicators)
+            indicators.append(GangClass((), 0, first.queue, first.members, first.family, extra=1, opens=tuple(classes)))
+            link = dict.fromkeys(classes, 1) | {indicator: -sum(gangs[g].count for g in classes)}
+            rows.append(Limit(f"{account.name}: application {name} has started", link, 0))
+            uses[indicator] = 1
+        rows.append(Limit(f"{account.name}: applications", uses, room))
+    return tuple(indicators), rows
 
 
 def _binding(gangs: Sequence[GangClass], wanted: Mapping[str, tuple[dict[int, int], int]]) -> Iterator[Limit]:

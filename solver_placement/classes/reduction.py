@@ -16,6 +16,7 @@ from dataclasses import dataclass, field, replace
 from reference.cluster import Application, Cluster, Constraints, Resources, total
 from reference.cluster.features import Feature, reduce_to
 from reference.cluster.node import DEVICE
+from solver_placement.classes.accounts import Accounts
 from solver_placement.classes.arrange import Devices
 from solver_placement.classes.devices import room_alone
 from solver_placement.classes.hopeless import find_hopeless, why_no_way
@@ -34,7 +35,7 @@ from solver_placement.classes.problem import (
     ProblemTooLarge,
     pattern_of,
 )
-from solver_placement.classes.queue_rows import queue_rows
+from solver_placement.classes.queue_rows import account_rows, queue_rows
 
 Amounts = tuple[int, ...]
 
@@ -47,10 +48,11 @@ def reduce_cluster(cluster: Cluster, detail: Detail = PLAIN) -> Problem:
     gang can be whole in too many ways.
     """
     kinds = node_kinds(cluster, detail)
-    hopeless = find_hopeless(cluster, kinds, detail.grow)
+    accounts = Accounts(cluster)
+    hopeless = find_hopeless(cluster, kinds, accounts, detail.grow)
     apps = sorted((a for a in cluster.applications if a.name not in hopeless), key=lambda a: (a.submitted, a.name))
     space = _Space(kinds, *_units(apps, kinds))
-    families, classes, totals = _families(cluster, apps, space, hopeless, detail)
+    families, classes, totals = _families(cluster, apps, space, hopeless, detail, accounts)
     pods = tuple(PodClass(request, totals[t]) for (request, _, _), t in classes.items())
     nodes = _node_classes(space, classes, totals)
     gangs = tuple(
@@ -65,10 +67,11 @@ def reduce_cluster(cluster: Cluster, detail: Detail = PLAIN) -> Problem:
     for extra in extras:
         amounts = zip(space.resources, space.units, pods[extra.pods[0][0]].request, strict=True)
         asks.append(Resources({name: unit * n for name, unit, n in amounts}))
-    limits = (*_one_way_each(gangs), *joining, *queue_rows(cluster, gangs + extras, asks))
-    gangs += extras
-    pieces = {name: parts for family in families for name, parts in family.pieces.items()}
     by_name = {a.name: a for a in cluster.applications}
+    indicators, personal = account_rows(accounts, by_name, gangs + extras, asks)
+    limits = (*_one_way_each(gangs), *joining, *queue_rows(cluster, accounts, gangs + extras, asks), *personal)
+    gangs += extras + indicators
+    pieces = {name: parts for family in families for name, parts in family.pieces.items()}
     looser = _looser(cluster, apps, hopeless) if detail is PLAIN else None
     return Problem(space.resources, space.units, pods, gangs, nodes, limits, hopeless, by_name, pieces, looser)
 
@@ -197,6 +200,7 @@ def _families(
     space: _Space,
     hopeless: dict[str, str],
     detail: Detail,
+    accounts: Accounts,
 ) -> tuple[list[_Family], Classes, Counter[int]]:
     """Gangs that are alike, the classes of their pods, and the most pods of each class in all gangs."""
     domains = _all_domains(cluster, detail.levels(apps))
@@ -214,7 +218,7 @@ def _families(
         if not asks:
             hopeless[app.name] = why_no_way(app)
             continue
-        key = (tuple(asks), tuple(asks.values()), app.weight, app.queue, detail.gang_tag(app))
+        key = (tuple(asks), tuple(asks.values()), app.weight, app.queue, detail.gang_tag(app), accounts.tag(app))
         family = families.setdefault(key, _Family(app.weight, app.queue, asks))
         family.members.append(app.name)
         family.pieces[app.name] = pieces

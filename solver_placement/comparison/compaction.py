@@ -11,6 +11,7 @@ import random
 from dataclasses import replace
 
 from reference.cluster import Cluster
+from solver_placement.comparison.shrink import on_nodes
 from solver_placement.comparison.witness import Policy
 
 
@@ -25,8 +26,7 @@ def compaction(cluster: Cluster, policy: Policy, *, trials: int, seed: int = 0) 
     chance = random.Random(seed)
 
     def enough(count: int, order: list[str]) -> bool:
-        kept = set(order[:count])
-        part = replace(workload, nodes=tuple(node for node in cluster.nodes if node.name in kept))
+        part = on_nodes(workload, set(order[:count]))
         return set(policy(part).admitted) >= admitted
 
     found = []

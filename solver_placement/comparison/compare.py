@@ -8,18 +8,19 @@ and is reported as refused.
 from __future__ import annotations
 
 import time
-from collections.abc import Mapping
-from dataclasses import dataclass
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field
 from fractions import Fraction
 
-from reference.cluster import Cluster, Placement
-from reference.placement_metrics import PlacementMetrics, measure
+from reference.cluster import NOTHING, Cluster, Placement, Resources
+from reference.placement_metrics import PlacementMetrics, idle_resources, measure
 from reference.validate import validate
 from solver_placement.answer import Objective, Solution, gap
 from solver_placement.classes.problem import Unsound
 from solver_placement.classes.sizes import check_sizes
 from solver_placement.comparison.witness import Policy, Search, Witness, find_witness, weight_of
-from solver_placement.solve import solve
+from solver_placement.comparison.yardstick import Standing, Yardstick
+from solver_placement.solve import DEFAULT
 
 WITNESS_SHARE = 4
 """One part in this many of the time is kept for the witness."""
@@ -29,7 +30,7 @@ WITNESS_SHARE = 4
 class PolicyResult:
     """What one policy does with the input. ``refusals`` are the rules that its placement breaks, none for a good one.
 
-    ``gap`` is what it leaves of the solver's bound on the weight, as a fraction of that bound. ``metrics`` are those of
+    ``gap`` is its distance from the bound in the first objective where it has one. ``metrics`` are those of
     the field (``reference.placement_metrics``), None for a placement that is refused.
     """
 
@@ -40,6 +41,10 @@ class PolicyResult:
     refusals: tuple[str, ...]
     seconds: float
     metrics: PlacementMetrics | None
+    standing: Standing = field(default_factory=Standing)
+    idle: Resources = NOTHING
+    optimal_idle: Resources = NOTHING
+    """What stays free under the best placement with the same evictions."""
 
     @property
     def admitted_gangs(self) -> int:
@@ -74,44 +79,51 @@ def compare(
     *,
     method: str = "auto",
     seed: int = 0,
+    objectives: Sequence[str] = (),
+    witness: bool = True,
 ) -> Comparison:
     """Run each of ``policies`` (name -> scheduler) on ``cluster``, and the solver from the best of their placements.
 
+    Policies that evict different pods are each measured against their own optimum; ``solution`` is that of the first.
     ``time_limit`` is in seconds, for everything; a policy is not interrupted, and the solver has at least a third of
-    the time. Raises what ``solve`` raises, and Unsound where a good placement has more weight than the bound.
+    the time. Raises what ``solve`` raises, and Unsound if a valid placement is beyond the solver's bound.
     """
     check_sizes(cluster.applications)
-    deadline = time.monotonic() + time_limit
+    names, deadline = tuple(objectives) or DEFAULT, time.monotonic() + time_limit
     runs = {name: _run(cluster, policy) for name, policy in policies.items()}
-    left = deadline - time.monotonic()
-    solution = solve(
-        cluster,
-        time_limit=max(left - time_limit / WITNESS_SHARE, time_limit / 3),
-        method=method,
-        seed=seed,
-        starts=[run.placement for run in runs.values() if not run.refusals],
-    )
-    results = tuple(
-        PolicyResult(
-            name,
-            r.placement,
-            r.objective,
-            gap(r.objective.weight, solution.bound),
-            r.refusals,
-            r.seconds,
-            None if r.refusals else measure(cluster, r.placement),
+    nothing = Yardstick(cluster, Placement((), ()), names)
+    sticks = {name: nothing if r.refusals else Yardstick(cluster, r.placement, names) for name, r in runs.items()}
+    questions = {each.key: each for each in sticks.values() or [nothing]}
+    seconds = max(deadline - time.monotonic() - witness * time_limit / WITNESS_SHARE, time_limit / 3) / len(questions)
+    optima = {
+        key: q.solve(sticks.values(), time_limit=seconds, method=method, seed=seed) for key, q in questions.items()
+    }
+    results = tuple(_result(name, runs[name], each, optima[each.key]) for name, each in sticks.items())
+    first = next(iter(questions))
+    solution = optima[first]
+    refused = tuple(str(violation) for each in optima.values() for violation in each.refusals)
+    found, note = None, "the search was skipped"
+    if witness:
+        left = max(deadline - time.monotonic(), 0.0)
+        found, note = _witness(cluster, policies, results, solution, left, seed, names)
+    return Comparison(results, solution, refused, measure(questions[first].cluster, solution.placement), found, note)
+
+
+def _result(name: str, run: _Run, yardstick: Yardstick, best: Solution) -> PolicyResult:
+    if run.refusals:
+        left = gap(run.objective.weight, best.bound)
+        return PolicyResult(name, run.placement, run.objective, left, run.refusals, run.seconds, None)
+    standing, cluster = yardstick.standing(best), yardstick.cluster
+    if yardstick.start and (phase := standing.open_phase) and not phase.gap:
+        what = "weight" if phase.name == "admission" else phase.name
+        raise Unsound(
+            f"{name} has {what} {phase.value}, which the judge accepts, but the solver's bound is {phase.bound}"
         )
-        for name, r in runs.items()
+    idle, least = (idle_resources(cluster, each) for each in (run.placement, best.placement))
+    metrics = measure(cluster, run.placement)
+    return PolicyResult(
+        name, run.placement, run.objective, standing.gap, (), run.seconds, metrics, standing, idle, least
     )
-    for each in results:
-        if not each.refusals and each.objective.weight > solution.bound:
-            raise Unsound(
-                f"{each.name} has weight {each.objective.weight}, which the judge accepts, "
-                f"but the solver's bound is {solution.bound}"
-            )
-    refused = tuple(str(violation) for violation in solution.refusals)
-    witness, note = _witness(cluster, policies, results, solution, max(deadline - time.monotonic(), 0.0), seed)
-    return Comparison(results, solution, refused, measure(cluster, solution.placement), witness, note)
 
 
 @dataclass(frozen=True, slots=True)
@@ -137,18 +149,18 @@ def _witness(
     solution: Solution,
     seconds: float,
     seed: int,
+    objectives: tuple[str, ...],
 ) -> tuple[Witness | None, str]:
     """The witness for the first policy that certainly leaves weight, or the reason why there is none."""
-    best = solution.objective.weight
-    short = [r for r in results if not r.refusals and r.objective.weight < best]
+    short = [r for r in results if r.standing.falls_short]
     if not short:
-        proven = all(r.objective.weight == solution.bound for r in results)
+        proven = not any(r.gap or r.refusals for r in results)
         return None, "every policy reaches the optimum" if proven else "nothing better than the policies was found"
     first = short[0]
     witness = find_witness(
         cluster,
-        Search(first.name, policies[first.name], seconds, seed),
-        proven=solution.weight_proven,
+        Search(first.name, policies[first.name], seconds, seed, objectives=objectives),
+        proven=first.standing.proven,
         cost=first.seconds + solution.seconds,
     )
     if witness is None:

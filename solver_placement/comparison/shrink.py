@@ -52,24 +52,32 @@ def _fewer(items: Sequence[Item], keeps: Callable[[tuple[Item, ...]], bool]) -> 
     return kept
 
 
+def with_gangs(cluster: Cluster, apps: tuple[Application, ...]) -> Cluster:
+    """Keep only these waiting gangs, and the status of the gangs that still have a pod."""
+    names = {app.name for app in apps} | {pod.application for pod in cluster.running}
+    return replace(cluster, applications=apps, statuses=tuple(s for s in cluster.statuses if s.name in names))
+
+
 def fewer_gangs(cluster: Cluster, judge: Judge) -> Cluster:
     """Take away applications."""
-    kept = _fewer(cluster.applications, lambda apps: judge(replace(cluster, applications=apps)))
-    return cluster if len(kept) == len(cluster.applications) else replace(cluster, applications=kept)
+    kept = _fewer(cluster.applications, lambda apps: judge(with_gangs(cluster, apps)))
+    return cluster if len(kept) == len(cluster.applications) else with_gangs(cluster, kept)
 
 
-def _on(cluster: Cluster, names: set[str]) -> Cluster:
+def on_nodes(cluster: Cluster, names: set[str]) -> Cluster:
+    """Keep only these nodes and their pods."""
     return replace(
         cluster,
         nodes=tuple(n for n in cluster.nodes if n.name in names),
         running=tuple(p for p in cluster.running if p.node in names),
+        foreign=tuple(p for p in cluster.foreign if p.node in names),
     )
 
 
 def fewer_nodes(cluster: Cluster, judge: Judge) -> Cluster:
     """Take away nodes, and the pods that run on them."""
-    kept = _fewer(cluster.nodes, lambda nodes: judge(_on(cluster, {n.name for n in nodes})))
-    return cluster if len(kept) == len(cluster.nodes) else _on(cluster, {n.name for n in kept})
+    kept = _fewer(cluster.nodes, lambda nodes: judge(on_nodes(cluster, {n.name for n in nodes})))
+    return cluster if len(kept) == len(cluster.nodes) else on_nodes(cluster, {n.name for n in kept})
 
 
 def _lowered(group: TaskGroup, least: int) -> TaskGroup:
@@ -142,7 +150,7 @@ def _narrower(cluster: Cluster) -> Iterator[Cluster]:
         for n in cluster.nodes
     }
     for name in kinds.values():
-        part = _on(cluster, {n.name for n in cluster.nodes} - {name})
+        part = on_nodes(cluster, {n.name for n in cluster.nodes} - {name})
         for app in part.applications:
             for group in app.task_groups:
                 if group.min_member > 1:

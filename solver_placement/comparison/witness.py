@@ -12,13 +12,14 @@ from __future__ import annotations
 import random
 import time
 from collections.abc import Callable, Iterator
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, field
 
 from reference.cluster import Application, Cluster, Placement
 from reference.validate import validate
-from solver_placement.answer import Solution
-from solver_placement.comparison.shrink import passes, without_idle_queues
-from solver_placement.solve import solve
+from solver_placement.answer import Phase, Solution
+from solver_placement.comparison.shrink import on_nodes, passes, with_gangs, without_idle_queues
+from solver_placement.comparison.yardstick import Yardstick, decisive
+from solver_placement.solve import DEFAULT
 
 Policy = Callable[[Cluster], Placement]
 
@@ -45,6 +46,8 @@ class Witness:
     solution: Solution
     minimal: bool
     tried: int
+    phase: Phase | None = None
+    """The first phase in which the policy is behind, with its value."""
 
     @property
     def sentence(self) -> str:
@@ -52,6 +55,8 @@ class Witness:
         gangs, nodes = _counted(len(self.cluster.applications), "gang"), _counted(len(self.cluster.nodes), "node")
         admitted = ", ".join(self.placement.admitted) or "no gang"
         end = "Nothing can be taken away from it." if self.minimal else "The time ran out before it was smallest."
+        if self.phase is not None and self.phase.name != "admission":
+            end = f"In {self.phase.name}, that is {self.phase.value} against {self.phase.bound}. {end}"
         return (
             f"With {gangs} and {nodes}, {self.policy} admits {admitted} (weight {self.weight}); the best admits "
             f"{', '.join(self.solution.placement.admitted)} (weight {self.solution.objective.weight}). {end}"
@@ -67,6 +72,7 @@ class Search:
     seconds: float
     seed: int = 0
     tried: int = 0
+    objectives: tuple[str, ...] = DEFAULT
     deadline: float = field(init=False)
 
     def __post_init__(self) -> None:
@@ -77,16 +83,18 @@ class Search:
         return max(0.0, self.deadline - time.monotonic())
 
     def falls_short(self, cluster: Cluster) -> bool:
-        """Whether the policy's good placement of ``cluster`` has less than the proven most weight."""
+        """Whether the policy's good placement of ``cluster`` is worse than the proven optimum."""
         if not cluster.applications or not cluster.nodes:
             return False
         self.tried += 1
         placement = self.policy(cluster)
-        weight = weight_of(cluster, placement)
-        if weight == sum(app.weight for app in cluster.applications) or validate(cluster, placement):
+        names = decisive(self.objectives)
+        admits_all = len(placement.admitted) == len(cluster.applications)
+        if (admits_all and set(names) <= {"admission", "priority"}) or validate(cluster, placement):
             return False
-        best = solve(cluster, time_limit=min(PATIENCE, self.left()), fewest_nodes=False, seed=self.seed).accepted()
-        return best.weight_proven and weight < best.objective.weight
+        yardstick = Yardstick(cluster, placement, names)
+        standing = yardstick.standing(yardstick.solve(time_limit=min(PATIENCE, self.left()), seed=self.seed).accepted())
+        return standing.proven and standing.falls_short
 
 
 def find_witness(cluster: Cluster, search: Search, *, proven: bool, cost: float) -> Witness | None:
@@ -100,8 +108,10 @@ def find_witness(cluster: Cluster, search: Search, *, proven: bool, cost: float)
         return None
     smallest, minimal = _shrink(start, search)
     placement = search.policy(smallest)
-    solution = solve(smallest, time_limit=PATIENCE, seed=search.seed).accepted()
-    return Witness(search.name, smallest, placement, weight_of(smallest, placement), solution, minimal, search.tried)
+    yardstick = Yardstick(smallest, placement, search.objectives)
+    solution = yardstick.solve(time_limit=PATIENCE, seed=search.seed).accepted()
+    weight, phase = weight_of(smallest, placement), yardstick.standing(solution).open_phase
+    return Witness(search.name, smallest, placement, weight, solution, minimal, search.tried, phase)
 
 
 def _shrink(cluster: Cluster, search: Search) -> tuple[Cluster, bool]:
@@ -127,14 +137,9 @@ def _samples(cluster: Cluster, search: Search) -> Iterator[Cluster]:
     while search.left() > 0:
         for _ in range(10):
             nodes = chance.sample(cluster.nodes, min(size, len(cluster.nodes)))
-            names = {node.name for node in nodes}
-            part = replace(
-                cluster,
-                nodes=tuple(n for n in cluster.nodes if n.name in names),
-                running=tuple(p for p in cluster.running if p.node in names),
-            )
+            part = on_nodes(cluster, {node.name for node in nodes})
             waiting = _contenders(part, chance, 4 + 2 * size)
-            yield without_idle_queues(replace(part, applications=waiting))
+            yield without_idle_queues(with_gangs(part, waiting))
             if search.left() <= 0:
                 return
         if size >= min(len(cluster.nodes), LARGEST_SAMPLE):

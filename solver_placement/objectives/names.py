@@ -20,6 +20,12 @@ def _priority(question: Question) -> Iterator[Goal]:
         yield OverGangs(f"priority {level}", 1, question, worth)
 
 
+def first_gangs(question: Question) -> Goal:
+    """Return the phase that admits the gangs of ``Question.first``."""
+    worth = [int(not gang.extra and gang.members[0] in question.first) for gang in question.problem.gangs]
+    return OverGangs("first gangs", 1, question, worth)
+
+
 def _members(question: Question) -> Iterator[Goal]:
     worth = [sum(k for _, k in gang.pods) * (gang.queue != NO_QUEUE) for gang in question.problem.gangs]
     yield OverGangs("members", 1, question, worth)

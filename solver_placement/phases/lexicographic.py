@@ -21,7 +21,7 @@ from solver_placement.classes.question import Question
 from solver_placement.engine import Effort, Outcome, Run, run
 from solver_placement.formulations.layouts import ByNode, ByPattern, ByPool, Exact, Layout, Window
 from solver_placement.objectives.goals import OverNodes
-from solver_placement.objectives.names import PHASES
+from solver_placement.objectives.names import PHASES, first_gangs
 from solver_placement.phases import windows
 from solver_placement.phases.filling import Filler
 from solver_placement.phases.reweighted import reweighted
@@ -46,7 +46,8 @@ class Lexicographic:
 
     def __init__(self, question: Question, names: Sequence[str], method: str, starts: Iterable[Placement]) -> None:
         self.question, self.method = question, method
-        phases = [list(PHASES[name](question)) for name in names]
+        phases = [[first_gangs(question)]] if question.first else []
+        phases += [list(PHASES[name](question)) for name in names]
         self.goals = [goal for each in phases for goal in each]
         # an objective has twice the time of the next, and its phases share it
         self._time = [0.5**i / len(each) for i, each in enumerate(phases) for _ in each]

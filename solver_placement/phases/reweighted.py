@@ -25,7 +25,7 @@ def reweighted(question: Question, goals: Sequence[Goal], best: Packing, effort:
     None where it cannot be put so: other objectives, rules on neighbours, moves, extra members that count.
     """
     problem, sums = question.problem, [goal for goal in goals if isinstance(goal, OverGangs)]
-    if len(sums) < len(goals) or question.rules or question.moving:
+    if len(sums) < len(goals) or question.rules or question.moving or any(gang.opens for gang in problem.gangs):
         return None
     weights, earlier = [0] * len(problem.gangs), 0
     for goal in sums:

@@ -166,11 +166,11 @@ def test_the_judge_sees_every_answer_of_the_solver(monkeypatch: pytest.MonkeyPat
 
 
 def test_a_good_placement_above_the_bound_is_a_fault_of_the_solver(monkeypatch: pytest.MonkeyPatch) -> None:
-    module = sys.modules["solver_placement.comparison.compare"]
+    module = sys.modules["solver_placement.comparison.yardstick"]
 
     def too_low(*arguments: object, **options: object) -> Solution:
         found = solve(*arguments, **options)  # type: ignore[arg-type]
-        return replace(found, bound=found.bound - 1)
+        return replace(found, phases=(replace(found.phases[0], bound=found.bound - 1), *found.phases[1:]))
 
     monkeypatch.setattr(module, "solve", too_low)
     best_known = solve(crowded(), time_limit=20).placement

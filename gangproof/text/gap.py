@@ -1,0 +1,47 @@
+"""The gap between a policy and the optimum, in words and in JSON."""
+
+from __future__ import annotations
+
+from decimal import Decimal
+from typing import Any
+
+from gangproof.answers import percent
+from reference.cluster import VCORE, Resources
+from reference.manifests.quantity import is_gpu
+from solver_placement.comparison.compare import PolicyResult
+
+
+def gap_text(result: PolicyResult) -> str:
+    """Say in which objective the policy is behind, and how many GPUs and CPUs each side leaves idle."""
+    if result.refusals:
+        return f"The placement of {result.name} failed validation."
+    phase = result.standing.open_phase
+    if phase is None or not phase.gap:
+        return f"{result.name} reaches the optimum."
+    what = "the admitted weight" if phase.name == "admission" else f"the objective {phase.name}"
+    what = f"the admitted weight at {phase.name}" if phase.counts_weight and phase.name != "admission" else what
+    text = f"Under {result.name}, {what} is {phase.value}; the bound is {phase.bound} (gap {percent(phase.gap)})."
+    if not result.standing.falls_short:
+        return f"{text} No better placement was found."
+    own, best = (_idle(each) for each in (result.idle, result.optimal_idle))
+    return f"{text} It leaves {_listed(own)} idle; the best placement leaves {_listed(best)}." if own else text
+
+
+def gap_json(result: PolicyResult) -> dict[str, Any]:
+    """Return the phase that the gap refers to, and the idle amounts in thousandths."""
+    own, best = (_idle(each) for each in (result.idle, result.optimal_idle))
+    phase = result.standing.open_phase
+    return {
+        "gap_phase": phase.name if phase else None,
+        "idle": own,
+        "idle_gap": {name: amount - best[name] for name, amount in own.items()},
+    }
+
+
+def _idle(free: Resources) -> dict[str, int]:
+    gpus = [amount for name, amount in free.items() if is_gpu(name)]
+    return ({"gpu": sum(gpus)} if gpus else {}) | ({"cpu": free[VCORE]} if VCORE in free else {})
+
+
+def _listed(idle: dict[str, int]) -> str:
+    return " and ".join(f"{Decimal(n) / 1000:,f} {name.upper()}{'s' * (n != 1000)}" for name, n in idle.items())

@@ -1,0 +1,99 @@
+"""Measures a policy against the optimum of the same question: the same objectives and the same evictions."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Sequence
+from dataclasses import dataclass, replace
+from fractions import Fraction
+from typing import Any
+
+from reference.cluster import Cluster, Placement
+from reference.validate import validate
+from reference.validate.evictions import after_evictions
+from solver_placement.answer import Phase, Solution
+from solver_placement.classes.launches import Offer
+from solver_placement.classes.question import Question
+from solver_placement.objectives.names import PHASES
+from solver_placement.solve import DEFAULT, solve
+
+
+def fair_objectives(cluster: Cluster) -> tuple[str, ...]:
+    """Return the objectives that the input asks for: priorities first, if its gangs differ in priority."""
+    return ("priority", "nodes") if len({app.priority for app in cluster.applications}) > 1 else DEFAULT
+
+
+def decisive(objectives: Sequence[str]) -> tuple[str, ...]:
+    """Return the objectives that a policy is measured by. A final ``nodes`` only breaks the solver's ties."""
+    return tuple(objectives[:-1] if len(objectives) > 1 and objectives[-1] == "nodes" else objectives)
+
+
+@dataclass(frozen=True, slots=True)
+class Standing:
+    """The decisive phases, with the values of the ``policy`` and those of the ``best`` placement found."""
+
+    policy: tuple[Phase, ...] = ()
+    best: tuple[Phase, ...] = ()
+
+    @property
+    def open_phase(self) -> Phase | None:
+        """The first phase in which the policy is not at the bound."""
+        return next((phase for phase in self.policy if not phase.proven), None)
+
+    @property
+    def gap(self) -> Fraction:
+        """The policy's gap in ``open_phase``. Later phases are not comparable."""
+        return self.open_phase.gap if self.open_phase else Fraction(0)
+
+    @property
+    def falls_short(self) -> bool:
+        """Whether a better placement was found."""
+        return [each.sign * each.value for each in self.policy] < [each.sign * each.value for each in self.best]
+
+    @property
+    def proven(self) -> bool:
+        """Whether the best placement found is optimal in the decisive phases."""
+        return all(phase.proven for phase in self.best)
+
+
+class Yardstick:
+    """The question that a valid ``placement`` answers.
+
+    The solver gets the room that its evictions free, and must admit the gangs for which they were made.
+    """
+
+    def __init__(self, cluster: Cluster, placement: Placement, objectives: Sequence[str]) -> None:
+        self._before, self._placement, self._objectives = cluster, placement, tuple(objectives)
+        self.cluster = after_evictions(cluster, placement)
+        self._required = frozenset(each.preemptor for each in placement.evictions) & frozenset(placement.admitted)
+        self.key = placement.evictions, placement.released, self._required
+        """Equal for placements that answer the same question."""
+        start = replace(placement, evictions=(), partial=())
+        self.start = None if (placement.evictions or placement.partial) and validate(self.cluster, start) else start
+        """None if the placement needs a victim or an incomplete gang as the target of a pod affinity."""
+
+    def solve(self, others: Iterable[Yardstick] = (), **options: Any) -> Solution:
+        """Solve the question, starting from this placement and from those ``others`` that answer it too."""
+        starts = [each.start for each in dict.fromkeys((self, *others)) if each.key == self.key and each.start]
+        # The plain question has faster methods than the general one.
+        names = DEFAULT if self._objectives == DEFAULT[:1] else self._objectives
+        options["fewest_nodes"] = names == self._objectives
+        best = solve(self.cluster, starts=starts, objectives=names, first=self._required, **options)
+        evicting = replace(best.placement, evictions=self._placement.evictions, released=self._placement.released)
+        return replace(best, placement=evicting, cluster=self._before)
+
+    def standing(self, best: Solution) -> Standing:
+        """Compare the placement with a result of ``solve``."""
+        values = [value for name in decisive(self._objectives) for value in self._values(name)]
+        own = tuple(replace(phase, value=value) for phase, value in zip(best.phases, values, strict=False))
+        return Standing(own, best.phases[: len(own)])
+
+    def _values(self, name: str) -> list[int]:
+        apps, admitted = self.cluster.applications, set(self._placement.admitted)
+        weights = dict.fromkeys(sorted({app.priority for app in apps}, reverse=True), 0)
+        for app in apps:
+            weights[app.priority] += max(app.weight, 0) * (app.name in admitted)
+        if name in ("admission", "priority"):
+            return [sum(weights.values())] if name == "admission" else list(weights.values())
+        question = Question(Offer(self.cluster), self._objectives)
+        packing = question.pack(self._placement)
+        return [goal.value(packing) for goal in PHASES[name](question)]
