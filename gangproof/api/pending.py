@@ -11,6 +11,7 @@ from reference.cluster import Caveat, Cluster, Placement
 from reference.cluster.features import reduce_with_caveats
 from reference.errors import InputError, sample
 from reference.schedulers.ray import SchedulingRequest, schedule
+from solver_placement.classes.sizes import check_sizes
 from solver_placement.explain import (
     KNOWS,
     Constraint,
@@ -57,6 +58,7 @@ def why_pending(
 ) -> PendingReport:
     """Explain one gang, or all, under ``policy``, by default the cluster's own scheduler. Raises InputError."""
     name = None if gang is None else waiting_gang(cluster, gang).name
+    check_sizes([app for app in cluster.applications if app.name == name])
     run = run_scheduler(cluster, policy, options)
     placement, deadline = run.placement, time.monotonic() + time_limit
     if name is None:
@@ -64,6 +66,11 @@ def why_pending(
         return PendingReport(run.policy, pending, placement.admitted, caveats=run.caveats)
     pending = diagnose(cluster, run.policy, run, options=options, gangs={name}, time_limit=time_limit / 2)
     caveats = tuple(each for each in run.caveats if each.gang in ("", name))
+    if not pending and policy is None and not cluster.system:
+        # The input names no scheduler, so the default policy may have dropped the very rule that blocks the gang.
+        alone = fit_alone(cluster, name, time_limit)
+        if alone.explanation and alone.explanation.status is not Status.FITS:
+            return alone
     if not pending:
         own = tuple(each for each in placement.assignments if each.application == name)
         evictions = tuple(each for each in placement.evictions if each.preemptor == name)

@@ -18,7 +18,7 @@ ROOT = Path(__file__).resolve().parents[2]
 USED = {
     "volcano-queues": (
         {Feature.TOPOLOGY, Feature.ELASTIC, Feature.MIN_MEMBERS, Feature.RESERVED, Feature.SHARES},
-        ["not looked at in a Volcano Job: policies"],
+        [],
     ),
     "kueue-cohort": (
         {Feature.TOPOLOGY, Feature.ELASTIC, Feature.RESERVED, Feature.SHARES, Feature.PRIORITY},

@@ -113,8 +113,8 @@ def _argument(key: str, value: object) -> str | None:
         return None if truth is None else str(truth).lower()
     if key.endswith(".resources"):
         return value if isinstance(value, str) else None
-    if key in _FRACTIONS and isinstance(value, Decimal | float):
-        return f"{float(value):.12f}".rstrip("0").rstrip(".") if abs(float(value)) < _LARGEST else None
+    if key in _FRACTIONS and isinstance(value, Decimal):
+        return f"{value:f}" if value.is_finite() and abs(value.adjusted()) < 19 and len(str(value)) < 40 else None
     return str(value) if type(value) is int and abs(value) < _LARGEST else None
 
 

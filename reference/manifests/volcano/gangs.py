@@ -156,7 +156,7 @@ def _status(name: str, group: PodGroup, parts: Sequence[Part]) -> PodGroupStatus
         name,
         group.phase,
         tuple(sorted(group.role_minima.items())),
-        tuple((part.name, _role(part, group)) for part in parts),
+        tuple(sorted((part.name, _role(part, group)) for part in parts)),
         tuple(PendingPod(part, pod_index(pod.name), pod.created or 0, _nominated(pod)) for part, pod in existing),
         tuple(sorted({part for part, pod in waiting if not _is_preemptable(pod)})),
         is_delayed and all(pod.is_template for pod in group.pods),

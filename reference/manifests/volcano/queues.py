@@ -65,6 +65,8 @@ def read_queues(
 def limited_parent(objects: Sequence[Object]) -> Object | None:
     """Return a parent queue with a capability, which only hierarchical capacity enforces."""
     parents = {ROOT, *(each.spec.optional("parent", Field.string, "") for each in objects)}
+    # A live cluster always has a root queue, so its capability says nothing about the plugin.
+    objects = [each for each in objects if each.name != ROOT or not is_stored(each.field)]
     return next((q for q in objects if q.name in parents and kubernetes_resources(q.spec.get("capability"))), None)
 
 

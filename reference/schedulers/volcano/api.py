@@ -183,6 +183,8 @@ class Failure:
     task: Task
     placed: tuple[tuple[Task, str], ...]
     code: ReasonCode
+    skipped: str = ""
+    """A node that fits the task, but is in the predicate error cache."""
 
 
 class Job:

@@ -103,10 +103,11 @@ class Diagnosis:
             return Reason(text, failure.code)
         if failure.code is ReasonCode.PREDICATE_CACHE:
             return Reason(
-                f"a pod of role {failure.task.role} fits a node, but the predicate error cache skips that node "
-                "because it rejected another pod of the role (see predicateErrorCacheEnable)",
+                f"no node for a pod of role {failure.task.role}: {failure.skipped} would take it, but is in the "
+                "predicate error cache after rejecting another pod of the role (see predicateErrorCacheEnable)",
                 failure.code,
                 role=failure.task.role,
+                node=failure.skipped,
             )
         return self._no_node(job, failure)
 

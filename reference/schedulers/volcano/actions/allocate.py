@@ -123,8 +123,8 @@ def _place(session: Session, job: Job, tasks: list[Task], domain: str) -> Statem
     topology = job.spec.network_topology
     failed_roles = {job.tasks[name].role for name in job.fit_errors}
 
-    def fail(task: Task, code: ReasonCode) -> None:
-        job.failure = Failure(task, tuple((op.task, op.node.name) for op in statement.operations), code)
+    def fail(task: Task, code: ReasonCode, skipped: str = "") -> None:
+        job.failure = Failure(task, tuple((op.task, op.node.name) for op in statement.operations), code, skipped)
 
     while tasks:
         task = tasks.pop()
@@ -139,12 +139,13 @@ def _place(session: Session, job: Job, tasks: list[Task], domain: str) -> Statem
         session.prefiltered.add(task.name)
         node = errors.best(task, domain, near if topology else "")
         if node is None:
-            blame = errors.blame(task, domain)
+            skipped = errors.skipped(task, domain)
+            blame = f"; {skipped} would take it, but is in the predicate error cache of its role" if skipped else ""
             job.fit_errors[task.name] = job.reason = f"no node for {task.name}{blame}"
             failed_roles.add(task.role)
             goes_on = _goes_on(job, failed_roles)
             if job.failure is None or not goes_on:
-                fail(task, ReasonCode.PREDICATE_CACHE if blame else ReasonCode.NO_NODE_FITS)
+                fail(task, ReasonCode.PREDICATE_CACHE if skipped else ReasonCode.NO_NODE_FITS, skipped)
             if goes_on:
                 continue
             break
@@ -220,9 +221,9 @@ class ErrorCache:
                 errors[node.name] = error
         return self._session.best_of(task, left, near)
 
-    def blame(self, task: Task, domain: str) -> str:
-        """What to add to the reason of a task without a node: whether only the cache kept it from one."""
+    def skipped(self, task: Task, domain: str) -> str:
+        """Return a node that only the cache keeps the task from, or an empty string."""
         if task.role not in self._mixed:
             return ""
         node = self._session.best_of(task, self._session.hyper_nodes.nodes(domain), "")
-        return "" if node is None else f"; {node.name} would take it, but is in the predicate error cache of its role"
+        return "" if node is None else node.name
