@@ -56,7 +56,7 @@ def command(
     """Whether the recorded run in LOG is one of SPEC: a shipped name or FILE.py:FUNCTION.
 
     LOG is a log of a real system, or a file of JSON lines: actions that happened, as far as they are known, and what
-    was seen. docs/logs.md and docs/conformance.md have the formats. Without parameters, YuniKorn's events and dumps
+    was seen. docs/logs.md and docs/conformance.md have the formats. Without parameters, logs of YuniKorn and Kubernetes
     may have any size, and are checked against the life cycle and accounting rules only.
 
     All runs of SPEC that it may be are followed at once; where none is

@@ -1,22 +1,21 @@
-"""What ``kubectl get pods,podgroups,events -o json`` tells of PodGroups: which pod was bound to which node, and when
-the condition PodGroupInitiallyScheduled became what it is.
+"""Reads ``kubectl get pods,podgroups,events -o json``, or the output of ``--watch``, as a log.
 
-The objects of a file, lists of them, or the objects that ``--watch`` writes one after the other. A pod's group is in
-its spec; pods of none are left out, as is all that is not about scheduling. Times have whole seconds (events of
-events.k8s.io microseconds): records of one time may have happened in any order. Everything but bindings is unobserved.
+Its records are the bindings of groups' pods and the changes of PodGroupInitiallyScheduled. Records with the same
+timestamp may have happened in any order.
 """
 
 from __future__ import annotations
 
 import re
 from collections.abc import Iterable, Iterator, Mapping
-from datetime import datetime
+from datetime import UTC, datetime, timedelta
 from typing import Any, Final
 
-from model.conform import Log, Pattern, Record
+from model.conform import Conformance, Log, Pattern, Record
 from model.conform.stream import values
 from model.errors import FileError
 from model.language import Machine
+from specs.kubernetes.audit import Entry, History, Key, Member, check
 
 _ASSIGNED: Final = re.compile(r"Successfully assigned (?P<pod>\S+) to (?P<node>\S+)")
 _CONDITION: Final = "PodGroupInitiallyScheduled"
@@ -30,25 +29,50 @@ def looks_like(text: str) -> bool:
 
 def read(machine: Machine, lines: Iterable[str], name: str) -> Log:
     """The log in ``lines``; ``name`` is what messages call the file. FileError where nothing tells of a group."""
-    objects = list(_objects("".join(lines), name))
-    groups = {_named(pod): _group(pod) for _, pod in objects if pod["kind"] == "Pod"}
-    told: dict[tuple[str, str], Record] = {}
+    history = _history(lines, name)
+    records = []
+    for each in history.bindings:
+        pattern = Pattern("bind", {"g": (history.pods[each.subject].group or "",), "n": (each.value,)})
+        records.append(Record(each.where, (pattern,), time=_stamp(each), told=each.text))
+    for each in history.conditions:
+        state = {f"condition[{each.subject[0]}]": _REASONS[each.value]}
+        records.append(Record(each.where, state=state, time=_stamp(each), told=each.text))
+    records.sort(key=lambda record: (record.time, record.told))
+    # A deleted pod may have been in any group.
+    silent = tuple(Pattern(a.name) for a in machine.actions if a.name != "bind" or history.orphans)
+    return Log(tuple(records), silent, not_checked=history.not_checked())
+
+
+def audit(lines: Iterable[str], name: str) -> Conformance:
+    """Check a log of any size, without parameters of the spec."""
+    return check(_history(lines, name))
+
+
+def _stamp(entry: Entry) -> str:
+    return entry.time.isoformat(timespec="microseconds")
+
+
+def _history(lines: Iterable[str], name: str) -> History:
+    objects, history = list(_objects("".join(lines), name)), History()
     for where, each in objects:
-        if each["kind"] == "Event":
-            found = _bound(each, groups, f"{name}: {where}")
+        if each["kind"] == "Pod":
+            history.pods[_key(each)] = _member(each, f"{name}: {where}")
         elif each["kind"] == "PodGroup":
-            found = _scheduled(each, f"{name}: {where}")
-        else:
-            continue
-        for at, record in found:
-            told.setdefault((at, str(record)), record)
-    if not told:
+            history.conditions += _scheduled(each, f"{name}: {where}")
+            if isinstance(minimum := _at(each, "spec", "schedulingPolicy", "gang", "minCount"), int):
+                history.min_counts[_named(each)] = min(minimum, history.min_counts.get(_named(each), minimum))
+    uids = dict(history.pods.keys())
+    for where, each in objects:
+        if each["kind"] == "Event" and each.get("reason") == "Scheduled":
+            _add_binding(history, each, uids, f"{name}: {where}")
+    for entries in (history.bindings, history.conditions, history.orphans):
+        entries[:] = sorted(set(entries))
+    if not history.bindings and not history.conditions:
         raise FileError(
             f"{name}: nothing tells of a group; expected PodGroups with the condition {_CONDITION}, "
             "or pods of groups and their events with the reason Scheduled"
         )
-    silent = tuple(Pattern(a.name) for a in machine.actions if a.name != "bind")
-    return Log(tuple(record for _, record in sorted(told.items(), key=lambda pair: pair[0])), silent)
+    return history
 
 
 def _objects(text: str, name: str) -> Iterator[tuple[str, Mapping[str, Any]]]:
@@ -70,52 +94,64 @@ def _named(each: Mapping[str, Any]) -> str:
     return f"{metadata.get('namespace', 'default')}/{metadata.get('name', '')}"
 
 
-def _group(pod: Mapping[str, Any]) -> str | None:
-    spec = pod.get("spec")
-    group = spec.get("schedulingGroup") if isinstance(spec, dict) else None
-    name = group.get("podGroupName") if isinstance(group, dict) else None
-    return f"{_named(pod).partition('/')[0]}/{name}" if isinstance(name, str) else None
+def _at(value: object, *path: str) -> object:
+    for key in path:
+        value = value.get(key) if isinstance(value, dict) else None
+    return value
 
 
-def _bound(event: Mapping[str, Any], groups: Mapping[str, str | None], where: str) -> Iterator[tuple[str, Record]]:
-    found = (
-        _ASSIGNED.search(str(event.get("message") or event.get("note"))) if event.get("reason") == "Scheduled" else None
+def _key(each: Mapping[str, Any]) -> Key:
+    return _named(each), str(_at(each, "metadata", "uid") or "")
+
+
+def _conditions(each: Mapping[str, Any], kind: str) -> list[Mapping[str, Any]]:
+    found = _at(each, "status", "conditions")
+    return [condition for condition in found if _at(condition, "type") == kind] if isinstance(found, list) else []
+
+
+def _member(pod: Mapping[str, Any], where: str) -> Member:
+    group, deleted = _at(pod, "spec", "schedulingGroup", "podGroupName"), None
+    if deadline := _at(pod, "metadata", "deletionTimestamp"):
+        deleted = _time(deadline, where, _at(pod, "metadata", "deletionGracePeriodSeconds"))
+    return Member(
+        f"{_named(pod).partition('/')[0]}/{group}" if isinstance(group, str) else None,
+        str(_at(pod, "spec", "nodeName") or ""),
+        deleted,
+        any(each.get("reason") == "Unschedulable" for each in _conditions(pod, "PodScheduled")),
     )
+
+
+def _add_binding(history: History, event: Mapping[str, Any], uids: Mapping[str, str], where: str) -> None:
+    found = _ASSIGNED.search(str(event.get("message") or event.get("note")))
     if found is None:
         return
-    if found["pod"] not in groups:
-        raise FileError(f"{where}: {found['pod']} is bound, and the file does not have the pod, which says its group")
-    group = groups[found["pod"]]
-    if group is not None:
-        times = (event.get(key) for key in ("eventTime", "firstTimestamp", "lastTimestamp"))
-        at = _time(next((t for t in times if t), None), where)
-        pattern = Pattern("bind", {"g": (group,), "n": (found["node"],)})
-        yield at, Record(where.rpartition(": ")[2], (pattern,), time=at, told=f"{found[0]}, of {group}")
+    latest, stated = uids.get(found["pod"], ""), _at(event, "involvedObject", "uid") or _at(event, "regarding", "uid")
+    key = found["pod"], str(stated) if stated and latest else latest
+    pod = history.pods.get(key)
+    if pod is None or pod.group is not None:
+        at = _time(event.get("eventTime") or event.get("firstTimestamp") or event.get("lastTimestamp"), where)
+        text = f"{found[0]}, of {pod.group}" if pod else found[0]
+        (history.bindings if pod else history.orphans).append(
+            Entry(at, key, found["node"], where.rpartition(": ")[2], text)
+        )
 
 
-def _scheduled(group: Mapping[str, Any], where: str) -> Iterator[tuple[str, Record]]:
-    status = group.get("status")
-    conditions = status.get("conditions", []) if isinstance(status, dict) else []
-    for each in conditions if isinstance(conditions, list) else []:
-        if isinstance(each, dict) and each.get("type") == _CONDITION:
-            reason = each.get("reason")
-            if not isinstance(reason, str) or reason not in _REASONS:
-                raise FileError(f"{where}: {_CONDITION}: reason is {reason!r}, expected one of {', '.join(_REASONS)}")
-            at = _time(each.get("lastTransitionTime"), where)
-            name = _named(group)
-            told = f"{_CONDITION} of {name} is {each.get('status')}, {reason}"
-            yield (
-                at,
-                Record(where.rpartition(": ")[2], state={f"condition[{name}]": _REASONS[reason]}, time=at, told=told),
-            )
+def _scheduled(group: Mapping[str, Any], where: str) -> Iterator[Entry]:
+    for each in _conditions(group, _CONDITION):
+        reason = each.get("reason")
+        if not isinstance(reason, str) or reason not in _REASONS:
+            raise FileError(f"{where}: {_CONDITION}: reason is {reason!r}, expected one of {', '.join(_REASONS)}")
+        text = f"{_CONDITION} of {_named(group)} is {each.get('status')}, {reason}"
+        yield Entry(_time(each.get("lastTransitionTime"), where), _key(group), reason, where.rpartition(": ")[2], text)
 
 
-def _time(told: object, where: str) -> str:
-    """A time such that texts are ordered as times are."""
+def _time(stated: object, where: str, seconds_before: object = 0) -> datetime:
     try:
-        return datetime.fromisoformat(str(told)).isoformat(timespec="microseconds")
-    except ValueError:
-        raise FileError(f"{where}: found {told!r}, expected a time, as in 2026-01-31T12:00:00Z") from None
+        time = datetime.fromisoformat(str(stated))
+        shift = timedelta(seconds=seconds_before if isinstance(seconds_before, int) else 0)
+        return time.replace(tzinfo=time.tzinfo or UTC).astimezone(UTC) - shift
+    except (ValueError, OverflowError):
+        raise FileError(f"{where}: found {stated!r}, expected a time, as in 2026-01-31T12:00:00Z") from None
 
 
-__all__ = ["looks_like", "read"]
+__all__ = ["audit", "looks_like", "read"]

@@ -13,7 +13,7 @@ from model.conform import Conformance, Ending, conform
 from model.errors import FileError
 from model.language import Machine
 from specs.kubernetes.binding import Follower, Subject
-from specs.kubernetes.log import read
+from specs.kubernetes.log import audit, read
 from specs.loading import build_spec
 
 START = datetime.fromisoformat("2026-01-01T00:00:00+00:00")
@@ -96,13 +96,50 @@ def test_half_a_gang_is_refused() -> None:
     assert refused.divergence.seen == {"condition[ns/g]": ("SCHEDULED",)}
 
 
+def gang(name: str, size: int) -> list[dict[str, Any]]:
+    """A PodGroup, then each pod with its event."""
+    objects = [group(name, "SCHEDULED", 0) | {"spec": {"schedulingPolicy": {"gang": {"minCount": size}}}}]
+    for i in range(size):
+        objects += [pod(f"{name}-{i}", name), bound(f"{name}-{i}", f"n{i}", 0)]
+    return objects
+
+
+def audited(objects: list[dict[str, Any]]) -> Conformance:
+    return audit([json.dumps(objects)], "objects.json")
+
+
+def test_an_event_that_outlives_its_pod_is_not_checked() -> None:
+    objects = gang("g", 2)
+    del objects[1]
+    for found in (run(objects), audited(objects)):
+        assert (found.ending, found.broken) == (Ending.CONFORMS, ())
+        assert any("ns/g-0" in each for each in found.not_checked)
+
+
+def test_a_long_log_needs_no_parameters_and_its_faults_are_found() -> None:
+    objects = [each for size in range(1, 65) for each in gang(f"g{size}", size)]
+    healthy = audited(objects)
+    assert (healthy.ending, healthy.records, healthy.broken) == (Ending.CONFORMS, 64 + 2080, ())
+    assert audited([*objects, bound("g9-0", "n5", 1)]).ending is Ending.DIVERGES
+    assert audited([*objects, group("g9", "UNSCHEDULABLE", 1)]).ending is Ending.DIVERGES
+    assert [each.property for each in audited(objects[:-2]).broken] == ["decision_is_atomic"]
+
+
+def test_a_replacement_beside_terminating_pods_breaks_all_or_nothing() -> None:
+    objects = [*gang("g", 2), pod("new", "g"), bound("new", "n3", 9)]
+    assert audited(objects).broken == ()
+    for each in (objects[1], objects[3]):
+        each["metadata"] |= {"deletionTimestamp": "2026-01-01T00:00:35Z", "deletionGracePeriodSeconds": 30}
+    assert [each.property for each in audited(objects).broken] == ["decision_is_atomic"]
+
+
 @pytest.mark.parametrize(
     ("text", "expected"),
     [
         ("{}", "object 1: found no kind"),
         ('{"kind": "Pod"}{', "line 1: not JSON"),
         ('{"kind": "Pod"}', "nothing tells of a group"),
-        (json.dumps(bound("a", "n", 0)), "ns/a is bound, and the file does not have the pod"),
+        (json.dumps(bound("a", "n", 0)), "nothing tells of a group"),
         (
             json.dumps([pod("a", "g"), bound("a", "n", 0) | {"firstTimestamp": "noon"}]),
             "object 2: found 'noon', expected",

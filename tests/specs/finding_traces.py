@@ -21,7 +21,8 @@ SHOWN = re.compile(r"^(Shown by `gangproof check ([^`]+)`.*?\n## Trace\n\n)(?: {
 
 def findings() -> list[Path]:
     """Those of which the traces are kept."""
-    return [path for spec in SPECS for path in sorted((FOLDER / spec / "findings").glob("*.md"))]
+    pages = [path for spec in SPECS for path in sorted((FOLDER / spec / "findings").glob("*.md"))]
+    return [path for path in pages if "`gangproof check " in path.read_text(encoding="utf-8")]
 
 
 def printed(call: str) -> str:

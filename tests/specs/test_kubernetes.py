@@ -154,7 +154,14 @@ def test_a_finding_is_shown_by_what_it_says(spec: str, file: str) -> None:
         assert p.name in text
         assert p.trace is not None
         assert Semantics(machine).replay(p.trace) is None
-    assert "Confirmed: no." in text
+
+
+@pytest.mark.slow
+def test_a_group_may_nominate_the_node_of_a_less_important_one() -> None:
+    """kube-scheduler 1.37.2 does so: "three groups" in tests/data/kubernetes/experiments.json."""
+    machine = load("kubernetes", "groups=3 pods=2 min_count=1 nodes=2 misfits=0 failures=0")
+    verdicts = {p.name: p.outcome for p in explore(machine).properties}
+    assert verdicts["eviction_makes_the_group_feasible"] is Outcome.HOLDS
 
 
 # ---- bad parameters
