@@ -10,29 +10,29 @@ import click
 from gangproof.ci.options import Reports, with_reports
 from gangproof.ci.suites import of_changes
 from gangproof.files import check_file, write_text
-from gangproof.inputs import cluster_input
+from gangproof.inputs import cluster_input, objective_option, policy_options, system_option
 from gangproof.output import paragraph, print_json, warn
 from gangproof.sizes import Seconds
 
 UNDECIDED = 3
-SYSTEMS = ("yunikorn", "volcano", "kueue", "kai", "coscheduling", "kubernetes", "ray")
-"""The values of `reference.manifests.System`, which is too heavy to import for --help."""
 
 
 @click.command("review")
 @cluster_input
 @click.option("-o", "--output", type=click.Path(dir_okay=False, path_type=Path), help="Write the page here.")
-@click.option("--system", type=click.Choice(SYSTEMS), help="Whose spec and scheduler.  [default: that of the files]")
-@click.option("--policy", help="Which reference scheduler to compare.  [default: the system's]")
+@system_option
+@click.option("--policy", help="Policy to compare with the optimum.  [default: the cluster's scheduler]")
+@policy_options
+@objective_option
 @click.option("--common", multiple=True, metavar="PATH", help="Files that BEFORE and AFTER share; may be repeated.")
 @click.option("--fail-on-regression", is_flag=True, help="Exit with 1 if AFTER is worse than BEFORE in anything.")
-@click.option("--time-limit", type=Seconds(), default=60.0, show_default=True, help="Solver seconds.")
+@click.option("--time-limit", type=Seconds(), default=60.0, show_default=True, help="Solver time limit in seconds.")
 @click.option(
     "--check-time-limit",
     type=Seconds(),
     default=30.0,
     show_default=True,
-    help="Seconds a check.",
+    help="Time limit of each verification search, in seconds.",
 )
 @click.option("--json", "as_json", is_flag=True, help="Answer in JSON.")
 @with_reports
@@ -42,6 +42,8 @@ def command(
     output: Path | None,
     system: str | None,
     policy: str | None,
+    options: dict[str, object],
+    objectives: tuple[str, ...],
     common: tuple[str, ...],
     fail_on_regression: bool,
     time_limit: float,
@@ -49,20 +51,20 @@ def command(
     as_json: bool,
     reports: Reports,
 ) -> int:
-    """Review the cluster of INPUT: check its system's design on instances made from it, place its gangs greedily and
-    optimally, lint it, and write one HTML page.
+    """Verify a cluster, compare its scheduler with the optimum, lint it, and write an HTML page.
 
-    Two paths that are each a whole input are BEFORE and AFTER: the answer then says which gangs, properties and
-    findings change. With --fail-on-regression, --junit and --sarif report each regression.
+    Verification asks whether gangs can deadlock, run below their minimum or never start, and whether quotas hold.
 
-    Exit status: 0 the review was made, whatever it found; 3 it was made, but a check or the optimum is undecided within
-    the time limits; 1 the independent judge refuses a placement, or --fail-on-regression finds one; 2 bad input.
+    Two paths that are each a whole input are compared as BEFORE and AFTER. With --fail-on-regression, --junit and
+    --sarif report each regression.
+
+    Exit status: 0 reviewed, whatever the findings; 1 a regression with --fail-on-regression, or placement validation
+    failed; 2 bad input; 3 a check or the optimum is undecided.
     """
     from gangproof.review import Budget, changes, render
     from gangproof.review.build import build
     from gangproof.review.subject import read, read_one_or_two
     from gangproof.review.summary import changes_json, changes_text, review_json, review_text
-    from reference.cluster.features import Feature
     from reference.manifests import System
     from reference.parsing.files import SUFFIXES
 
@@ -85,11 +87,7 @@ def command(
         raise click.BadParameter(f"{option} needs two whole inputs, BEFORE and AFTER; found {len(subjects)}")
     warn(list(dict.fromkeys(each for subject in subjects for each in subject.warnings)))
     budget = Budget(check_seconds=check_time_limit, place_seconds=time_limit)
-    reviews = [build(subjects[0], policy, budget)]
-    reviews += [build(after, policy, budget, reviews[0].checks) for after in subjects[1:]]
-    # without them the table would show gangs as admitted that the cluster keeps waiting
-    dropped = (line for review in reviews for line in review.placed.dropped if Feature.USER_LIMITS.value in line)
-    warn(list(dict.fromkeys(dropped)))
+    reviews = [build(each, policy, budget, options=options, objectives=objectives) for each in subjects]
     changed = changes(*reviews) if len(reviews) == 2 else None
     if output is not None:
         write_text(output, render(reviews[-1], changed))
@@ -97,7 +95,7 @@ def command(
         print_json(changes_json(changed) if changed else review_json(reviews[0]))
     else:
         click.echo(changes_text(changed) if changed else review_text(reviews[0]))
-        click.echo(paragraph(f"The page is in {output}; it lists what was abstracted."))
+        click.echo(paragraph(f"The page is in {output}."))
     if changed:
         reports.write(lambda: of_changes(changed))
     refusals = [each for review in reviews for each in review.placed.refusals]

@@ -1,12 +1,9 @@
-"""The review of a cluster: its system's spec checked on instances made from it, greedy beside optimal, lint, one page.
+"""Review a cluster: verification, the scheduler beside the optimum, and lint, on one page.
 
-    from gangproof.review import changes, render, review
+from gangproof.review import changes, render, review
 
-    before, after = review("cluster/"), review("proposed/")
-    page = render(after, changes(before, after))
-
-`subject` reads the input, `instances` scales it down, `placing` schedules and solves, `build` puts these together,
-`difference` compares two reviews; `summary` and `page` show them.
+before, after = review("cluster/"), review("proposed/")
+page = render(after, changes(before, after))
 """
 
 from gangproof.review.build import Budget, Review, review

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import enum
 from collections.abc import Iterable, Iterator, Mapping
-from dataclasses import dataclass, fields, replace
+from dataclasses import dataclass, fields
 from typing import Any
 
 from gangproof.review.build import Review
@@ -12,12 +12,9 @@ from gangproof.text.amounts import show_limit
 from gangproof.witness_rows import members
 from model.verdict import Outcome
 from reference.cluster import Cluster, Placement, Queue, Resources
-from reference.cluster.features import reduce_to
-from reference.schedulers import KNOWS, schedule
+from reference.cluster.settings import Settings
 
 ABSENT = "absent"
-_OBEYS_LIMITS = "yunikorn-current"
-_MILDEST_FIRST = (Outcome.HOLDS, Outcome.VACUOUS, Outcome.UNKNOWN, Outcome.VIOLATED)
 
 
 @dataclass(frozen=True, slots=True)
@@ -56,11 +53,8 @@ class Changes:
 
 
 def changes(before: Review, after: Review) -> Changes:
-    """What differs between two reviews. Gangs are matched by name, under each review's greedy policy; where
-    there are limits of users and groups, also under the policy that obeys them."""
+    """Compare two reviews. Gangs are matched by name."""
     effects = list(_gangs(before.placed.greedy, after.placed.greedy))
-    lost = {each.name for each in effects if each.regression}
-    effects += [each for each in _lost_under_limits(before, after) if each.name not in lost]
     effects += [*_properties(before, after), *_findings(before, after)]
     launches = ({name: str(count) for name, count in r.placed.launched.items()} for r in (before, after))
     effects += [Change("launches", *each) for each in _differing(*launches, missing="0")]
@@ -80,37 +74,13 @@ def _gangs(before: Placement, after: Placement) -> Iterator[Change]:
         yield Change("gang", name, old, new, why, (old, new) == ("admitted", "pending"))
 
 
-def _lost_under_limits(before: Review, after: Review) -> Iterator[Change]:
-    """A review places without the limits of users, which the solver does not know: a tighter one would pass unseen."""
-    clusters = [r.subject.question for r in (before, after) if isinstance(r.subject.question, Cluster)]
-    if len(clusters) < 2 or not any(queue.limits for cluster in clusters for queue in cluster.queues):
-        return
-    known = (reduce_to(cluster, KNOWS[_OBEYS_LIMITS], _OBEYS_LIMITS)[0] for cluster in clusters)
-    for each in _gangs(*(schedule(cluster, policy=_OBEYS_LIMITS).placement for cluster in known)):
-        if each.regression:
-            yield replace(each, why=f"{each.why} (under {_OBEYS_LIMITS}, with the limits of users)")
-
-
 def _properties(before: Review, after: Review) -> Iterator[Change]:
-    """A change can move the tightest limit elsewhere. Checks without a partner of the same title are therefore taken
-    together, by the worst verdict of each property."""
-    paired = {c.abstraction.title for c in before.checks} & {c.abstraction.title for c in after.checks}
-    claims: dict[str, str] = {}
-
-    def verdicts(review: Review) -> dict[str, str]:
-        found: dict[str, Outcome] = {}
-        for check in review.checks:
-            where = check.abstraction.title if check.abstraction.title in paired else check.verdict.spec
-            for p in check.verdict.properties:
-                name = f"{p.name} ({where})"
-                found[name] = max(p.outcome, found.get(name, p.outcome), key=_MILDEST_FIRST.index)
-                claims[name] = check.claim(p.name)
-        return {name: outcome.value for name, outcome in found.items()}
-
-    for name, old, new in _differing(verdicts(before), verdicts(after)):
-        # which properties a spec has depends on its sizes: one that comes or goes counts only if it is bad
-        if ABSENT not in (old, new) or {old, new} & {Outcome.VIOLATED.value, Outcome.UNKNOWN.value}:
-            yield Change("property", name, old, new, claims[name], new == Outcome.VIOLATED.value)
+    """Only verdicts are compared, because a counterexample is one of many. An undecided BEFORE proves no regression."""
+    verdicts = ({c.result.question.value: c.outcome.value for c in review.checks} for review in (before, after))
+    reasons = {c.result.question.value: c.summary for c in after.checks if c.outcome is not Outcome.HOLDS}
+    for name, old, new in _differing(*verdicts):
+        is_regression = new == Outcome.VIOLATED.value and old != Outcome.UNKNOWN.value
+        yield Change("property", name, old, new, reasons.get(name, ""), is_regression)
 
 
 def _findings(before: Review, after: Review) -> Iterator[Change]:
@@ -139,7 +109,8 @@ def _objects(review: Review) -> dict[str, dict[str, object]]:
     found: dict[str, dict[str, object]] = {"scheduler": {"policy": review.placed.policy}}
     kinds: dict[str, Iterable[Any]]
     if isinstance(question, Cluster):
-        gangs = question.applications
+        gangs = tuple(each.definition for each in question.gangs().values())
+        found["scheduler"] |= _configuration(question.settings)
         kinds = {"queue": question.queues, "node": question.nodes, "running pod": question.running}
         found["scheduler"]["node_sort_policy"] = question.node_sort_policy
         found["scheduler"] |= {f"weight of namespace {name}": weight for name, weight in question.namespace_weights}
@@ -155,6 +126,26 @@ def _objects(review: Review) -> dict[str, dict[str, object]]:
                 found[f"{kind} {each.name}"]["limits"] = "; ".join(_limits(each)) or None
     for app in gangs:
         found[f"gang {app.name}"]["members"] = members(app)
+    return found
+
+
+def _configuration(settings: Settings) -> dict[str, object]:
+    found: dict[str, object] = {}
+    if volcano := settings.volcano:
+        found["actions"] = ", ".join(volcano.actions)
+        found["tiers"] = "; ".join(", ".join(plugin.name for plugin in tier) for tier in volcano.tiers)
+        found["predicateErrorCacheEnable"] = volcano.predicate_error_cache
+        for plugin in (plugin for tier in volcano.tiers for plugin in tier):
+            flags = dict.fromkeys(plugin.disabled, "false") | ({"enableHierarchy": "true"} if plugin.hierarchy else {})
+            found |= {f"{plugin.name} {name}": value for name, value in (*flags.items(), *plugin.arguments)}
+    if yunikorn := settings.yunikorn:
+        found["preemption"] = yunikorn.preemption
+        found |= {f"properties of {name}": each for name, each in yunikorn.queues}
+    if settings.kubernetes:
+        found["profile"] = settings.kubernetes.profile
+    if kueue := settings.kueue:
+        found["fair sharing"] = ", ".join(kueue.fair_sharing) or None
+        found |= {f"spec of {each.name}": each for each in kueue.queues}
     return found
 
 

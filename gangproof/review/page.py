@@ -15,6 +15,7 @@ from gangproof.review.difference import Changes
 from gangproof.review.inventory import gang_table, node_table, queue_table
 from gangproof.review.pictures import gang_colours, node_pictures, quota_pictures, shown_resources, side_by_side
 from gangproof.review.summary import answers
+from gangproof.systems import DEFAULT_POLICIES
 from gangproof.text.amounts import show_resources
 from gangproof.text.placement import lacking
 from gangproof.witness_rows import free, members, reasons
@@ -26,15 +27,6 @@ from reference.manifests import System
 
 ROWS = 60
 """A list on the page has so many rows, and counts the rest."""
-SYMPTOMS = {
-    "no_starving_gangs": "gangs get stuck until a placeholder timeout kills one",
-    "all_jobs_can_end": "a job is left with no way to ever run",
-    "preemption_comes_to_rest": "workloads preempt each other forever",
-    "victims_are_allowed_in_the_end": "a workload is preempted against the fair sharing rules",
-    "the_root_can_finish": "the gang is left with no way to be placed",
-    "idle_termination_keeps_minimum": "idle nodes are terminated below min_workers",
-}
-"""What an operator would see, for the properties that a configuration alone can violate."""
 _NAMES = {System.YUNIKORN: "YuniKorn", System.KAI: "KAI"}
 
 
@@ -51,7 +43,7 @@ def render(review: Review, changed: Changes | None = None) -> str:
 
     cluster, resources = placed.cluster, shown_resources(placed.cluster)
     inventory = (
-        gang_table(cluster, placed.greedy, best.placement, cluster.caveats),
+        gang_table(cluster, placed.greedy, best.placement, review.caveats),
         queue_table(cluster, placed.greedy, resources),
         node_table(cluster, placed.greedy, resources),
     )
@@ -70,7 +62,7 @@ def render(review: Review, changed: Changes | None = None) -> str:
         script=script,
         script_hash=base64.b64encode(hashlib.sha256(script.encode()).digest()).decode(),
         version=version("gangproof"),
-        SYMPTOMS=SYMPTOMS,
+        own_policy=DEFAULT_POLICIES.get(review.subject.system.value) if placed.run else placed.policy,
         SOURCES=SOURCES,
         MOST_EXPLAINED=MOST_EXPLAINED,
         **{f.__name__: f for f in (percent, show_resources, members, free, reasons, sample, lacking)},

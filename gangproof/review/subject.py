@@ -1,31 +1,26 @@
-"""What is reviewed: the user's files, read as what their system makes of them."""
+"""Load the input of a review."""
 
 from __future__ import annotations
 
-import re
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
 
+from gangproof.inputs import is_ray_input
 from gangproof.linting import Finding, cluster_findings, ray_findings
 from reference.cluster import Cluster
 from reference.errors import InputError
-from reference.manifests import PlaceOf, System, load
-from reference.parsing.files import find_files, small_files
+from reference.manifests import LoadResult, PlaceOf, System, load
+from reference.parsing.document import Field
+from reference.parsing.files import find_files
 from reference.parsing.pipes import pipes_read_once
 from reference.schedulers.ray import SchedulingRequest, load_files
 from reference.schedulers.ray.cluster_files import read_files
 
-_RAY_KEY = re.compile(
-    r'^available_node_types:|"(node_types|node_?[sS]tates|gangs|requests|instances|constraints)"\s*:', re.MULTILINE
-)
-_OTHER_KEY = re.compile(r'"(apiVersion|kind|gangproof|applicationID|partitions)"\s*:|^(apiVersion|kind):', re.MULTILINE)
-
 
 @dataclass(frozen=True, slots=True)
 class Subject:
-    """``question`` is a cluster or, for Ray, a question to its autoscaler. ``warnings`` are what reading dropped or
-    assumed, ``findings`` those of lint. ``files`` were read; ``gang_places`` has ``file:line`` by gang, if known."""
+    """A cluster, or a request to Ray's autoscaler, with the loader's warnings and lint's findings."""
 
     question: Cluster | SchedulingRequest
     title: str
@@ -36,25 +31,45 @@ class Subject:
     kuberay: bool = False
     files: tuple[str, ...] = ()
     gang_places: Mapping[str, str] = field(default_factory=dict)
+    """``file:line`` by gang, where it is known."""
+    autoscales: bool = True
+    """False for a RayCluster without ``enableInTreeAutoscaling``."""
+
+
+class _NoNodes(InputError):
+    """The input is valid, but only a part of a cluster."""
+
+
+class _GangPlaces(Mapping[str, str]):
+    """Finds a line only on request, because that means scanning the file."""
+
+    def __init__(self, result: LoadResult) -> None:
+        self._places = result.places
+
+    def __getitem__(self, name: str) -> str:
+        return str(self._places[PlaceOf.GANG, name])
+
+    def __iter__(self) -> Iterator[str]:
+        return (name for kind, name in self._places if kind is PlaceOf.GANG)
+
+    def __len__(self) -> int:
+        return sum(1 for _ in self)
 
 
 @pipes_read_once()
 def read(paths: Sequence[str], system: System | None = None, gang_seed: int = 1) -> Subject:
-    """Read one input. Without ``system`` the files decide, and those that name none are YuniKorn's. InputError."""
-    title = ", ".join(Path(path).resolve().name for path in paths)
-    if system is System.RAY or (system is None and _has_ray_file(paths)):
+    """Read one input. Without ``system`` the files decide, and YuniKorn is the default. Raises InputError."""
+    title = ", ".join("standard input" if path == "-" else Path(path).resolve().name for path in paths)
+    if system is System.RAY or (system is None and is_ray_input(paths)):
         return _ray(paths, title)
-    result = load(paths, gang_seed=gang_seed, require_nodes=False, require_applications=False)
+    result = load(paths, gang_seed=gang_seed, require_nodes=False, system=system)
     system = system or result.system or System.YUNIKORN
     if system is System.RAY:
         return _ray(paths, title)
     if not result.cluster.nodes:
-        raise InputError("no node", "at least one Node, such as kubectl get nodes -o yaml prints them", paths[0])
-    if not result.cluster.applications:
-        raise InputError("no waiting application", "at least one gang that waits", paths[0])
-    warnings = tuple(map(str, result.warnings))
-    findings = cluster_findings(result, paths[0])
-    places = {name: str(place) for (of, name), place in result.places.items() if of is PlaceOf.GANG}
+        raise _NoNodes("no node", "at least one Node, such as kubectl get nodes -o yaml prints them", paths[0])
+    warnings, findings = tuple(map(str, result.warnings)), cluster_findings(result, paths[0])
+    places = _GangPlaces(result)
     return Subject(
         result.cluster, title, system, tuple(paths), warnings, findings, files=result.sources, gang_places=places
     )
@@ -62,38 +77,42 @@ def read(paths: Sequence[str], system: System | None = None, gang_seed: int = 1)
 
 @pipes_read_once()
 def read_one_or_two(paths: Sequence[str], system: System | None = None, gang_seed: int = 1) -> list[Subject]:
-    """Two subjects if there are two paths and each is a whole input; else all paths are parts of one. InputError."""
+    """Read two whole inputs as BEFORE and AFTER, and anything else as the parts of one. Raises InputError."""
     if len(paths) != 2:
         return [read(paths, system, gang_seed)]
-    whole: list[Subject] = []
-    errors: list[InputError] = []
-    for path in paths:
-        try:
-            whole.append(read([path], system, gang_seed))
-        except InputError as error:
-            errors.append(error)
-    if not errors:
-        return whole
     try:
-        return [read(paths, system, gang_seed)]
-    except InputError as together:
-        # a mistake in AFTER is not to be reported as nodes that are there twice
-        if whole and (whole[0].system is not System.RAY or all(Path(path).is_dir() for path in paths)):
-            if "a second" in together.found or not errors[0].found.startswith(("no node", "no waiting")):
-                raise errors[0] from None
-        raise
+        # The smaller goes first: if it is only a part, the larger is read just once.
+        subjects = {path: read([path], system, gang_seed) for path in sorted(dict.fromkeys(paths), key=_size)}
+    except InputError as alone:
+        try:
+            return [read(paths, system, gang_seed)]
+        except InputError:
+            # A mistake in AFTER must not be reported as duplicate nodes. Ray's demand is never valid alone.
+            if isinstance(alone, _NoNodes) or (is_ray_input(paths) and not all(Path(p).is_dir() for p in paths)):
+                raise
+            raise alone from None
+    pair = [subjects[path] for path in paths]
+    return pair if _are_versions(*pair) else [read(paths, system, gang_seed)]
 
 
-def _has_ray_file(paths: Sequence[str]) -> bool:
-    """Whether a file is a launcher's cluster YAML or a demand (ours, or the GCS's); neither is a manifest."""
-    texts = (data.decode(errors="replace") for data in small_files(paths))
-    return any(not _OTHER_KEY.search(text) and _RAY_KEY.search(text) for text in texts)
+def _size(path: str) -> int:
+    return sum(file.stat().st_size for file, _ in find_files([path]) if file.is_file())
+
+
+def _are_versions(*subjects: Subject) -> bool:
+    """Return whether both inputs have work of their own, or describe the same node."""
+    clusters = [each.question for each in subjects if isinstance(each.question, Cluster)]
+    nodes = [node.name for cluster in clusters for node in cluster.nodes]
+    return all(cluster.gangs() for cluster in clusters) or len(set(nodes)) < len(nodes)
 
 
 def _ray(paths: Sequence[str], title: str) -> Subject:
-    request, warnings = load_files(paths)
+    request, notices = load_files(paths)
     nodes = read_files(paths).cluster
-    findings = tuple(ray_findings(nodes)) if nodes else ()
-    kuberay = nodes is not None and nodes.source.get("kind") is not None
+    warnings, findings = tuple(map(str, notices)), tuple(ray_findings(nodes)) if nodes else ()
+    spec = nodes.source.get("spec") if nodes else None
+    autoscales = spec is None or spec.optional("enableInTreeAutoscaling", Field.boolean, False)
     files = tuple(str(path) for path, _ in find_files(paths))
-    return Subject(request, title, System.RAY, tuple(paths), tuple(map(str, warnings)), findings, kuberay, files)
+    return Subject(
+        request, title, System.RAY, tuple(paths), warnings, findings, spec is not None, files, autoscales=autoscales
+    )

@@ -6,11 +6,12 @@ from collections.abc import Iterator, Mapping
 from dataclasses import asdict, dataclass
 from typing import Any
 
-from gangproof.answers import fraction_json, percent, placement_json
+from gangproof.answers import fraction_json, percent, placement_json, snapshot_json
 from gangproof.linting import SOURCES
 from gangproof.output import paragraph, table
-from gangproof.review.build import Check, Review
+from gangproof.review.build import Review
 from gangproof.review.difference import Changes
+from gangproof.text.placement import caveats_text, snapshot_text
 from model.display import counted
 from model.verdict import Outcome
 from solver_placement import Status
@@ -31,10 +32,13 @@ class Answer:
 
 
 def answers(review: Review) -> Iterator[Answer]:
-    """Design, greedy, optimal, lint."""
+    """Yield the rows for the checks, the scheduler, the optimum and lint."""
     for number, check in enumerate(review.checks, 1):
-        outcome = check.outcome
-        yield Answer(f"design, {check.abstraction.title}", outcome.name, _found(check), outcome, f"check-{number}")
+        caveats = len({each.text for each in check.result.caveats})
+        more = check.summary + (f" ({counted(caveats, 'caveat')})" if caveats else "")
+        yield Answer(check.title, check.outcome.name, more, check.outcome, f"check-{number}")
+    for each in review.not_checked:
+        yield Answer(each.question.title, "NOT CHECKED", each.summary, None, "verdicts")
     placed, best = review.placed, review.placed.solution
     gangs = counted(len(placed.cluster.applications), "gang")
     more = f"weight {placed.weight}, gap {percent(placed.gap)}{_launches(placed.launched)}"
@@ -55,25 +59,28 @@ def _launches(launched: Mapping[str, int]) -> str:
     return "; launches " + ", ".join(f"{count} {name}" for name, count in launched.items()) if launched else ""
 
 
-def _found(check: Check) -> str:
-    verdict = check.verdict
-    if violated := check.counterexamples:
-        found = f"{violated[0].name} is violated" + (f", and {len(violated) - 1} more" if violated[1:] else "")
-    elif verdict.outcome is Outcome.UNKNOWN:
-        found = verdict.coverage.budget or "not every property is decided"
-    elif check.unreached:
-        found = f"no violation; never happens here: {', '.join(check.unreached).replace('_', ' ')}"
-    else:
-        idle = sum(p.outcome is Outcome.VACUOUS for p in verdict.properties)
-        found = f"{len(verdict.properties) - idle} properties" + (f", {idle} more not applicable" if idle else "")
-    return f"{found}; {check.abstraction.covers}, {verdict.coverage.distinct_states:,} states"
-
-
 def review_text(review: Review) -> str:
-    """Verdicts, placements and gap."""
-    parts = [table(["question", "answer", "more"], [(a.question, a.answer, a.more) for a in answers(review)])]
-    waiting = [f"{w.gang.name} ({w.gang.queue}): greedy: {w.greedy}; optimal: {w.optimal}" for w in review.waiting]
-    return "\n".join([*parts, *_some(waiting), *_some([f"caution: {each}" for each in review.cautions])])
+    """Return the verdict table, the evidence of each violation, the pending gangs and the caveats."""
+    placed = review.placed
+    parts = [table(["question", "answer", "detail"], [(a.question, a.answer, a.more) for a in answers(review)])]
+    for check in review.checks:
+        violations = check.result.violations
+        lines = [f"- {gang}: {why}" for each in violations for gang, why in each.reasons.items()]
+        lines += [f"- {each.summary}" for each in violations if not each.reasons]
+        parts += ["", f"Violation of '{check.title}':", *_some(lines)] if lines else []
+    pending = [
+        f"- {each.gang.name}: {each.greedy}"
+        + (f". Will waiting help? {each.diagnosis.advice}" if each.diagnosis else "")
+        for each in review.waiting
+        if each.gang.name not in placed.greedy.admitted
+    ]
+    parts += ["", f"Pending under {placed.policy}:", *_some(pending)] if pending else []
+    notes = [placed.gap_text] if placed.gap and placed.gap_text else []
+    notes += [f"caution: {each}" for each in review.cautions]
+    notes += [f"advisory for {each}" for each in review.advisories]
+    parts += ["", *_some(notes)] if notes else []
+    caveats = [each for each in review.caveats if each.text not in review.cautions]
+    return "\n".join(parts) + snapshot_text(placed.cluster, placed.greedy, caveats)
 
 
 def changes_text(changed: Changes) -> str:
@@ -84,13 +91,17 @@ def changes_text(changed: Changes) -> str:
     parts += _some(
         [
             f"{'!' if c.regression else '-'} {c.kind} {c.name}: {c.before} -> {c.after}"
-            + (f": {c.why}" if c.why and c.kind != "property" else "")
+            + (f": {c.why}" if c.why else "")
             for c in changed.effects
         ]
     )
     for side, review in (("before", changed.before), ("after", changed.after)):
         undecided = [] if review.decided else ["a check or the optimum is undecided"]
         parts += _some([f"caution, {side}: {each}" for each in (*undecided, *review.cautions)])
+    if skipped := changed.after.not_checked:
+        parts.append(paragraph(f"not checked: {skipped[0].summary}"))
+    if changed.after.caveats:
+        parts.append(caveats_text(changed.after.caveats))
     return "\n".join(parts)
 
 
@@ -105,16 +116,9 @@ def review_json(review: Review) -> dict[str, Any]:
     return {
         "title": subject.title,
         "system": subject.system.value,
-        "checks": [
-            {
-                "title": check.abstraction.title,
-                "mapping": [{"cluster": here, "spec": there} for here, there in check.abstraction.mapping],
-                "dropped": list(check.abstraction.dropped),
-                **check.verdict.to_json(),
-                "verdict": check.outcome.value,
-            }
-            for check in review.checks
-        ],
+        "checks": [check.to_json() for check in review.checks],
+        "not_checked": [{"question": each.question.value, "reason": each.summary} for each in review.not_checked],
+        "advisories": [{**asdict(each), "exposed": list(each.exposed)} for each in review.advisories],
         "greedy": {
             "policy": placed.policy,
             "objective": placed.weight,
@@ -131,6 +135,7 @@ def review_json(review: Review) -> dict[str, Any]:
             **placement_json(best.placement),
         },
         "gap": fraction_json(placed.gap),
+        **placed.idle_json(),
         "findings": [
             {"rule": f.rule.value, "where": list(f.where), "why": f.why, "source": SOURCES[f.rule]}
             for f in subject.findings
@@ -139,6 +144,12 @@ def review_json(review: Review) -> dict[str, Any]:
         "refusals": list(placed.refusals),
         "cautions": list(review.cautions),
         "warnings": list(subject.warnings),
+        "outlooks": [
+            {"gang": found.gang, "outlook": found.outlook.value, "advice": found.advice, "message": found.message}
+            for each in review.waiting
+            if (found := each.diagnosis)
+        ],
+        **snapshot_json(placed.cluster, placed.greedy, review.caveats),
     }
 
 

@@ -88,10 +88,11 @@ def arriving(names: Collection[str]) -> tuple[Step, ...]:
     return (Step(Event.ARRIVE, tuple(names), listed(names, "arrives", "arrive in this order")),) if names else ()
 
 
-def binding(gang: str, group: str, nodes: Sequence[str], noun: str = "pod") -> Step:
+def binding(gang: str, group: str, nodes: Sequence[str], *, placeholders: bool = False) -> Step:
     """Return the step in which a task group gets one pod on each of ``nodes``."""
+    noun = "placeholder" if placeholders else "pod"
     text = f"{gang} gets {len(nodes)} {noun}{'s' * (len(nodes) > 1)} for {group} on {listed(dict.fromkeys(nodes))}"
-    return Step(Event.BIND, (gang,), text, group, tuple(nodes))
+    return Step(Event.BIND, (gang,), text, group, tuple(nodes), placeholders)
 
 
 def prefixed(text: str, reason: str) -> Reason:

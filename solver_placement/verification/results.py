@@ -66,6 +66,7 @@ class Step:
     text: str
     task_group: str = ""
     nodes: tuple[str, ...] = ()
+    placeholders: bool = False
 
 
 @dataclass(frozen=True, slots=True)

@@ -12,6 +12,7 @@ from reference.cluster.features import reduce_with_caveats
 from reference.framework import Policy, get_policy
 from reference.framework.neighbourhood import selects
 from reference.schedulers.limits import refuse_too_many_pods
+from solver_placement.explain.edits import without_foreign
 from solver_placement.verification import safety
 from solver_placement.verification.budget import Budget, Exhausted
 from solver_placement.verification.inventory import Inventory, listed
@@ -52,9 +53,15 @@ def verify(
     name, rules = _SYSTEMS[system]
     policy = get_policy(name)
     reduced, dropped = reduce_with_caveats(replace(cluster, system=system), policy.supported(), name)
-    verifier = _Verifier(rules(Inventory(reduced)), policy, lambda: Budget(time_limit, max_states))
+    verifier = _Verifier(rules(Inventory(_with_leaving_pods(reduced))), policy, lambda: Budget(time_limit, max_states))
     results = (verifier.answer(question, (*cluster.caveats, *dropped)) for question in questions)
     return Verification(system, name, tuple(results))
+
+
+def _with_leaving_pods(cluster: Cluster) -> Cluster:
+    """Turn the terminating pods outside the queues into work that finishes."""
+    leaving = {pod.name: replace(pod, queue="", application="") for pod in cluster.foreign if pod.is_terminating}
+    return replace(without_foreign(cluster, leaving), running=(*cluster.running, *leaving.values()))
 
 
 class _Verifier:

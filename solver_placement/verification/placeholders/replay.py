@@ -38,7 +38,7 @@ class Replay:
         for (gang, group, reserves), own in itertools.groupby(
             pods, lambda p: (p[0], p[1].task_group, p[1].placeholder)
         ):
-            self._steps.append(binding(gang, group, [pod.node for _, pod in own], "placeholder" if reserves else "pod"))
+            self._steps.append(binding(gang, group, [pod.node for _, pod in own], placeholders=reserves))
         return self._steps
 
     def restart(self) -> None:

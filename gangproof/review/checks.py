@@ -1,0 +1,135 @@
+"""A verification result as a check of the review, with its counterexample as a trace that charts and JSON can show."""
+
+from __future__ import annotations
+
+from collections import Counter
+from dataclasses import dataclass, field
+from functools import cached_property
+from typing import Any, Final
+
+from model.trace import Step, Trace, Value
+from model.verdict import Coverage, Outcome, PropertyVerdict, Verdict
+from reference.cluster import Cluster
+from reference.errors import sample
+from solver_placement.verification import Event, Result, Violation
+
+MAX_CHARTED: Final = 8
+"""A trace follows this many gangs. With more nodes than this, it adds up their pods."""
+_STATES: Final = {
+    Event.ARRIVE: "arrived",
+    Event.ENQUEUE: "enqueued",
+    Event.FINISH: "finished",
+    Event.TIMEOUT: "timed out",
+}
+
+
+@dataclass(frozen=True)
+class Check:
+    """One question about ``cluster`` that was decided, or ran out of budget."""
+
+    result: Result
+    cluster: Cluster = field(repr=False)
+    system: str
+
+    @property
+    def title(self) -> str:
+        """The name of the question."""
+        return self.result.question.title
+
+    @property
+    def outcome(self) -> Outcome:
+        """HOLDS, VIOLATED or UNKNOWN."""
+        return Outcome(self.result.verdict.value)
+
+    @property
+    def summary(self) -> str:
+        """The reason for the outcome, marked if it does not depend on the workload."""
+        return ("by design: " if self.result.by_design else "") + self.result.summary
+
+    @cached_property
+    def verdict(self) -> Verdict:
+        """The result in the form that ``gangproof check`` uses. Its state counters are 0."""
+        result, is_decided = self.result, self.outcome is not Outcome.UNKNOWN
+        trace = trace_of(self.cluster, result.violations[0]) if result.violations else None
+        only = PropertyVerdict(result.question.value, "always", self.outcome, self.summary, trace)
+        coverage = Coverage(0, 0, 0, {}, is_decided, None if is_decided else result.summary)
+        return Verdict(self.system, {}, (only,), coverage)
+
+    @property
+    def counterexamples(self) -> list[PropertyVerdict]:
+        """The violated property with the trace of its first violation, or nothing."""
+        return [each for each in self.verdict.properties if each.trace is not None]
+
+    def claim(self, name: str) -> str:
+        """Return the statement of the property ``name``, or "" if this check is about another."""
+        return self.result.question.claim if name == self.result.question.value else ""
+
+    def to_json(self) -> dict[str, Any]:
+        """Return an item of ``checks`` in ``schemas/review.json``."""
+        result = self.result
+        return {
+            "title": self.title,
+            "question": result.question.value,
+            "summary": result.summary,
+            "by_design": result.by_design,
+            "gangs": list(result.gangs),
+            "queues": list(result.queues),
+            "resources": list(result.resources),
+            "violations": [
+                {
+                    "summary": each.summary,
+                    "in_snapshot": each.in_snapshot,
+                    "gangs": [
+                        {"gang": gang, "reason": str(why), "code": why.code.value, "details": dict(why.details)}
+                        for gang, why in each.reasons.items()
+                    ],
+                    "steps": [
+                        {"event": s.event.value, "gangs": list(s.gangs), "nodes": list(s.nodes), "text": s.text}
+                        for s in each.steps
+                    ],
+                }
+                for each in result.violations
+            ],
+            "caveats": [{"subject": each.subject, "text": each.text, "gang": each.gang} for each in result.caveats],
+            "mapping": [],
+            "dropped": list(dict.fromkeys(each.text for each in result.caveats)),
+            **self.verdict.to_json(),
+        }
+
+
+def trace_of(cluster: Cluster, violation: Violation) -> Trace:
+    """Return the state of the main gangs, and their pods on each node, after every step."""
+    acting = (step.gangs[0] for step in violation.steps if step.nodes)
+    gangs = list(dict.fromkeys([*violation.reasons, *acting]))[:MAX_CHARTED]
+    bound = [pod for pod in cluster.running if pod.application in gangs]
+    nodes = {pod.node for pod in bound} | {node for step in violation.steps for node in step.nodes}
+
+    def cell(gang: str, node: str, is_placeholder: bool) -> tuple[str, str]:
+        where = node if len(nodes) <= MAX_CHARTED else "all nodes"
+        return gang, f"{'placeholders' if is_placeholder else 'pods'}[{gang}, {where}]"
+
+    counts = Counter(cell(pod.application, pod.node, pod.is_placeholder) for pod in bound)
+    counts.update(
+        {cell(s.gangs[0], n, s.placeholders): 0 for s in violation.steps if s.gangs[0] in gangs for n in s.nodes}
+    )
+    states = dict.fromkeys(gangs, "none")
+
+    def current() -> dict[str, Value]:
+        return {**{f"state[{gang}]": state for gang, state in states.items()}, **{c: n for (_, c), n in counts.items()}}
+
+    initial, steps = current(), []
+    for step in violation.steps:
+        for gang in states.keys() & step.gangs:
+            states[gang] = _STATES.get(step.event, states[gang])
+            if step.event in (Event.FINISH, Event.TIMEOUT):
+                counts.subtract({key: count for key, count in counts.items() if key[0] == gang})
+            for node in step.nodes:
+                if not step.placeholders and counts[cell(gang, node, True)]:  # replaced or evicted
+                    counts.update({cell(gang, node, True): -1, cell(gang, node, False): 1})
+                    counts[cell(gang, node, False)] -= step.event is Event.EVICT
+                else:
+                    counts[cell(gang, node, step.placeholders)] += 1 if step.event is Event.BIND else -1
+        named = list(dict.fromkeys(step.nodes)) if len(nodes) <= MAX_CHARTED else ["all nodes"] * bool(step.nodes)
+        arguments = [("gang", sample(list(step.gangs), 3)), *((f"node{i}", node) for i, node in enumerate(named, 1))]
+        steps.append(Step(step.event.value, tuple(arguments), current()))
+    return Trace(initial, tuple(steps))
