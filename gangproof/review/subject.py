@@ -3,12 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from pathlib import Path
 
 from gangproof.inputs import is_ray_input
 from gangproof.linting import Finding, cluster_findings, ray_findings
-from reference.cluster import Cluster
+from reference.cluster import Caveat, Cluster
 from reference.errors import InputError
 from reference.manifests import LoadResult, PlaceOf, System, load
 from reference.parsing.document import Field
@@ -63,6 +63,8 @@ def read(paths: Sequence[str], system: System | None = None, gang_seed: int = 1)
     if system is System.RAY or (system is None and is_ray_input(paths)):
         return _ray(paths, title)
     result = load(paths, gang_seed=gang_seed, require_nodes=False, system=system)
+    if system and not (result.cluster.gangs() or result.cluster.running or result.cluster.queues.leaves()[1:]):
+        result = _as_if(system, load(paths, gang_seed=gang_seed, require_nodes=False)) or result
     system = system or result.system or System.YUNIKORN
     if system is System.RAY:
         return _ray(paths, title)
@@ -73,6 +75,15 @@ def read(paths: Sequence[str], system: System | None = None, gang_seed: int = 1)
     return Subject(
         result.cluster, title, system, tuple(paths), warnings, findings, files=result.sources, gang_places=places
     )
+
+
+def _as_if(system: System, other: LoadResult) -> LoadResult | None:
+    """Give a system that has no work or queues in the input the gangs of the system that does."""
+    if not other.cluster.applications:
+        return None
+    text = f"the input has no work for {system.value}: the gangs of {other.cluster.system} are reviewed as its own"
+    caveats = (*other.cluster.caveats, Caveat("--system", text))
+    return replace(other, cluster=replace(other.cluster, system=system.value, caveats=caveats))
 
 
 @pipes_read_once()

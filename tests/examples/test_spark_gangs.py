@@ -6,7 +6,6 @@ from pathlib import Path
 
 import pytest
 
-from gangproof.review.instances.yunikorn import abstractions
 from model.explore import explore
 from model.verdict import Outcome
 from reference.cluster import Cluster
@@ -14,6 +13,7 @@ from reference.manifests import LoadResult, load
 from reference.schedulers import schedule
 from reference.validate import validate
 from solver_placement import Status, solve
+from solver_placement.verification import Question, verify
 from specs.yunikorn.seed import Gate, Queues, yunikorn_seed
 
 FOLDER = Path(__file__).resolve().parents[2] / "examples" / "spark-gangs"
@@ -81,12 +81,10 @@ def test_reserving_for_started_gangs_makes_greedy_optimal(cluster: Cluster) -> N
     assert validate(cluster, placement) == []
 
 
-def test_the_design_check_finds_the_cause(cluster: Cluster) -> None:
-    (instance,) = abstractions(cluster)
-    assert [spec for _, spec in instance.mapping][:4] == ["size 3", "size 4", "size 2", "quota 5"]
-    verdict = explore(instance.machine, stop_at_first=True)
-    assert verdict.first_violation is not None
-    assert verdict.first_violation.name == "no_starving_gangs"
+def test_verification_finds_the_cause(cluster: Cluster) -> None:
+    deadlock = verify(cluster)[Question.DEADLOCK]
+    assert {"nightly-etl", "churn-features"} <= set(deadlock.gangs)
+    assert {reason.details["queue"] for reason in deadlock.violations[0].reasons.values()} == {"root.spark"}
 
 
 @pytest.mark.slow

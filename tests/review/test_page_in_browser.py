@@ -59,8 +59,7 @@ def pages(plain: Review) -> dict[str, str]:
     return {
         "plain": render(plain),
         "hostile": render(hostile, changes(starving(MARKUP, quota=6), hostile)),
-        "long trace": render(review(EXAMPLES / "raycluster")),
-        "two traces": render(review(EXAMPLES / "volcano-weights/after")),
+        "long trace": render(review(EXAMPLES / "spark-gangs")),
     }
 
 
@@ -87,48 +86,46 @@ def visit(browser: Browser, pages: dict[str, str], tmp_path: Path) -> Iterator[V
 
 
 def test_the_slider_shows_the_difference_of_each_step(visit: Visit, plain: Review) -> None:
-    page = visit("plain")
-    trace = plain.checks[0].counterexamples[0].trace
-    assert page.inner_text("output") == "Step 6 of 6"
-    for number, (step, changed) in enumerate(zip(trace.steps, trace.changes(), strict=True), 1):
-        page.get_by_role("slider").fill(str(number))
-        lines = page.inner_text(".difference").replace("\xa0", " ").splitlines()
-        assert lines == [step.call, *(f"{cell}: {old} → {new}" for cell, (old, new) in changed.items())]
-        assert page.inner_text(".steps .now .call") == step.call
-        assert sorted(page.locator(".gantt div.now").all_inner_texts()) == sorted(str(v) for _, v in changed.values())
+    check = visit("plain").locator("#check-1")
+    steps, trace = plain.checks[0].result.violations[0].steps, plain.checks[0].counterexamples[0].trace
+    assert check.locator("output").inner_text() == "Step 4 of 4"
+    for number, (step, changed) in enumerate(zip(steps, trace.changes(), strict=True), 1):
+        check.get_by_role("slider").fill(str(number))
+        lines = check.locator(".difference").inner_text().replace("\xa0", " ").splitlines()
+        assert lines == [step.text, *(f"{cell}: {old} → {new}" for cell, (old, new) in changed.items())]
+        assert check.locator(".steps .now .call").inner_text() == step.text
+        assert sorted(check.locator(".gantt div.now").all_inner_texts()) == sorted(str(v) for _, v in changed.values())
 
 
 def test_keyboard_and_mouse_move_one_cursor(visit: Visit) -> None:
     page = visit("plain")
-    for focus in ("input", ".run"):
+    for focus in ("#check-1 input", "#check-1 .run"):
         page.focus(focus)
-        for key, step in (("Home", 0), ("ArrowLeft", 0), ("ArrowRight", 1), ("End", 6), ("ArrowRight", 6)):
+        for key, step in (("Home", 0), ("ArrowLeft", 0), ("ArrowRight", 1), ("End", 4), ("ArrowRight", 4)):
             page.keyboard.press(key)
-            assert page.inner_text("output") == f"Step {step} of 6"
-    for target, step in (("[aria-label='Previous step']", 5), ("tr[data-step='2']", 2), ("input", 3)):
-        page.click(target)
-        assert page.inner_text("output") == f"Step {step} of 6"
+            assert page.inner_text("#check-1 output") == f"Step {step} of 4"
+    for target, step in (("[aria-label='Previous step']", 3), ("tr[data-step='1']", 1), ("input", 2)):
+        page.click(f"#check-1 {target}")
+        assert page.inner_text("#check-1 output") == f"Step {step} of 4"
 
 
 def test_an_arrow_runs_from_the_gang_to_its_node(visit: Visit, plain: Review) -> None:
-    page = visit("plain")
-    arrow = page.locator(".now .arrow").bounding_box()
-    arguments = plain.checks[0].counterexamples[0].trace.steps[-1].arguments
-    heads = [page.locator(".entities").get_by_text(name).bounding_box() for _, name in arguments]
+    check = visit("plain").locator("#check-1")
+    arrow = check.locator(".now .arrow").bounding_box()
+    step = plain.checks[0].result.violations[0].steps[-1]
+    heads = [check.locator(".entities").get_by_text(name).bounding_box() for name in (*step.gangs, step.nodes[-1])]
     assert [arrow["x"], arrow["x"] + arrow["width"]] == pytest.approx([h["x"] + h["width"] / 2 for h in heads], abs=2)
 
 
 def test_each_counterexample_has_its_own_cursor(visit: Visit) -> None:
-    page = visit("two traces")
-    page.locator(".counterexample summary").last.click()
+    page = visit("plain")
     page.get_by_role("slider").last.fill("1")
-    assert [text.split()[1] for text in page.locator("output").all_inner_texts()] == ["2", "1"]
-    assert "repeat forever" in page.inner_text(".ending")
+    assert [text.split()[1] for text in page.locator(".player output").all_inner_texts()] == ["4", "1"]
 
 
 def test_names_with_markup_stay_text(visit: Visit) -> None:
     page = visit("hostile")
-    page.get_by_role("slider").fill("3")
+    page.get_by_role("slider").first.fill("3")
     assert (page.locator("img").count(), page.locator("script").count()) == (0, 1)
     assert MARKUP in page.title()
     for part in ("h1", "#changes", "#verdicts", "#placements", "#pending", "#lint", "#check-1", "#abstracted"):

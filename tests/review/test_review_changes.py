@@ -31,10 +31,9 @@ def test_one_weight_stops_every_job(capsys: pytest.CaptureFixture[str], paths: l
     assert run(["review", *paths, "--json"]) == 0
     answer = json.loads(capsys.readouterr().out)
     jsonschema.validate(answer, json.loads((files("gangproof") / "schemas" / "review.json").read_text()))
-    assert [(c["name"].split(" (")[0], c["before"], c["after"], c["regression"]) for c in answer["changes"]] == [
+    assert [(c["name"], c["before"], c["after"], c["regression"]) for c in answer["changes"]] == [
         ("ml/pretrain", "admitted", "pending", True),
-        ("all_jobs_can_end", "holds", "violated", True),
-        ("every_submitted_job_ends", "holds", "violated", True),
+        ("every_gang_can_start", "holds", "violated", True),
         ("queue root.research: weight", "1", "2", False),
     ]
 
@@ -42,8 +41,8 @@ def test_one_weight_stops_every_job(capsys: pytest.CaptureFixture[str], paths: l
 @pytest.mark.parametrize(
     ("paths", "status", "told"),
     [
-        ([BEFORE, AFTER], 1, "3 effects, 3 regressions"),
-        ([AFTER, BEFORE], 0, "3 effects, 0 regressions"),
+        ([BEFORE, AFTER], 1, "2 effects, 2 regressions"),
+        ([AFTER, BEFORE], 0, "2 effects, 0 regressions"),
         ([AFTER, AFTER], 0, "0 effects"),
         ([AFTER], 2, "needs two whole inputs"),
     ],
@@ -59,6 +58,12 @@ def test_two_parts_are_one_input() -> None:
         assert [subject.inputs for subject in read_one_or_two(parts)] == [tuple(parts)]
 
 
+def test_a_change_of_the_scheduler_configuration_is_a_difference(tmp_path: Path) -> None:
+    found = changes(review(AFTER), review(edited(AFTER, tmp_path, "scheduler.yaml", "1.5", "1.2")))
+    assert [(c.name, c.after) for c in found.settings] == [("scheduler: overcommit overcommit-factor", "1.2")]
+    assert ("every_gang_can_start", "holds") in [(c.name, c.after) for c in found.effects]
+
+
 def test_a_mistake_in_after_is_named(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     assert run(["review", BEFORE, edited(AFTER, tmp_path, "queues.yaml", "weight: 2", "weight: two"), "--json"]) == 2
     assert "queues.yaml:9" in capsys.readouterr().err
@@ -67,13 +72,16 @@ def test_a_mistake_in_after_is_named(tmp_path: Path, capsys: pytest.CaptureFixtu
 def test_a_new_lint_finding_is_a_regression(tmp_path: Path) -> None:
     after = edited(BEFORE, tmp_path, "queues.yaml", "weight: 1", "weight: 1, capability: {cpu: 8}")
     found = changes(review(BEFORE), review(after))
-    assert [(c.kind, c.name) for c in found.regressions] == [("lint", "ask-over-quota")]
+    assert [(c.kind, c.name) for c in found.regressions] == [
+        ("property", "every_gang_can_start"),
+        ("lint", "ask-over-quota"),
+    ]
     assert "ask-over-quota" in found._repr_html_()
 
 
 def test_a_violation_that_moves_to_another_limit_is_no_regression(tmp_path: Path) -> None:
     before, after = review(AFTER), review(edited(AFTER, tmp_path, "cluster.yaml", "nvidia.com", "amd.com"))
-    assert before.checks[0].abstraction.title != after.checks[0].abstraction.title
+    assert before.checks[-1].result.resources != after.checks[-1].result.resources
     assert changes(before, after).effects == ()
 
 
@@ -90,7 +98,8 @@ def test_a_lowered_limit_of_a_group_is_a_regression(tmp_path: Path) -> None:
     tight = review(EXAMPLES / "user-limits")
     wide = review(edited(EXAMPLES / "user-limits", tmp_path, "queues.yaml", "vcore: 4", "vcore: 8"))
     lowered = changes(wide, tight)
-    (lost,), (setting,) = lowered.regressions, lowered.settings
+    (lost, *properties), (setting,) = lowered.regressions, lowered.settings
+    assert [each.name for each in properties] == ["no_deadlock", "gangs_keep_minimum"]
     assert lost.name == "eve-train"
     assert "exceeds the limit of group interns" in lost.why
     assert setting.after == "user * (maxapplications 1); group interns (vcore 4)"

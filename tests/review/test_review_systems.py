@@ -1,4 +1,4 @@
-"""Each system is reviewed with its own spec and policy, and its instances depend on the input."""
+"""Each system is reviewed with its own policy, checks and advisories."""
 
 from __future__ import annotations
 
@@ -12,24 +12,24 @@ import jsonschema
 import pytest
 from hypothesis import given, settings
 
-import gangproof
 from gangproof.cli import run
-from gangproof.commands.review_ import SYSTEMS
 from gangproof.review import Budget, changes, render, review
-from gangproof.review.build import abstractions, build
-from gangproof.review.page import SYMPTOMS
+from gangproof.review.advisories import advisories
+from gangproof.review.build import build
 from gangproof.review.placing import place
 from gangproof.review.subject import Subject, read
 from gangproof.review.summary import review_json, review_text
-from model.verdict import Outcome, typed
+from gangproof.systems import SYSTEMS
+from model.verdict import Outcome
 from reference.cluster import Application, Cluster, Node, Queue, QueueTree, Resources, RunningPod, TaskGroup
 from reference.cluster.features import Feature
+from reference.cluster.settings import Settings
+from reference.cluster.settings.kueue import FairStrategy, KueueSettings, PreemptionPolicy, QueueSpec
 from reference.manifests import System
 from reference.schedulers import kueue
 from reference.schedulers.ray.strategies import problems
 from reference.strategies_rich import rich_clusters
 from reference.validate import validate
-from specs.loading import load_spec
 
 ROOT = Path(__file__).resolve().parents[2]
 EXAMPLES = ROOT / "examples"
@@ -38,58 +38,39 @@ SUBOPTIMAL = [each["problem"] for each in json.loads((ROOT / "tests/reference/ra
 
 
 @pytest.mark.parametrize(
-    ("example", "system", "policy", "specs", "violated"),
+    ("example", "system", "policy", "checked"),
     [
-        ("volcano-queues", None, "volcano", ["volcano"], []),
-        ("kueue-cohort", None, "kueue", ["kueue"], []),
-        ("podgroup-topology", None, "kubernetes", ["kubernetes", "composite"], []),
-        ("raycluster", None, "ray", ["ray", "ray"], ["idle_termination_keeps_minimum"]),
-        ("spark-gangs", "coscheduling", "kubernetes", ["coscheduling"], []),
-        ("volcano-queues", "kai", "volcano", [], []),
+        ("volcano-queues", None, "volcano", 4),
+        ("kueue-cohort", None, "kueue", 0),
+        ("podgroup-topology", None, "kubernetes", 4),
+        ("raycluster", None, "ray", 0),
+        ("spark-gangs", "coscheduling", "kubernetes", 0),
+        ("volcano-queues", "kai", "volcano", 0),
     ],
 )
-def test_own_spec_and_policy(example: str, system: str | None, policy: str, specs: list, violated: list) -> None:
+def test_own_checks_and_policy(example: str, system: str | None, policy: str, checked: int) -> None:
     found = review(EXAMPLES / example, system=system)
     jsonschema.validate(review_json(found), SCHEMA)
-    assert (found.placed.policy, [c.verdict.spec for c in found.checks]) == (policy, specs)
-    assert [p.name for c in found.checks for p in c.counterexamples] == violated
+    assert (found.placed.policy, [c.outcome for c in found.checks]) == (policy, [Outcome.HOLDS] * checked)
+    assert review_text(found).count("NOT CHECKED") == len(found.not_checked) == 4 - checked
+    assert found.placed.greedy.admitted
     assert found.placed.refusals == ()
     assert any("stands in" in each for each in found.cautions) == (system is not None)
-    assert any("a race in Ray" in each for each in found.cautions) == bool(violated)
+    assert [each.exposed for each in found.advisories] == ([("cpu",)] if policy == "ray" else [])
     assert max(map(len, review_text(found).splitlines())) <= 80
     page = unescape(render(found))
     told = [*found.subject.warnings, *found.placed.dropped, *found.cautions, *found.placed.greedy.pending.values()]
-    told += [text for c in found.checks for text in (*c.abstraction.dropped, c.abstraction.command)]
+    told += [*(c.summary for c in found.checks), *(each.text for each in (*found.caveats, *found.advisories))]
     assert [text for text in told if text not in page] == []
 
 
 def test_names_that_are_repeated_elsewhere() -> None:
-    assert tuple(each.value for each in System) == SYSTEMS == tuple(SCHEMA["properties"]["system"]["enum"])
-    machines = [*map(load_spec, ("yunikorn", "volcano", "kueue", "composite")), load_spec("ray", ["min_workers=1"])]
-    assert set(SYMPTOMS) <= {p.name for each in machines for p in each.properties}
+    assert {each.value for each in System} == set(SYSTEMS) == set(SCHEMA["properties"]["system"]["enum"])
 
 
 def test_a_policy_must_fit_the_input(capsys: pytest.CaptureFixture[str]) -> None:
     assert run(["review", str(EXAMPLES / "raycluster"), "--policy", "volcano", "--json"]) == 2
     assert "expected for this input one of ray" in capsys.readouterr().err
-
-
-@settings(max_examples=settings.default.max_examples // 10)
-@given(rich_clusters(frozenset(Feature) - {Feature.NODE_TYPES}))
-def test_the_command_on_the_page_builds_the_same_instance(cluster: Cluster) -> None:
-    for system in System:
-        for each in abstractions(Subject(cluster, "", system)):
-            _, _, spec, *assignments = each.command.split()
-            again = load_spec(spec, assignments)
-            assert [*map(typed, again.parameters.values())] == [*map(typed, each.machine.parameters.values())]
-            assert len(again.cells()) == len(each.machine.cells()) < 200
-
-
-def test_volcano_keeps_gangs_of_unequal_size_apart() -> None:
-    (instance,) = abstractions(read([str(EXAMPLES / "volcano-weights/before")]))
-    assert instance.command.endswith("size=4,6 minimum=6 capacity=8 queue_weight=1,3")
-    unequal = gangproof.machine("volcano", namespaces=1, size=(2, 3))
-    assert not any(sort.symmetric for sort in unequal.sorts.values())
 
 
 def test_lint_sees_no_partial_reservation_where_admission_is_atomic(tmp_path: Path) -> None:
@@ -98,11 +79,10 @@ def test_lint_sees_no_partial_reservation_where_admission_is_atomic(tmp_path: Pa
     assert read([str(tmp_path)]).findings == ()
 
 
-def test_racks_that_are_too_small_violate_the_composite_spec() -> None:
+def test_racks_that_are_too_small_never_start_the_gang() -> None:
     subject = read([str(EXAMPLES / "podgroup-topology")])
     smaller = replace(subject.question, nodes=subject.question.nodes[1:])
-    *_, instance = abstractions(replace(subject, question=smaller))
-    assert gangproof.check(instance.machine)["the_root_can_finish"].outcome is Outcome.VIOLATED
+    assert build(replace(subject, question=smaller)).checks[-1].result.gangs == ("ns/serve",)
 
 
 @pytest.mark.parametrize("example", ["podgroup-topology", "volcano-weights/before"])
@@ -110,7 +90,7 @@ def test_a_full_cluster_is_no_fault_of_the_design(example: str) -> None:
     subject = read([str(EXAMPLES / example)])
     pods = tuple(RunningPod(n.name, n.name, "root.default", n.capacity) for n in subject.question.nodes)
     full = replace(subject, question=replace(subject.question, running=pods))
-    assert [a.command for a in abstractions(full)] == [a.command for a in abstractions(subject)] != []
+    assert [check.outcome for check in build(full).checks] == [Outcome.HOLDS] * 4
 
 
 # ---- Kueue
@@ -149,12 +129,14 @@ def test_the_judge_accepts_what_kueue_places(cluster: Cluster) -> None:
     assert validate(cluster, kueue.place(cluster)) == []
 
 
-def test_the_preemption_loop_of_kueue_14543_is_found_from_its_workloads() -> None:
-    cluster = cohort(workload("a", 4, 100), workload("b", 4, 100), workload("a", 2), workload("a", 4))
-    found = build(Subject(cluster, "", System.KUEUE))
-    (check,), (caution,) = found.checks, found.cautions
-    assert "needs fair sharing and preemption on" in caution
-    assert check.verdict["preemption_comes_to_rest"].outcome is Outcome.VIOLATED
+@pytest.mark.parametrize("fair_sharing", [(), (FairStrategy.FINAL_SHARE,)])
+@pytest.mark.parametrize("reclaim", [PreemptionPolicy.NEVER, PreemptionPolicy.ANY])
+def test_kueue_is_exposed_only_with_fair_sharing_and_preemption(fair_sharing: tuple, reclaim: PreemptionPolicy) -> None:
+    queue = QueueSpec("root.all.a", "root.all", reclaim_within_cohort=reclaim)
+    cluster = replace(cohort(), settings=Settings(kueue=KueueSettings(queues=(queue,), fair_sharing=fair_sharing)))
+    assert len(advisories(Subject(cluster, "", System.KUEUE))) == (
+        bool(fair_sharing) and reclaim is PreemptionPolicy.ANY
+    )
 
 
 # ---- Ray
@@ -197,6 +179,14 @@ def test_a_snapshot_of_the_gcs_is_rays(tmp_path: Path) -> None:
     assert place(subject.question, "ray", 200).launched == {"cpu": 2}
 
 
+def test_a_ray_cluster_without_an_autoscaler_has_no_advisory(tmp_path: Path) -> None:
+    text = (EXAMPLES / "raycluster/cluster.yaml").read_text()
+    (tmp_path / "cluster.yaml").write_text(
+        text.replace("enableInTreeAutoscaling: true", "enableInTreeAutoscaling: false")
+    )
+    assert advisories(read([str(tmp_path)])) == ()
+
+
 def test_a_launcher_file_without_demand(tmp_path: Path) -> None:
     (tmp_path / "cluster.yaml").write_text(
         "max_workers: 1\nhead_node_type: head\navailable_node_types:\n  head: {resources: {CPU: 1}}\n"
@@ -204,10 +194,7 @@ def test_a_launcher_file_without_demand(tmp_path: Path) -> None:
         "  b: {resources: {CPU: 8}, min_workers: 1, max_workers: 1}\n"
     )
     found = review(tmp_path)
-    assert [(c.abstraction.title, c.verdict.parameters["kuberay"]) for c in found.checks] == [
-        ("group a", False),
-        ("group b", False),
-    ]
+    assert found.advisories == ()
     assert all(text in render(found) for text in ("minimum-over-maximum", "no demand is given"))
 
 
@@ -220,5 +207,5 @@ def test_any_cluster_gets_a_page_under_any_system(cluster: Cluster) -> None:
             found = build(Subject(cluster, "any", system), budget=Budget(max_states=20_000, place_seconds=2))
             jsonschema.validate(review_json(found), SCHEMA)
             assert found.placed.refusals == ()
-            assert found.checks or "the design is not checked" in render(found)
+            assert found.checks or "NOT CHECKED" in render(found)
             assert "No gang, property or lint finding changes" in render(found, changes(found, found))

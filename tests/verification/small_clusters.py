@@ -1,0 +1,174 @@
+"""Random snapshots that are small enough for an exhaustive search, with real units and awkward sizes."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Callable, Sequence
+from dataclasses import replace
+from typing import Any
+
+from hypothesis import strategies as st
+
+from reference.cluster import (
+    NOTHING,
+    Application,
+    Cluster,
+    Constraints,
+    GangState,
+    GangStatus,
+    GangStyle,
+    Limit,
+    Neighbours,
+    Node,
+    Queue,
+    QueueTree,
+    Resources,
+    RunningPod,
+    TaskGroup,
+)
+from reference.cluster.gang import User
+from reference.cluster.neighbours import PodAffinityTerm
+from reference.cluster.node import Operator, Requirement
+from reference.cluster.settings import Settings
+from reference.cluster.settings.kubernetes import DisruptionGroup, DisruptionUnit, KubernetesSettings
+from reference.cluster.settings.volcano import STOCK_TIERS, PluginSettings, PodGroupStatus, VolcanoSettings
+from reference.cluster.settings.yunikorn import YuniKornSettings
+from reference.cluster.status import remainder
+from reference.cluster.topology import TopologyConstraint
+
+GI = 2**30
+Pick = Callable[[Sequence[Any]], Any]
+
+
+def snapshots(system: str) -> st.SearchStrategy[Cluster]:
+    # Uniform choices: Hypothesis's own draws favour the first option, and repeat near-identical clusters.
+    return st.randoms(use_true_random=True).map(lambda random: snapshot(system, random.choice))
+
+
+def snapshot(system: str, pick: Pick) -> Cluster:
+    nodes = tuple(
+        Node(
+            f"n{i}",
+            Resources(
+                vcore=pick([2000, 3000, 3900, 4000, 6000]), memory=pick([6, 8, 16]) * GI - i, pods=pick([3, 9, 9])
+            ),
+            {"host": f"n{i}", "pool": "xy"[i % 2]},
+            occupied=Resources(vcore=pick([0, 0, 150])),
+        )
+        for i in range(pick([1, 2, 2, 3, 3]))
+    )
+    queues = _queues(system, pick)
+    gangs = [_gang(system, i, pick(queues.leaves()).name, pick) for i in range(pick([2, 2, 3, 3]))]
+    cluster = Cluster(nodes, queues, (), system=system, node_sort_policy=pick(["fair", "fair", "binpacking"]))
+    progress = pick(["", "", "", "r", "r", "p", "pp", "rp"])
+    for gang, kind in zip(gangs, progress.ljust(len(gangs)), strict=True):
+        cluster = _with_gang(cluster, gang, kind, pick)
+    return replace(cluster, settings=_settings(cluster, gangs, pick))
+
+
+def _queues(system: str, pick: Pick) -> QueueTree:
+    def queue(name: str, *children: Queue) -> Queue:
+        maximum = pick([NOTHING] * 5 + [Resources(vcore=n) for n in (3000, 5000, 7000)] + [Resources(memory=9 * GI)])
+        found = Queue(name, maximum, children=children)
+        if system != "kubernetes" and not children:
+            found = replace(found, guaranteed=pick([NOTHING] * 5 + [Resources(vcore=n) for n in (1000, 4000)]))
+        if system == "volcano":
+            found = replace(found, weight=pick([1, 1, 3]), deserved=Resources(vcore=pick([1000, 4000])))
+        if system == "yunikorn":
+            limit = pick([Limit(("*",), resources=Resources(vcore=4000)), Limit(("ann",), applications=1), *[None] * 9])
+            found = replace(found, max_applications=pick([None] * 6 + [1, 2]), limits=(limit,) if limit else ())
+        return found
+
+    if pick([False, True]):
+        return QueueTree(Queue("root", children=(queue("root.a"), queue("root.b"))))
+    return QueueTree(Queue("root", children=(queue("root.p", queue("root.p.a"), queue("root.p.b")), queue("root.c"))))
+
+
+def _gang(system: str, number: int, queue: str, pick: Pick) -> Application:
+    name, groups = f"g{number}", []
+    for i, count in enumerate(pick([[1], [2], [2], [2], [3], [3], [4], [1, 1], [1, 2]])):
+        label = Requirement("app", Operator.IN, (name,))
+        apart = pick([()] * 11 + [(PodAffinityTerm("host", (label,)),)])
+        groups.append(
+            TaskGroup(
+                f"t{i}",
+                count,
+                Resources(vcore=pick([500, 1000, 1000, 1300, 2000]), memory=pick([1, 1, 2, 3]) * GI),
+                Constraints(pick([()] * 4 + [(("pool", "x"),)])),
+                size=pick([None] * 7 + [count + 1]),
+                neighbours=Neighbours((("app", name),), anti_affinity=apart),
+            )
+        )
+    gang = Application(name, queue, tuple(groups), number, style=pick(list(GangStyle)), priority=pick([0, 0, 10]))
+    if system == "volcano":
+        size = Resources({name: amount for name, amount in gang.placeholder_ask.items() if name != "pods"})
+        return replace(gang, min_resources=pick([size, size, None]))
+    if system == "kubernetes":
+        return replace(gang, topology=pick([()] * 7 + [(TopologyConstraint(("pool",)),)]))
+    return replace(gang, user=User(pick(["ann", "bob"])))
+
+
+def _with_gang(cluster: Cluster, gang: Application, kind: str, pick: Pick) -> Cluster:
+    """Add a gang that waits, runs (r) or is partly placed (p), as far as the nodes have room."""
+    wanted = [group for group in gang.task_groups for _ in range(group.min_member)]
+    pods: list[RunningPod] = []
+    for i, group in enumerate({"r": wanted, "p": wanted[:-1]}.get(kind, []) if not gang.topology else []):
+        free = replace(cluster, running=(*cluster.running, *pods)).free_by_node()
+        if roomy := [
+            n for n in cluster.nodes if group.pod_resource.fits_in(free[n.name]) and n.admits(group.constraints)
+        ]:
+            pods.append(bound_pod(gang, group, i, pick(roomy).name))
+    if cluster.system == "yunikorn" and len(pods) < len(wanted):
+        pods = [replace(pod, is_placeholder=True) for pod in pods]
+    rest = remainder(gang, Counter(pod.task_group for pod in pods), {})
+    state = GangState.WAITING if not pods else GangState.PARTLY_PLACED if rest else GangState.RUNNING
+    enqueued = cluster.system == "volcano" and (bool(pods) or pick([False] * 5 + [True]))
+    return replace(
+        cluster,
+        applications=(*cluster.applications, *filter(None, [rest])),
+        running=(*cluster.running, *pods),
+        statuses=(*cluster.statuses, GangStatus(gang, state, gang.members, holds_quota=enqueued)),
+    )
+
+
+def bound_pod(gang: Application, group: TaskGroup, index: int, node: str) -> RunningPod:
+    name = f"{gang.name}-{group.name}-{index}"
+    pod = RunningPod(name, node, gang.queue, group.pod_resource, gang.name, group.name, gang.priority, group.neighbours)
+    return replace(pod, user=gang.user)
+
+
+def _settings(cluster: Cluster, gangs: Sequence[Application], pick: Pick) -> Settings:
+    if cluster.system == "yunikorn":
+        return Settings(yunikorn=YuniKornSettings(preemption=pick([True, False])))
+    if cluster.system == "kubernetes":
+        whole = [gang for gang in gangs if pick([False, False, True])]
+        groups = tuple(DisruptionGroup(gang.name, tuple(each.name for each in gang.task_groups)) for gang in whole)
+        settings = KubernetesSettings(disruption_groups=groups)
+        return Settings(kubernetes=with_units(settings, cluster.running))
+    changes = {
+        "gang": pick([STOCK_TIERS[0][1]] * 5 + [PluginSettings("gang")] * 3 + [None]),
+        "overcommit": pick([PluginSettings("overcommit"), None]),
+        "proportion": pick(
+            [PluginSettings("proportion")] * 3 + [PluginSettings("capacity", hierarchy=h) for h in (False, True)]
+        ),
+    }
+    tiers = tuple(tuple(filter(None, (changes.get(each.name, each) for each in tier))) for tier in STOCK_TIERS)
+    actions = (
+        *pick([["enqueue"]] * 4 + [[]]),
+        "allocate",
+        *pick([[], [], ["preempt"], ["reclaim"], ["preempt", "reclaim"]]),
+    )
+    pod_groups = tuple(
+        PodGroupStatus(
+            gang.name,
+            min_task_member=tuple((each.name, each.min_member) for each in gang.task_groups),
+            awaits_enqueue=pick([False, True]),
+        )
+        for gang in gangs
+    )
+    return Settings(volcano=VolcanoSettings(actions, tiers, is_configured=True, pod_groups=pod_groups))
+
+
+def with_units(settings: KubernetesSettings, pods: Sequence[RunningPod]) -> KubernetesSettings:
+    members = (tuple(pod.name for pod in pods if pod.application == each.gang) for each in settings.disruption_groups)
+    return replace(settings, disruption_units=tuple(DisruptionUnit(names) for names in members if names))
