@@ -1,0 +1,193 @@
+"""Searches for the smallest change of settings that resolves each problem, and verifies it."""
+
+from __future__ import annotations
+
+import bisect
+import time
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass, replace
+from functools import cached_property, partial
+from pathlib import Path
+from typing import Final
+
+from gangproof.fixes.edits import NotEditable, outermost
+from gangproof.fixes.patches import ObjectPatch, base_directory, object_patches, unified_diff
+from gangproof.fixes.remedies import remedies
+from gangproof.fixes.setting import Change, Remedy, Scope
+from gangproof.fixes.source import Source
+from gangproof.systems import run_scheduler
+from reference.cluster import Cluster, Placement, ReasonCode
+from reference.errors import InputError
+from reference.manifests import System
+from solver_placement.verification import Question, Result, Verdict, verify
+
+MAX_ALTERNATIVES: Final = 3
+
+
+@dataclass(frozen=True, slots=True)
+class Fix:
+    """A verified change and its other effects. ``diff`` is empty if the input cannot be edited as text."""
+
+    changes: tuple[str, ...]
+    gains: tuple[str, ...]
+    """Gangs that the scheduler admits only after the change."""
+    loses: tuple[str, ...]
+    """Gangs that it no longer admits, or that now lose pods."""
+    verdicts: tuple[tuple[Question, Verdict, Verdict], ...]
+    """The checks whose verdict changes, with the verdict before and after."""
+    diff: str
+    patches: tuple[ObjectPatch, ...]
+
+
+@dataclass(frozen=True, slots=True)
+class Problem:
+    """A violated check, or one pending gang if ``question`` is None. ``fixes`` are alternatives, best first."""
+
+    question: Question | None
+    gangs: tuple[str, ...]
+    fixes: tuple[Fix, ...] = ()
+    complete: bool = False
+    """Whether the search ended within the time limit."""
+
+    @property
+    def name(self) -> str:
+        """The name of the check or of the gang."""
+        return self.question.value if self.question else self.gangs[0]
+
+
+@dataclass(frozen=True, slots=True)
+class Fixes:
+    """The result of a search. The paths in the diffs start at ``base``."""
+
+    problems: tuple[Problem, ...] = ()
+    base: Path = Path()
+
+
+def find_fixes(*paths: str | Path, system: str | None = None, time_limit: float = 60.0, quick: bool = False) -> Fixes:
+    """Search for fixes of each violated check and of each pending gang. Nothing is written.
+
+    ``quick`` skips the pending gangs, and stops at the first fix of each check.
+    Traces and native files have no settings to change, and give no problems. Raises InputError for bad input.
+    """
+    source = Source([str(each) for each in paths], System(system) if system else None)
+    if not source.has_settings:
+        return Fixes()
+    search = _Search(source, time.monotonic() + time_limit)
+    problems = [each for each in search.problems(time_limit) if each.question or not quick]
+    return Fixes(tuple(search.solve(each, quick) for each in problems), search.base)
+
+
+class _OutOfTime(Exception):
+    pass
+
+
+class _Outcome:
+    """The scheduler's and the verifier's answers for one cluster, each computed on first use."""
+
+    def __init__(self, cluster: Cluster) -> None:
+        self.cluster = cluster
+        self._results: dict[Question, Result] = {}
+
+    @cached_property
+    def placement(self) -> Placement:
+        return run_scheduler(self.cluster).placement
+
+    def result(self, question: Question, seconds: float) -> Result:
+        if question not in self._results:
+            self._results[question] = verify(self.cluster, questions=(question,), time_limit=seconds)[question]
+        return self._results[question]
+
+    def victims(self) -> set[str]:
+        evicted = {each.victim for each in self.placement.evictions if each.preemptor}
+        return {
+            pod.application or pod.name for pod in (*self.cluster.running, *self.cluster.foreign) if pod.name in evicted
+        }
+
+
+class _Search:
+    def __init__(self, source: Source, deadline: float) -> None:
+        self._source, self._deadline, self._before = source, deadline, _Outcome(source.cluster)
+        self.base = base_directory([root.document.file for root in source.collection.documents])
+
+    def problems(self, seconds: float) -> Iterator[Problem]:
+        for question in Question:
+            if (result := self._before.result(question, seconds)).verdict is Verdict.VIOLATED:
+                yield Problem(question, result.gangs)
+        gangs = self._source.cluster.gangs()
+        for name in sorted(self._before.placement.pending, key=lambda name: -gangs[name].definition.priority):
+            hold = gangs[name].hold
+            if hold is None or hold.code is ReasonCode.QUOTA:
+                yield Problem(None, (name,))
+
+    def solve(self, problem: Problem, quick: bool) -> Problem:
+        found: dict[tuple[str, ...], Fix] = {}
+        try:
+            self._seconds()
+            gangs = self._source.cluster.gangs()
+            for remedy in remedies(Scope(self._source, tuple(gangs[name].definition for name in problem.gangs))):
+                if (fix := self._smallest(problem, [each for each in remedy if each.steps > 0])) is not None:
+                    found.setdefault(fix.changes, fix)
+                    if quick:
+                        break
+            problem = replace(problem, complete=True)
+        except _OutOfTime:
+            pass
+        return replace(problem, fixes=tuple(sorted(found.values(), key=_harm)[:MAX_ALTERNATIVES]))
+
+    def _smallest(self, problem: Problem, remedy: Remedy) -> Fix | None:
+        """Start with every setting at its extreme, then take each back as far as the problem stays resolved."""
+        best: tuple[list[Change], _Outcome] | None = None
+        steps = [each.steps for each in remedy]
+
+        def resolves(position: int, step: int) -> bool:
+            nonlocal best
+            trial = [*steps[:position], step, *steps[position + 1 :]]
+            changes = [setting.at(n) for setting, n in zip(remedy, trial, strict=True) if n]
+            outcome = self._try(problem, changes) if changes else None
+            if outcome is not None:
+                best, steps[position] = (changes, outcome), step
+            return outcome is not None
+
+        if remedy and resolves(0, steps[0]):
+            for i in range(len(remedy)):
+                if not resolves(i, 0):
+                    bisect.bisect_left(range(1, steps[i]), True, key=partial(resolves, i))
+        return self._fix(*best) if best else None
+
+    def _try(self, problem: Problem, changes: Sequence[Change]) -> _Outcome | None:
+        seconds = self._seconds()
+        try:
+            edits = outermost(edit for each in changes for edit in each.edits)
+            after = _Outcome(self._source.changed(edits, [new for each in changes for new in each.additions]))
+            if problem.question is None:
+                return after if problem.name in after.placement.admitted else None
+            # A gang that is rejected cannot violate anything, but that is no fix.
+            if after.cluster.on_hold().keys() - self._source.cluster.on_hold().keys():
+                return None
+            return after if after.result(problem.question, seconds / 4).verdict is Verdict.HOLDS else None
+        except (InputError, NotEditable):
+            return None
+
+    def _fix(self, changes: Sequence[Change], after: _Outcome) -> Fix:
+        before, documents = self._before, self._source.collection.documents
+        old, new = set(before.placement.admitted), set(after.placement.admitted)
+        seconds = self._seconds() / 4
+        verdicts = ((q, before.result(q, seconds).verdict, after.result(q, seconds).verdict) for q in Question)
+        edits = outermost(edit for each in changes for edit in each.edits)
+        return Fix(
+            tuple(each.text for each in changes),
+            tuple(sorted(new - old)),
+            tuple(sorted((old - new) | (after.victims() - before.victims()))),
+            tuple(each for each in verdicts if each[1] is not each[2]),
+            unified_diff(documents, edits, [added for each in changes for added in each.additions], self.base),
+            tuple(object_patches(documents, edits)),
+        )
+
+    def _seconds(self) -> float:
+        if (left := self._deadline - time.monotonic()) <= 0:
+            raise _OutOfTime
+        return left
+
+
+def _harm(fix: Fix) -> tuple[int, int]:
+    return sum(after is not Verdict.HOLDS for _, _, after in fix.verdicts), len(fix.loses)
