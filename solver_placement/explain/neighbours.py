@@ -7,7 +7,6 @@ not among those that may end, and a spread goes together with any node selector 
 from __future__ import annotations
 
 from collections.abc import Sequence
-from dataclasses import replace
 from typing import TYPE_CHECKING
 
 import numpy as np
@@ -35,7 +34,7 @@ def term_text(term: PodAffinityTerm | SpreadConstraint) -> str:
 def neighbour_rules(cluster: Cluster, app: Application) -> list[Rule]:
     """Return the rules between the gang and all bound pods. A host port is anti-affinity within a node."""
     bound, groups = (*cluster.running, *cluster.foreign), app.task_groups
-    rules = rules_of(replace(cluster, running=bound, foreign=()), groups, cluster.nodes)
+    rules = rules_of(cluster, groups, cluster.nodes)
     for port in dict.fromkeys(port for group in groups for port in group.neighbours.host_ports):
         carriers = frozenset(g for g, group in enumerate(groups) if port in group.neighbours.host_ports)
         rivals = frozenset(g for g, group in enumerate(groups) if any(map(port.conflicts, group.neighbours.host_ports)))
