@@ -40,6 +40,12 @@ def evenness(resources: Iterable[tuple[int, int]]) -> int:
 
 def balanced_allocation(resources: Sequence[tuple[int, int, int]]) -> int:
     """Score how a pod changes ``evenness``, from (used, the pod's request, allocatable) per resource."""
+    if len(resources) == 2:  # the usual case, unrolled for speed
+        (used, request, size), (used2, request2, size2) = resources
+        if (request or request2) and 0 < size >= used + request and 0 < size2 >= used2 + request2:
+            before = int((1 - abs((used / size - used2 / size2) / 2)) * MAX_SCORE)
+            after = int((1 - abs(((used + request) / size - (used2 + request2) / size2) / 2)) * MAX_SCORE)
+            return MAX_SCORE // 2 + (MAX_SCORE // 2 + after - before) // 2
     if not any(request for _, request, _ in resources):
         return 0
     before = evenness([(used, allocatable) for used, _, allocatable in resources])

@@ -95,9 +95,10 @@ def score(path: Path) -> None:
     for seed, case, outcomes in recordings(path):
         predicted = predicted_outcome(case)
         counts["clusters"] += 1
-        counts["clusters with victims"] += bool(outcomes[0]["victims"])
+        evicts = any(each["victims"] for each in (predicted, *outcomes))
+        counts["clusters with victims"] += evicts
         counts["invalid placements"] += "violations" in predicted
-        for aspect in ("gangs", "nodes", "victims"):
+        for aspect in ("gangs", "nodes", "victims") if evicts else ("gangs", "nodes"):
             counts[f"{aspect}, any run"] += any(each[aspect] == predicted[aspect] for each in outcomes)
             counts[f"{aspect}, first run"] += outcomes[0][aspect] == predicted[aspect]
         if predicted not in outcomes:
@@ -113,7 +114,7 @@ def main() -> None:
     parser.add_argument("file", type=Path)
     parser.add_argument("--first", type=int, default=0, help="first seed")
     parser.add_argument("--count", type=int, default=1000, help="number of clusters")
-    parser.add_argument("--runs", type=int, default=12, help="maximum number of real runs per cluster")
+    parser.add_argument("--runs", type=int, default=20, help="maximum number of real runs per cluster")
     parser.add_argument("--together", action="store_true", help="submit all gangs at once, not one at a time")
     parser.add_argument("--control-plane", action="store_true", help="use etcd, the API server and the real clock")
     given = parser.parse_args()

@@ -20,11 +20,17 @@ _ALWAYS_SCORED: Final = (VCORE, MEMORY, "ephemeral-storage")
 def node_fit_score(strategy: ScoringStrategy, spec: PodSpec, info: NodeInfo, profile: Profile = STOCK) -> int:
     """Score NodeResourcesFit for the node with the pod on it."""
     asks, allocatable = spec.scored_request, info.allocatable
-    resources = [
-        (_used(info, name) + asks.get(name, 0), allocatable.get(name, 0), weight)
-        for name, weight in profile.resources
-        if name in _ALWAYS_SCORED or name in asks
-    ]
+    if profile.resources == STOCK.resources:  # unrolled: most of a large run is spent in these two scores
+        resources = [
+            (info.cpu + asks[VCORE], allocatable.get(VCORE, 0), 1),
+            (info.memory + asks[MEMORY], allocatable.get(MEMORY, 0), 1),
+        ]
+    else:
+        resources = [
+            (_used(info, name) + asks.get(name, 0), allocatable.get(name, 0), weight)
+            for name, weight in profile.resources
+            if name in _ALWAYS_SCORED or name in asks
+        ]
     if profile.shape:
         return _ratio_score(resources, profile.shape)
     return allocation_score(resources, most=strategy is ScoringStrategy.MOST_ALLOCATED)
@@ -32,7 +38,11 @@ def node_fit_score(strategy: ScoringStrategy, spec: PodSpec, info: NodeInfo, pro
 
 def balanced_score(spec: PodSpec, info: NodeInfo, profile: Profile = STOCK) -> int:
     """Score NodeResourcesBalancedAllocation."""
-    asks = spec.demand
+    asks, free = spec.demand, info.free
+    if profile.balanced_resources == STOCK.balanced_resources:
+        cpus, memory = info.allocatable.get(VCORE, 0), info.allocatable.get(MEMORY, 0)
+        first = cpus - free.get(VCORE, 0), asks.get(VCORE, 0), cpus
+        return balanced_allocation((first, (memory - free.get(MEMORY, 0), asks.get(MEMORY, 0), memory)))
     return balanced_allocation(
         [
             (info.used(name), asks.get(name, 0), info.allocatable.get(name, 0))
