@@ -7,17 +7,13 @@ author means many: it is an error. A name that only serves inside the block is f
 
 from __future__ import annotations
 
-import dis
 from collections.abc import Iterator
 from types import CodeType, FrameType
 from typing import Any
 
+from model.language import bytecode
 from model.language.errors import is_language
 
-_UNCONDITIONAL = {"JUMP_FORWARD", "JUMP_BACKWARD", "JUMP_BACKWARD_NO_INTERRUPT"}
-_ENDS = {"RETURN_VALUE", "RAISE_VARARGS", "RERAISE"}
-_LOADS = {"LOAD_FAST", "LOAD_DEREF", "LOAD_CLOSURE", "LOAD_CLASSDEREF"}
-_STORES = {"STORE_FAST", "STORE_DEREF", "DELETE_FAST", "DELETE_DEREF"}
 _ABSENT = object()
 
 
@@ -97,9 +93,8 @@ def is_read(code: CodeType, offset: int, name: str) -> bool:
     nested = [c for c in code.co_consts if isinstance(c, CodeType) and c.co_name != "<genexpr>"]
     if name in code.co_cellvars and any(name in c.co_freevars for c in nested):
         return True
-    instructions = list(dis.get_instructions(code))
-    index = {each.offset: i for i, each in enumerate(instructions)}
-    todo = _after(instructions, index, index[offset])
+    instructions = bytecode.instructions(code)
+    todo = _after(instructions, max(i for i, each in enumerate(instructions) if each.offset <= offset))
     seen: set[int] = set()
     while todo:
         i = todo.pop()
@@ -107,16 +102,16 @@ def is_read(code: CodeType, offset: int, name: str) -> bool:
             continue
         seen.add(i)
         each = instructions[i]
-        if each.argval == name and each.opname in _LOADS:
+        if each.argval == name and each.opname == "LOAD_LOCAL":
             return True
-        if not (each.argval == name and each.opname in _STORES):
-            todo += _after(instructions, index, i)
+        if not (each.argval == name and each.opname in ("STORE_LOCAL", "DELETE_LOCAL")):
+            todo += _after(instructions, i)
     return False
 
 
-def _after(instructions: list[dis.Instruction], index: dict[int, int], i: int) -> list[int]:
+def _after(instructions: list[bytecode.Instruction], i: int) -> list[int]:
     each = instructions[i]
-    if each.opname in _ENDS:
+    if each.opname in ("EXIT", "RERAISE"):
         return []
-    target = [index[each.argval]] if each.opcode in dis.hasjrel or each.opcode in dis.hasjabs else []
-    return target if each.opname in _UNCONDITIONAL else [i + 1, *target]
+    target = [] if each.target is None else [each.target]
+    return target if each.opname == "JUMP" else [i + 1, *target]

@@ -6,12 +6,12 @@ builds ends up in the spec. This also covers a helper that is called without ``r
 
 from __future__ import annotations
 
-import dis
 import sys
 from collections.abc import Iterable, Iterator
 from contextvars import ContextVar
-from types import CodeType, FrameType
+from types import FrameType
 
+from model.language import bytecode
 from model.language.errors import Location, SpecError, is_language
 
 _Site = tuple[int, int]
@@ -30,7 +30,7 @@ class Statements:
         frame: FrameType | None = sys._getframe(2)
         while frame is not None and frame is not self._top:
             code = frame.f_code
-            if not is_language(code) and (offset := _dropped_at(code, frame.f_lasti)):
+            if not is_language(code) and (offset := _dropped_at(frame)):
                 yield (id(code), offset), frame
             frame = frame.f_back
 
@@ -67,14 +67,16 @@ def note_built(value: object) -> None:
         statements.built(value)
 
 
-def _dropped_at(code: CodeType, offset: int) -> int:
-    """Return the offset of the POP_TOP that takes the result of the instruction at ``offset``, or 0."""
-    raw = code.co_code
-    while (offset := offset + 2) < len(raw):
-        name = dis.opname[raw[offset]]
-        if name == "JUMP_FORWARD":
-            offset += 2 * raw[offset + 1]
-        # A CALL only follows its own PRECALL, which runs some built-in functions itself.
-        elif name not in ("CACHE", "CALL", "BUILD_TUPLE", "BUILD_LIST"):
-            return offset if name == "POP_TOP" else 0
+def _dropped_at(frame: FrameType) -> int:
+    """Return the offset of the instruction that drops the value which ``frame`` is computing, or 0."""
+    instructions, i = bytecode.executing(frame)
+    i = instructions[i].comprehension_end or i + 1
+    while i < len(instructions):
+        each = instructions[i]
+        if each.opname == "JUMP" and each.target is not None and each.target > i:
+            i = each.target
+        elif each.opname in ("BUILD_TUPLE", "BUILD_LIST", "RESTORE"):
+            i += 1
+        else:
+            return each.offset if each.opname == "POP_TOP" else 0
     return 0

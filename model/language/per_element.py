@@ -8,7 +8,6 @@ from __future__ import annotations
 
 import ast
 import contextlib
-import dis
 import functools
 import linecache
 import operator
@@ -18,6 +17,7 @@ from collections import deque
 from collections.abc import Iterable, Iterator, Mapping
 from types import CellType, CodeType, FrameType, FunctionType
 
+from model.language import bytecode
 from model.language.discarded import STATEMENTS
 from model.language.errors import SpecError, folder_of, line_of
 
@@ -71,7 +71,7 @@ class LoopState:
         self._before: list[tuple[str, object, list[object]]] = []
         if _is_trusted(frame):
             return
-        variables, attributes, carried = _names(frame.f_code, frame.f_lasti)
+        variables, attributes, carried = _names(frame.f_code, bytecode.executing(frame)[1])
         if carried and frame.f_code.co_name == "<genexpr>":
             raise self._error(carried[0])
         self._visit(variables, attributes, frame.f_locals, frame.f_globals, {"id": id})
@@ -132,19 +132,19 @@ def _contents(value: object) -> list[object]:
 def _names(code: CodeType, loop: int | None) -> tuple[tuple[str, ...], tuple[str, ...], tuple[str, ...]]:
     """Return the outer variables that ``code`` reads, the attributes, and the variables that it reads and then sets.
 
-    With ``loop``, only the body of the loop at that offset counts.
+    With ``loop``, only the body of the loop at that index counts.
     """
-    instructions = list(dis.get_instructions(code))
-    for head in [each for each in instructions if each.offset == loop and each.opname == "FOR_ITER"]:
-        instructions = [each for each in instructions if head.offset < each.offset < head.argval]
+    instructions = bytecode.instructions(code)
+    if loop is not None:
+        instructions = instructions[loop : instructions[loop].target]
     variables: list[str] = []
     attributes: list[str] = []
     stored: list[str] = []
     for each in instructions:
-        if each.opname in ("LOAD_FAST", "LOAD_DEREF", "LOAD_GLOBAL", "LOAD_CLOSURE") and each.argval not in stored:
+        if each.opname in ("LOAD_LOCAL", "LOAD_GLOBAL") and each.argval not in stored:
             variables.append(each.argval)
-        elif each.opname in ("STORE_FAST", "STORE_DEREF", "STORE_GLOBAL"):
+        elif each.opname in ("STORE_LOCAL", "STORE_GLOBAL"):
             stored.append(each.argval)
-        elif each.opname in ("LOAD_ATTR", "LOAD_METHOD"):
+        elif each.opname == "LOAD_ATTR":
             attributes.append(each.argval)
     return tuple(dict.fromkeys(variables)), tuple(dict.fromkeys(attributes)), tuple(n for n in stored if n in variables)

@@ -11,6 +11,7 @@ import sys
 from types import FrameType
 from typing import TYPE_CHECKING, NoReturn
 
+from model.language import bytecode
 from model.language.errors import SpecError, user_frame, where
 
 _NO_TRUTH = (
@@ -23,7 +24,8 @@ _OF_TWO = {"min": "ite(a < b, a, b)", "max": "ite(a < b, b, a)"}
 
 def _compared_by(frame: FrameType) -> str | None:
     """``min`` or ``max`` if ``frame`` is calling it right now."""
-    line, end, start, stop = list(frame.f_code.co_positions())[frame.f_lasti // 2]
+    instructions, i = bytecode.executing(frame)
+    line, end, start, stop = instructions[i].positions or (None,) * 4
     if line is None or start is None or stop is None:
         return None
     # Positions count bytes of the line.

@@ -7,12 +7,12 @@ all elements. The checks here refuse, with the line, every way to iterate that w
 
 from __future__ import annotations
 
-import dis
 import sys
 from collections.abc import Iterator
 from types import FrameType
 from typing import NoReturn, TypeVar
 
+from model.language import bytecode
 from model.language.blocks import Names
 from model.language.errors import SpecError, line_of
 from model.language.expressions import Symbol
@@ -33,7 +33,8 @@ class SortMeta(type):
     def __iter__(cls: type[S]) -> Iterator[S]:  # type: ignore[misc]
         frame = sys._getframe(1)
         # list(App), enumerate(App), *App, zip(App, ...) reach this by other instructions than a for loop's GET_ITER
-        if dis.opname[frame.f_code.co_code[frame.f_lasti]] != "GET_ITER":
+        instructions, i = bytecode.executing(frame)
+        if instructions[i].opname != "GET_ITER":
             raise _no_elements(cls, frame)
         return _one_symbol(cls)
 
@@ -74,7 +75,7 @@ def _one_symbol(cls: type[S]) -> Iterator[S]:
     frame = sys._getframe(1)
     kind = frame.f_code.co_name
     symbol = cls(_loop_name(frame) or cls.__name__.lower())
-    if kind in ("<listcomp>", "<setcomp>", "<dictcomp>"):
+    if bytecode.in_comprehension(frame):
         message = f"a list, set or dict over {cls.__name__} would have one element; {_MEANT.format(cls.__name__)}"
         raise SpecError(message, line_of(frame))
     if kind == "<genexpr>":
@@ -96,17 +97,9 @@ def _one_symbol(cls: type[S]) -> Iterator[S]:
 
 def _loop_name(frame: FrameType) -> str | None:
     """The name that the loop which ``frame`` runs gives its values: the author's own word for the symbol."""
-    code = frame.f_code.co_code
-    after = frame.f_lasti + 2
-    operation, argument = dis.opname[code[after]], code[after + 1]
-    if operation == "STORE_FAST":
-        return frame.f_code.co_varnames[argument]
-    if operation == "STORE_DEREF":  # 3.11 numbers locals, cells and free names together
-        names = frame.f_code.co_varnames
-        cells = [n for n in frame.f_code.co_cellvars if n not in names]
-        every = (*names, *cells, *frame.f_code.co_freevars)
-        return every[argument] if argument < len(every) else None
-    return None
+    instructions, i = bytecode.executing(frame)
+    store = instructions[i + 1]
+    return str(store.argval) if store.opname == "STORE_LOCAL" else None
 
 
 def _for_statement(symbol: S, frame: FrameType) -> Iterator[S]:

@@ -7,23 +7,20 @@ operator of an expression can catch these, and each would make a spec that says 
 
 from __future__ import annotations
 
-import dis
 import functools
 import inspect
 import itertools
 from collections.abc import Collection, Iterator, Mapping
 from types import CodeType, FunctionType
 
+from model.language import bytecode
 from model.language.data.base import Handle
+from model.language.data.elements import ElementArray
 from model.language.errors import Location, SpecError, folder_of, is_language
 from model.language.expressions import Expr
 from model.language.variables import Table, VariableBase
 
-_TRUTH = {
-    *(f"POP_JUMP_{way}_IF_{truth}" for way in ("FORWARD", "BACKWARD") for truth in ("TRUE", "FALSE")),
-    *("JUMP_IF_TRUE_OR_POP", "JUMP_IF_FALSE_OR_POP", "UNARY_NOT"),
-}
-_NAMES = {"LOAD_FAST", "LOAD_DEREF", "LOAD_GLOBAL", "LOAD_NAME", "LOAD_CLASSDEREF"}
+_NAMES = {"LOAD_LOCAL", "LOAD_GLOBAL"}
 
 
 def check_code(body: FunctionType, variables: Collection[str]) -> None:
@@ -37,11 +34,6 @@ def check_code(body: FunctionType, variables: Collection[str]) -> None:
             )
     for code, values in _codes(body, set(), None):
         _Code(code, values, is_body=code is body.__code__).check()
-
-
-@functools.lru_cache(maxsize=1_000)
-def _instructions(code: CodeType) -> list[dis.Instruction]:
-    return list(dis.get_instructions(code))
 
 
 @functools.lru_cache(maxsize=1_000)
@@ -76,29 +68,29 @@ def _codes(
             visible[code.co_varnames[0]] = bound
         yield code, visible
         todo += [(c, visible) for c in code.co_consts if isinstance(c, CodeType)]
-        for helper, owner in _helpers(_instructions(code), visible):
+        for helper, owner in _helpers(bytecode.instructions(code), visible):
             if folder_of(helper.__code__.co_filename) == folder:
                 yield from _codes(helper, seen, owner)
 
 
 def _helpers(
-    instructions: list[dis.Instruction], values: Mapping[str, object]
+    instructions: list[bytecode.Instruction], values: Mapping[str, object]
 ) -> Iterator[tuple[FunctionType, object]]:
     """The functions that are named, and the object that each is a method of."""
     for i, each in enumerate(instructions):
         if each.opname in _NAMES:
             owner, held = None, values.get(each.argval)
-            while i + 1 < len(instructions) and instructions[i + 1].opname in ("LOAD_ATTR", "LOAD_METHOD"):
+            while i + 1 < len(instructions) and instructions[i + 1].opname == "LOAD_ATTR":
                 i += 1
                 owner, held = held, inspect.getattr_static(held, instructions[i].argval, None)
             if isinstance(held, FunctionType):
                 yield held, owner
 
 
-def _assignments(code: CodeType) -> Iterator[tuple[str, dis.Instruction]]:
+def _assignments(code: CodeType) -> Iterator[tuple[str, bytecode.Instruction]]:
     """Plain assignments to local names; the targets of loops and ``with`` are not meant."""
-    for before, each in itertools.pairwise(_instructions(code)):
-        if each.opname in ("STORE_FAST", "STORE_DEREF") and before.opname != "FOR_ITER":
+    for before, each in itertools.pairwise(bytecode.instructions(code)):
+        if each.opname == "STORE_LOCAL" and before.opname != "FOR_ITER":
             yield each.argval, each
 
 
@@ -109,7 +101,7 @@ class _Code:
         self.code = code
         self.values = values
         self.is_body = is_body
-        self.instructions = _instructions(code)
+        self.instructions = bytecode.instructions(code)
         self.parameters = code.co_varnames[: code.co_argcount]
 
     def check(self) -> None:
@@ -125,7 +117,13 @@ class _Code:
                 right = _operand(self.instructions, i)
                 self._check_called(_operand(self.instructions, right.start), each)
                 self._check_called(right, each)
-            elif each.opname in _TRUTH:
+            elif each.opname == "TEST_NONE":
+                operand = _operand(self.instructions, i)
+                is_indexed = self.instructions[i - 1].opname == "BINARY_SUBSCR"
+                if is_indexed and isinstance(self._held(operand)[0], ElementArray):
+                    at = _location(each, self.code)
+                    raise SpecError("'is' compares Python objects, not values of the state; use .is_none()", at)
+            elif each.opname == "TEST_TRUTH":
                 self._check_called(_operand(self.instructions, i), each)
             elif each.opname == "POP_TOP" and each.positions == self.instructions[i - 1].positions:
                 self._check_statement(i)
@@ -146,7 +144,7 @@ class _Code:
             return
         raise SpecError(f"this statement has no effect: {problem}", _location(last, self.code))
 
-    def _check_called(self, operand: range, use: dis.Instruction) -> None:
+    def _check_called(self, operand: range, use: bytecode.Instruction) -> None:
         held, length = self._held(operand)
         if length == len(operand) and isinstance(held, FunctionType) and not hasattr(held, "__gangproof_action__"):
             name = self.instructions[operand.stop - 1].argval
@@ -166,11 +164,11 @@ class _Code:
             return True
         if last.opname == "BINARY_SUBSCR":
             return not _is_plain(held)
-        if len(operand) == 1 and last.opname in ("LOAD_FAST", "LOAD_DEREF") and held is None:
+        if len(operand) == 1 and last.opname == "LOAD_LOCAL" and held is None:
             loops = self._set_by("FOR_ITER", last.argval)
             if self._set_by("BINARY_SUBSCR", last.argval) or (loops and self.code.co_name == "<genexpr>"):
                 return True
-            both = against.opname == "LOAD_FAST" and len(other) == 1 and against.argval in self.parameters
+            both = against.opname == "LOAD_LOCAL" and len(other) == 1 and against.argval in self.parameters
             return last.argval in self.parameters and (self.is_body or both)
         return constant and last.opname in ("CALL", "BINARY_OP", "COMPARE_OP", "UNARY_INVERT")
 
@@ -188,19 +186,17 @@ class _Code:
     def _set_by(self, operation: str, name: str) -> bool:
         """Whether the local ``name`` is set from the result of ``operation`` somewhere."""
         return any(
-            store.opname in ("STORE_FAST", "STORE_DEREF") and store.argval == name and value.opname == operation
+            store.opname == "STORE_LOCAL" and store.argval == name and value.opname == operation
             for value, store in itertools.pairwise(self.instructions)
         )
 
 
-def _operand(instructions: list[dis.Instruction], stop: int) -> range:
+def _operand(instructions: list[bytecode.Instruction], stop: int) -> range:
     """The instructions that push the value on top of the stack just before ``stop``."""
     height, i = 0, stop
     while i > 0 and height < 1:
         i -= 1
-        each = instructions[i]
-        if each.opcode not in dis.hasjrel and each.opcode not in dis.hasjabs:
-            height += dis.stack_effect(each.opcode, each.arg if each.opcode >= dis.HAVE_ARGUMENT else None)
+        height += instructions[i].effect
     return range(i, stop)
 
 
@@ -210,6 +206,6 @@ def _is_plain(held: object) -> bool:
     return items is not None and not any(isinstance(each, (Expr, VariableBase, Table)) for each in items)
 
 
-def _location(instruction: dis.Instruction, code: CodeType) -> Location:
+def _location(instruction: bytecode.Instruction, code: CodeType) -> Location:
     found = instruction.positions.lineno if instruction.positions is not None else None
     return Location(code.co_filename, code.co_firstlineno if found is None else found)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import runpy
 from pathlib import Path
+from typing import Any
 
 import pytest
 
@@ -24,6 +25,7 @@ def spec():
     m.sort(Job, names=["big", "small"])
     x = m.variable("x", Job, range(9), init=0)
     done, waiting, holder = m.scalar("done", bool, init=False), m.set("waiting", Job), m.element("holder", Job)
+    boss = m.element("boss", Job, over=Job)
     weights, numbers, queue, dealer, calls = [4, 1], itertools.count(), collections.deque([4, 1]), Dealer(), 0
     def idle(j):
         found = x[j] == 0
@@ -133,6 +135,9 @@ def test_a_counter_inside_a_generator(tmp_path: Path) -> None:
     ("line", "guards"),
     [
         ("take(j)", 0),
+        ("limits = [x for x in weights]; require(done | (limits[0] > 1))", 1),
+        ("for k in Job: x[k] = sum([w for w in weights])", 0),
+        ("require(all_(x[k] < sum([w for w in weights]) for k in Job))", 1),
         ("unused = idle(j)", 0),
         ("print(j, f'{x[j]}')", 0),
         ("for k in Job: print(k, file=sys.stderr)", 0),
@@ -145,3 +150,27 @@ def test_a_counter_inside_a_generator(tmp_path: Path) -> None:
 )
 def test_similar_code_that_means_what_it_says(tmp_path: Path, line: str, guards: int) -> None:
     assert len(build(tmp_path, "action", line).actions[0].guards) == guards
+
+
+@pytest.mark.parametrize(
+    "line",
+    [
+        "x[j] == 1",
+        "require(x[j] is True)",
+        "x = 1",
+        "require(*[idle(k) for k in Job])",
+        "require(*[x[k] < w for w in weights for k in Job])",
+        "for k in list(Job): x[k] = 1",
+        "if boss[j] is None: x[j] = 1",
+        "if idle: x[j] = 1",
+        "for k in Job: x[k] = next(numbers)",
+    ],
+)
+def test_slips_are_found_without_source_and_in_code_that_python_has_optimised(line: str) -> None:
+    names: dict[str, Any] = {}
+    exec(compile(SPEC.format(action=line, claim="pass"), "<stdin>", "exec"), names)  # noqa: S102
+    for _ in range(20):
+        with pytest.raises(SpecError) as caught:
+            names["spec"]()
+        assert caught.value.at is not None
+        assert SPEC.splitlines()[caught.value.at.line - 1].strip() == "{action}"
