@@ -12,9 +12,11 @@ from reference.manifests.gangs import pod_count
 from reference.manifests.kai.system import KAI
 from reference.manifests.kubernetes.system import KUBERNETES
 from reference.manifests.kueue.system import KUEUE
+from reference.manifests.objects import CORE
 from reference.manifests.ownership import link_workloads
 from reference.manifests.pods import Pod, PodState
 from reference.manifests.queue_system import QueueSystem, System, by_workload
+from reference.manifests.volcano.queues import namespace_weight
 from reference.manifests.volcano.system import VOLCANO
 from reference.manifests.yunikorn.system import YUNIKORN
 
@@ -37,6 +39,10 @@ def read_cluster(collection: Collection, system: System | None = None) -> Cluste
     chosen = detected or YUNIKORN
     builder = ClusterBuilder(collection, pods)
     builder.system = detected.system.value if detected else ""
+    # The fairness objective reads these under any scheduler.
+    for quota in builder.index.of(CORE, "ResourceQuota"):
+        if (weight := namespace_weight(quota.field, builder.notices)) is not None:
+            builder.namespace_weights[quota.namespace] = max(builder.namespace_weights.get(quota.namespace, 1), weight)
     own = {*claims[chosen], *filter(chosen.adopts, claims[None])}
     if chosen is KUEUE:
         own.update(claims[KUBERNETES])

@@ -28,7 +28,19 @@ from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 from typing import NamedTuple
 
-from reference.cluster import PODS, VCORE, Application, Assignment, Cluster, Constraints, Node, Placement, Resources
+from reference.cluster import (
+    PODS,
+    VCORE,
+    Application,
+    Assignment,
+    Cluster,
+    Constraints,
+    Node,
+    Placement,
+    Reason,
+    ReasonCode,
+    Resources,
+)
 from reference.framework.policy import Policy, reject_options
 from reference.schedulers.result import ScheduleResult
 from reference.schedulers.yunikorn.queues import Queues
@@ -239,15 +251,15 @@ def place_gangs(cluster: Cluster, rule: GpuRule, seed: int = 0) -> Placement:
     admitted: list[str] = []
     pending: dict[str, str] = {}
     for app in sorted(cluster.applications, key=lambda a: (a.submitted, a.name)):
-        if queues.full_of_applications(app.queue) or not queues.fits(app.queue, app.placeholder_ask):
-            pending[app.name] = "its queue is full"
+        if not queues.admits(app):
+            pending[app.name] = Reason("its queue is full", ReasonCode.QUOTA, queue=app.queue)
             continue
         places = _place(fleet, app)
         if places is None:
-            pending[app.name] = f"{rule.value} finds no room on devices"
+            pending[app.name] = Reason(f"{rule.value} finds no room on devices", ReasonCode.NO_NODE_FITS)
             continue
         queues.take(app.queue, app.placeholder_ask)
-        queues.count_begun(app.queue, 1)
+        queues.count_application(app, app.queue, 1)
         admitted.append(app.name)
         cells.update((app.name, group, cluster.nodes[n].name) for group, n in places)
     assignments = tuple(Assignment(*cell, count) for cell, count in sorted(cells.items()))

@@ -96,7 +96,7 @@ def check(seed: int) -> None:
     assert row.standing.falls_short == bool(row.gap) == (every[i][decisive] < max(every)[decisive]), seed
 
 
-@pytest.mark.parametrize("seeds", [range(60), pytest.param(range(60, 1000), marks=pytest.mark.slow)])
+@pytest.mark.parametrize("seeds", [range(40), pytest.param(range(40, 1000), marks=pytest.mark.slow)])
 def test_the_optimum_and_the_gap_are_exact(seeds: range) -> None:
     for seed in seeds:
         check(seed)

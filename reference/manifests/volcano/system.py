@@ -17,7 +17,7 @@ from reference.manifests.volcano import hypernodes
 from reference.manifests.volcano.configuration import read_configuration, scheduler_conf
 from reference.manifests.volcano.gangs import VolcanoGangs
 from reference.manifests.volcano.pod_groups import GROUP_NAMES, QUEUE_LABEL, QUEUE_NAME, PodGroup, pod_groups
-from reference.manifests.volcano.queues import GROUP, limited_parent, namespace_weight, queue_status, read_queues
+from reference.manifests.volcano.queues import GROUP, limited_parent, queue_status, read_queues
 from reference.parsing.document import Field
 
 if TYPE_CHECKING:
@@ -84,9 +84,6 @@ def _read(builder: ClusterBuilder, pods: Sequence[Pod]) -> None:
     network = hypernodes.read_hypernodes(index.of(hypernodes.GROUP, "HyperNode"), builder.nodes, notices)
     builder.nodes = {name: network.labelled(node) for name, node in builder.nodes.items()}
     builder.topologies = network.topology()
-    for quota in index.of(CORE, "ResourceQuota"):
-        if (weight := namespace_weight(quota.field, notices)) is not None:
-            builder.namespace_weights[quota.namespace] = max(builder.namespace_weights.get(quota.namespace, 1), weight)
     groups = pod_groups(builder, within_quotas(builder, pods))
     settings = _settings(builder, groups)
     if settings.is_configured and settings.plugin("network-topology-aware") is None:

@@ -12,7 +12,7 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 from fractions import Fraction
 
-from reference.cluster import NOTHING, Cluster, Queue, Resources, total
+from reference.cluster import NOTHING, Application, Cluster, Queue, Resources, total
 from reference.schedulers.yunikorn.state import TrackedApplication
 
 
@@ -113,16 +113,21 @@ class Queues:
         for state in self.states[leaf].path:
             _add(state.owed, resources, sign)
 
-    def count_begun(self, leaf: str, change: int) -> None:
-        """Change the number of applications that have begun in ``leaf`` and not ended."""
+    def count_application(self, app: Application, leaf: str, change: int) -> None:
+        """Count a gang that begins (1) or ends (-1). The gangs and bound pods of one application count once."""
+        before = self._counted[app.counts_as] > 0
+        self._counted[app.counts_as] += change
         for state in self.states[leaf].path:
-            state.begun += change
+            state.begun += (self._counted[app.counts_as] > 0) - before
 
     def count_gang(self, app: TrackedApplication, change: int) -> None:
-        """Count a gang that begins (1) or ends (-1). The gangs and bound pods of one application count once."""
-        before = self.is_counted(app)
-        self._counted[app.application.counts_as] += change
-        self.count_begun(app.leaf, self.is_counted(app) - before)
+        """Like ``count_application``, in the queue where the gang was placed."""
+        self.count_application(app.application, app.leaf, change)
+
+    def admits(self, app: Application) -> bool:
+        """Return whether maxapplications and the maxima have room for the whole gang."""
+        has_slot = self._counted[app.counts_as] > 0 or not self.full_of_applications(app.queue)
+        return has_slot and self.fits(app.queue, app.placeholder_ask)
 
     def is_counted(self, app: TrackedApplication) -> bool:
         """Return whether ``app`` already counts against maxapplications."""

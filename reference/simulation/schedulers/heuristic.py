@@ -133,14 +133,14 @@ class HeuristicScheduler:
         if gang.shape in self._hopeless:
             return False
         asked = application.placeholder_ask
-        if self._queues.full_of_applications(application.queue) or not self._queues.fits(application.queue, asked):
+        if not self._queues.admits(application):
             return False  # not hopeless for the nodes: another gang of this shape may be asked for later
         places = self._places(gang)
         if places is None:
             self._hopeless.add(gang.shape)
             return False
         self._queues.take(application.queue, asked)
-        self._queues.count_begun(application.queue, 1)
+        self._queues.count_application(application, application.queue, 1)
         for group, node in places:
             number = next(self._numbers)
             gang.pods[number] = group, node
@@ -172,7 +172,7 @@ class HeuristicScheduler:
         if gang in self._waiting:
             self._waiting.remove(gang)
         else:
-            self._queues.count_begun(gang.application.queue, -1)
+            self._queues.count_application(gang.application, gang.application.queue, -1)
 
     def _urgency(self, application: Application) -> Iterator[Fraction | int]:
         """What goes before the arrival in the order of gangs; the smallest is first."""
