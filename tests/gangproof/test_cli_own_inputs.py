@@ -16,7 +16,7 @@ Capture = pytest.CaptureFixture[str]
 @pytest.mark.parametrize(
     ("inputs", "policy"),
     [
-        (["spark-gangs"], "yunikorn"),
+        (["spark-gangs"], "yunikorn-current"),
         (["volcano-queues"], "volcano"),
         (["kueue-cohort"], "kueue"),
         (["podgroup-topology"], "kubernetes"),

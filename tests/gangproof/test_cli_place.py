@@ -49,6 +49,8 @@ def test_a_plan_moves_the_pod_that_may_leave(capsys: Capture, tmp_path: Path, ti
 @pytest.mark.parametrize(("weights", "share"), [(["3", "2"], 6), (["much"], 4), ([], 4)])
 def test_namespaces_share_by_weight(capsys: Capture, tmp_path: Path, weights: list[str], share: int) -> None:
     items = [node("a", 8), pod("old", 1, "y", nodeName="a"), *(pod(f"{n}{i}", 1, n) for n in "xy" for i in range(8))]
+    queues = "partitions: [{name: default, queues: [{name: root, submitacl: '*', queues: [{name: default}]}]}]"
+    items.append({"kind": "ConfigMap", "metadata": {"name": "yunikorn-configs"}, "data": {"queues.yaml": queues}})
     for weight in weights:
         spec = {"hard": {"volcano.sh/namespace.weight": weight}}
         items.append({"kind": "ResourceQuota", "metadata": {"name": weight, "namespace": "x"}, "spec": spec})
