@@ -6,6 +6,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
 
+from gangproof.fixes import Fixes, find_fixes
 from gangproof.review.advisories import Advisory, advisories
 from gangproof.review.checks import Check
 from gangproof.review.placing import MAX_DETAILED_NODES, Placed, place
@@ -18,6 +19,7 @@ from reference.manifests import System
 from solver_placement import explain
 from solver_placement.verification import Result, Verdict, verify
 
+QUICK_FIX_SECONDS = 20.0
 MOST_EXPLAINED = 5
 """The number of pending gangs, oldest first, that get corrections."""
 
@@ -57,6 +59,8 @@ class Review:
     advisories: tuple[Advisory, ...] = ()
     caveats: tuple[Caveat, ...] = ()
     """The caveats of the input, the placements and all checks."""
+    fixes: Fixes | None = None
+    """Set by ``with_fixes``."""
 
     @property
     def decided(self) -> bool:
@@ -117,6 +121,22 @@ def build(
         tuple(each for each in verified.results if each.verdict is Verdict.NOT_CHECKED),
         advisories(subject),
         tuple(dict.fromkeys((*(each for check in checks for each in check.result.caveats), *placed.caveats))),
+    )
+
+
+def with_fixes(review: Review, *, time_limit: float = 60.0, quick: bool = False) -> Review:
+    """Return the review with verified fixes. ``quick`` looks for one fix of each violation, in small clusters only."""
+    subject = review.subject
+    if not isinstance(subject.question, Cluster) or not subject.inputs:
+        return replace(review, fixes=Fixes())
+    if quick:
+        if len(subject.question.nodes) > MAX_DETAILED_NODES or not any(
+            each.result.violations for each in review.checks
+        ):
+            return review
+        time_limit = min(time_limit, QUICK_FIX_SECONDS)
+    return replace(
+        review, fixes=find_fixes(*subject.inputs, system=subject.system.value, time_limit=time_limit, quick=quick)
     )
 
 

@@ -9,7 +9,9 @@ from importlib.metadata import version
 from importlib.resources import files
 
 from gangproof.answers import percent
+from gangproof.fixes.report import describe, without_fix
 from gangproof.linting import SOURCES
+from gangproof.review.actions import actions
 from gangproof.review.build import MOST_EXPLAINED, Review
 from gangproof.review.difference import Changes
 from gangproof.review.inventory import gang_table, node_table, queue_table
@@ -54,6 +56,7 @@ def render(review: Review, changed: Changes | None = None) -> str:
         changed,
         system=_NAMES.get(review.subject.system, review.subject.system.value.capitalize()),
         colours=colours,
+        actions=list(actions(review)),
         inventory=inventory,
         partly_placed=partly_placed(cluster),
         below_minimum=below_minimum(cluster, placed.greedy),
@@ -65,7 +68,10 @@ def render(review: Review, changed: Changes | None = None) -> str:
         own_policy=DEFAULT_POLICIES.get(review.subject.system.value) if placed.run else placed.policy,
         SOURCES=SOURCES,
         MOST_EXPLAINED=MOST_EXPLAINED,
-        **{f.__name__: f for f in (percent, show_resources, members, free, reasons, sample, lacking)},
+        **{
+            f.__name__: f
+            for f in (percent, show_resources, members, free, reasons, sample, lacking, describe, without_fix)
+        },
     )
 
 

@@ -7,6 +7,7 @@ from dataclasses import asdict, dataclass
 from typing import Any
 
 from gangproof.answers import fraction_json, percent, placement_json, snapshot_json
+from gangproof.fixes.report import fixes_json
 from gangproof.linting import SOURCES
 from gangproof.output import paragraph, table
 from gangproof.review.build import Review
@@ -117,6 +118,7 @@ def review_json(review: Review) -> dict[str, Any]:
         "title": subject.title,
         "system": subject.system.value,
         "checks": [check.to_json() for check in review.checks],
+        "fixes": fixes_json(review.fixes) if review.fixes else [],
         "not_checked": [{"question": each.question.value, "reason": each.summary} for each in review.not_checked],
         "advisories": [{**asdict(each), "exposed": list(each.exposed)} for each in review.advisories],
         "greedy": {
