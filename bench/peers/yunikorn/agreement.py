@@ -55,13 +55,17 @@ def main(path: Path) -> None:
     """Print each difference and the totals."""
     records = [json.loads(line) for line in path.read_text().splitlines()]
     wrong: Counter[str] = Counter()
+    compared: Counter[str] = Counter()
     for record in records:
         cluster = load_objects(generate(record["seed"]))
-        if found := differences(outcome(cluster, schedule(cluster).placement), record["outcomes"]):
+        ours = outcome(cluster, schedule(cluster).placement)
+        evicts = any(each["victims"] for each in (ours, *record["outcomes"]))
+        compared.update(aspect for aspect in ASPECTS if evicts or aspect != "victims")
+        if found := differences(ours, record["outcomes"]):
             print(f"seed {record['seed']}: {', '.join(found)}")
         wrong.update(found)
     for aspect in ASPECTS:
-        print(f"{aspect}: {len(records) - wrong[aspect]} of {len(records)} agree")
+        print(f"{aspect}: {compared[aspect] - wrong[aspect]} of {compared[aspect]} agree")
 
 
 if __name__ == "__main__":

@@ -47,7 +47,7 @@ def read(machine: Machine, lines: Iterable[str], name: str) -> Log:
     applications = [app for dump in dumps for app in dump.applications]
     if not applications:
         raise FileError(f"{name}: found no application, expected the REST answer on applications or a full state dump")
-    plain = {app.name("applicationID") for app in applications if _is_plain(app)}
+    plain = {a for app in applications if (a := app.name("applicationID")) and _is_plain(app)}
     plain -= {app.name("applicationID") for app in applications if app.objects("placeholderData")}
     if plain:  # the sums of nodes and queues include them
         dumps = [_Dump(d.where, [a for a in d.applications if a.name("applicationID") not in plain]) for d in dumps]

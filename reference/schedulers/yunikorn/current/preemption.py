@@ -11,6 +11,7 @@ import math
 from collections import Counter, defaultdict
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
+from functools import cached_property
 from typing import Final
 
 from reference.cluster import NOTHING, Resources
@@ -108,6 +109,11 @@ class _Search:
     def __init__(self, books: Books, leaf: QueueState, ask: Request) -> None:
         self._books, self._leaf, self._ask = books, leaf, ask
         self._priorities: dict[QueueState, int] = {}
+
+    @cached_property
+    def _ceilings(self) -> dict[QueueState, float]:
+        """The leaves that may lose pods. The search stays below the first fence or full queue above the ask."""
+        books, leaf, ask = self._books, self._leaf, self._ask
         priority = ask.priority
         for fence in leaf.path():
             priority = self._priorities[fence] = fence.shifted(priority)
@@ -116,7 +122,7 @@ class _Search:
             full = full or not projected.fits_in_limit(books.root.config.maximum or NOTHING)
             if full or fence.config.preemption_policy is PreemptionPolicy.FENCE:
                 break
-        self._ceilings = dict(self._victim_leaves(fence, priority, fenced=False))
+        return dict(self._victim_leaves(fence, priority, fenced=False))
 
     def plan(self, nodes_tried: bool) -> _Plan | Obstacle:
         if not self._is_within_guarantee():
@@ -252,7 +258,10 @@ class _Search:
         for victim in chosen:
             guarantees.move(self._queue_of(victim), victim.resources, -1)
             freed += victim.resources
-        if not _falls_short(freed, ask) and not guarantees.is_exceeded(self._leaf, ask):
+        # If the queue starts within its guarantee it also ends so, and only victims that ``plan`` takes matter.
+        is_safe = not guarantees.is_exceeded(self._leaf, ask)
+        nearby = {*filter(self._is_eligible, self._books.on_node[chosen[0].node].values())} if chosen else None
+        if is_safe and (not _falls_short(freed, ask) or nearby == {*chosen}):
             return []
         guaranteed = guarantees.remaining(self._leaf)
         candidates = sorted((pod for pod in self._all_victims() if pod not in chosen), key=_victim_order)
@@ -261,6 +270,10 @@ class _Search:
             if any(map(victim.resources.amount, guaranteed)):
                 self._transfer(victim, guarantees)
                 victims.append(victim)
+                if nearby is None or victim in nearby:
+                    freed += victim.resources
+                    if is_safe and not _falls_short(freed, ask):
+                        break
         return None if victims and guarantees.is_exceeded(self._leaf, ask) else victims
 
 

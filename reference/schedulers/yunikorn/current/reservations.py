@@ -113,8 +113,12 @@ def _of_application(books: Books, app: Application, room: Resources | None) -> R
             continue
         if can_take(books, request, node):
             return _take(books, app, request, node)
+    tried: set[int] = set()
     for key, node in list(app.reservations.items()):
         request = app.requests[key]
+        if request.shape in tried and books.predicates is None:
+            continue
+        tried.add(request.shape)
         if not request.required_node and fits(request, limit, room):
             other = next((n for n in choices(books, request) if n != node), None)
             if other is not None:
