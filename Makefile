@@ -1,4 +1,4 @@
-# Every target brings its own .venv: all it takes is Python 3.11, pip and make.
+# Every target brings its own .venv: all it takes is Python 3.11 to 3.14, pip and make.
 #   make review     the report on examples/spark-gangs, in report.html
 #   make test       the fast tests, with coverage by those that are traced
 #   make test-slow  the slow tests, with many more random examples
@@ -24,6 +24,7 @@
 #   make small-scope    all small worlds under every policy: the counts and witnesses of docs/small-scope.md
 #   make bench-place    placements of large clusters against their bounds, HiGHS and plain CP-SAT beside; vector bin
 #                       packing against published optima (GANGPROOF_DATA=DIR names the data)
+#   make test-newest  a review and the language tests on the newest Python on the path (NEWEST=/path/to/python)
 #   make lint       ruff and mypy
 #   make docs       the site, in build/site: every page of the repository; a link that leads nowhere fails
 
@@ -37,14 +38,19 @@ READY    := $(VENV)/.ready
 PACKAGES := model specs reference solver_placement gangproof
 PIP_OPTS := --quiet --disable-pip-version-check --no-input --progress-bar off
 WORKERS  ?= 2
+RUNTIME  := $(VENV)/.runtime
+INSTALL  := $(BIN)/python -m pip install $(PIP_OPTS) --no-compile --constraint requirements.lock
 
-# The first Python on the path that is 3.11; `make PYTHON=/path/to/python` overrides it.
-PYTHON ?= $(shell for p in python3.11 python3 python; do \
-	$$p -c 'import sys; sys.exit(sys.version_info[:2] != (3, 11))' >/dev/null 2>&1 && { echo $$p; break; }; done)
+# The first supported Python on the path; `make PYTHON=/path/to/python` overrides it.
+IS_SUPPORTED := -c 'import sys; sys.exit(not (3, 11) <= sys.version_info[:2] <= (3, 14))'
+VERSIONED    := python3.14 python3.13 python3.12 python3.11
+first_python  = $(shell for p in $(1); do $$p $(IS_SUPPORTED) >/dev/null 2>&1 && { echo $$p; break; }; done)
+PYTHON       ?= $(call first_python,python3 python $(VERSIONED))
+NEWEST       ?= $(call first_python,$(VERSIONED) $(PYTHON))
 
 .PHONY: crosswise help venv review test test-slow test-peers test-page notebooks peer-ray features-ray mutants bench bench-explore bench-prove bench-specs \
 	bench-schedule bench-place small-scope lint docs format clean
-.PHONY: test-clusters test-reports drills
+.PHONY: test-newest test-clusters test-reports drills
 .PHONY: test-snapshot bench-load
 .DELETE_ON_ERROR:
 
@@ -54,28 +60,37 @@ help:
 venv: $(READY)
 
 # Some systems ship Python without ensurepip; the pip outside then installs into the environment.
-$(READY): pyproject.toml requirements.lock
-	@if [ -z "$(PYTHON)" ]; then \
-		echo "gangproof needs Python 3.11: none of python3.11, python3, python on the PATH is 3.11." \
-			"Install it, or say where it is: make PYTHON=/path/to/python3.11" >&2; exit 1; fi
-	@$(PYTHON) -c 'import sys; sys.exit(sys.version_info[:2] != (3, 11))' || { \
-		echo "gangproof needs Python 3.11, but $(PYTHON) is $$($(PYTHON) --version 2>&1)." >&2; exit 1; }
-	@echo "Preparing $(VENV) (once, a few minutes at most)"
+$(RUNTIME): pyproject.toml requirements.lock
+	@$(or $(PYTHON),false) $(IS_SUPPORTED) || { \
+		echo "gangproof needs Python 3.11 to 3.14. Install one, or name it: make PYTHON=/path/to/python" >&2; exit 1; }
+	@echo "Installing gangproof into $(VENV)"
 	@if [ ! -x $(BIN)/python ]; then \
 		if $(PYTHON) -c 'import ensurepip' >/dev/null 2>&1; then $(PYTHON) -m venv $(VENV); \
 		else $(PYTHON) -m venv --without-pip $(VENV) && \
 			$(PYTHON) -m pip --python $(BIN)/python install $(PIP_OPTS) pip; fi; fi
-	@$(BIN)/python -m pip install $(PIP_OPTS) --requirement requirements.lock
-	@$(BIN)/python -m pip install $(PIP_OPTS) --no-deps --no-build-isolation --editable .
+	@$(INSTALL) setuptools
+	@$(INSTALL) --no-build-isolation --editable .
+	@touch $@
+
+$(READY): pyproject.toml requirements.lock
+	@$(MAKE) --no-print-directory --silent $(RUNTIME)
+	@echo "Installing the development tools into $(VENV)"
+	@$(INSTALL) --requirement requirements.lock
 	@$(BIN)/python -m pip check --disable-pip-version-check
 	@$(BIN)/python -c 'import solver_placement.methods.phase'  # compiles the solver's kernels, once
 	@touch $@
 
-review: $(READY)
+review: $(RUNTIME)
 	$(BIN)/gangproof review examples/spark-gangs -o report.html
 
 test: $(READY)
 	$(BIN)/python -m pytest -q -n $(WORKERS) --dist worksteal -m "not slow" --cov --cov-report=term
+
+test-newest: NEWEST_VENV = $(VENV)/$(shell $(NEWEST) -c 'import sys; print(sys.implementation.cache_tag)')
+test-newest:
+	$(MAKE) --no-print-directory VENV=$(NEWEST_VENV) PYTHON=$(NEWEST) review
+	@$(NEWEST_VENV)/bin/python -m pip install $(PIP_OPTS) --no-compile --constraint requirements.lock pytest pytest-timeout pytest-cov
+	$(NEWEST_VENV)/bin/python -m pytest -q -m "not slow" tests/language --ignore tests/language/test_typing.py
 
 test-slow: $(READY)
 	GANGPROOF_PEERS=present HYPOTHESIS_PROFILE=thorough $(BIN)/python -m pytest -q -m slow --timeout=3600
@@ -136,7 +151,7 @@ $(VENV)/peer-kubernetes/kube-apiserver: $(addprefix bench/peers/kubernetes/,main
 $(VENV)/clusters/.ready: | $(READY)
 	@$(BIN)/python -m venv --without-pip $(@D)
 	@$(BIN)/python -c 'import site; print(f"import site; site.addsitedir({site.getsitepackages()[0]!r})")' \
-		> $(@D)/lib/python3.11/site-packages/outer.pth
+		> "$$(echo $(@D)/lib/python3.??)/site-packages/outer.pth"
 	@$(@D)/bin/python -m pip install $(PIP_OPTS) --constraint requirements.lock ray==2.60.0 distributed==2026.11.0
 	@touch $@
 

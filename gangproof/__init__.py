@@ -14,6 +14,8 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any, TypeAlias
 
+from gangproof.shadowing import explain_shadowing
+
 if TYPE_CHECKING:
     from collections.abc import Callable
 
@@ -31,6 +33,7 @@ if TYPE_CHECKING:
 Spec: TypeAlias = "str | Callable[..., Machine]"
 
 
+@explain_shadowing()
 def machine(spec: Spec, /, **parameters: Any) -> Machine:
     """The machine of ``spec`` (a shipped name, ``file.py:function``, or a spec function) with these parameters.
 
@@ -41,6 +44,7 @@ def machine(spec: Spec, /, **parameters: Any) -> Machine:
     return build_spec(spec, parameters)
 
 
+@explain_shadowing()
 def check(spec: Spec | Machine, /, **keywords: Any) -> Verdict:
     """Explore every state of ``spec``: one that `machine` knows, or a machine.
 
@@ -55,6 +59,7 @@ def check(spec: Spec | Machine, /, **keywords: Any) -> Verdict:
     return explore(machine(spec, **keywords), coverage=True)
 
 
+@explain_shadowing()
 def simulate(spec: Spec | Machine, /, **keywords: Any) -> Simulation:
     """Random walks over ``spec``; ``keywords`` as for `check`, options those of `model.explore.simulate`."""
     from model.explore import simulate as _simulate
@@ -65,6 +70,7 @@ def simulate(spec: Spec | Machine, /, **keywords: Any) -> Simulation:
     return _simulate(machine(spec, **keywords))
 
 
+@explain_shadowing()
 def prove(spec: Spec | Machine, /, **keywords: Any) -> Proof:
     """What holds of ``spec`` in runs of any length; ``keywords`` as for `check`, options of `model.prove.prove`."""
     from model.language import Machine as _Machine
@@ -75,6 +81,7 @@ def prove(spec: Spec | Machine, /, **keywords: Any) -> Proof:
     return _prove(machine(spec, **keywords))
 
 
+@explain_shadowing()
 def sweep(spec: str, grid: dict[str, Any], /, **options: Any) -> Sweep:
     """Check ``spec``, a shipped name or ``file.py:function``, at every point of ``grid``, in which a list or a range is
     many values: ``sweep("gang", {"apps": range(1, 4), "quota": [2, 4]})``. Options: `gangproof.sweeps.run.sweep`."""
@@ -84,6 +91,7 @@ def sweep(spec: str, grid: dict[str, Any], /, **options: Any) -> Sweep:
     return _sweep(spec, assignments_of(grid), **options)
 
 
+@explain_shadowing()
 def load(*paths: str) -> LoadResult:
     """Read manifests: see `reference.manifests.load`."""
     from reference.manifests import load as _load
@@ -91,6 +99,7 @@ def load(*paths: str) -> LoadResult:
     return _load(paths)
 
 
+@explain_shadowing()
 def schedule(cluster: Cluster, policy: str | None = None, **options: object) -> ScheduleResult:
     """Run a reference scheduler, by default the cluster's own, as ``gangproof schedule`` does."""
     from gangproof.api.schedule import schedule as _schedule
@@ -98,6 +107,7 @@ def schedule(cluster: Cluster, policy: str | None = None, **options: object) -> 
     return _schedule(cluster, policy, options)
 
 
+@explain_shadowing()
 def place(cluster: Cluster, time_limit: float = 60.0) -> Solution:
     """The optimal placement: see `solver_placement.solve`."""
     from solver_placement import solve

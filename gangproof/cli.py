@@ -40,6 +40,7 @@ _COMMANDS = {
     "export": "a spec for other tools: its life cycles as a picture, or all of it for TLC or Spin",
     "mutants": "every seeded and historical fault, and the property that finds it",
     "scenario": "scenarios as data, such as upstream's own tests, against the reference schedulers",
+    "example": "List the bundled examples, or copy one",
     "snapshot": "Collect a live cluster into one file with kubectl",
     "schedule": "run a reference scheduler on a cluster",
     "place": "the optimal placement, with its bound",

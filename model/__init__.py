@@ -1,1 +1,6 @@
 """The spec language, its meaning, and the engines that work on it."""
+
+import pkgutil
+
+# Keep the modules in a user's own folder of this name importable.
+__path__ = pkgutil.extend_path(__path__, __name__)

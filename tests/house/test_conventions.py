@@ -198,7 +198,7 @@ def test_every_target_brings_its_environment() -> None:
     rules = dict(re.findall(r"^([a-z-]+):(.*)$", (ROOT / "Makefile").read_text(encoding="utf-8"), re.MULTILINE))
     assert {"review", "test", "test-slow", "bench", "lint"} <= rules.keys()
     for target in ("review", "test", "test-slow", "bench", "lint"):
-        assert "$(READY)" in rules[target]
+        assert ("$(RUNTIME)" if target == "review" else "$(READY)") in rules[target]
 
 
 def test_a_path_that_is_changed_is_caught(tmp_path: Path) -> None:

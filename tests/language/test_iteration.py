@@ -402,7 +402,7 @@ def return_in_a_for_statement() -> None:
             return
 
 
-@mistakes("act: ZeroDivisionError: integer division or modulo by zero")
+@mistakes("act: ZeroDivisionError: ", "by zero")
 def exception_in_a_for_statement() -> None:
     s = small()
     nodes = 0

@@ -1,0 +1,32 @@
+"""Explains an import that fails because a user's module has the name of one of our top-level packages."""
+
+from __future__ import annotations
+
+import sys
+from collections.abc import Iterator
+from contextlib import contextmanager
+from pathlib import Path
+
+_PACKAGES = ("model", "reference", "solver_placement", "specs")
+
+
+@contextmanager
+def explain_shadowing() -> Iterator[None]:
+    """Name the user's file and the remedy in such an ImportError. Also works as a decorator.
+
+    This cannot be checked when ``gangproof`` is imported: pytest imports it in every project, for the plugin.
+    """
+    try:
+        yield
+    except ImportError as error:
+        name = (error.name or "").partition(".")[0]
+        file = getattr(sys.modules.get(name), "__file__", None)
+        ours = Path(__file__).resolve().parents[1] / name
+        if name not in _PACKAGES or file is None or Path(file).resolve().parent == ours:
+            raise
+        raise ImportError(
+            f"{file} hides gangproof's package {name!r}. Rename it, move your script to another folder, "
+            "or use the gangproof command",
+            name=name,
+            path=file,
+        ) from None

@@ -1,0 +1,20 @@
+"""Copies examples/ into the wheel. Everything else is configured in pyproject.toml."""
+
+import shutil
+from pathlib import Path
+
+from setuptools import setup
+from setuptools.command.build_py import build_py
+
+
+class BuildWithExamples(build_py):
+    """Adds the examples, which live outside the packages, as data of ``gangproof``."""
+
+    def run(self) -> None:
+        super().run()
+        target = Path(self.build_lib, "gangproof", "examples")
+        shutil.rmtree(target, ignore_errors=True)
+        shutil.copytree("examples", target, ignore=shutil.ignore_patterns("__pycache__"))
+
+
+setup(cmdclass={"build_py": BuildWithExamples})

@@ -1,0 +1,69 @@
+"""gangproof works outside its checkout, beside a user's own modules."""
+
+from __future__ import annotations
+
+import os
+import shutil
+import subprocess
+import sys
+import zipfile
+from pathlib import Path
+
+import pytest
+
+from gangproof.api.example import examples
+from gangproof.cli import run
+
+ROOT = Path(__file__).resolve().parents[2]
+
+
+def python(folder: Path, *arguments: str, packages: Path = ROOT) -> subprocess.CompletedProcess[str]:
+    environment = {**os.environ, "PYTHONPATH": str(packages)}
+    return subprocess.run([sys.executable, *arguments], cwd=folder, env=environment, capture_output=True, text=True)
+
+
+def test_every_example_is_listed(capsys: pytest.CaptureFixture[str]) -> None:
+    assert run(["example"]) == 0
+    assert set(examples()) == {path.name for path in (ROOT / "examples").iterdir() if path.is_dir()}
+    assert set(examples()) <= set(capsys.readouterr().out.split())
+
+
+def test_an_example_is_copied_and_never_overwrites(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.chdir(tmp_path)
+    assert run(["example", "volcano-weights"]) == 0
+    assert run(["schedule", "volcano-weights/before"]) == 0
+    edited = tmp_path / "volcano-weights" / "README.md"
+    edited.write_text("mine")
+    assert run(["example", "volcano-weights"]) == 2
+    assert run(["example", "volcano-weights", str(edited / "below")]) == 2
+    assert run(["example", "..", "other"]) == 2
+    assert edited.read_text() == "mine"
+
+
+@pytest.mark.parametrize("name", ["model", "specs", "reference"])
+def test_a_users_folder_stays_importable(tmp_path: Path, name: str) -> None:
+    (tmp_path / name).mkdir()
+    (tmp_path / name / "mine.py").write_text("JOBS = 3")
+    script = f"from {name}.mine import JOBS; import gangproof; print(JOBS, gangproof.machine('gang').name)"
+    assert python(tmp_path, "-c", script).stdout == "3 gang\n"
+
+
+def test_a_users_model_py_is_named_and_does_not_stop_the_command(tmp_path: Path) -> None:
+    (tmp_path / "model.py").write_text("LAYERS = 3")
+    done = python(tmp_path, "-c", "import gangproof, model; print(model.LAYERS); gangproof.check('gang')")
+    assert done.stdout == "3\n"
+    assert str(tmp_path / "model.py") in done.stderr.splitlines()[-1]
+    assert python(tmp_path, "-m", "gangproof", "check", "gang").returncode == 0
+
+
+@pytest.mark.slow
+def test_a_wheel_reviews_its_own_example(tmp_path: Path) -> None:
+    source, site = tmp_path / "source", tmp_path / "site"
+    shutil.copytree(ROOT, source, ignore=shutil.ignore_patterns(".*", "build", "__pycache__", "*.egg-info"))
+    python(source, "-c", "from setuptools.build_meta import build_wheel; build_wheel('..')").check_returncode()
+    with zipfile.ZipFile(next(tmp_path.glob("*.whl"))) as wheel:
+        wheel.extractall(site)
+    for command in ("example spark-gangs", "review spark-gangs -o report.html"):
+        done = python(tmp_path, "-m", "gangproof", *command.split(), packages=site)
+        assert done.returncode == 0, done.stderr
+    assert "spark" in (tmp_path / "report.html").read_text(encoding="utf-8")
