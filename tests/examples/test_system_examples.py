@@ -24,10 +24,7 @@ USED = {
         {Feature.TOPOLOGY, Feature.ELASTIC, Feature.RESERVED, Feature.SHARES, Feature.PRIORITY},
         ["not looked at in a ClusterQueue: namespaceSelector (and 1 more like this)"],
     ),
-    "podgroup-topology": (
-        {Feature.TOPOLOGY, Feature.ELASTIC, Feature.COMPOSITE},
-        ["no queues.yaml: one queue without limits, root.default, is taken"],
-    ),
+    "podgroup-topology": ({Feature.TOPOLOGY, Feature.ELASTIC, Feature.COMPOSITE, Feature.PRIORITY}, []),
 }
 
 

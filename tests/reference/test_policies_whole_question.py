@@ -154,6 +154,14 @@ KNOWN = [(policy, feature) for policy in POLICIES for feature in sorted(KNOWS[po
 @pytest.mark.parametrize(("policy", "feature"), KNOWN)
 def test_what_is_known_changes_the_answer(policy: str, feature: Feature) -> None:
     question = SHOWN[feature]()
+    if (policy, feature) == (
+        "kubernetes",
+        Feature.MIN_MEMBERS,
+    ):  # a PodGroup's minCount has no minima of roles beside it
+        assert [each.gang for each in schedule(question, policy).caveats] == ["app"]
+        (app,) = question.applications
+        pooled = replace(app, task_groups=tuple(replace(group, min_member=0) for group in app.task_groups))
+        question = replace(question, applications=(pooled,))
     assert feature in features(question)
     placement = asked(policy, question)
     assert placement.admitted

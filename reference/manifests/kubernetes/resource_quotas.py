@@ -120,7 +120,7 @@ def _limits(spec: Field) -> Resources:
     """Limits add up as requests do, and stand in for requests that are missing."""
 
     def without_requests(holder: Field) -> dict[str, object]:
-        resources = holder.optional("resources", Field.mapping, {})
+        resources = holder.optional("resources", Field.mapping, dict[str, object]())
         return {**holder.mapping(), "resources": {"limits": resources.get("limits")}}
 
     containers = {key: [without_requests(each) for each in spec.list_of(key)] for key in _CONTAINERS}
@@ -133,6 +133,7 @@ def _is_stated(spec: Field, key: str) -> bool:
     sections = ("limits",) if key.startswith("limits.") else ("requests", "limits")
     stated = [each.get("resources") for kind in _CONTAINERS for each in spec.list_of(kind)]
     return bool(spec.mapping().get("resources")) or all(
-        each and any(_resource(key) in each.optional(section, Field.mapping, {}) for section in sections)
+        each
+        and any(_resource(key) in each.optional(section, Field.mapping, dict[str, object]()) for section in sections)
         for each in stated
     )

@@ -28,11 +28,16 @@ Placement = Sequence[NodeInfo]
 
 
 class Filters:
-    """The filters for one pod, valid until the snapshot changes. ``between_pods=False`` skips rules between pods."""
+    """The filters for one pod, valid until the snapshot changes.
 
-    def __init__(self, snapshot: Snapshot, pod: Pod, between_pods: bool = True) -> None:
-        self.snapshot, self.pod, self.between_pods = snapshot, pod, between_pods
+    ``between_pods=False`` skips all rules between pods, and ``is_unaware`` the anti-affinity of other pods.
+    """
+
+    def __init__(self, snapshot: Snapshot, pod: Pod, between_pods: bool = True, is_unaware: bool = False) -> None:
+        self.snapshot, self.pod, self.between_pods, self.is_unaware = snapshot, pod, between_pods, is_unaware
         self.around = snapshot.around.filter(pod.spec.neighbours, pod.spec.constraints) if between_pods else None
+        if self.around and is_unaware:
+            self.around.forbidden.clear()
 
     def accept(self, info: NodeInfo) -> bool:
         """Return whether the node passes as it is."""
@@ -46,7 +51,7 @@ class Filters:
         if passes and info.node.name in snapshot.nominated:
             mark = snapshot.mark()
             snapshot.assume_nominated(info.node.name, self.pod)
-            passes = Filters(snapshot, self.pod, self.between_pods).accept(info)
+            passes = Filters(snapshot, self.pod, self.between_pods, self.is_unaware).accept(info)
             snapshot.rollback(mark)
         return passes
 

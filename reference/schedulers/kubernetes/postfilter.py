@@ -199,9 +199,7 @@ def _fits(
     mark = snapshot.mark()
     try:
         for pod, node in assignments:
-            filters = Filters(snapshot, pod, between_pods)
-            if filters.around and pod.name in unaware:
-                filters.around.forbidden.clear()
+            filters = Filters(snapshot, pod, between_pods, pod.name in unaware)
             if not filters.accept_with_nominated(snapshot.by_name[node]):
                 return False
             snapshot.assume(pod, node)

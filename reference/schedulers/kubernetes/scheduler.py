@@ -206,7 +206,7 @@ class Scheduler:
         root = cycle.entry.name
         if self.queue.entries.get(root) is not cycle.entry:
             return Record(EventName.CYCLE, root, Outcome.HIERARCHY_CHANGED, reason="the group was deleted")
-        self.snapshot.nominate(self._nominations())
+        self.snapshot.nominate(self._nominations(root))
         algorithm = Algorithm(self.snapshot, self.index, self.options)
         result = algorithm.run(cycle.tree)
         return replace(self._decided(cycle, result), tried=tuple(algorithm.tried))
@@ -406,9 +406,11 @@ class Scheduler:
             if any(tracked.pod.spec.minds_others for tracked in self.registry.pending(root)):
                 self.queue.wake(root)
 
-    def _nominations(self) -> list[Nominated]:
+    def _nominations(self, root: str) -> list[Nominated]:
         found = ((self.registry.pods[name].pod, node) for name, node in sorted(self.registry.nominated.items()))
-        return [Nominated(pod, node) for pod, node in (*found, *self.parked.values())]
+        return [
+            Nominated(pod, node, self.registry.key_of(pod) == root) for pod, node in (*found, *self.parked.values())
+        ]
 
     def _clear_nominations(self, tree: Group) -> None:
         for leaf in tree.leaves():

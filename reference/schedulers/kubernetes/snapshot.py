@@ -71,6 +71,8 @@ class Nominated:
 
     pod: Pod
     node: str
+    is_own: bool
+    """Whether it belongs to the root of the running cycle, against which it holds no room."""
 
 
 class Snapshot:
@@ -122,7 +124,8 @@ class Snapshot:
         nomination that is given up while a cycle runs holds no room any more (K4)."""
         self.nominated, self.nominated_node = {}, {}
         for each in nominated:
-            self.nominated.setdefault(each.node, []).append(each)
+            if not each.is_own:
+                self.nominated.setdefault(each.node, []).append(each)
             self.nominated_node[each.pod.name] = each.node
 
     def _take_nodes(self, cache: Cache) -> None:
@@ -170,9 +173,7 @@ class Snapshot:
     def assume_nominated(self, node: str, rival: Pod) -> None:
         """Assume the pods that hold ``node`` against ``rival``: those of other groups with at least its priority."""
         for pod in (each.pod for each in self.nominated[node]):
-            is_own = (pod.pod_group or pod.name) == (rival.pod_group or rival.name)
-            is_placed = pod.name in self.by_name[node].pods or pod.name in self.scheduled_of(pod.pod_group)
-            if not is_own and not is_placed and pod.spec.priority >= rival.spec.priority:
+            if pod.name not in self.by_name[node].pods and pod.spec.priority >= rival.spec.priority:
                 self.assume(pod, node)
 
     def evict(self, pod: Pod, node: str) -> None:
