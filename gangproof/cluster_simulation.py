@@ -3,16 +3,19 @@
 from __future__ import annotations
 
 import time
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
+from dataclasses import asdict
 from fractions import Fraction
 from pathlib import Path
 from typing import Any
 
+import click
+
 from gangproof.answers import fraction_json, percent
 from gangproof.files import check_file, write_text
 from gangproof.output import paragraph, print_json, table, warn
-from gangproof.text.placement import cut
-from reference.cluster import PODS, Cluster, Node
+from gangproof.text.placement import caveats_text, cut
+from reference.cluster import PODS, Caveat, Cluster, Node
 from reference.cluster.features import reduce_to
 from reference.manifests import load
 from reference.parsing.files import find_files
@@ -39,15 +42,20 @@ def run_trace(
     steps_per_second: int,
     log: str | None,
     as_json: bool,
+    options: Mapping[str, object] | None = None,
+    system: str | None = None,
 ) -> int:
     """Reads cluster, trace and settings, runs, prints; the exit status. Raises InputError."""
     if log is not None:
         inputs = [file for file, _ in find_files(paths)] + [Path(each) for each in (trace, settings_path) if each]
         check_file(Path(log), inputs)
     settings_file = read_settings(settings_path, seed)
-    loaded = load(list(paths), require_applications=False)
+    loaded = load(list(paths), system=system)
     cluster, reduced = reduce_to(loaded.cluster, KNOWS.get(policy, frozenset()), f"the simulation of {policy}")
     warnings = [*map(str, loaded.warnings), *reduced]
+    caveats = [*(each for each in cluster.caveats if not each.gang), *(Caveat("policy", text) for text in reduced)]
+    if cluster.settings.kueue is not None:
+        caveats.append(Caveat("kueue", "a simulation adds up the quotas of all flavors and uses no queue policies"))
     if trace is None:
         workload = generate(cluster, settings_file.generator, seed)
     else:
@@ -59,7 +67,7 @@ def run_trace(
     warnings += _missing_labels(cluster, workload, settings)
     if settings.autoscaler and any(near.required for job in workload.jobs for near in job.application.all_topology):
         warnings.append("the autoscaler does not know required topology: a gang may wait for nodes of one domain")
-    scheduler = make(policy, cluster, order, strict=strict, release_ms=settings_file.release_ms)
+    scheduler = make(policy, cluster, order, strict=strict, release_ms=settings_file.release_ms, options=options)
     autoscaler = RayAutoscaler(settings.autoscaler) if settings.autoscaler else None
     started = time.monotonic()
     run = simulate(cluster, workload, scheduler, settings, autoscaler)
@@ -78,11 +86,14 @@ def run_trace(
                 "jobs": _jobs_json(run),
                 "log_entries": len(run.log),
                 "seconds": round(seconds, 3),
+                "caveats": [asdict(each) for each in caveats],
                 "warnings": warnings,
             }
         )
     else:
         print_text(cluster, workload, settings, run, seconds)
+        if caveats:
+            click.echo("\n" + caveats_text(caveats))
     return 0
 
 
@@ -196,8 +207,6 @@ def _jobs_json(run: Run) -> list[dict[str, Any]]:
 
 def print_text(cluster: Cluster, workload: Workload, settings: Settings, run: Run, seconds: float) -> None:
     """The metrics as tables of 80 columns."""
-    import click
-
     m = run.metrics
     nodes = f"{len(cluster.nodes):,} node{'s' if len(cluster.nodes) != 1 else ''}"
     head = (

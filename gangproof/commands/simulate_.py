@@ -5,12 +5,13 @@ from __future__ import annotations
 import click
 from click.core import ParameterSource
 
+from gangproof.inputs import policy_options, system_option
 from gangproof.output import print_json
 from gangproof.sizes import Seconds
 from gangproof.text.progress import Bar
 
 _OF_WALKS = ("walks", "steps", "time_limit", "shown")
-_OF_TRACES = ("trace", "order", "strict", "settings", "steps_per_second", "log")
+_OF_TRACES = ("trace", "order", "strict", "settings", "steps_per_second", "log", "system", "options")
 
 
 @click.command("simulate")
@@ -22,6 +23,8 @@ _OF_TRACES = ("trace", "order", "strict", "settings", "steps_per_second", "log")
 @click.option("--time-limit", type=Seconds(), help="Stop walking after so many seconds.")
 @click.option("--property", "shown", metavar="NAME", help="Show the trace of this property.")
 @click.option("--policy", metavar="NAME", help="A cluster, under this scheduler: yunikorn, first-fit, ...")
+@policy_options
+@system_option
 @click.option("--trace", metavar="FILE", help="Jobs and times: Gavel, openb, CSV, JSON. Default: made of the seed.")
 @click.option("--order", default="fifo", show_default=True, help="Gangs by fifo, size or density (heuristics).")
 @click.option("--strict", is_flag=True, help="A gang that cannot start holds up those behind it.")
@@ -40,6 +43,8 @@ def command(
     time_limit: float | None,
     shown: str | None,
     policy: str | None,
+    options: dict[str, object],
+    system: str | None,
     trace: str | None,
     order: str,
     strict: bool,
@@ -63,7 +68,7 @@ def command(
     foreign = _OF_TRACES if policy is None else _OF_WALKS
     given = [name for name in foreign if ctx.get_parameter_source(name) is ParameterSource.COMMANDLINE]
     if given:
-        option = "--property" if given[0] == "shown" else f"--{given[0].replace('_', '-')}"
+        option = next(each.opts[0] for each in ctx.command.params if each.name == given[0])
         raise click.UsageError(f"{option} goes {'with' if policy is None else 'without'} --policy", ctx)
     if policy is not None:
         from gangproof.cluster_simulation import run_trace
@@ -71,6 +76,8 @@ def command(
         return run_trace(
             (target, *more),
             policy=policy,
+            options=options,
+            system=system,
             trace=trace,
             order=order,
             strict=strict,

@@ -96,6 +96,8 @@ def _yunikorn(scope: Scope) -> Iterator[Remedy]:
         yield [_fewer_applications(scope, shared[-1])]
     yield list(_hard_styles(scope))
     fields = [(queue, field) for queue in scope.queues if (field := scope.field(queue)) is not None]
+    leaves = [(q, field) for q in scope.source.cluster.queues.leaves() if (field := scope.field(q)) is not None]
+    used = {gang.queue for gang in scope.with_rivals}
     sort, preemption = ("properties", "application.sort.policy"), ("properties", "preemption.policy")
     yield [
         switch(f"set {sort[1]} of queue {q.name} to fifo", assign(f, sort, "fifo"))
@@ -104,8 +106,8 @@ def _yunikorn(scope: Scope) -> Iterator[Remedy]:
     ]
     yield [
         switch(f"set {preemption[1]} of queue {q.name} to disabled", assign(f, preemption, "disabled"))
-        for q, f in fields
-        if q.is_leaf
+        for q, f in leaves
+        if q.name in used
     ]
     yield list(_guarantees(scope, "resources", "guaranteed"))
 
@@ -128,7 +130,7 @@ def _fewer_applications(scope: Scope, top: Queue) -> Setting:
 
 
 def _hard_styles(scope: Scope) -> Iterator[Setting]:
-    for gang in scope.gangs:
+    for gang in scope.with_rivals:
         pod = scope.source.collection.notices.source(PlaceOf.GANG, gang.name)
         annotations = at(pod, "metadata", "annotations") if pod else None
         if gang.style is GangStyle.SOFT and annotations is not None:
@@ -204,7 +206,7 @@ def _kueue(scope: Scope) -> Iterator[Remedy]:
 
 
 def _kubernetes(scope: Scope) -> Iterator[Remedy]:
-    names = {gang.name for gang in scope.gangs}
+    names = {gang.name for gang in scope.with_rivals}
     yield [
         switch(
             f"recreate {each.kind} {each.full_name} with disruptionMode all",

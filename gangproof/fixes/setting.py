@@ -14,6 +14,8 @@ from reference.manifests.quantity import base_name, is_gpu
 from reference.parsing.document import Field
 from reference.schedulers.amounts import show
 
+_MAX_RIVALS = 32
+
 
 @dataclass(frozen=True, slots=True)
 class Change:
@@ -48,6 +50,12 @@ class Scope:
         """The queues that the gangs run in or below."""
         tree = self.source.cluster.queues
         return list({queue.name: queue for gang in self.gangs for queue in tree.path(gang.queue)}.values())
+
+    @cached_property
+    def with_rivals(self) -> tuple[Application, ...]:
+        """All gangs of a small cluster: a counterexample names one gang, but others may share its fault."""
+        everyone = tuple(each.definition for each in self.source.cluster.gangs().values())
+        return everyone if len(everyone) <= _MAX_RIVALS else self.gangs
 
     @cached_property
     def demand(self) -> Resources:

@@ -59,4 +59,11 @@ def policy(name: str) -> Policy:
         reject_options(name, options)
         return ScheduleResult(name, HEURISTICS[name](cluster))
 
-    return Policy(name, schedule)
+    rule, _, order = name.partition("-by-")
+    return Policy(
+        name,
+        schedule,
+        simulator="reference.simulation.schedulers.heuristic:HeuristicScheduler",
+        simulator_flags=frozenset({"strict"} if order else {"strict", "order"}),
+        simulator_arguments={"rule": NodeRule(rule), **({"order": Order(order)} if order else {})},
+    )

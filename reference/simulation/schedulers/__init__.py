@@ -1,85 +1,61 @@
-"""Schedulers on the virtual clock, by policy name."""
+"""Creates the simulation adapter of a registered policy."""
 
 from __future__ import annotations
 
+import pkgutil
 from collections.abc import Callable, Mapping
-from types import MappingProxyType
 from typing import Final
 
 from reference.cluster import Cluster
 from reference.cluster.features import Feature
 from reference.errors import InputError
+from reference.framework import Policy, get_policy
+from reference.framework.registry import RegistryView
 from reference.simulation.scheduler import OnlineScheduler
-from reference.simulation.schedulers.heuristic import HeuristicScheduler, Order
-from reference.simulation.schedulers.kubernetes import KubernetesScheduler
+from reference.simulation.schedulers.batch import SUPPORTED, BatchScheduler
+from reference.simulation.schedulers.heuristic import Order
 from reference.simulation.schedulers.room import NodeRule
-from reference.simulation.schedulers.volcano import VolcanoScheduler
-from reference.simulation.schedulers.yunikorn import YuniKornScheduler
-from reference.simulation.schedulers.yunikorn_current import CurrentYuniKornScheduler
-
-
-def _heuristic(rule: NodeRule) -> Callable[[Cluster, Order, bool, int], OnlineScheduler]:
-    return lambda cluster, order, strict, _: HeuristicScheduler(cluster, rule, order, strict=strict)
-
-
-def _yunikorn(cluster: Cluster, order: Order, strict: bool, release_ms: int) -> OnlineScheduler:
-    if order is not Order.FIFO:
-        raise InputError(order.value, "fifo: YuniKorn's queues have sort policies of their own", where="order")
-    return YuniKornScheduler(cluster, strict=strict, release_ms=release_ms)
-
-
-def _yunikorn_current(cluster: Cluster, order: Order, strict: bool, release_ms: int) -> OnlineScheduler:
-    _has_its_own_order("today's YuniKorn", order, strict)
-    return CurrentYuniKornScheduler(cluster, release_ms=release_ms)
-
-
-def _volcano(cluster: Cluster, order: Order, strict: bool, _: int) -> OnlineScheduler:
-    _has_its_own_order("Volcano", order, strict)
-    return VolcanoScheduler(cluster)
-
-
-def _kubernetes(cluster: Cluster, order: Order, strict: bool, _: int) -> OnlineScheduler:
-    _has_its_own_order("kube-scheduler", order, strict)
-    return KubernetesScheduler(cluster)
-
-
-def _has_its_own_order(who: str, order: Order, strict: bool) -> None:
-    if order is not Order.FIFO:
-        raise InputError(order.value, f"fifo: {who} orders gangs by rules of its own", where="order")
-    if strict:
-        raise InputError("strict", f"no such option: in {who} a gang that waits lets others pass", where="strict")
-
-
-POLICIES: Final = MappingProxyType(
-    {
-        "yunikorn": _yunikorn,
-        CurrentYuniKornScheduler.name: _yunikorn_current,
-        "volcano": _volcano,
-        "kubernetes": _kubernetes,
-        **{rule.value: _heuristic(rule) for rule in NodeRule},
-    }
-)
-"""By name, what makes a scheduler of (cluster, order of gangs, whether a gang that waits holds up those behind it, time
-in ms that a placeholder takes to go)."""
-
-KNOWS: Final[Mapping[str, frozenset[Feature]]] = MappingProxyType(
-    {
-        CurrentYuniKornScheduler.name: CurrentYuniKornScheduler.knows,
-        VolcanoScheduler.name: VolcanoScheduler.knows,
-        KubernetesScheduler.name: KubernetesScheduler.knows,
-    }
-)
-"""What policies know on the clock beyond plain gangs; the others know nothing more."""
 
 
 def make(
-    policy: str, cluster: Cluster, order: str = "fifo", *, strict: bool = False, release_ms: int = 0
+    policy: str,
+    cluster: Cluster,
+    order: str = "fifo",
+    *,
+    strict: bool = False,
+    release_ms: int = 0,
+    options: Mapping[str, object] | None = None,
 ) -> OnlineScheduler:
-    """A new scheduler for ``cluster``, of which it takes the queues. Raises InputError for unknown names."""
-    if policy not in POLICIES:
-        raise InputError(repr(policy), f"one of {', '.join(POLICIES)}", where="policy")
-    try:
-        chosen = Order(order)
-    except ValueError:
-        raise InputError(repr(order), f"one of {', '.join(each.value for each in Order)}", where="order") from None
-    return POLICIES[policy](cluster, chosen, strict, release_ms)
+    """Return a new scheduler with the queues of ``cluster``. Raises InputError for an unknown name or option."""
+    chosen, options = get_policy(policy), options or {}
+    if order not in [each.value for each in Order]:
+        raise InputError(repr(order), f"one of {', '.join(each.value for each in Order)}", where="order")
+    for flag, is_given in (("order", order != "fifo"), ("strict", strict)):
+        if is_given and flag not in chosen.simulator_flags:
+            raise InputError(f"{policy} does not support --{flag}", "", where=flag)
+    if options:
+        chosen.schedule(Cluster((), cluster.queues, ()), **options)  # validates them
+    if not chosen.simulator:
+        return BatchScheduler(cluster, chosen, options)
+    flags = {"order": Order(order), "strict": strict, "release_ms": release_ms}
+    arguments = {**{name: flags[name] for name in chosen.simulator_flags}, **chosen.simulator_arguments, **options}
+    adapter: Callable[..., OnlineScheduler] = pkgutil.resolve_name(chosen.simulator)
+    return adapter(cluster, **arguments)
+
+
+def _factory(policy: Policy) -> Callable[[Cluster, Order, bool, int], OnlineScheduler]:
+    return lambda cluster, order, strict, ms: make(policy.name, cluster, order.value, strict=strict, release_ms=ms)
+
+
+def _features(policy: Policy) -> frozenset[Feature]:
+    if not policy.simulator:
+        return policy.features & SUPPORTED
+    return getattr(pkgutil.resolve_name(policy.simulator), "knows", frozenset())
+
+
+POLICIES: Final = RegistryView(
+    _factory, ("yunikorn", "yunikorn-current", "volcano", "kubernetes", *(rule.value for rule in NodeRule))
+)
+"""The policies with an adapter of their own, as functions of cluster, order, strict and release_ms."""
+KNOWS: Final = RegistryView(_features)
+"""The features that each policy supports in a simulation."""

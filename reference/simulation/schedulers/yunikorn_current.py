@@ -20,8 +20,8 @@ class CurrentYuniKornScheduler:
     name = NAME
     knows = frozenset({Feature.PRIORITY, Feature.USER_LIMITS})
 
-    def __init__(self, cluster: Cluster, *, release_ms: int = 0) -> None:
-        self.run = Gangs(cluster, NodeOrder(cluster.node_sort_policy), release_ms)
+    def __init__(self, cluster: Cluster, *, release_ms: int = 0, node_order: str = "") -> None:
+        self.run = Gangs(cluster, NodeOrder(node_order or cluster.node_sort_policy), release_ms)
         self._changes: list[Change] = []
         self._looks: deque[int] = deque()
         """When asks will be old enough to have a node kept for them; upstream's cycle never rests."""
