@@ -169,6 +169,11 @@ TABLE: Final[dict[tuple[str, str], Fields]] = {
         "maximumExecutionTimeSeconds",
         {},
     ),
+    ("scheduling.run.ai", "Queue"): Fields(
+        "parentQueue resources priority",
+        "displayName",
+        dict.fromkeys(("preemptMinRuntime", "reclaimMinRuntime"), "no pod is evicted"),
+    ),
     ("scheduling.run.ai", "PodGroup"): Fields(
         "minMember minSubGroup subGroups queue priorityClassName preemptibility topologyConstraint",
         "markUnschedulable schedulingBackoff parallelism completions backoffLimit",

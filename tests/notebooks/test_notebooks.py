@@ -23,7 +23,7 @@ PROMISED = {
     "ray_autoscaler": ["ray: HOLDS.*keeps_minimum: VIOLATED.*ray: HOLDS", "3}; OPTIMAL: {'m': 2}", "{'small': 3}"],
     "volcano_fair_share": [r"ns2 \| 9 \| 9 ", "11 or 12", "all_jobs_can_end: VIOLATED"],
     "why_fair_is_rejected": ["quota 5: impossible.*quota 6: possible", "deadlock_free: VIOLATED"],
-    "your_own_manifests": ["regressions: 3", "training 3 HOLDS.*training 3 VIOLATED.*training 3 HOLDS"],
+    "your_own_manifests": ["holds 2 of 3 placeholders.*from 4 to 5.*no deadlock: HOLDS.*regressions: 0"],
 }
 
 

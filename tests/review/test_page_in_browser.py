@@ -160,3 +160,19 @@ def test_without_scripts_the_run_can_be_read(visit: Visit) -> None:
     assert not page.is_visible(".controls")
     assert page.is_visible(".gantt")
     assert page.is_visible("tr[data-step='6']")
+
+
+def test_every_row_of_a_large_cluster_can_be_found_and_sorted(visit: Visit, pages: dict[str, str]) -> None:
+    nodes = tuple(Node(f"node-{i}", Resources(vcore=1000 * (1 + i % 12))) for i in range(2000))
+    leaves = tuple(Queue(f"root.team-{i}") for i in range(100))
+    group = TaskGroup("worker", 2, Resources(vcore=1000))
+    gangs = tuple(Application(f"job-{i}", leaves[i % 100].name, (group,), submitted=i) for i in range(300))
+    pages["large"] = render(build(Subject(Cluster(nodes, QueueTree(Queue("root", children=leaves)), gangs), "large")))
+    page = visit("large")
+    page.click("#nodes th:nth-child(2)", click_count=2)
+    assert page.inner_text("#nodes td:nth-child(2)") == "12 / 12"
+    page.click("#nodes .more")
+    assert page.locator("#nodes tbody tr").count() == 100
+    for table, name in (("nodes", "node-1999"), ("gangs", "job-299"), ("queues", "root.team-99")):
+        page.fill(f"#{table} input", name)
+        assert page.locator(f"#{table} td:first-child").all_inner_texts() == [name]

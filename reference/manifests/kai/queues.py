@@ -13,8 +13,9 @@ from typing import Final
 from reference.cluster.node import DEVICE
 from reference.cluster.queue import Queue
 from reference.cluster.resources import MEMORY, VCORE, Resources
+from reference.manifests.fields import object_caveats
 from reference.manifests.notices import Notices
-from reference.manifests.objects import Object, by_name, unread
+from reference.manifests.objects import Object, by_name
 from reference.manifests.priorities import number
 from reference.manifests.quantity import INT64_MAX
 from reference.manifests.queue_tree import Declared, NamedQueues, plant
@@ -41,7 +42,8 @@ def read_kai_queues(objects: Iterable[Object], named: Mapping[str, Field], notic
 
 def _declared(each: Object, notices: Notices) -> Declared:
     spec = each.spec
-    unread(spec, notices, "a KAI Queue", "displayName", "parentQueue", "resources", "priority")
+    for caveat in object_caveats(each):
+        notices.caveat(each.field, caveat)
     parent = spec.get("parentQueue")
     maximum, deserved = dict[str, int](), dict[str, int]()
     weights: dict[str, int] = {}
@@ -49,7 +51,6 @@ def _declared(each: Object, notices: Notices) -> Declared:
     for kind, field in resources.members() if resources else ():
         if kind not in _UNITS:
             raise field.error(f"one of {', '.join(sorted(_UNITS))}", repr(kind), of_key=True)
-        unread(field, notices, "a KAI Queue's resources", "quota", "limit", "overQuotaWeight")
         name, unit = _UNITS[kind]
         if (most := _amount(field.get("limit"), unit)) is not None:
             maximum[name] = most

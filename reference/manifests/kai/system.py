@@ -12,6 +12,7 @@ from reference.cluster import (
 from reference.manifests.builder import ClusterBuilder, replicas
 from reference.manifests.kai.gangs import POD_GROUP, QUEUE_LABELS, KaiGangs, queue_name
 from reference.manifests.kai.queues import GROUP, read_kai_queues
+from reference.manifests.kubernetes.resource_quotas import within_quotas
 from reference.manifests.pods import DEFAULT_SCHEDULER, Pod
 from reference.manifests.queue_system import Groups, QueueSystem, System, by_workload
 from reference.manifests.topologies import read_topologies
@@ -49,7 +50,7 @@ def _read(builder: ClusterBuilder, pods: Sequence[Pod]) -> None:
         index.of(*_TOPOLOGY) or index.of("kueue.x-k8s.io", "Topology"), builder.notices
     )
     groups = Groups(index.of(GROUP, "PodGroup"))
-    members, rest = groups.sort(pods, lambda pod: pod.annotations.raw.get(POD_GROUP))
+    members, rest = groups.sort(within_quotas(builder, pods), lambda pod: pod.annotations.raw.get(POD_GROUP))
     ungrouped = [*rest, *(own[0] for name, own in members.items() if name not in groups.objects)]
     named = {queue_name(pod): pod.source for pod in ungrouped}
     named |= {queue_name(each): each.field for each in groups.objects.values()}
