@@ -81,6 +81,8 @@ def validate(cluster: Cluster, placement: Placement) -> list[Violation]:
     """
     before, cluster = cluster, after_evictions(cluster, placement)
     judge = _Judge(cluster, placement)
+    # A gang that loses its placeholders and then places pods is not a new application.
+    counted = {pod.application for pod in before.running}
     after, placed, faults = as_placed(cluster, placement) if placement.moves else (cluster, placement, [])
     moved = _Judge(after, placed) if placement.moves else judge
     return [
@@ -92,9 +94,9 @@ def validate(cluster: Cluster, placement: Placement) -> list[Violation]:
         *moved.nodes(),
         *(Violation(Rule.EVICTION, *fault) for fault in eviction_faults(before, placement)),
         *moved.neighbours(before if placement.evictions else None),
-        *judge.queues(),
+        *judge.queues(counted),
         *judge.reserved(),
-        *judge.users(),
+        *judge.users(counted),
         *judge.pending(),
     ]
 
@@ -241,7 +243,7 @@ class _Judge:
         devices = (node.capacity.get(name, 0) - whole) // 1000
         return shares_fit([a for a in asked if 0 < a < 1000], devices, 1000)
 
-    def queues(self) -> Iterator[Violation]:
+    def queues(self, counted: set[str]) -> Iterator[Violation]:
         """No queue, at any level, is over its maximum or more gangs run there than maxapplications."""
         placed: dict[str, dict[str, int]] = {}
         for a in self.known:
@@ -267,7 +269,11 @@ class _Judge:
                         f"{name}: {used[name]} used ({added[name]} placed), maximum {limit}",
                     )
             new = {self.apps[name].counts_as for name in here} - running
-            if new and queue.max_applications is not None and len(new) + len(running) > queue.max_applications:
+            if (
+                new - counted
+                and queue.max_applications is not None
+                and len(new) + len(running) > queue.max_applications
+            ):
                 beside = f" beside {len(running)} that run" if running else ""
                 yield Violation(
                     Rule.MAX_APPLICATIONS,
@@ -299,11 +305,11 @@ class _Judge:
                         f"maximum {limit}",
                     )
 
-    def users(self) -> Iterator[Violation]:
+    def users(self, counted: set[str]) -> Iterator[Violation]:
         """No user and no group has more in a queue than its limit there."""
         pods = ((a, _pod(self.groups[a.application, a.task_group])) for a in self.known)
         placed = ((self.apps[a.application], {name: n * a.count for name, n in pod.items()}) for a, pod in pods)
-        for where, message in limits_broken(_walk(self.cluster.queues.root), self.cluster.running, placed):
+        for where, message in limits_broken(_walk(self.cluster.queues.root), self.cluster.running, placed, counted):
             yield Violation(Rule.USER_LIMIT, where, message)
 
     def pending(self) -> Iterator[Violation]:

@@ -20,7 +20,10 @@ class _Account:
 
 
 def limits_broken(
-    queues: Iterable[Queue], running: Iterable[RunningPod], placed: Iterable[tuple[Application, Mapping[str, int]]]
+    queues: Iterable[Queue],
+    running: Iterable[RunningPod],
+    placed: Iterable[tuple[Application, Mapping[str, int]]],
+    counted: Iterable[str] = (),
 ) -> Iterator[tuple[str, str]]:
     """Where and how a limit is exceeded by ``placed``: gangs with amounts that they are given, a gang any number of
     times. What ``running`` pods exceed alone is no fault of the placement."""
@@ -42,7 +45,7 @@ def limits_broken(
             if account.placed[name] > 0 and used > most:
                 yield where, f"{name}: {used} used ({account.placed[name]} placed), maxresources {most}"
         new, old = len(account.started - account.running), len(account.running)
-        if new and 0 < limit.applications < new + old:
+        if new and account.started.difference(counted) and 0 < limit.applications < new + old:
             yield where, f"{new + old} applications ({new} placed), maxapplications {limit.applications}"
 
 

@@ -91,7 +91,12 @@ def test_pod_groups_as_the_readme_says() -> None:
 
 @pytest.mark.parametrize(
     "command",
-    ["schedule", "place", "compare", pytest.param("review", marks=pytest.mark.slow), "simulate --policy volcano"],
+    [
+        "schedule --policy yunikorn",
+        "compare --policy yunikorn",
+        pytest.param("review --policy yunikorn", marks=pytest.mark.slow),
+        "simulate --policy volcano",
+    ],
 )
 def test_who_leaves_out_limits_of_users_says_so(command: str, capsys: pytest.CaptureFixture[str]) -> None:
     run([*command.split(), str(ROOT / "examples" / "user-limits"), "--json"])
