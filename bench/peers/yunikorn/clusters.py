@@ -54,7 +54,9 @@ class _Generator:
         config = json.dumps({"partitions": [self.partition()]})
         self.add("ConfigMap", {"name": "yunikorn-configs", "namespace": "yunikorn"}, data={"queues.yaml": config})
         quota = {"namespace.quota": '{"cpu": "7"}', "namespace.guaranteed": '{"cpu": "4"}', "namespace.maxApps": "1"}
-        self.add("Namespace", {"name": "ml", "annotations": {DOMAIN + k: v for k, v in quota.items() if self.chance(30)}})
+        self.add(
+            "Namespace", {"name": "ml", "annotations": {DOMAIN + k: v for k, v in quota.items() if self.chance(30)}}
+        )
         states = ["running"] * pick.randint(0, 3)
         states += pick.choices(["waiting", "reserving", "started", "plain"], [10, 4, 2, 3], k=pick.randint(2, 5))
         for i, state in enumerate(states):
@@ -122,7 +124,10 @@ class _Generator:
             queue = pick.choice(["", "root.missing", "root.p", "C", "root.p.new"])
         labels = {"applicationId": name, "queue": queue}
         notes = {DOMAIN + "user.info": json.dumps({"user": user, "groups": [pick.choice(["dev", "ops"])]})}
-        spec: Json = {"priority": pick.choice([0, 0, 0, 10]), **({"preemptionPolicy": "Never"} if self.chance(5) else {})}
+        spec: Json = {
+            "priority": pick.choice([0, 0, 0, 10]),
+            **({"preemptionPolicy": "Never"} if self.chance(5) else {}),
+        }
         if state in ("running", "plain"):
             for i in range(pick.randint(2, 6) if state == "running" else pick.randint(1, 3)):
                 size = self.size()
@@ -143,7 +148,9 @@ class _Generator:
         if queue in self.fair or any(cores > most for path, most in self.maxima.items() if queue.startswith(path)):
             state = "waiting"  # it is rejected, so it cannot have pods
         stated = [{"name": g, "minMember": n, "minResource": _amounts(s), "nodeSelector": w} for g, n, s, w in groups]
-        policy = f"placeholderTimeoutInSeconds={pick.randint(60, 150)} gangSchedulingStyle={pick.choice(['Soft', 'Hard'])}"
+        policy = (
+            f"placeholderTimeoutInSeconds={pick.randint(60, 150)} gangSchedulingStyle={pick.choice(['Soft', 'Hard'])}"
+        )
         notes |= {DOMAIN + "task-groups": json.dumps(stated), DOMAIN + "schedulingPolicyParameters": policy}
         for group, count, size, selector in groups:
             own, where = notes | {DOMAIN + "task-group-name": group}, spec | {"nodeSelector": selector}
