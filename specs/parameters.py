@@ -156,7 +156,8 @@ def _kinds(hint: Any) -> tuple[type, ...]:
 
 def _kind_name(kind: type) -> str:
     if issubclass(kind, enum.Enum):
-        return "|".join(str(m.value) if isinstance(m.value, str) else m.name.lower() for m in kind)
+        members = kind.__members__.items()  # with aliases
+        return "|".join(m.value if isinstance(m.value, str) and name == m.name else name.lower() for name, m in members)
     return {int: "int", bool: "true|false", tuple: "int,int,..."}[kind]
 
 
@@ -168,8 +169,8 @@ def _parse(kind: type, text: str) -> Any:
         return int(text) if text.isascii() else _no(text)
     if kind is tuple:
         return tuple(int(part) for part in text.split(",")) if "," in text else _no(text)
-    for member in kind:  # type: ignore[attr-defined]
-        if text.lower() in (str(member.value).lower(), member.name.lower()):
+    for name, member in kind.__members__.items():  # type: ignore[attr-defined]
+        if text.lower() in (str(member.value).lower(), name.lower()):
             return member
     return _no(text)
 

@@ -192,7 +192,7 @@ _MADE = {
     Feature.PRIORITY: "not looked at",
     Feature.SHARES: "not looked at",
     Feature.NAMESPACE_WEIGHTS: (
-        "not looked at (Volcano removed them in 2023; schedule --policy volcano --option edition=seed obeys them)"
+        "not looked at (Volcano removed them in 2023; schedule --policy volcano --option edition=design obeys them)"
     ),
 }
 

@@ -186,9 +186,9 @@ class Field:
         return default if value is None else read(Field(self.document, (*self.path, key), value))
 
     def choice(self, kind: type[E]) -> E:
-        """The member of an enumeration whose value this is."""
-        for each in kind:
-            if each.value == self.value:
+        """Return the member of an enumeration with this value, or with this alias in lower case."""
+        for name, each in kind.__members__.items():
+            if each.value == self.value or (name != each.name and name.lower() == self.value):
                 return each
         raise self.error("one of " + ", ".join(str(each.value) for each in kind))
 

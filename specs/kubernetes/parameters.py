@@ -24,6 +24,7 @@ class Edition(enum.Enum):
 
     SEED = "seed"
     """The documentation page of the PodGroup scheduling cycle."""
+    DESIGN = SEED
     CURRENT = "current"
     """The scheduler's code of mid 2026."""
 

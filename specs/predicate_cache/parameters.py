@@ -52,6 +52,7 @@ class Edition(enum.Enum):
 
     SEED = "seed"
     """They share errors with all others of their job that have none."""
+    DESIGN = SEED
     CURRENT = "current"
     """Since August 2024: nothing is cached for them."""
 

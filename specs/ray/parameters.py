@@ -21,6 +21,7 @@ class Edition(enum.Enum):
 
     SEED = "seed"
     """Ray 2.48, which the design text describes."""
+    DESIGN = SEED
     CURRENT = "current"
     """Ray 2.60."""
 

@@ -20,6 +20,7 @@ class Edition(enum.Enum):
 
     SEED = "seed"
     """The design of 2019: a queue, a namespace of that queue, a job of that namespace."""
+    DESIGN = SEED
     SHIPPED = "shipped"
     """What was released: a namespace first, by its share in all queues together, then a queue."""
     CURRENT = "current"

@@ -10,6 +10,7 @@ class Edition(enum.Enum):
 
     SEED = "seed"
     """The design document of 2020/21."""
+    DESIGN = SEED
     CURRENT = "current"
     """The code of 2026."""
 

@@ -76,7 +76,7 @@ def test_a_spec_without_editions() -> None:
             "yunikorn: deletions is for edition=current; edition=seed has policy, reject_fair, gate instead",
         ),
         (["edition=current", "size=2,2"], "yunikorn: size is an integer from 1 to 6, found (2, 2)"),
-        (["edition=old"], "yunikorn: edition: expected seed|current, found 'old'"),
+        (["edition=old"], "yunikorn: edition: expected seed|design|current, found 'old'"),
     ],
 )
 def test_what_an_edition_of_yunikorn_does_not_have_is_told(
@@ -104,7 +104,7 @@ def test_both_editions_of_yunikorn_are_those_of_their_folders() -> None:
 def test_the_list_tells_the_defaults_of_each_edition(capsys: pytest.CaptureFixture[str]) -> None:
     assert run(["list"]) == 0
     told = " ".join(capsys.readouterr().out.split())
-    assert "edition=seed (seed|current), apps=2 in seed, 1 in current (int)" in told
+    assert "edition=seed (seed|design|current), apps=2 in seed, 1 in current (int)" in told
     assert "policy=fifo in seed (fifo|stateaware|fair)" in told
     entry = next(e for e in catalogue() if e.name == "yunikorn")
     assert {"replace", "replace_on_same_node"} <= set(entry.actions)

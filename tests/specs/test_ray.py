@@ -149,7 +149,7 @@ def test_a_finding_is_shown_by_its_parameters(parameters: str, name: str, last: 
         (["retries=-1"], "ray: retries is an integer from 0 to 9, found -1"),
         (["late_launches=1"], "late_launches is for timers=free"),
         (["split=true", "timers=free"], "split is for timers=off or slow"),
-        (["edition=2.48"], "ray: edition: expected seed|current, found '2.48'"),
+        (["edition=2.48"], "ray: edition: expected seed|design|current, found '2.48'"),
     ],
 )
 def test_a_bad_parameter_is_told(assignments: list[str], message: str) -> None:

@@ -17,8 +17,13 @@ class Edition(enum.Enum):
 
     SEED = "seed"
     """The documentation page of the PodGroup scheduling cycle."""
+    DESIGN = SEED
     CURRENT = "current"
     """The scheduler's code of mid 2026."""
+
+    @classmethod
+    def _missing_(cls, value: object) -> Edition | None:
+        return cls.DESIGN if value == "design" else None
 
 
 class Plugin(enum.Enum):

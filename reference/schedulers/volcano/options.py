@@ -17,11 +17,16 @@ class Edition(enum.Enum):
     SEED = "seed"
     """The design of 2019: a queue, a namespace of that queue, a job of that namespace. A queue stops when it has what
     it deserves; a commit that fails is undone whole. Tasks without a role share node errors."""
+    DESIGN = SEED
     SHIPPED = "shipped"
     """What was released in 2019: a namespace first, by its share in all queues together, then a queue."""
     CURRENT = "current"
     """The code of August 2026: a queue, then its jobs. Each task must stay within what its queue deserves; of a commit
     that fails only the failed operation is undone. Tasks without a role share nothing."""
+
+    @classmethod
+    def _missing_(cls, value: object) -> Edition | None:
+        return cls.DESIGN if value == "design" else None
 
 
 class Point(enum.Enum):
@@ -123,7 +128,10 @@ class Options:
         known = [field.name for field in fields(cls)]
         parsed: dict[str, object] = {}
         for name, value in given.items():
-            choices = {"edition": [e.value for e in Edition], "queues": ["capacity", "proportion"]}.get(name)
+            choices = {
+                "edition": [name.lower() for name in Edition.__members__],
+                "queues": ["capacity", "proportion"],
+            }.get(name)
             if name not in known:
                 raise InputError(f"option {name!r}", f"one of {', '.join(sorted(known))}", where="options")
             if choices is None:

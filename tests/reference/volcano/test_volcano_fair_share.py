@@ -182,7 +182,7 @@ def test_a_pod_cannot_have_the_name_of_another() -> None:
 
 def test_bad_options_are_told() -> None:
     for options, told in (
-        ({"edition": "next"}, "option edition: found 'next', expected one of seed, shipped, current"),
+        ({"edition": "next"}, "option edition: found 'next', expected one of seed, design, shipped, current"),
         ({"colour": 1}, "options: found option 'colour'"),
         ({"index": 3}, "option index: found 3, expected true or false"),
     ):
