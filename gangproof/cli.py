@@ -2,7 +2,7 @@
 
 Nothing heavy is imported here: a command's module is loaded when the command runs, so ``--help`` is immediate.
 
-Exit status: 0 holds / answered, 1 violated / refused by the judge, 2 bad input, 3 unknown, 4 vacuous, 70 internal
+Exit status: 0 holds / answered, 1 violated / validation failed, 2 bad input, 3 unknown, 4 vacuous, 70 internal
 error.
 """
 
@@ -16,6 +16,7 @@ import os
 import signal
 import sys
 import traceback
+from typing import NamedTuple
 
 import click
 
@@ -26,33 +27,62 @@ UNKNOWN = 3
 INTERNAL_ERROR = 70
 INTERRUPTED = 130
 
-_COMMANDS = {
-    "list": "what is shipped: specs, their parameters, actions, properties",
-    "check": "explore every state of a spec",
-    "sweep": "check a spec over a grid of parameters, on local cores, Ray or Dask",
-    "simulate": "random walks over a spec that is too big to explore; with --policy, jobs on a cluster over time",
-    "prove": "what holds in runs of any length, by induction",
-    "slice": "whether the small machine that proofs about any size speak of is one of a spec",
-    "verify-certificate": "whether a file of `prove --certificate` proves what it says, by another solver",
-    "explain": "why a state is reachable, why an action is not enabled there",
-    "conform": "whether a log of a real run belongs to a spec, and where it stops to",
-    "replay": "whether a trace in ITF is a run of a spec",
-    "export": "a spec for other tools: its life cycles as a picture, or all of it for TLC or Spin",
-    "mutants": "every seeded and historical fault, and the property that finds it",
-    "scenario": "scenarios as data, such as upstream's own tests, against the reference schedulers",
-    "example": "List the bundled examples, or copy one",
-    "snapshot": "Collect a live cluster into one file with kubectl",
-    "schedule": "run a reference scheduler on a cluster",
-    "place": "the optimal placement, with its bound",
-    "explain-pending": "explain why gangs are pending",
-    "compare": "greedy versus optimal, and the smallest input on which they differ",
-    "lint": "gangs that their queues will reject, or that can starve each other, with the place in the file",
-    "review": "verdict, counterexample and both placements of one cluster, as an HTML page",
+
+class _Help(NamedTuple):
+    summary: str
+    examples: list[str]
+    """The arguments of each example."""
+
+
+_SECTIONS = {
+    "Review a cluster": {
+        "example": _Help("List the bundled examples, or copy one", ["spark-gangs"]),
+        "snapshot": _Help("Collect a live cluster into one file with kubectl", ["-o cluster.json"]),
+        "review": _Help("Verify a cluster and write an HTML report", ["cluster.json -o report.html"]),
+        "explain-pending": _Help("Explain why gangs are pending", ["cluster.json"]),
+        "lint": _Help("Find gangs that cannot be admitted or can deadlock", ["cluster.json"]),
+    },
+    "Predict and compare placements": {
+        "schedule": _Help("Predict which gangs start and which pods are evicted", ["cluster.json"]),
+        "place": _Help("Compute the optimal placement", ["cluster.json --objective priority,nodes"]),
+        "compare": _Help("Compare schedulers with the optimum", ["cluster.json --policy first-fit"]),
+        "simulate": _Help(
+            "Simulate jobs on a cluster, or random runs of a spec",
+            ["cluster.json --policy first-fit", "gang apps=4 --walks 100"],
+        ),
+        "scenario": _Help("Run test scenarios against the reference schedulers", ["scenarios/"]),
+    },
+    "Model-check a spec": {
+        "list": _Help("List the bundled specs", ["--json"]),
+        "check": _Help(
+            "Check a spec in every reachable state",
+            ["gang apps=3", "yunikorn queues=two_leaves --trace-format itf --trace run.json"],
+        ),
+        "explain": _Help("Explain a reachable state or a disabled action", ["gang --state 'state[app1] == RUNNING'"]),
+        "sweep": _Help("Check a spec over a grid of parameters", ["gang quota=2..4"]),
+        "mutants": _Help("Check that properties catch injected faults", ["gang"]),
+        "export": _Help("Export a spec as a diagram, or for TLC or Spin", ["gang --to mermaid"]),
+    },
+    "Prove a spec": {
+        "prove": _Help("Prove safety properties by induction", ["gang --certificate gang.smt2"]),
+        "verify-certificate": _Help("Verify a proof certificate with a second solver", ["gang.smt2"]),
+        "slice": _Help("Check that a spec refines its abstraction", ["yunikorn apps=1"]),
+    },
+    "Validate a recorded run": {
+        "conform": _Help("Validate a log; report the first divergence", ["gang gang-log/queue.jsonl"]),
+        "replay": _Help("Check that an ITF trace is a run of a spec", ["yunikorn queues=two_leaves --trace run.json"]),
+    },
 }
+_COMMANDS = {name: entry for section in _SECTIONS.values() for name, entry in section.items()}
+
+
+def _verbatim(title: str, commands: list[str]) -> str:
+    """Return a paragraph of commands that click does not rewrap."""
+    return "\n".join(["\b", f"{title}:", *(f"gangproof {each}" for each in commands)])
 
 
 class _Lazy(click.Group):
-    """Loads ``gangproof.commands.NAME`` when the command is used; its short help stands above."""
+    """Loads ``gangproof.commands.NAME`` when the command is used."""
 
     def list_commands(self, ctx: click.Context) -> list[str]:
         return list(_COMMANDS)
@@ -63,18 +93,24 @@ class _Lazy(click.Group):
         module = importlib.import_module(f"gangproof.commands.{cmd_name.replace('-', '_')}_")
         command = module.command
         assert isinstance(command, click.Command)
+        command.epilog = _verbatim("Example", [f"{cmd_name} {each}" for each in _COMMANDS[cmd_name].examples])
         return command
 
     def format_commands(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
-        with formatter.section("Commands"):
-            formatter.write_dl(list(_COMMANDS.items()))
+        width = max(map(len, _COMMANDS))
+        for title, section in _SECTIONS.items():
+            with formatter.section(title):
+                formatter.write_dl([(name.ljust(width), entry.summary) for name, entry in section.items()])
 
 
-@click.group(cls=_Lazy, context_settings={"help_option_names": ["-h", "--help"], "max_content_width": 100})
+@click.group(
+    cls=_Lazy,
+    epilog=_verbatim("Get started", ["example spark-gangs", "review spark-gangs -o report.html", "COMMAND --help"]),
+    context_settings={"help_option_names": ["-h", "--help"], "max_content_width": 100},
+)
 @click.version_option(package_name="gangproof")
 def cli() -> None:
-    """A laboratory for gang schedulers: check specs exhaustively, run reference schedulers, prove placements
-    optimal."""
+    """Review clusters, predict placements and verify gang schedulers."""
 
 
 def main(arguments: list[str] | None = None) -> None:
@@ -98,12 +134,15 @@ def main(arguments: list[str] | None = None) -> None:
 
 
 def run(arguments: list[str] | None = None) -> int:
-    """Run the command line; the exit status. A user's mistakes are told in one line, without a traceback."""
+    """Run the command line and return the exit status. Bad input is reported in one line, without a traceback."""
     try:
         with pipes_read_once():
             status = cli.main(args=arguments, prog_name="gangproof", standalone_mode=False)
         sys.stdout.flush()
         return status if isinstance(status, int) else 0
+    except click.exceptions.NoArgsIsHelpError as error:
+        error.show()
+        return BAD_INPUT
     except click.ClickException as error:
         click.echo(f"error: {_in_one_line(error)}", err=True)
         return BAD_INPUT
@@ -111,7 +150,7 @@ def run(arguments: list[str] | None = None) -> int:
         click.echo("interrupted", err=True)
         return INTERRUPTED
     except MemoryError:
-        click.echo("error: out of memory, so the answer is unknown; allow more, or ask a smaller question", err=True)
+        click.echo("error: out of memory, so the answer is unknown; allow more, or use a smaller input", err=True)
         return UNKNOWN
     except RecursionError:
         click.echo("error: the spec nests expressions too deeply; combine values with sum_, all_ or any_", err=True)
@@ -130,14 +169,14 @@ def run(arguments: list[str] | None = None) -> int:
         else:
             click.echo(
                 f"internal error: {type(error).__name__}: {error}\n"
-                "This is a fault of gangproof, not of your input; GANGPROOF_DEBUG=1 shows where.",
+                "This is a bug in gangproof. Set GANGPROOF_DEBUG=1 for a traceback.",
                 err=True,
             )
         return INTERNAL_ERROR
 
 
 def _in_one_line(error: click.ClickException) -> str:
-    """What click found, and where the command says what it expects."""
+    """Return click's message with a pointer to the command's help."""
     said = " ".join(error.format_message().split())
     where = error.ctx.command_path if isinstance(error, click.UsageError) and error.ctx is not None else None
     return said if where is None else f"{said.rstrip('.')}; see {where} --help"

@@ -26,7 +26,7 @@ def cluster_input(command: F) -> F:
         type=int,
         default=1,
         show_default=True,
-        help="For traces without gangs (openb): the seed that pods are grouped into gangs with.",
+        help="Seed that groups the pods of an openb trace into gangs.",
     )
     paths = click.argument("paths", nargs=-1, required=True, metavar="INPUT...")
     return paths(seed(command))

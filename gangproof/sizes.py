@@ -15,7 +15,7 @@ def bytes_of(text: str) -> int:
     """``512M`` or ``4G`` in bytes (powers of 1024); a click error for anything else."""
     match = re.fullmatch(r"\s*(\d+)\s*([KMGT]?)(?:i?B)?\s*", text, re.IGNORECASE)
     if match is None or int(match[1]) == 0:
-        raise click.BadParameter(f"a size is a positive number with K, M, G or T behind it, found {text!r}")
+        raise click.BadParameter(f"a size is a positive number followed by K, M, G or T, found {text!r}")
     return int(match[1]) * _UNITS[match[2].upper()]
 
 

@@ -44,7 +44,7 @@ def with_reports(command: Callable[..., int]) -> Callable[..., int]:
     """Gives the function of a command both options, as its argument ``reports``."""
 
     @click.option("--junit", type=_FILE, help="Also write the answer to FILE as JUnit XML.")
-    @click.option("--sarif", type=_FILE, help="Also write what does not pass to FILE as SARIF 2.1.0.")
+    @click.option("--sarif", type=_FILE, help="Also write the failures to FILE as SARIF 2.1.0.")
     @functools.wraps(command)
     def reporting(junit: Path | None, sarif: Path | None, **others: Any) -> int:
         taken = [each for each in others.values() if isinstance(each, Path)]

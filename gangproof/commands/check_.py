@@ -23,33 +23,31 @@ _OF_ONE_RUN = ("resume", "checkpoint", "max_states", "max_memory", "time_limit")
 @click.command("check")
 @click.argument("spec")
 @click.argument("parameters", nargs=-1, metavar="[NAME=VALUE]...")
-@click.option("--max-states", type=click.IntRange(min=1), help="Stop, with UNKNOWN, past this many distinct states.")
-@click.option("--max-memory", metavar="SIZE", help="Stop, with UNKNOWN, past this much memory (e.g. 512M, 4G).")
-@click.option("--time-limit", type=Seconds(), help="Stop searching, with UNKNOWN, after so many seconds.")
+@click.option("--max-states", type=click.IntRange(min=1), help="Stop with UNKNOWN after this many distinct states.")
+@click.option("--max-memory", metavar="SIZE", help="Stop with UNKNOWN at this memory use, such as 512M or 4G.")
+@click.option("--time-limit", type=Seconds(), help="Stop with UNKNOWN after this many seconds.")
 @click.option("--stop-at-first", is_flag=True, help="Stop at the first violation.")
-@click.option("--symmetry", is_flag=True, help="Of states that differ by an exchange of equals explore only one.")
-@click.option("--vacuity", is_flag=True, help="Also explore mutants, until one has broken each property.")
-@click.option("--strict", is_flag=True, help="Count values never taken, and steps that change nothing, as vacuous.")
+@click.option("--symmetry", is_flag=True, help="Enable symmetry reduction.")
+@click.option("--vacuity", is_flag=True, help="Mutate the actions; a property that no mutant violates is vacuous.")
+@click.option("--strict", is_flag=True, help="Treat unused values and steps that change nothing as vacuous.")
 @click.option("--property", "shown", metavar="NAME", help="Show the trace of this property.")
 @click.option(
     "--trace-format",
     "form",
     type=click.Choice(["table", "json", "itf", "mermaid"]),
-    help="Only the trace, in this format, and the verdict on stderr; with --trace into the file.",
+    help="Print only the trace, in this format, and the verdict on stderr. With --trace, set the file's format.",
 )
 @click.option("--trace", "trace_file", metavar="FILE", type=click.Path(path_type=Path), help="Write the trace to FILE.")
-@click.option(
-    "--checkpoint", type=_FILE, help="Where to keep a checkpoint. If interrupted, else: SPEC-DIGEST.checkpoint."
-)
-@click.option("--checkpoint-every", type=Seconds(), metavar="SECONDS", help="Also write it so often.")
-@click.option("--resume", type=_FILE, help="Go on from this checkpoint of the same SPEC and parameters.")
+@click.option("--checkpoint", type=_FILE, help="Write a checkpoint here on an interrupt or at a limit.")
+@click.option("--checkpoint-every", type=Seconds(), metavar="SECONDS", help="Also write it at this interval.")
+@click.option("--resume", type=_FILE, help="Resume from a checkpoint of the same SPEC and parameters.")
 @click.option(
     "--spill",
     type=click.Path(file_okay=False, path_type=Path),
     metavar="DIR",
-    help="Move old states to unnamed files in DIR where memory runs out.",
+    help="Spill states to temporary files in DIR when memory runs out.",
 )
-@click.option("--json", "as_json", is_flag=True, help="Answer in JSON.")
+@click.option("--json", "as_json", is_flag=True, help="Print JSON.")
 @with_reports
 def command(
     spec: str,
@@ -71,19 +69,15 @@ def command(
     as_json: bool,
     reports: Reports,
 ) -> int:
-    """Explore every state of SPEC: a shipped name (see `gangproof list`) or FILE.py:FUNCTION.
+    """Check the properties of SPEC in every reachable state.
 
-    A violation that was found before the time limit is traced to its end, which takes a while where it lies deep.
+    SPEC is a name from `gangproof list`, or FILE.py:FUNCTION.
 
-    With --strict, a value of a range that is never taken, or a step that changes nothing, is an exit status of 4 too.
+    Ctrl-C or SIGTERM stops the search with UNKNOWN and writes a checkpoint: to the file of --checkpoint or --resume, or
+    else to SPEC-DIGEST.checkpoint. A second Ctrl-C exits at once. Building the trace of a deep violation can exceed the
+    time limit.
 
-    With --vacuity, small faults are put into the actions one by one; a property that none of them breaks is vacuous.
-
-    Exit status: 0 holds, 1 violated, 2 bad input, 3 unknown (a budget ran out), 4 vacuous.
-
-    Ctrl-C and SIGTERM end it as a budget would, after writing a checkpoint: the file of --checkpoint, of --resume, or
-    in the working directory one named after SPEC, its parameters and the options. With --checkpoint it is also written
-    when a budget runs out. A second Ctrl-C ends it at once.
+    Exit status: 0 holds, 1 violated, 2 bad input, 3 unknown (a limit was reached), 4 vacuous.
     """
     from gangproof.files import check_file
     from gangproof.names import known_property
@@ -97,19 +91,19 @@ def command(
 
     only_trace = form is not None and trace_file is None
     if as_json and only_trace:
-        raise click.UsageError("--json has the trace already; with --trace-format say --trace FILE")
+        raise click.UsageError("--json already includes the trace; to use --trace-format, add --trace FILE")
     if trace_file is not None:
         files = [checkpoint, resume, Path(spec.rpartition(":")[0] or spec)]
         check_file(trace_file, [each for each in files if each is not None])
     if symmetry and vacuity:
-        raise click.UsageError("--vacuity explores every state of each mutant: give it without --symmetry")
+        raise click.UsageError("--vacuity cannot be combined with --symmetry")
     build = spec_builder(spec, parameters)
     machine = build()
     if shown is not None:
         known_property(machine, shown)
     memory = None if max_memory is None else bytes_of(max_memory)
     if checkpoint_every is not None and checkpoint is None and resume is None:
-        raise click.BadParameter("--checkpoint-every needs --checkpoint, which says where")
+        raise click.BadParameter("--checkpoint-every needs --checkpoint")
     target = checkpoint or resume or Path(f"{machine.name}.checkpoint")
     if checkpoint is not None:
         check_target(checkpoint)
@@ -160,7 +154,7 @@ def command(
     unfinished = not verdict.coverage.complete or any(p.outcome is Outcome.UNKNOWN for p in verdict.properties)
     if saving.written is not None and unfinished:
         click.echo(
-            f"checkpoint of {saving.written:,} bytes: {saving.path}\nto go on: {_command(saving.path)}", err=True
+            f"checkpoint of {saving.written:,} bytes: {saving.path}\nto resume: {_command(saving.path)}", err=True
         )
     elif verdict.coverage.budget == INTERRUPTED or (checkpoint is not None and not verdict.coverage.complete):
         click.echo("there is no checkpoint of this run", err=True)

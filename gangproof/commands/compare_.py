@@ -32,13 +32,13 @@ UNPROVED = 3
 )
 @policy_options
 @objective_option
-@click.option("--time-limit", type=Seconds(), default=60.0, show_default=True, help="Seconds in all.")
-@click.option("--plots", "plots", metavar="DIR", help="Write plots there, as SVG.")
+@click.option("--time-limit", type=Seconds(), default=60.0, show_default=True, help="Total time limit in seconds.")
+@click.option("--plots", "plots", metavar="DIR", help="Write SVG plots to this directory.")
 @click.option(
     "--compaction",
     "trials",
     type=click.IntRange(min=1),
-    help="Also look for the fewest nodes that are enough, in this many random orders; each policy runs many times.",
+    help="Also find the fewest nodes that suffice, over this many random orders. Runs each policy many times.",
 )
 @click.option("--json", "as_json", is_flag=True, help="Print JSON.")
 def command(

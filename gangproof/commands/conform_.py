@@ -30,18 +30,18 @@ _STATUS = {"conforms": 0, "diverges": 1, "unknown": 3, "vacuous": 4}
     type=click.Choice(("auto", "jsonl", *_FORMATS)),
     default="auto",
     show_default=True,
-    help="What LOG is; auto: as it looks.",
+    help="Format of LOG; auto detects it.",
 )
 @click.option(
     "--max-candidates",
     type=click.IntRange(1, 10**8),
     default=200_000,
     show_default=True,
-    help="Give up where the spec may be in more states than this.",
+    help="Stop with UNKNOWN above this many candidate states.",
 )
-@click.option("--time-limit", type=Seconds(), help="Give up after so many seconds.")
+@click.option("--time-limit", type=Seconds(), help="Stop with UNKNOWN after this many seconds.")
 @click.option("--run", "show_run", is_flag=True, help="Show a run that explains the log.")
-@click.option("--json", "as_json", is_flag=True, help="Answer in JSON.")
+@click.option("--json", "as_json", is_flag=True, help="Print JSON.")
 @with_reports
 def command(
     spec: str,
@@ -53,18 +53,19 @@ def command(
     as_json: bool,
     reports: Reports,
 ) -> int:
-    """Whether the recorded run in LOG is one of SPEC: a shipped name or FILE.py:FUNCTION.
+    """Validate LOG against SPEC, and report the first divergence.
 
-    LOG is a log of a real system, or a file of JSON lines: actions that happened, as far as they are known, and what
-    was seen. docs/logs.md and docs/conformance.md have the formats. Without parameters, logs of YuniKorn and Kubernetes
-    may have any size, and are checked against the life cycle and accounting rules only.
+    SPEC is a name from `gangproof list`, or FILE.py:FUNCTION. LOG is a log of a real system, or JSON lines of actions
+    and observations. See docs/logs.md and docs/conformance.md for the formats.
 
-    All runs of SPEC that it may be are followed at once; where none is
-    left, the first record that nothing explains is told, with what SPEC would have allowed there. A property that all
-    of these runs violate is one that the log itself breaks.
+    Without parameters, logs of YuniKorn and Kubernetes may have any size, and are checked against the life cycle and
+    accounting rules only.
 
-    Exit status: 0 it is a run, 1 it is none or breaks a property, 2 bad input, 3 unknown: a budget ran out, 4 vacuous:
-    the log has no record that could be refused.
+    A divergence is the first record that no run of SPEC explains; the output lists the steps that SPEC allows there.
+    The log violates a property if every run that explains it does.
+
+    Exit status: 0 conforms, 1 diverges or violates a property, 2 bad input, 3 unknown (a limit was reached), 4 vacuous
+    (no record could have been rejected).
     """
     from gangproof.text.conformance import conformance_text
     from model.conform import Ending, Limits, Log, conform

@@ -12,10 +12,7 @@ from gangproof.output import paragraph, table
 @click.argument("name", required=False)
 @click.argument("folder", required=False)
 def command(name: str | None, folder: str | None) -> None:
-    """List the bundled examples, or copy the example NAME into FOLDER (default: ./NAME).
-
-    Example: gangproof example spark-gangs && gangproof review spark-gangs
-    """
+    """List the bundled examples, or copy the example NAME into FOLDER (default: ./NAME)."""
     if name is None:
         click.echo(table(["example", "shows"], list(examples().items())))
         click.echo("\nCopy one with: gangproof example NAME")

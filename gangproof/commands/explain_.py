@@ -19,16 +19,16 @@ if TYPE_CHECKING:
 @click.command("explain")
 @click.argument("spec")
 @click.argument("parameters", nargs=-1, metavar="[NAME=VALUE]...")
-@click.option("--state", "condition", metavar="EXPR", help="A shortest run to the nearest state where this holds.")
+@click.option("--state", "condition", metavar="EXPR", help="Show a shortest run to a state where EXPR holds.")
 @click.option(
-    "--action", "call", metavar="CALL", help="Why this action, e.g. 'allocate(app1, node2)', is enabled or not."
+    "--action", "call", metavar="CALL", help="Explain whether an action, such as 'allocate(app1, node2)', is enabled."
 )
-@click.option("--property", "shown", metavar="NAME", help="Ask about --action on the trace of this property.")
-@click.option("--step", type=click.IntRange(min=0), help="After which step of that run; by default the last.")
-@click.option("--max-states", type=click.IntRange(min=1), help="Stop, with UNKNOWN, past this many distinct states.")
-@click.option("--max-memory", metavar="SIZE", help="Stop, with UNKNOWN, past this much memory (e.g. 512M, 4G).")
-@click.option("--time-limit", type=Seconds(), help="Stop, with UNKNOWN, after so many seconds.")
-@click.option("--json", "as_json", is_flag=True, help="Answer in JSON.")
+@click.option("--property", "shown", metavar="NAME", help="Evaluate --action on the trace of this property.")
+@click.option("--step", type=click.IntRange(min=0), help="Evaluate --action after this step.  [default: the last]")
+@click.option("--max-states", type=click.IntRange(min=1), help="Stop with UNKNOWN after this many distinct states.")
+@click.option("--max-memory", metavar="SIZE", help="Stop with UNKNOWN at this memory use, such as 512M or 4G.")
+@click.option("--time-limit", type=Seconds(), help="Stop with UNKNOWN after this many seconds.")
+@click.option("--json", "as_json", is_flag=True, help="Print JSON.")
 def command(
     spec: str,
     parameters: tuple[str, ...],
@@ -41,14 +41,15 @@ def command(
     time_limit: float | None,
     as_json: bool,
 ) -> int:
-    """Why a state of SPEC is reachable, why an action is not enabled: SPEC is a shipped name or FILE.py:FUNCTION.
+    """Explain how a state of SPEC is reached, or why an action is disabled.
 
-    --action asks about the initial state, or the nearest one where --state holds, or one on a property's trace.
+    SPEC is a name from `gangproof list`, or FILE.py:FUNCTION.
 
-    EXPR is over variables, elements and enum members, with Python's operators: "state[app1] == RUNNING and
-    sum(reals[app1, n] for n in Node) < 2"; also all, any, count, min, max, and implies(p, q).
+    --action is evaluated in the initial state, in the nearest state that satisfies --state, or on the trace of
+    --property. EXPR uses variables, elements, enum members, Python's operators, and the functions sum, all, any, count,
+    min, max and implies.
 
-    Exit status: 0 answered, 2 bad input, 3 unknown (a budget ran out), 4 no reachable state is such.
+    Exit status: 0 answered, 2 bad input, 3 unknown (a limit was reached), 4 no reachable state matches.
     """
     from gangproof.output import print_json
     from gangproof.sizes import bytes_of

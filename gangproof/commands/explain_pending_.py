@@ -47,8 +47,6 @@ def command(
 
     Without GANG, summarise all pending gangs by cause.
 
-    Example: gangproof explain-pending snapshot.json ml/train
-
     Exit status: 0 answered, 2 bad input, 3 part of the answer is unknown.
     """
     from gangproof.api.pending import fit_alone, why_infeasible, why_pending

@@ -24,18 +24,18 @@ _MODELS = ["tla", "promela"]
     "form",
     required=True,
     type=click.Choice(_PICTURES + _MODELS),
-    help="dot: Graphviz. mermaid: a stateDiagram-v2. markdown: a page with it and tables of transitions, actions and "
-    "properties. tla: a module of TLA+, with the configuration for TLC. promela: a model for Spin.",
+    help="Output format: Graphviz, a Mermaid state diagram, a Markdown page with the diagram and tables, a "
+    "TLA+ module with its TLC configuration, or a Promela model for Spin.",
 )
 @click.option(
     "--project",
     "projections",
     multiple=True,
     metavar="EXPR,...",
-    help="Of pictures: merge states that agree on these expressions, e.g. 'state[app1]'; repeated: a picture for each. "
-    "By default for each entity its enum-valued variables; of a symmetric sort one entity is enough.",
+    help="Merge states that agree on these expressions, such as 'state[app1]'. Repeat for more diagrams. "
+    "[default: the enum variables of each entity, or of one entity of a symmetric sort]",
 )
-@click.option("--loops", is_flag=True, help="Of pictures: show steps that stay within a node, too.")
+@click.option("--loops", is_flag=True, help="Show self-loops in diagrams.")
 @click.option(
     "-o",
     "--output",
@@ -47,18 +47,20 @@ _MODELS = ["tla", "promela"]
 def command(
     spec: str, parameters: tuple[str, ...], form: str, projections: tuple[str, ...], loops: bool, output: Path | None
 ) -> int:
-    """SPEC for other tools: as a picture or as a model. SPEC is a shipped name or FILE.py:FUNCTION.
+    """Export SPEC as a state diagram, or as a model for TLC or Spin.
 
-    A picture is the state graph, merged so that a life cycle can be read; an edge bears the actions of all steps
-    between the states that its ends stand for. A model is the whole spec for another model checker. What that cannot
-    say is told on stderr and left out if it is a property; else the spec is refused.
+    SPEC is a name from `gangproof list`, or FILE.py:FUNCTION.
 
-    Exit status: 0 written, 2 bad input, or a spec that the other tool has no words for.
+    A diagram merges states to show a life cycle, and labels each edge with its actions. A model contains the whole
+    spec. Properties that the target cannot express are omitted, with a warning; any other unsupported construct is an
+    error.
+
+    Exit status: 0 written, 2 bad input or an unsupported construct.
     """
     from specs.loading import load_spec
 
     if form in _MODELS and (projections or loops):
-        raise click.UsageError(f"--project and --loops are for pictures, not for --to {form}")
+        raise click.UsageError(f"--project and --loops apply to diagrams, not to --to {form}")
     machine = load_spec(spec, parameters)
     match form:
         case "tla":
@@ -106,7 +108,7 @@ def _tla(machine: Machine, output: Path | None) -> None:
     is_file = output is not None and output.suffix == ".tla"
     if output is not None and is_file and not is_module_name(output.stem):
         raise click.BadParameter(
-            f"{output.name}: TLC wants a file to be called as its module, and {output.stem} is none"
+            f"{output.name}: TLC names the module after the file, and {output.stem} is not a valid module name"
         )
     if output is not None and not is_file and not output.is_dir():
         if output.suffix:
@@ -124,7 +126,7 @@ def _tla(machine: Machine, output: Path | None) -> None:
         files = folder / f"{module.name}.tla", folder / f"{module.name}.cfg"
         for file, text in zip(files, (module.text, module.configuration), strict=True):
             write_text(file, text)
-        click.echo(f"module {module.name} is in {files[0]}, what TLC is to check in {files[1]}.")
+        click.echo(f"module {module.name} is in {files[0]}, its TLC configuration in {files[1]}.")
     _tell(module.left_out)
 
 

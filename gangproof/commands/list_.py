@@ -10,9 +10,9 @@ from specs.parameters import Parameter, shown
 
 
 @click.command("list")
-@click.option("--json", "as_json", is_flag=True, help="Answer in JSON.")
+@click.option("--json", "as_json", is_flag=True, help="Print JSON.")
 def command(as_json: bool) -> None:
-    """What is shipped: specs with their parameters, actions, properties and mutants."""
+    """List the bundled specs with their parameters, actions, properties and mutants."""
     entries = list(catalogue())
     if as_json:
         print_json({"specs": [entry.to_json() for entry in entries]})

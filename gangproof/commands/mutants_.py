@@ -15,14 +15,14 @@ from gangproof.text.progress import Bar
 
 @click.command("mutants")
 @click.argument("spec", required=False)
+@click.option("--mutant", "only", metavar="NAME", help="Run only the mutants of this name, and show their traces.")
+@click.option("--reports", "reported", is_flag=True, help="Run only the mutants that reproduce reported bugs.")
+@click.option("--list", "only_list", is_flag=True, help="List the mutants without running them.")
+@click.option("--workers", type=click.IntRange(1, 256), help="Number of processes.  [default: one per core]")
 @click.option(
-    "--mutant", "only", metavar="NAME", help="Only mutants of this name, each with the trace that it leads to."
+    "--time-limit", type=Seconds(), help="Time limit of each check, in seconds. A mutant that exceeds it is UNKNOWN."
 )
-@click.option("--reports", "reported", is_flag=True, help="Only faults that people really met.")
-@click.option("--list", "only_list", is_flag=True, help="Say what there is, and run nothing.")
-@click.option("--workers", type=click.IntRange(1, 256), help="Processes; by default one for each core.")
-@click.option("--time-limit", type=Seconds(), help="Seconds for each exploration; past them a mutant is UNKNOWN.")
-@click.option("--json", "as_json", is_flag=True, help="Answer in JSON.")
+@click.option("--json", "as_json", is_flag=True, help="Print JSON.")
 @with_reports
 def command(
     spec: str | None,
@@ -34,14 +34,14 @@ def command(
     as_json: bool,
     reports: Reports,
 ) -> int:
-    """Run the mutants of SPEC, or of every shipped spec: small faults, each of which must break the property it names.
+    """Check that the properties of SPEC, or of every bundled spec, catch injected faults.
 
-    SPEC is a shipped name, or FILE.py:FUNCTION whose file lists its own in MUTANTS.
+    SPEC is a name from `gangproof list`, or FILE.py:FUNCTION. A file lists its own mutants in MUTANTS.
 
-    A mutant is caught if that property holds without the fault and is broken with it. One that tells a real report must
-    break nothing else, but for what it lists.
+    A mutant is caught if the property that it names holds without the fault and is violated with it. A mutant that
+    reproduces a reported bug may violate only the properties that it lists.
 
-    Exit status: 0 all are caught, 1 one survives, 2 bad input, 3 unknown (a time limit ran out).
+    Exit status: 0 all are caught, 1 a mutant survives, 2 bad input, 3 unknown (a time limit was reached).
     """
     from gangproof.text.mutants import listed_text, trial_text, trials_text
     from specs.own_mutants import load_mutants
@@ -55,13 +55,13 @@ def command(
         there = [m.name for s in names for m in load_mutants(s) if m.report or not reported]
         known = f"; it has {', '.join(there)}" if spec else ""
         raise click.BadParameter(
-            f"no mutant {only!r} of {where}{known}" if only else f"{where} has no mutant of a report"
+            f"no mutant {only!r} of {where}{known}" if only else f"{where} has no mutant of a reported bug"
         )
     if only_list:
         if reports:
-            raise click.UsageError("--list runs nothing, so there is nothing for --junit or --sarif")
+            raise click.UsageError("--list cannot be combined with --junit or --sarif")
         if as_json:
-            raise click.UsageError("--list is text; what there is as JSON is the answer without it, or gangproof list")
+            raise click.UsageError("--list cannot be combined with --json; use `gangproof list --json`")
         click.echo(listed_text(pairs))
         return 0
     order = {(s, m.name): i for i, (s, m) in enumerate(pairs)}

@@ -36,11 +36,13 @@ def _gap(_context: click.Context, _option: click.Parameter, text: str) -> Fracti
 @click.command("place")
 @cluster_input
 @system_option
-@click.option("--time-limit", type=Seconds(), default=60.0, show_default=True, help="Seconds.")
-@click.option("--method", default="auto", show_default=True, help="Or patterns, nodes, search, greedy, relaxation.")
-@click.option("--gap", default="0", callback=_gap, help="End a phase this near to its bound: 0.001 or 0.1%.")
+@click.option("--time-limit", type=Seconds(), default=60.0, show_default=True, help="Time limit in seconds.")
 @click.option(
-    "--steps", type=click.IntRange(0, 10**9), help="End a search after so many steps; repeatable, unlike time."
+    "--method", default="auto", show_default=True, help="One of auto, patterns, nodes, search, greedy, relaxation."
+)
+@click.option("--gap", default="0", callback=_gap, help="Stop a phase at this optimality gap, such as 0.001 or 0.1%.")
+@click.option(
+    "--steps", type=click.IntRange(0, 10**9), help="Stop a search after this many steps, for reproducible results."
 )
 @objective_option
 @click.option("--gang", "gangs", multiple=True, help="Place only this gang; repeat for more.")

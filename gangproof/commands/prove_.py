@@ -26,7 +26,7 @@ from model.proof_limits import LENGTH, LONGEST_K, MOST_ATOMS, MOST_K, SAMPLES
     type=click.Choice(["induction", "spacer"]),
     default="induction",
     show_default=True,
-    help="Induction, with lemmas from states; or an invariant from z3's engine for Horn clauses.",
+    help="Use k-induction with lemmas, or z3's Horn clause engine.",
 )
 @click.option(
     "--k",
@@ -34,52 +34,50 @@ from model.proof_limits import LENGTH, LONGEST_K, MOST_ATOMS, MOST_K, SAMPLES
     type=click.IntRange(1, LONGEST_K),
     default=MOST_K,
     show_default=True,
-    help="Most steps of induction.",
+    help="Maximum induction depth to try.",
 )
 @click.option(
     "--max-k",
     type=click.IntRange(1, LONGEST_K),
     default=MOST_K,
     show_default=True,
-    help="An induction over more steps is no proof.",
+    help="Maximum accepted induction depth.",
 )
 @click.option(
     "--max-atoms",
     type=click.IntRange(0, 10**6),
     default=MOST_ATOMS,
     show_default=True,
-    help="An invariant of more comparisons is no proof.",
+    help="Maximum accepted number of comparisons in an invariant.",
 )
 @click.option(
     "--length",
     type=click.IntRange(0, 1000),
     default=LENGTH,
     show_default=True,
-    help="Look for violations of what is not proved in runs of up to so many steps.",
+    help="Maximum length of the runs that are searched for counterexamples.",
 )
-@click.option(
-    "--strengthen/--no-strengthen", default=True, show_default=True, help="Find lemmas where induction fails."
-)
+@click.option("--strengthen/--no-strengthen", default=True, show_default=True, help="Infer lemmas if induction fails.")
 @click.option(
     "--samples",
     type=click.IntRange(1, 10**7),
     default=SAMPLES,
     show_default=True,
-    help="Find lemmas from at most so many states.",
+    help="Maximum number of states to infer lemmas from.",
 )
 @click.option(
     "--any-size",
     is_flag=True,
-    help="For any number of elements of the sorts; of yunikorn, kubernetes and volcano through their slices.",
+    help="Prove for any number of elements of each sort. yunikorn, kubernetes and volcano use their slices.",
 )
-@click.option("--time-limit", type=Seconds(), help="Stop, with UNKNOWN, after so many seconds.")
+@click.option("--time-limit", type=Seconds(), help="Stop with UNKNOWN after this many seconds.")
 @click.option(
     "--certificate",
     metavar="FILE",
     type=click.Path(dir_okay=False, path_type=Path),
-    help="Write what makes the proof one into FILE, for any solver; see `gangproof verify-certificate`.",
+    help="Write an SMT-LIB proof certificate. See `gangproof verify-certificate`.",
 )
-@click.option("--json", "as_json", is_flag=True, help="Answer in JSON.")
+@click.option("--json", "as_json", is_flag=True, help="Print JSON.")
 @with_reports
 def command(
     spec: str,
@@ -98,25 +96,23 @@ def command(
     as_json: bool,
     reports: Reports,
 ) -> int:
-    """Prove the claims of SPEC for runs of any length: a shipped name (see `gangproof list`) or FILE.py:FUNCTION.
+    """Prove the safety properties of SPEC for runs of any length.
 
-    What is proved are properties of kind always and step, and the built-in ones: by induction over up to K steps, with
-    lemmas where it fails alone. What is not proved is searched for a violation in short runs; the trace is then a
-    shortest one. Properties about runs, and goals, are left out: `gangproof check` decides those. A property
-    that holds because its premise is proved to be never true is vacuous; where a premise was only not seen, that is
-    said. Ctrl-C ends it with what is known by then.
+    SPEC is a name from `gangproof list`, or FILE.py:FUNCTION.
 
-    A proof is an induction over few steps, or an invariant of few comparisons, of lemmas and of properties that help;
-    one that speaks of all elements counts once. How many may be is what --max-k and --max-atoms say. What is shown by
-    more is unknown, and how much it takes is told; with options that allow more, the answer says that they do.
+    Properties of kind always and step, and the built-in ones, are proved by k-induction, with inferred lemmas if
+    needed. Short runs are searched for a shortest counterexample to the rest. Use `gangproof check` for liveness and
+    reachability. A property is vacuous if its premise is proved never to hold. Ctrl-C prints the results so far.
 
-    With --any-size the claims are proved for any number of elements of each sort, by one step of induction; sums over a
-    sort are followed as counters. The parameters that say how many there are say then only where to look for violations
-    and lemmas; the others are as given. What cannot be read, or is not inductive, is unknown, and why is told. Where
-    SPEC has a slice, that is what is proved, and every step of SPEC at these sizes is compared with it.
+    A proof that exceeds --max-k or --max-atoms is reported as unknown, with its size. Lemmas and supporting properties
+    count towards --max-atoms, and a quantified comparison counts once.
 
-    With --method spacer z3's engine for Horn clauses is asked for an invariant for each claim; what it answers is
-    checked by the usual solver, like lemmas. --k, --strengthen and --samples are for induction.
+    --any-size uses one induction step and tracks sums as counters. Size parameters then only set where counterexamples
+    and lemmas are searched. If SPEC has a slice (an abstraction), the slice is proved, and refinement is checked at the
+    given sizes only.
+
+    --method spacer gets invariants from z3's Horn clause engine and checks them again. --k, --strengthen and --samples
+    apply only to induction.
 
     Exit status: 0 holds, 1 violated, 2 bad input, 3 unknown, 4 vacuous.
     """
@@ -196,9 +192,9 @@ def _any_size(
             option = {"most_k": "--k"}.get(name, f"--{name.replace('_', '-')}")
             if name == "certificate":
                 raise click.UsageError(
-                    "--certificate is not for --any-size: leave --any-size out, and write down the proof at one size"
+                    "--certificate cannot be combined with --any-size: a certificate covers one size"
                 )
-            raise click.UsageError(f"{option} is not for --any-size, which is one step of induction")
+            raise click.UsageError(f"{option} cannot be combined with --any-size, which uses one induction step")
     family = load_family(spec, parameters)
     for name in only:
         known_property(family.machine, name)
@@ -219,7 +215,7 @@ def _any_size(
             deadline=deadline,
         )
     if why is not None:
-        proof = without_slice(proof, f"whether the spec's steps are its own is not known: {why}")
+        proof = without_slice(proof, f"refinement was not checked: {why}")
     elif report is not None and not report.is_slice:
         proof = without_slice(proof)
     if as_json:

@@ -25,16 +25,18 @@ if TYPE_CHECKING:
     required=True,
     metavar="FILE",
     type=click.Path(exists=True, dir_okay=False, allow_dash=True, path_type=Path),
-    help="The trace, in ITF.",
+    help="Read the ITF trace from FILE.",
 )
-@click.option("--json", "as_json", is_flag=True, help="Answer in JSON.")
+@click.option("--json", "as_json", is_flag=True, help="Print JSON.")
 def command(spec: str, parameters: tuple[str, ...], file: Path, as_json: bool) -> int:
-    """Whether the trace in FILE is a run of SPEC: a shipped name or FILE.py:FUNCTION.
+    """Check that a trace is a run of SPEC, and report the first invalid step.
 
-    FILE is in ITF, as `gangproof check --trace-format itf` writes it, or as another tool does of an exported spec:
-    then without actions, and any that leads from a state to the next will do.
+    SPEC is a name from `gangproof list`, or FILE.py:FUNCTION.
 
-    Exit status: 0 it is a run, 1 it is none, and the first step that is no step of SPEC is told, 2 bad input.
+    FILE is in the Informal Trace Format (ITF), from `gangproof check --trace-format itf` or from another tool. If it
+    names no actions, any action that leads to the next state is accepted.
+
+    Exit status: 0 a valid run, 1 not a run, 2 bad input.
     """
     from model.errors import FileError
     from model.replay import replay_itf
@@ -50,7 +52,7 @@ def command(spec: str, parameters: tuple[str, ...], file: Path, as_json: bool) -
     except RecursionError:
         raise FileError(f"{file}: not a trace: its JSON is nested too deeply") from None
     except ValueError as error:
-        raise FileError(f"{file}: not a file of JSON: {error}") from None
+        raise FileError(f"{file}: invalid JSON: {error}") from None
     found = replay_itf(machine, whole)
     if as_json:
         print_json(
@@ -70,7 +72,7 @@ def command(spec: str, parameters: tuple[str, ...], file: Path, as_json: bool) -
         if (why := _why(machine, found)) is not None:
             click.echo(f"\n{why}")
         if found.trace is not None:
-            click.echo(("" if found.problem is None else "\nas far as it is one:\n\n") + found.trace.table(WIDTH))
+            click.echo(("" if found.problem is None else "\nvalid prefix:\n\n") + found.trace.table(WIDTH))
     return 0 if found.problem is None else 1
 
 

@@ -46,7 +46,7 @@ UNDECIDED = 3
     show_default=True,
     help="Time limit of each verification search, in seconds.",
 )
-@click.option("--json", "as_json", is_flag=True, help="Answer in JSON.")
+@click.option("--json", "as_json", is_flag=True, help="Print JSON.")
 @with_reports
 def command(
     paths: tuple[str, ...],

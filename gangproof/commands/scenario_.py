@@ -17,15 +17,15 @@ if TYPE_CHECKING:
 
 @click.command("scenario")
 @click.argument("files", nargs=-1, required=True, metavar="FILE...")
-@click.option("--json", "as_json", is_flag=True, help="Answer in JSON.")
+@click.option("--json", "as_json", is_flag=True, help="Print JSON.")
 @with_reports
 def command(files: tuple[str, ...], as_json: bool, reports: Reports) -> int:
-    """Run the scenarios in each FILE (JSON, or a directory of such files) on the reference scheduler of their system.
+    """Run test scenarios against the reference schedulers.
 
-    A scenario is a list of steps: what happens, and what is expected then. Each is told in a line: passed, or failed
-    with the difference. The format is in docs/scenarios.md.
+    Each FILE is a JSON file or a directory of them. A scenario lists events and the results expected after them. See
+    docs/scenarios.md for the format.
 
-    Exit status: 0 all pass, 1 one fails, 2 bad input.
+    Exit status: 0 all pass, 1 a scenario fails, 2 bad input.
     """
     from reference.parsing.files import find_files
     from reference.scenarios import load, run, systems

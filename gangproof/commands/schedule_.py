@@ -31,8 +31,6 @@ def command(
 
     With --policy ray, INPUT has Ray's node types and demand, and the answer is one decision of its autoscaler.
 
-    Example: gangproof schedule snapshot.json
-
     Exit status: 0 answered, 1 placement validation failed, 2 bad input.
     """
     from gangproof.answers import placement_json, refusals_json, snapshot_json

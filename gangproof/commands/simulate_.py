@@ -17,21 +17,29 @@ _OF_TRACES = ("trace", "order", "strict", "settings", "steps_per_second", "log",
 @click.command("simulate")
 @click.argument("target", metavar="SPEC|INPUT")
 @click.argument("more", nargs=-1, metavar="[NAME=VALUE|INPUT]...")
-@click.option("--seed", type=click.IntRange(0, 2**63), default=0, show_default=True, help="Same seed, same run.")
-@click.option("--walks", type=click.IntRange(1, 10**9), default=1_000, show_default=True, help="How many walks.")
-@click.option("--steps", type=click.IntRange(1, 10**6), default=100, show_default=True, help="Most steps of a walk.")
-@click.option("--time-limit", type=Seconds(), help="Stop walking after so many seconds.")
+@click.option("--seed", type=click.IntRange(0, 2**63), default=0, show_default=True, help="Random seed.")
+@click.option("--walks", type=click.IntRange(1, 10**9), default=1_000, show_default=True, help="Number of walks.")
+@click.option("--steps", type=click.IntRange(1, 10**6), default=100, show_default=True, help="Maximum steps per walk.")
+@click.option("--time-limit", type=Seconds(), help="Stop the walks after this many seconds.")
 @click.option("--property", "shown", metavar="NAME", help="Show the trace of this property.")
-@click.option("--policy", metavar="NAME", help="A cluster, under this scheduler: yunikorn, first-fit, ...")
+@click.option("--policy", metavar="NAME", help="Simulate a cluster under this policy, such as yunikorn or first-fit.")
 @policy_options
 @system_option
-@click.option("--trace", metavar="FILE", help="Jobs and times: Gavel, openb, CSV, JSON. Default: made of the seed.")
-@click.option("--order", default="fifo", show_default=True, help="Gangs by fifo, size or density (heuristics).")
-@click.option("--strict", is_flag=True, help="A gang that cannot start holds up those behind it.")
-@click.option("--settings", metavar="FILE", help="Failures, prices, an autoscaler, the generator; JSON.")
-@click.option("--steps-per-second", type=click.IntRange(1, 10**9), default=10, show_default=True, help="For Gavel.")
-@click.option("--log", metavar="FILE", help="Write all events there, as JSON lines.")
-@click.option("--json", "as_json", is_flag=True, help="Answer in JSON.")
+@click.option("--trace", metavar="FILE", help="Job trace: Gavel, openb, CSV or JSON.  [default: random jobs]")
+@click.option(
+    "--order", default="fifo", show_default=True, help="Order gangs by fifo, size or density (heuristics only)."
+)
+@click.option("--strict", is_flag=True, help="Let a gang that cannot start block those behind it.")
+@click.option("--settings", metavar="FILE", help="JSON file with failures, prices, autoscaler and job generator.")
+@click.option(
+    "--steps-per-second",
+    type=click.IntRange(1, 10**9),
+    default=10,
+    show_default=True,
+    help="Job speed in a Gavel trace.",
+)
+@click.option("--log", metavar="FILE", help="Write all events to this file as JSON lines.")
+@click.option("--json", "as_json", is_flag=True, help="Print JSON.")
 @click.pass_context
 def command(
     ctx: click.Context,
@@ -53,15 +61,14 @@ def command(
     log: str | None,
     as_json: bool,
 ) -> int:
-    """Walk at random through SPEC, a shipped name (see `gangproof list`) or FILE.py:FUNCTION; or, with --policy, run
-    jobs on the cluster of INPUT: manifests, queues, openb CSV or native JSON.
+    """Simulate jobs on a cluster (with --policy), or random runs of a spec.
 
-    Each walk begins in any initial state and takes any enabled step, until it has STEPS of them or none is enabled. All
-    steps out of every visited state are checked. Walks stop once a violation is found; its trace is shortened, but need
-    not be the shortest. No number of walks shows that a property holds.
+    With --policy, jobs arrive, run and finish on the cluster of INPUT: manifests, queues, openb CSV or native JSON. The
+    output has waiting times, utilisation, fragmentation, cost and fairness, as defined in docs/simulation.md.
 
-    With --policy, jobs come, run and end on a virtual clock, and the answer is the metrics of the run: waiting times,
-    utilisation, fragmentation, cost, fairness. docs/simulation.md defines them, and the files.
+    SPEC is a name from `gangproof list`, or FILE.py:FUNCTION. Each walk takes random steps from an initial state, and
+    checks every step out of the states that it visits. The first violation ends the search; its trace may not be the
+    shortest. Walks never prove a property.
 
     Exit status: 0 answered (with --policy), 1 violated, 2 bad input, 3 unknown (no violation was found).
     """

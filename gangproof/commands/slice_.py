@@ -24,19 +24,19 @@ if TYPE_CHECKING:
     type=click.IntRange(min=1),
     default=2_000_000,
     show_default=True,
-    help="Refuse what has more states.",
+    help="Reject a spec with more states.",
 )
-@click.option("--json", "as_json", is_flag=True, help="Answer in JSON.")
+@click.option("--json", "as_json", is_flag=True, help="Print JSON.")
 def command(spec: str, parameters: tuple[str, ...], max_states: int, as_json: bool) -> int:
-    """Compare every step of SPEC, a shipped name, with its slice.
+    """Check that a bundled spec refines its abstraction, called its slice.
 
-    A slice is a smaller machine that proofs about any number of applications and nodes speak of. What they show holds
-    of SPEC where each of its steps is a step of the slice, or changes nothing that the slice sees. That is looked at
-    here, for the sizes that the parameters say; that a property of SPEC follows from those of the slice is proved, for
-    the same sizes, and bad input if it does not. The slice itself is SPEC:slice, as in `gangproof check
-    yunikorn:slice`.
+    `gangproof prove --any-size` proves properties of the slice. They carry over to SPEC if every step of SPEC is a step
+    of the slice or leaves the slice's state unchanged. This command checks that at the given sizes. It also proves that
+    the slice's properties imply those of SPEC, and reports bad input if they do not.
 
-    Exit status: 0 it is a slice, 1 it is none, and a step that leaves it is told, 2 bad input.
+    Other commands accept the slice as SPEC:slice, as in `gangproof check yunikorn:slice`.
+
+    Exit status: 0 refines, 1 a step does not refine, 2 bad input.
     """
     from specs.loading import load_sliced
     from specs.slice_check import compare

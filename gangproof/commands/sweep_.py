@@ -19,18 +19,23 @@ _FILE = click.Path(dir_okay=False, path_type=Path)
 @click.argument("spec")
 @click.argument("grid", nargs=-1, required=True, metavar="NAME=VALUES...")
 @click.option(
-    "--backend", type=click.Choice(["loky", "ray", "dask"]), default="loky", help="By default loky: local processes."
+    "--backend",
+    type=click.Choice(["loky", "ray", "dask"]),
+    default="loky",
+    help="Where to run the checks.  [default: loky, local processes]",
 )
-@click.option("--address", help="Of a running Ray or Dask cluster; without it a local one is started.")
-@click.option("--workers", type=click.IntRange(1, 1024), help="Local processes; by default one for each core.")
-@click.option("--results", type=_FILE, help="Keep finished points in FILE, and reuse those that it has.")
-@click.option("--symmetry", is_flag=True, help="Of states that differ by an exchange of equals explore only one.")
-@click.option("--max-states", type=click.IntRange(min=1), help="A point is UNKNOWN past this many distinct states.")
-@click.option("--max-memory", metavar="SIZE", help="A point is UNKNOWN past this much memory (e.g. 512M, 4G).")
-@click.option("--time-limit", type=Seconds(), help="A point is UNKNOWN after so many seconds.")
+@click.option("--address", help="Address of a Ray or Dask cluster.  [default: start a local one]")
+@click.option("--workers", type=click.IntRange(1, 1024), help="Number of local processes.  [default: one per core]")
+@click.option("--results", type=_FILE, help="Save results to FILE, and reuse those already there.")
+@click.option("--symmetry", is_flag=True, help="Enable symmetry reduction.")
+@click.option(
+    "--max-states", type=click.IntRange(min=1), help="Stop each check with UNKNOWN after this many distinct states."
+)
+@click.option("--max-memory", metavar="SIZE", help="Stop each check with UNKNOWN at this memory use, such as 4G.")
+@click.option("--time-limit", type=Seconds(), help="Stop each check with UNKNOWN after this many seconds.")
 @click.option("--csv", "csv_file", type=_FILE, help="Write the table, with every property, to FILE.")
-@click.option("--plot", "plot_file", type=_FILE, help="Draw verdicts and numbers of states in FILE, as SVG.")
-@click.option("--json", "as_json", is_flag=True, help="Answer in JSON.")
+@click.option("--plot", "plot_file", type=_FILE, help="Plot verdicts and state counts to FILE as SVG.")
+@click.option("--json", "as_json", is_flag=True, help="Print JSON.")
 @with_reports
 def command(
     spec: str,
@@ -48,15 +53,16 @@ def command(
     as_json: bool,
     reports: Reports,
 ) -> int:
-    """Check SPEC, a shipped name or FILE.py:FUNCTION, with every combination of the VALUES.
+    """Check SPEC with every combination of parameter values.
 
-    VALUES is one value, a range (apps=1..4, or quota=2..8..2 in steps of 2) or a list (policy=fifo,fair). A NAME that
-    is repeated gets more values. Where a parameter takes a tuple, 3,2 is one value, as for `gangproof check`.
+    SPEC is a name from `gangproof list`, or FILE.py:FUNCTION.
 
-    With --results the same command goes on where an interrupted one stopped.
+    VALUES is one value, a range (apps=1..4, or quota=2..8..2 in steps of 2) or a list (policy=fifo,fair). Repeat a NAME
+    to add values. For a tuple parameter, 3,2 is one value. With --results, running the command again resumes an
+    interrupted sweep.
 
-    Exit status: that of the worst point: 1 violated, 2 bad input or parameters that the spec refuses, 3 unknown,
-    4 vacuous, 0 all hold.
+    Exit status, of the worst combination: 1 violated, 2 bad input or invalid parameters, 3 unknown, 4 vacuous, 0 all
+    hold.
     """
     from gangproof.ci.suites import of_sweep
     from gangproof.sweeps.plot import plot

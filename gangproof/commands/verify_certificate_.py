@@ -16,20 +16,21 @@ from gangproof.sizes import Seconds
 @click.argument("file", metavar="FILE", type=click.Path(exists=True, dir_okay=False, path_type=Path))
 @click.argument("spec", required=False)
 @click.argument("parameters", nargs=-1, metavar="[NAME=VALUE]...")
-@click.option("--time-limit", type=Seconds(), help="Stop, with UNKNOWN, after so many seconds.")
-@click.option("--json", "as_json", is_flag=True, help="Answer in JSON.")
+@click.option("--time-limit", type=Seconds(), help="Stop with UNKNOWN after this many seconds.")
+@click.option("--json", "as_json", is_flag=True, help="Print JSON.")
 @with_reports
 def command(
     file: Path, spec: str | None, parameters: tuple[str, ...], time_limit: float | None, as_json: bool, reports: Reports
 ) -> int:
-    """Check FILE, which `gangproof prove --certificate FILE` wrote: that it is of SPEC, and that it is a proof.
+    """Verify a certificate from `gangproof prove --certificate` with a second solver, cvc5.
 
-    SPEC is a shipped name or FILE.py:FUNCTION, with its parameters; without it, the shipped spec that the certificate
-    names, with the parameters that it names. Where runs begin, what steps do and what is claimed is written anew from
-    the spec and compared; only the lemmas are taken from FILE. The checks are then answered by cvc5, in a process of
-    its own.
+    SPEC is a name from `gangproof list`, or FILE.py:FUNCTION. By default it is the bundled spec and the parameters that
+    the certificate names.
 
-    Exit status: 0 verified, 1 refused, and the check that fails is told, 2 bad input, 3 unknown.
+    Only the lemmas are taken from FILE. Initial states, transitions and properties are generated from SPEC again and
+    compared with those in FILE.
+
+    Exit status: 0 verified, 1 refused, 2 bad input, 3 unknown.
     """
     from gangproof.text.proof import assumed
     from model.prove.certificate.check import Answer, check_certificate
@@ -40,7 +41,9 @@ def command(
     certified = read_certificate(file)
     if spec is None:
         if certified.spec not in SHIPPED:
-            raise click.UsageError(f"{file} is of {certified.spec}, which is not shipped: say where it is, as SPEC")
+            raise click.UsageError(
+                f"{file} certifies {certified.spec}, which is not bundled: pass its location as SPEC"
+            )
         spec, parameters = certified.spec, certified.parameters
     checked = check_certificate(certified, load_spec(spec, parameters), time_limit)
     if checked.answer is Answer.VERIFIED:

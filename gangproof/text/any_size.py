@@ -17,7 +17,7 @@ if TYPE_CHECKING:
     from specs.slice_check import SliceReport
 
 
-def without_slice(proof: Proof, why: str = "the spec has a step that is none of it") -> Proof:
+def without_slice(proof: Proof, why: str = "the spec does not refine the slice") -> Proof:
     """``proof`` of a machine that is no slice, or not known to be one: nothing is shown of the spec by what holds of
     it, and ``why`` is told."""
     return replace(proof, claimed=tuple(_nothing_shown(c, f"holds of the slice, and {why}") for c in proof.claimed))
@@ -58,7 +58,7 @@ def any_size_text(family: SpecFamily, report: SliceReport | None, proof: Proof) 
         table(["property", "kind", "verdict", "because"], rows),
     ]
     if proof.left_out:
-        left = f"Left out, which `gangproof check` decides: {', '.join(proof.left_out)}."
+        left = f"Left out (use `gangproof check`): {', '.join(proof.left_out)}."
         parts += ["", paragraph(left, indent="  ")]
     parts += [*_sliced(family, report), *_rests_on(proof), *lemmas_text(proof), *blocked_text(proof)]
     violated = proof.first_violation
@@ -70,7 +70,7 @@ def any_size_text(family: SpecFamily, report: SliceReport | None, proof: Proof) 
 def _same_reason(proof: Proof) -> str:
     """What the table says where all claims are unknown for one reason, which is told above it; else nothing."""
     unknown = all(c.verdict.outcome is Outcome.UNKNOWN for c in proof.claimed)
-    return "as told above" if unknown and len(proof.claimed) > 1 == len({c.verdict.how for c in proof.claimed}) else ""
+    return "see above" if unknown and len(proof.claimed) > 1 == len({c.verdict.how for c in proof.claimed}) else ""
 
 
 def _headline(family: SpecFamily, report: SliceReport | None, proof: Proof) -> str:
@@ -81,7 +81,7 @@ def _headline(family: SpecFamily, report: SliceReport | None, proof: Proof) -> s
             what = f"{count} {'property' if count == 1 else 'properties'} {_any_number(proof.any_size)}"
             if report is not None and family.full is not None:
                 what = f"of the slice of {family.full.name}, {what}; the spec's own steps were compared with the slice"
-                what += " at the sizes told below only"
+                what += " only at the sizes below"
         case Outcome.VIOLATED:
             first = proof.first_violation
             assert first is not None
@@ -107,10 +107,12 @@ def _sliced(family: SpecFamily, report: SliceReport | None) -> Iterator[str]:
     given = " ".join(f"{k}={typed(v)}" for k, v in family.full.parameters.items())
     yield ""
     if report is None:
-        yield paragraph(f"That it is a slice of {family.full.name} {given} was not seen in time.", indent="  ")
+        yield paragraph(f"The refinement check of {family.full.name} {given} did not finish in time.", indent="  ")
         return
     if report.first_bad is not None:
-        yield paragraph(f"It is no slice of {family.full.name} {given}, so this shows nothing of that:", indent="  ")
+        yield paragraph(
+            f"{family.full.name} {given} does not refine the slice, so the proof does not apply to it:", indent="  "
+        )
         yield report.first_bad.text
         return
     yield paragraph(
@@ -133,7 +135,7 @@ def _rests_on(proof: Proof) -> Iterator[str]:
     fewer = f" (at {', '.join(found.fewer)} with fewer actions)" if found.fewer else ""
     deciding = {name for by in found.sorts.values() for name in by}
     others = " ".join(f"{k}={typed(v)}" for k, v in proof.parameters.items() if k not in deciding)
-    given = f" The rest is as given: {others}." if others and deciding else ""
+    given = f" Fixed parameters: {others}." if others and deciding else ""
     states = "; ".join(f"{count:,} with {size}" for size, count in found.explored.items())
     sums = "1 sum is a counter" if found.counters == 1 else f"{found.counters} sums are counters"
     yield paragraph(

@@ -27,7 +27,7 @@ def conformance_text(machine: Machine, found: Conformance, *, show_run: bool) ->
         parts.insert(1, _wrapped("expected", ", ".join(found.divergence.expected)))
     elif found.divergence is not None and found.divergence.run is not None:
         parts.append(_divergence(machine, found.divergence))
-        parts.append(f"a run that explains all before it:\n\n{found.divergence.run.table(WIDTH)}")
+        parts.append(f"a run that explains the earlier records:\n\n{found.divergence.run.table(WIDTH)}")
     elif show_run and found.run is not None:
         parts.append(f"a run that explains it:\n\n{found.run.table(WIDTH)}")
     return "\n\n".join(parts)
@@ -57,9 +57,9 @@ def _divergence(machine: Machine, d: Divergence) -> str:
     states = "1 state" if d.states == 1 else f"{d.states:,} states"
     lines = [f"no run explains it; {machine.name} may be in {states} before it"]
     if d.tied > 1:
-        lines.append(f"{d.tied} records have its time: they were tried in every order")
+        lines.append(f"{d.tied} records share its timestamp and were tried in every order")
     if d.fault is not None:
-        lines.append(f"a step that fits is a fault of the spec: {d.fault}")
+        lines.append(f"a matching step is an error in the spec: {d.fault}")
     for cell, values in d.seen.items():
         lines.append(f"{cell} would be {' or '.join(values)}")
     some = ", ".join(d.expected[:_MOST_EXPECTED])

@@ -74,12 +74,12 @@ def vacuity_text(vacuity: Vacuity) -> list[str]:
     for title, names in (
         ("No mutant of any action breaks", vacuity.unbroken),
         (f"Not broken yet ({vacuity.budget})", vacuity.undecided),
-        ("Not asked, for they do not hold", vacuity.not_asked),
+        ("Skipped because they do not hold", vacuity.not_asked),
     ):
         if names:
             parts += ["", paragraph(f"{title}: {', '.join(names)}.", indent="  ")]
     if vacuity.unchanged:
-        parts += ["", "Mutants with the same states and steps; what they change decides nothing:"]
+        parts += ["", "Equivalent mutants (same states and steps):"]
         parts += [paragraph(f"- {what}", indent="  ") for what in vacuity.unchanged[:_UNCHANGED_SHOWN]]
         more = len(vacuity.unchanged) - _UNCHANGED_SHOWN
         parts += [f"- and {more:,} more, see --json"] if more > 0 else []

@@ -26,7 +26,7 @@ def proof_text(machine: Machine, proof: Proof) -> str:
         table(["property", "kind", "verdict", "because"], rows),
     ]
     if proof.left_out:
-        about = "about runs, or goals, which `gangproof check` decides"
+        about = "liveness and reachability (use `gangproof check`)"
         parts += ["", paragraph(f"Left out, {about}: {', '.join(proof.left_out)}.", indent="  ")]
     parts += [*lemmas_text(proof), *blocked_text(proof)]
     violated = proof.first_violation
@@ -43,7 +43,7 @@ def assumed(claims: Collection[str]) -> list[str]:
 
 def _headline(proof: Proof) -> str:
     holding = sum(c.verdict.outcome is Outcome.HOLDS for c in proof.claimed)
-    looked = f"runs of up to {in_steps(proof.length)} looked at" if proof.length >= 0 else "no runs looked at"
+    looked = f"runs of up to {in_steps(proof.length)} searched" if proof.length >= 0 else "no runs searched"
     match proof.outcome:
         case Outcome.HOLDS:
             what = _holding(proof)
@@ -55,7 +55,7 @@ def _headline(proof: Proof) -> str:
             what = f"{first.name}, shortest trace {in_steps(len(first.trace))}"
         case Outcome.VACUOUS:
             vacuous = [c.verdict.name for c in proof.claimed if c.verdict.outcome is Outcome.VACUOUS]
-            what = f"nothing is violated, but {', '.join(vacuous)} says nothing: its premise is never true"
+            what = f"nothing is violated, but {', '.join(vacuous)} is vacuous: its premise is never true"
         case _:
             holding += sum(c.verdict.outcome is Outcome.VACUOUS for c in proof.claimed)
             what = f"{len(proof.claimed) - holding} of {len(proof.claimed)} properties could not be proved"
@@ -67,7 +67,7 @@ def _holding(proof: Proof) -> str:
     goals = [c for c in proof.claimed if c.verdict.kind == PropertyKind.SOMETIMES.value]
     count = len(proof.claimed) - len(goals)
     told = [f"{count} {'property' if count == 1 else 'properties'} of states and steps, in runs of any length"]
-    reached = [f"{', '.join(c.verdict.name for c in goals)}: a run that comes there was found"]
+    reached = [f"{', '.join(c.verdict.name for c in goals)}: a witness run was found"]
     return "; ".join([*(told if count else []), *(reached if goals else [])])
 
 
@@ -77,9 +77,7 @@ def lemmas_text(proof: Proof) -> Iterator[str]:
     if not found:
         return
     yield ""
-    yield paragraph(
-        "Lemmas: each holds in every state that can be reached, and all are inductive together.", indent="  "
-    )
+    yield paragraph("Lemmas (invariants that are inductive together):", indent="  ")
     yield ""
     for text in found[:_MOST_LEMMAS]:
         yield paragraph(f"  {text}", indent="      ")
@@ -94,18 +92,18 @@ def blocked_text(proof: Proof) -> Iterator[str]:
         yield from _what_blocks(claimed)
     if len(blocked) > 1:
         others = ", ".join(c.verdict.name for c in blocked[1:])
-        yield paragraph(f"Something blocks also: {others}; --property NAME shows it.", indent="  ")
+        yield paragraph(f"Induction also fails for {others}; --property NAME shows why.", indent="  ")
 
 
 def _what_blocks(claimed: Claimed) -> Iterator[str]:
     blocked = claimed.blocked
     assert blocked is not None
     does = f", from which {blocked.call} violates it" if blocked.call is not None else ""
-    known = "a state that no known run comes to"
+    known = "a state that no known run reaches"
     yield ""
     yield paragraph(
-        f"What blocks {claimed.verdict.name} at k = {blocked.k}: {known}{does}. If none does, a property"
-        " that excludes it is missing.",
+        f"Induction fails for {claimed.verdict.name} at k = {blocked.k}: {known}{does}. "
+        "If it is unreachable, add an invariant that excludes it.",
         indent="  ",
     )
     yield ""

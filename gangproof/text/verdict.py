@@ -52,7 +52,7 @@ def headline(verdict: Verdict) -> str:
     covered = f"{states}{up_to}, {transitions}, depth {c.depth}"
     cost = f"{c.seconds:.2f} s, compiled in {c.compile_seconds:.2f} s"
     if c.distinct_states >= WORTH_BYTES:
-        cost += f", {c.bytes_per_state:.0f} bytes a state"
+        cost += f", {c.bytes_per_state:.0f} bytes per state"
     return f"{verdict.outcome.value.upper()}: {reason_of(verdict) or 'every property'}. {covered} ({cost})."
 
 
@@ -85,7 +85,10 @@ def _length(trace: Trace) -> str:
     """What is shortest about ``trace``: all of it, or the way into its loop."""
     if trace.loop_start is None:
         return f"shortest trace {in_steps(len(trace))}"
-    return f"shortest way into a loop {in_steps(trace.loop_start)}, the loop {in_steps(len(trace) - trace.loop_start)}"
+    return (
+        f"lasso with a shortest prefix of {in_steps(trace.loop_start)} "
+        f"and a loop of {in_steps(len(trace) - trace.loop_start)}"
+    )
 
 
 def trace_text(machine: Machine, of: PropertyVerdict) -> list[str]:

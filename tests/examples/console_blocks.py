@@ -27,7 +27,7 @@ _MARK = "=#= gangproof: end of command =#="
 # What a clock or an allocator decides, not the input.
 _VOLATILE = (
     (re.compile(r"\b\d+\.\d+ s\b"), "0.00 s"),
-    (re.compile(r"\b\d+ bytes a state"), "0 bytes a state"),
+    (re.compile(r"\b\d+ bytes per state"), "0 bytes per state"),
     # the column of seconds in the table of `compare`
     (re.compile(r"(?<= %) \d+\.\d+\b"), " 0.00"),
 )

@@ -308,7 +308,7 @@ def test_the_command(capsys: pytest.CaptureFixture[str], tmp_path: Path) -> None
     for words, said in [
         (["-o", str(tmp_path / "3.tla")], "3 is none"),
         (["-o", str(tmp_path / "gang.txt")], "writes to a directory or to a .tla file"),
-        (["--loops"], "--project and --loops are for pictures"),
+        (["--loops"], "--project and --loops apply to diagrams"),
     ]:
         assert run(["export", "gang", "--to", "tla", *words]) == 2
         assert said in capsys.readouterr().err

@@ -38,12 +38,12 @@ def test_what_is_not_inductive_is_unknown_with_a_state(capsys: pytest.CaptureFix
     assert (status, told["verdict"]) == (3, "unknown")
     assert told["properties"][0]["blocked_by"]["call"] == "start(j)"
     assert run([*arguments]) == 3
-    assert "What blocks slots_suffice" in capsys.readouterr().out
+    assert "Induction fails for slots_suffice" in capsys.readouterr().out
 
 
 def test_options_of_longer_inductions_are_refused(capsys: pytest.CaptureFixture[str], toy: str) -> None:
     assert run(["prove", toy, "--any-size", "--k", "2"]) == 2
-    assert "--k is not for --any-size" in capsys.readouterr().err
+    assert "--k cannot be combined with --any-size" in capsys.readouterr().err
     assert run(["prove", toy, "--any-size", "--certificate", "proof.txt"]) == 2
     assert "leave --any-size out" in " ".join(capsys.readouterr().err.split())
     assert run(["prove", toy, "--any-size", "--property", "nothing"]) == 2
@@ -63,7 +63,7 @@ def test_a_spec_with_a_slice_is_proved_through_it(capsys: pytest.CaptureFixture[
     text = " ".join(capsys.readouterr().out.split())
     assert "What is proved is a slice of volcano" in text
     assert "HOLDS: of the slice of volcano, 8 properties for any number of Queue (queues) and Job (jobs)" in text
-    assert "; the spec's own steps were compared with the slice at the sizes told below only (" in text
+    assert "; the spec's own steps were compared with the slice only at the sizes below (" in text
 
 
 def test_the_time_limit_is_for_the_comparison_too(capsys: pytest.CaptureFixture[str]) -> None:

@@ -21,7 +21,7 @@ def test_a_proof_is_written_and_verified(capsys: pytest.CaptureFixture[str], toy
     assert (status, parsed["verdict"]) == (1, "refused")
     assert parsed["problem"] == "it is of other parameters: slots=2 where slots=1 is expected"
     assert run(["verify-certificate", file]) == 2
-    assert "is of toy, which is not shipped" in capsys.readouterr().err
+    assert "certifies toy, which is not bundled" in capsys.readouterr().err
     assert run(["verify-certificate", file, toy, "slots=2", "--time-limit", "0.001"]) == 3
     assert "UNKNOWN" in capsys.readouterr().out
 

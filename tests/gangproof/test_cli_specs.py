@@ -292,7 +292,7 @@ def test_a_mutant_that_survives_and_one_that_is_undecided(
             "no mutant 'no_qouta' of gang; it has no_quota, no_node_capacity, runs_one_early",
         ),
         (["gang", "--reports"], "gang has no mutant of a report"),
-        (["gang", "--list", "--json"], "--list is text"),
+        (["gang", "--list", "--json"], "--list cannot be combined with --json"),
     ],
 )
 def test_mutants_that_there_are_not(capsys: pytest.CaptureFixture[str], arguments: list[str], told: str) -> None:
@@ -371,7 +371,7 @@ def test_prove_without_time_is_unknown(capsys: pytest.CaptureFixture[str]) -> No
     status, parsed, _ = answer(capsys, "prove", "gang", "--time-limit", "0.001")
     assert (status, parsed["verdict"], parsed["length"]) == (3, "unknown", -1)
     assert run(["prove", "gang", "--no-strengthen", "--k", "1", "--length", "1"]) == 3
-    assert "What blocks no_partial_gang_runs at k = 1" in capsys.readouterr().out
+    assert "Induction fails for no_partial_gang_runs at k = 1" in capsys.readouterr().out
 
 
 def test_what_cannot_be_proved_is_refused(capsys: pytest.CaptureFixture[str], toy: str) -> None:

@@ -103,7 +103,7 @@ def test_a_signal_leaves_a_checkpoint(tmp_path: Path, number: signal.Signals) ->
     assert 0 < found["distinct_states"] < 8_180_824
     size = mark.stat().st_size
     command = f"gangproof check {' '.join(LARGE)} --checkpoint-every 0.2 --json --resume mark"
-    assert err == f"checkpoint of {size:,} bytes: mark\nto go on: {command}\n"
+    assert err == f"checkpoint of {size:,} bytes: mark\nto resume: {command}\n"
     assert [p.name for p in tmp_path.iterdir()] == ["mark"]
 
 
@@ -130,7 +130,7 @@ def test_without_a_name_it_lies_in_the_working_directory_and_is_resumed(tmp_path
     assert "UNKNOWN: interrupted" in out
     assert all(len(line) <= 80 for line in out.splitlines())
     (name,) = (p.name for p in tmp_path.glob("gang-*.checkpoint"))
-    assert err.endswith(f"to go on: gangproof check spec.py:large --resume {name}\n")
+    assert err.endswith(f"to resume: gangproof check spec.py:large --resume {name}\n")
     status, out, err = run(tmp_path, "spec.py:large", "--json", "--resume", name)
     found = json.loads(out)
     assert (status, err, found["checkpoint"]) == (0, "", None)
@@ -205,7 +205,7 @@ def test_mistakes(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytes
         assert cli.run(["check", "gang", *arguments]) == 2
         assert capsys.readouterr() == ("", f"error: {said}\n")
     assert cli.run(["check", "gang", "--checkpoint-every", "5"]) == 2
-    assert "--checkpoint-every needs --checkpoint, which says where" in capsys.readouterr().err
+    assert "--checkpoint-every needs --checkpoint" in capsys.readouterr().err
 
 
 @pytest.mark.skipif(os.geteuid() == 0, reason="nothing is forbidden to root")
@@ -227,7 +227,7 @@ def test_a_budget_leaves_a_checkpoint_where_one_is_asked_for(
     assert list(tmp_path.iterdir()) == []
     assert cli.run([*spec, "--max-states", "100", "--checkpoint", "run"]) == 3
     _, err = capsys.readouterr()
-    assert err.endswith("\nto go on: gangproof check gang apps=3 nodes=2 --resume run\n")
+    assert err.endswith("\nto resume: gangproof check gang apps=3 nodes=2 --resume run\n")
     assert cli.run([*spec, "--json"]) == 0
     whole = json.loads(capsys.readouterr().out)
     assert cli.run([*spec, "--json", "--resume", "run"]) == 0

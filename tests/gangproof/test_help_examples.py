@@ -1,0 +1,49 @@
+"""The examples in ``--help`` are commands that work."""
+
+from __future__ import annotations
+
+import shlex
+from pathlib import Path
+
+import click
+import pytest
+
+from gangproof.cli import cli, run
+
+CONTEXT = click.Context(cli)
+COMMANDS = cli.list_commands(CONTEXT)
+
+
+def examples(name: str, capsys: pytest.CaptureFixture[str]) -> list[list[str]]:
+    assert run([name, "--help"]) == 0
+    found = [shlex.split(line)[1:] for line in capsys.readouterr().out.rpartition("Example:\n")[2].splitlines()]
+    assert {each[0] for each in found} == {name}
+    return found
+
+
+@pytest.mark.parametrize("name", COMMANDS)
+def test_examples_use_existing_options(name: str, capsys: pytest.CaptureFixture[str]) -> None:
+    command = cli.get_command(CONTEXT, name)
+    assert command is not None
+    used = {word for each in examples(name, capsys) for word in each if word.startswith("-")}
+    assert used <= {option for parameter in command.params for option in parameter.opts}
+
+
+def test_no_arguments_prints_the_help(capsys: pytest.CaptureFixture[str]) -> None:
+    assert run(["--help"]) == 0
+    expected = capsys.readouterr().out
+    assert run([]) == 2
+    assert capsys.readouterr().err == expected
+
+
+@pytest.mark.slow
+def test_examples_run_in_order(
+    capsys: pytest.CaptureFixture[str], tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.chdir(tmp_path)
+    assert run(["example", "scenarios"]) == run(["example", "gang-log"]) == 0
+    for name in COMMANDS:
+        if name != "snapshot":  # needs a cluster; the bundled example stands in for its output
+            for each in examples(name, capsys):
+                status = run(["spark-gangs" if word == "cluster.json" else word for word in each])
+                assert status in (0, 1, 3), (each, capsys.readouterr().err)
