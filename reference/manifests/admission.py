@@ -1,30 +1,30 @@
-"""What the API server adds to a new pod: the defaults of LimitRanges, and the settings of its RuntimeClass."""
+"""What the API server does with a new pod: it applies LimitRanges and the pod's RuntimeClass."""
 
 from __future__ import annotations
 
-from reference.manifests.amounts import kubernetes_resources
+from collections.abc import Iterator
+from typing import Final
+
+from reference.cluster import Caveat, Reason, ReasonCode
+from reference.manifests.amounts import amount_of, kubernetes_resources
 from reference.manifests.index import Index
 from reference.manifests.metadata import texts
-from reference.manifests.objects import CORE
-from reference.manifests.templates import (
-    extended,
-    merged,
-    patched,
-    section,
-    text_at,
-)
+from reference.manifests.objects import CORE, Object
+from reference.manifests.quantity import base_name
+from reference.manifests.requests import effective_limits, effective_request
+from reference.manifests.templates import extended, merged, patched, section, text_at
 from reference.parsing.document import Field
+
+_CONTAINERS: Final = ("containers", "initContainers")
+_RUNTIME_CLASS: Final = ("node.k8s.io", "RuntimeClass")
 
 
 def admitted(template: Field, namespace: str, index: Index) -> Field:
     """Return a pod or a template as the API server would store it."""
     spec = original = template.need("spec", "the pod's spec")
-    for limit_range in index.of(CORE, "LimitRange"):
-        for limits in limit_range.spec.list_of("limits") if limit_range.namespace == namespace else ():
-            if text_at(limits, "type") == "Container":
-                spec = _with_default_requests(spec, limits)
-    runtime = index.find("node.k8s.io", "RuntimeClass", text_at(spec, "runtimeClassName"))
-    if runtime is not None:
+    for _, rule in _rules(namespace, index, "Container"):
+        spec = _with_defaults(spec, rule)
+    if (runtime := index.find(*_RUNTIME_CLASS, text_at(spec, "runtimeClassName"))) is not None:
         overhead, scheduling = section(runtime.field, "overhead", "podFixed"), section(runtime.field, "scheduling")
         kubernetes_resources(overhead)  # an error points to the class, not to the pod
         spec = merged(spec, {"overhead": overhead.value, "nodeSelector": texts(scheduling, "nodeSelector").raw})
@@ -32,16 +32,70 @@ def admitted(template: Field, namespace: str, index: Index) -> Field:
     return template if spec is original else patched(template, spec=spec.value)
 
 
-def _with_default_requests(spec: Field, limits: Field) -> Field:
-    defaults: dict[str, object] = {}
-    for key in ("min", "max", "default", "defaultRequest"):  # each one takes precedence over those before it
-        kubernetes_resources(limits.get(key))
-        defaults |= {name: amount.scalar() for name, amount in section(limits, key).members()}
+def rejection(spec: Field, namespace: str, index: Index) -> Reason | None:
+    """Return why a LimitRange prevents the creation of a pod. ``spec`` has been through ``admitted``."""
+    for limit_range, rule in _rules(namespace, index, "Container", "Pod"):
+        subjects = {"the pod": patched(spec, overhead=None)}
+        if text_at(rule, "type") == "Container":
+            subjects = {
+                f"container {text_at(each, 'name')}": Field(each.document, each.path, {"containers": [each.value]})
+                for key in _CONTAINERS
+                for each in spec.list_of(key)
+            }
+        for subject, own in subjects.items():
+            for resource, problem in _violations(own, rule):
+                text = f"LimitRange {limit_range.full_name} rejects {subject}: its {resource} {problem}"
+                return Reason(text, ReasonCode.REJECTED, name=limit_range.full_name, resource=resource)
+    return None
+
+
+def admission_caveats(spec: Field, index: Index) -> Iterator[Caveat]:
+    """Yield a caveat if the input lacks what ``admitted`` needs for a new pod."""
+    if (name := text_at(spec, "runtimeClassName")) and index.find(*_RUNTIME_CLASS, name) is None:
+        text = f"RuntimeClass {name} is not in the input: its overhead and node selector are not applied"
+        yield Caveat("spec.runtimeClassName", text)
+
+
+def _rules(namespace: str, index: Index, *types: str) -> Iterator[tuple[Object, Field]]:
+    for each in index.in_namespace(CORE, "LimitRange", namespace):
+        yield from ((each, rule) for rule in each.spec.list_of("limits") if text_at(rule, "type") in types)
+
+
+def _quantities(holder: Field, *keys: str) -> dict[str, str]:
+    """Merge resource lists. Each takes precedence over those before it."""
+    for key in keys:
+        kubernetes_resources(holder.get(key))  # an error points to the original
+    return {name: amount.scalar() for key in keys for name, amount in section(holder, key).members()}
+
+
+def _with_defaults(spec: Field, rule: Field) -> Field:
+    limits, requests = _quantities(rule, "max", "default"), _quantities(rule, "min", "max", "default", "defaultRequest")
 
     def fill(container: Field) -> object:
-        stated = {name for key in ("requests", "limits") for name, _ in section(container, "resources", key).members()}
-        missing = {name: amount for name, amount in defaults.items() if name not in stated}
-        return merged(container, {"resources": {"requests": missing}}).value
+        own = section(container, "resources")
+        filled = patched(
+            own, limits=limits | _quantities(own, "limits"), requests=requests | _quantities(own, "limits", "requests")
+        )
+        return patched(container, resources=filled.value).value
 
-    keys = [key for key in ("containers", "initContainers") if spec.get(key)]
-    return patched(spec, **{key: [fill(each) for each in spec.list_of(key)] for key in keys})
+    return patched(spec, **{key: [fill(each) for each in spec.list_of(key)] for key in _CONTAINERS if spec.get(key)})
+
+
+def _violations(spec: Field, rule: Field) -> Iterator[tuple[str, str]]:
+    requests, limits = effective_request(spec), effective_limits(spec)
+    for key in ("min", "max", "default", "maxLimitRequestRatio"):
+        for name, bound in section(rule, key).members():
+            request, limit = requests.amount(base_name(name)), limits.amount(base_name(name))
+            if key == "min":
+                if request < amount_of(bound, name):
+                    yield name, f"request is below the minimum of {bound.scalar()}"
+            elif key == "default":
+                if request > limit == amount_of(bound, name):
+                    yield name, f"request exceeds the default limit of {bound.scalar()}"
+            elif base_name(name) not in limits:
+                yield name, "limit is not set"
+            elif key == "max":
+                if max(request, limit) > amount_of(bound, name):
+                    yield name, f"exceeds the maximum of {bound.scalar()}"
+            elif limit * 1000 > request * amount_of(bound, "cpu"):  # the ratio in thousandths
+                yield name, f"limit is more than {bound.scalar()} times its request"

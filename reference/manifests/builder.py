@@ -28,8 +28,9 @@ from reference.cluster import (
     total,
 )
 from reference.cluster.status import is_whole, remainder, required_pods, without_groups
+from reference.manifests.admission import admission_caveats
 from reference.manifests.constraints import NODE_NAME
-from reference.manifests.fields import object_caveats, pod_caveats
+from reference.manifests.fields import object_caveats, pod_caveats, template_caveats
 from reference.manifests.gangs import WEIGHT, Part, pod_count, task_groups, weight_of
 from reference.manifests.metadata import is_stored, timestamp
 from reference.manifests.notices import PlaceOf
@@ -268,7 +269,12 @@ class ClusterBuilder:
         for pod in pods:
             if pod.is_waiting:
                 found += [(pod.source, each) for each in pod_caveats(pod.source)]
+                if not is_stored(pod.source):
+                    found += [(pod.source, each) for each in admission_caveats(pod.spec, self.index)]
+                if pod.is_template:
+                    found += [(pod.source, each) for each in template_caveats(pod.source)]
                 if pod.workload is not None:
+                    found += [(obj.field, each) for obj in pod.workload.embedded for each in object_caveats(obj)]
                     objects[pod.workload.source.number] = pod.workload.source
                     found += [(pod.workload.source.field, each) for each in pod.workload.caveats]
         found += [(obj.field, each) for obj in objects.values() for each in object_caveats(obj)]

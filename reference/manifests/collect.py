@@ -8,7 +8,7 @@ from typing import Final
 from reference.cluster import Caveat
 from reference.cluster.cluster import Cluster
 from reference.cluster.node import Node
-from reference.manifests.admission import admitted
+from reference.manifests.admission import admitted, rejection
 from reference.manifests.index import Index
 from reference.manifests.metadata import is_stored
 from reference.manifests.native.read import MARK, read_native
@@ -77,6 +77,8 @@ class Collection:
             pods.append(
                 read_pod(each.field if is_live else admitted(each.field, each.namespace, self.index), each.number)
             )
+            if not is_live and pods[-1].is_waiting:
+                pods[-1].hold = rejection(pods[-1].spec, each.namespace, self.index) or pods[-1].hold
         return pods
 
     def add_node(self, node: Node, source: Field) -> None:

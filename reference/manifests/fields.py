@@ -16,6 +16,7 @@ from reference.manifests.objects import CORE, Object
 from reference.manifests.templates import (
     section,
 )
+from reference.manifests.workloads.cron import RUN_KINDS
 from reference.manifests.workloads.kubeflow import REPLICA_SPECS
 from reference.parsing.document import Field
 
@@ -39,6 +40,7 @@ class Fields:
 _CLAIMS: Final = "the claimed devices are assumed to be available on every node"
 _VOLUMES: Final = "the volume claim is assumed to be bound and reachable from every node"
 _ORDER: Final = "all pods are assumed to be created at once"
+_MULTIKUEUE: Final = {"managedBy=kueue.x-k8s.io/multikueue": "it is placed in this cluster"}
 _SHARED_GPU: Final = "the share of a GPU is not counted"
 _KUBEFLOW: Final = (
     "nprocPerNode successPolicy enableDynamicWorker jobMode slotsPerWorker sshAuthMountPath mpiImplementation "
@@ -72,7 +74,7 @@ TABLE: Final[dict[tuple[str, str], Fields]] = {
         "template parallelism completions suspend scheduling",
         "activeDeadlineSeconds podFailurePolicy successPolicy backoffLimit backoffLimitPerIndex maxFailedIndexes "
         "selector manualSelector ttlSecondsAfterFinished completionMode podReplacementPolicy",
-        {"scheduling.resourceClaims": _CLAIMS, "managedBy=kueue.x-k8s.io/multikueue": "it is placed in this cluster"},
+        {"scheduling.resourceClaims": _CLAIMS, **_MULTIKUEUE},
     ),
     ("apps", "Deployment"): Fields(
         "template replicas selector", f"strategy paused progressDeadlineSeconds {_ROLLOUT}", {}
@@ -90,8 +92,10 @@ TABLE: Final[dict[tuple[str, str], Fields]] = {
     ),
     ("jobset.x-k8s.io", "JobSet"): Fields(
         "replicatedJobs suspend",
-        "network successPolicy failurePolicy coordinator managedBy ttlSecondsAfterFinished",
+        "network successPolicy failurePolicy coordinator ttlSecondsAfterFinished",
         {
+            **_MULTIKUEUE,
+            "replicatedJobs.template.spec.scheduling": "the child Jobs get no PodGroups of their own",
             "volumeClaimPolicies": _VOLUMES,
             "replicatedJobs.dependsOn": _ORDER,
             "startupPolicy.startupPolicyOrder=InOrder": _ORDER,
@@ -104,22 +108,22 @@ TABLE: Final[dict[tuple[str, str], Fields]] = {
     ),
     ("ray.io", "RayCluster"): Fields(
         "headGroupSpec workerGroupSpecs suspend enableInTreeAutoscaling autoscalerOptions",
-        "rayVersion managedBy headServiceAnnotations gcsFaultToleranceOptions authOptions tlsOptions upgradeStrategy "
+        "rayVersion headServiceAnnotations gcsFaultToleranceOptions authOptions tlsOptions upgradeStrategy "
         "networkPolicy",
-        _RAY_CLUSTER,
+        _RAY_CLUSTER | _MULTIKUEUE,
     ),
     ("ray.io", "RayJob"): Fields(
         "rayClusterSpec submitterPodTemplate submissionMode clusterSelector suspend",
-        "entrypoint entrypointNumCpus entrypointNumGpus entrypointResources runtimeEnvYAML jobId metadata managedBy "
+        "entrypoint entrypointNumCpus entrypointNumGpus entrypointResources runtimeEnvYAML jobId metadata "
         "activeDeadlineSeconds preRunningDeadlineSeconds backoffLimit submitterConfig deletionStrategy deletionPolicy "
         "shutdownAfterJobFinishes ttlSecondsAfterFinished",
-        {f"rayClusterSpec.{path}": text for path, text in _RAY_CLUSTER.items()},
+        {f"rayClusterSpec.{path}": text for path, text in _RAY_CLUSTER.items()} | _MULTIKUEUE,
     ),
     ("ray.io", "RayService"): Fields(
-        "rayClusterConfig",
+        "rayClusterConfig suspend",
         "serveConfigV2 serveService upgradeStrategy excludeHeadPodFromServeSvc rayClusterDeletionDelaySeconds "
-        "serviceUnhealthySecondThreshold deploymentUnhealthySecondThreshold managedBy",
-        {f"rayClusterConfig.{path}": text for path, text in _RAY_CLUSTER.items()},
+        "serviceUnhealthySecondThreshold deploymentUnhealthySecondThreshold",
+        {f"rayClusterConfig.{path}": text for path, text in _RAY_CLUSTER.items()} | _MULTIKUEUE,
     ),
     ("sparkoperator.k8s.io", "SparkApplication"): Fields(
         "driver executor type mode sparkConf nodeSelector volumes memoryOverheadFactor dynamicAllocation suspend "
@@ -133,16 +137,20 @@ TABLE: Final[dict[tuple[str, str], Fields]] = {
         ("kubeflow.org", kind): Fields(
             f"{replicas} runPolicy",
             _KUBEFLOW,
-            {"elasticPolicy": "the job keeps its replicas", "launcherCreationPolicy=WaitForWorkersReady": _ORDER},
+            {
+                "elasticPolicy": "the job keeps its replicas",
+                "launcherCreationPolicy=WaitForWorkersReady": _ORDER,
+                **{f"runPolicy.{path}": text for path, text in _MULTIKUEUE.items()},
+            },
         )
         for kind, replicas in REPLICA_SPECS.items()
     },
     ("trainer.kubeflow.org", "TrainJob"): Fields(
-        "runtimeRef trainer runtimePatches podTemplateOverrides podSpecOverrides suspend",
-        "activeDeadlineSeconds managedBy labels annotations",
-        {"initializer": _ORDER},
+        "runtimeRef trainer runtimePatches podTemplateOverrides podSpecOverrides suspend annotations",
+        "activeDeadlineSeconds labels",
+        {"initializer": _ORDER, **_MULTIKUEUE},
     ),
-    ("workload.codeflare.dev", "AppWrapper"): Fields("components suspend", "managedBy", {}),
+    ("workload.codeflare.dev", "AppWrapper"): Fields("components suspend", "", _MULTIKUEUE),
     ("scheduling.volcano.sh", "Queue"): Fields(
         "weight capability deserved guarantee reclaimable priority parent",
         "type extendClusters dequeueStrategy",
@@ -186,6 +194,7 @@ ANNOTATIONS: Final = {
     "gpu-fraction": _SHARED_GPU,
     "gpu-memory": _SHARED_GPU,
     "gpu-fraction-num-devices": _SHARED_GPU,
+    "kai.scheduler/segment-topology-required-placement": "segments may span domains",
     "volcano.sh/task-priority": "the pod's own priority orders it within its job",
     "volcano.sh/numa-topology-policy": "NUMA topology is ignored",
     "volcano.sh/task-topology-affinity": "it does not steer placement",
@@ -201,9 +210,21 @@ def pod_caveats(pod: Field) -> Iterator[Caveat]:
     return _caveats(pod, TABLE[CORE, "Pod"])
 
 
+def template_caveats(template: Field) -> Iterator[Caveat]:
+    """Yield a caveat for each rule between pods that depends on a label that only the created pods have."""
+    spec, labels = section(template, "spec"), section(template, "metadata", "labels").mapping()
+    terms = spec.list_of("topologySpreadConstraints")
+    for kind in ("podAffinity", "podAntiAffinity"):
+        terms += section(spec, "affinity", kind).list_of("requiredDuringSchedulingIgnoredDuringExecution")
+    for member in ("matchLabelKeys", "mismatchLabelKeys"):
+        for key in (each.string() for term in terms for each in term.list_of(member)):
+            if key not in labels:
+                yield Caveat(member, f"{key} in {member} is ignored: the pod template does not have this label")
+
+
 def object_caveats(obj: Object) -> Iterator[Caveat]:
     """Yield the caveats of a workload, a PodGroup or a queue."""
-    return _caveats(obj.field, TABLE.get((obj.group, obj.kind.replace("CronJob", "Job"))))
+    return _caveats(obj.field, TABLE.get((obj.group, RUN_KINDS.get(obj.kind, obj.kind))))
 
 
 def _caveats(obj: Field, row: Fields | None) -> Iterator[Caveat]:

@@ -7,7 +7,7 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
 from typing import Final
 
-from reference.cluster import Application, CompositeGroup, TaskGroup, Topology, TopologyConstraint
+from reference.cluster import Application, CompositeGroup, Reason, ReasonCode, TaskGroup, Topology, TopologyConstraint
 from reference.cluster.status import required_pods
 from reference.manifests.notices import Notices
 from reference.manifests.pods import Pod
@@ -85,6 +85,22 @@ def workload_parts(pods: Sequence[Pod], shapes: Shapes) -> tuple[list[Part], int
     if stated is None:
         return parts, sum(minima.values())
     return [replace(part, least=0) for part in parts] if stated < sum(minima.values()) else parts, stated
+
+
+def startup_deadlock(pods: Sequence[Pod], minimum: int) -> Reason | None:
+    """Return a reason if a new gang needs pods that its controller creates only after the gang has started."""
+    if not pods or pods[0].workload is None or not all(pod.is_template for pod in pods):
+        return None
+    if any(each.completed and each.count for each in pods[0].workload.pod_sets):
+        return None
+    late = [each.name for each in pods[0].workload.pod_sets if each.starts_late]
+    early = pod_count(pod for pod in pods if pod.role not in late)
+    if not 0 < early < minimum <= pod_count(pods):
+        return None
+    text = (
+        f"it needs {minimum} pods to start, but {', '.join(late)} is created only after the first {early} have started"
+    )
+    return Reason(text, ReasonCode.SHORT_OF_PODS, needed=minimum, available=early)
 
 
 def task_groups(

@@ -27,6 +27,10 @@ class Index:
         found = [each for kind in kinds for each in self._objects.get((group, kind), {}).values()]
         return sorted(found, key=lambda each: each.number) if len(kinds) > 1 else found
 
+    def in_namespace(self, group: str, kind: str, namespace: str) -> list[Object]:
+        """Return the objects of one kind in a namespace."""
+        return [each for key, each in self._objects.get((group, kind), {}).items() if key[0] == namespace]
+
     def find(self, group: str, kind: str, name: str, namespace: str = "default") -> Object | None:
         """Return one object, or None. Omit ``namespace`` for cluster-scoped kinds."""
         return self._objects.get((group, kind), {}).get((namespace, name))

@@ -2,17 +2,20 @@
 
 from __future__ import annotations
 
+import contextlib
+from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import Final
 
 from reference.cluster import Caveat
-from reference.manifests.admission import admitted
+from reference.manifests.admission import admitted, rejection
 from reference.manifests.index import Index
 from reference.manifests.metadata import is_stored
 from reference.manifests.objects import Object
 from reference.manifests.pods import Pod, PodState, template_pod
 from reference.manifests.workloads import ADAPTERS, Workload
+from reference.manifests.workloads.cron import RUN_KINDS
 from reference.parsing.document import Field, ManifestError
 
 _MAX_DEPTH: Final = 16
@@ -25,6 +28,7 @@ _OWNER_LABELS: Final = {
     "leaderworkerset.sigs.k8s.io/name": "LeaderWorkerSet",
     "sparkoperator.k8s.io/app-name": "SparkApplication",
 }
+_MISSING_PODS: Final = Caveat("replicas", "some workloads have fewer pods than replicas: only existing pods count")
 _Owner = tuple[str, str]
 
 
@@ -32,7 +36,10 @@ def link_workloads(index: Index, pods: Sequence[Pod]) -> tuple[list[Pod], list[W
     """Return ``pods`` with their workloads set, then template pods; and all top-level workloads."""
     objects = sorted((each for group, kind in ADAPTERS for each in index.of(group, kind)), key=lambda o: o.number)
     owners = _Owners(objects, pods, index.of("scheduling.volcano.sh", "PodGroup"))
-    workloads = [workload for each in owners.top_level() for workload in _adapt(each, index)]
+    workloads: list[Workload] = []
+    for each in owners.top_level():
+        with _isolated(each, index):
+            workloads += list(ADAPTERS[each.group, each.kind](each, index))
     finder = _Finder(workloads)
     members: dict[int, list[Pod]] = {id(each): [] for each in workloads}
     for pod in pods:
@@ -44,35 +51,48 @@ def link_workloads(index: Index, pods: Sequence[Pod]) -> tuple[list[Pod], list[W
             members[id(workload)].append(pod)
     result = list(pods)
     for workload in workloads:
-        for pod in _expected(workload, members[id(workload)], index):
-            pod.owners = owners.lineage(workload.source)
-            result.append(pod)
+        with _isolated(workload.source, index):
+            for pod in list(_expected(workload, members[id(workload)], index)):
+                pod.owners = owners.lineage(workload.source)
+                result.append(pod)
     return result, workloads
 
 
-def _adapt(obj: Object, index: Index) -> list[Workload]:
+@contextlib.contextmanager
+def _isolated(obj: Object, index: Index) -> Iterator[None]:
     try:
-        return list(ADAPTERS[obj.group, obj.kind](obj, index))
+        yield
     except ManifestError as error:
         if not is_stored(obj.field):
             raise
         index.notices.skipped(obj.field, f"{obj.kind} {obj.full_name}", error)
-        return []
 
 
 def _expected(workload: Workload, pods: Sequence[Pod], index: Index) -> Iterator[Pod]:
     """Existing pods are the truth about their pod set. Only a pod set without any is taken from its template."""
-    present = {pod.role for pod in pods if pod.state is not PodState.FAILED and not pod.is_terminating}
-    if "" in present or (pods and workload.finished):
-        return
+    present = Counter(pod.role for pod in pods if pod.state is not PodState.FAILED and not pod.is_terminating)
     source = workload.source
+    if "" in present or (pods and workload.finished) or source.metadata.get("deletionTimestamp"):
+        return
     if not pods and any(source.status.mapping().get(key) for key in ("active", "readyReplicas", "running")):
         text = f"{source.kind} {source.full_name} reports running pods that are not in the input: they count as waiting"
         workload = replace(workload, caveats=(*workload.caveats, Caveat("status", text)))
     for pod_set in workload.pod_sets:
         # In a live cluster a late pod set is not due yet, or has come and gone.
-        if pod_set.count and pod_set.name not in present and not (present and pod_set.starts_late):
-            yield template_pod(workload, pod_set, admitted(pod_set.template, source.namespace, index))
+        if (present and pod_set.starts_late) or (pod_set.completed and not workload.finished):
+            continue
+        if 0 < present[pod_set.name] < pod_set.count:
+            text = (
+                f"{source.kind} {workload.full_name} has {present[pod_set.name]} of the {pod_set.count} pods "
+                f"of {pod_set.name}: the others are not counted"
+            )
+            index.notices.add(source.field, text, "fewer pods than replicas")
+            index.notices.caveats[_MISSING_PODS] = None
+        elif pod_set.count and not present[pod_set.name]:
+            pod = template_pod(workload, pod_set, admitted(pod_set.template, source.namespace, index))
+            if pod.is_waiting:
+                pod.hold = rejection(pod.spec, source.namespace, index) or pod.hold
+            yield pod
 
 
 def _role(pod: Pod, workload: Workload) -> str:
@@ -85,6 +105,14 @@ def _role(pod: Pod, workload: Workload) -> str:
 
 def _matches(selector: Mapping[str, str], labels: Mapping[str, str]) -> bool:
     return selector.items() <= labels.items()
+
+
+def _may_own(workload: Workload, pod: Pod) -> bool:
+    """Users choose the selectors of the apps kinds, so these can match the pods of other controllers."""
+    if workload.source.group != "apps" or not pod.owners:
+        return True
+    kind, name = pod.owners[-1]
+    return (workload.source.kind, kind, name.rpartition("-")[0]) == ("Deployment", "ReplicaSet", workload.name)
 
 
 class _Owners:
@@ -103,7 +131,7 @@ class _Owners:
             [(each.namespace, *owner) for owner in self.lineage(each)[1:] if owner != (each.kind, each.name)]
             for each in self._objects
         ]
-        have_runs = {key for keys in above for key in keys if key[1] == "CronJob"}
+        have_runs = {key for keys in above for key in keys if key[1] in RUN_KINDS}
         for each, keys in zip(self._objects, above, strict=True):
             is_owned = any(key in self._workloads and key not in have_runs for key in keys)
             if not is_owned and (each.namespace, each.kind, each.name) not in have_runs:
@@ -168,4 +196,4 @@ class _Finder:
             if len(owned) == 1:
                 return owned[0]
         candidates = (each for pair in labels.items() for each in self._by_label.get((pod.namespace, *pair), ()))
-        return next((each for each in candidates if _matches(each.selector, labels)), None)
+        return next((each for each in candidates if _matches(each.selector, labels) and _may_own(each, pod)), None)

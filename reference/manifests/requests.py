@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
 from typing import Final
 
 from reference.cluster.resources import MEMORY, NOTHING, VCORE, Resources
@@ -34,6 +35,21 @@ def effective_request(spec: Field, status: Field | None = None) -> Resources:
         result |= {name: limit for name, limit in limits.items() if name not in result or name not in (VCORE, MEMORY)}
         result |= kubernetes_resources(pod_level.get("requests"))
     return Resources(result) + kubernetes_resources(spec.get("overhead"))
+
+
+def effective_limits(spec: Field) -> Resources:
+    """Return a pod's limits, which add up as requests do."""
+
+    def without_requests(holder: Field) -> dict[str, object]:
+        resources = holder.optional("resources", Field.mapping, dict[str, object]())
+        return {**holder.mapping(), "resources": {"limits": resources.get("limits")}}
+
+    containers = {
+        key: [without_requests(each) for each in spec.list_of(key)] for key in ("containers", "initContainers")
+    }
+    pod_level = spec.get("resources")
+    summed = effective_request(replace(spec, value=without_requests(spec) | containers))
+    return Resources({**summed, **kubernetes_resources(pod_level.get("limits") if pod_level else None)})
 
 
 def _resized(container: Field, status: Field | None) -> Resources:

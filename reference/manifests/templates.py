@@ -69,6 +69,16 @@ def pod_template(owner: Field, labels: Mapping[str, str] | None = None, **defaul
     return with_labels(owner.need("template", "a pod template"), labels or {}, **defaults)
 
 
+def with_port(template: Field, name: str, number: int) -> Field:
+    """Add a controller's default port unless one has that name. With hostNetwork it allows one such pod per node."""
+    spec = section(template, "spec")
+    containers = spec.list_of("containers") if spec.optional("hostNetwork", Field.boolean, False) else []
+    if not containers or any(text_at(port, "name") == name for each in containers for port in each.list_of("ports")):
+        return template
+    containers[0] = extended(containers[0], ["ports"], [{"name": name, "containerPort": number}])
+    return patched(template, spec=patched(spec, containers=[each.value for each in containers]).value)
+
+
 def exclusive(template: Field, topology_key: str, label: str, group: str, *, all_namespaces: bool = False) -> Field:
     """Give the pods of ``group`` one topology domain to themselves, as JobSet and LeaderWorkerSet do."""
 

@@ -39,7 +39,8 @@ def queues(system):
         specs = {"ResourceFlavor": ("f", {}), "ClusterQueue": ("q", quota), "LocalQueue": ("q", {"clusterQueue": "q"})}
         return [obj("kueue.x-k8s.io/v1beta2", kind, *each) for kind, each in specs.items()]
     api = {"volcano": "scheduling.volcano.sh/v1beta1", "kai": "scheduling.run.ai/v2"}.get(system)
-    return [obj(api, "Queue", "q")] if api else []
+    unlimited = {"resources": {name: {"limit": -1} for name in ("cpu", "memory", "gpu")}}
+    return [obj(api, "Queue", "q", unlimited if system == "kai" else None)] if api else []
 
 
 def gang(system, states, name="train", minimum=3, queue="q", **spec):

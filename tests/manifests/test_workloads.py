@@ -7,6 +7,7 @@ from test_snapshot_states import obj, pod, pod_spec, queues
 from reference.cluster import GangState, ReasonCode, total
 from reference.manifests.fields import TABLE
 from reference.manifests.workloads import ADAPTERS, PodSet, Workload
+from reference.manifests.workloads.cron import RUN_KINDS
 from reference.manifests.workloads.kubeflow import REPLICA_SPECS
 from reference.schedulers.ray.cluster_files import read_files
 
@@ -23,6 +24,7 @@ def specs(scheduler=""):
     runtime = obj(
         "trainer.kubeflow.org/v1", "ClusterTrainingRuntime", "r", {"template": {"spec": {"replicatedJobs": jobs}}}
     )
+    spark = {"driver": {"schedulerName": scheduler}, "executor": {"schedulerName": scheduler, "instances": 2}}
     return runtime, {
         ("batch", "Job"): job,
         ("batch", "CronJob"): {"jobTemplate": {"spec": job}},
@@ -36,10 +38,9 @@ def specs(scheduler=""):
         ("ray.io", "RayCluster"): ray,
         ("ray.io", "RayJob"): {"rayClusterSpec": ray, "submissionMode": "HTTPMode"},
         ("ray.io", "RayService"): {"rayClusterConfig": ray},
-        ("sparkoperator.k8s.io", "SparkApplication"): {
-            "driver": {"schedulerName": scheduler},
-            "executor": {"schedulerName": scheduler, "instances": 2},
-        },
+        ("ray.io", "RayCronJob"): {"jobTemplate": {"rayClusterSpec": ray, "submissionMode": "HTTPMode"}},
+        ("sparkoperator.k8s.io", "SparkApplication"): spark,
+        ("sparkoperator.k8s.io", "ScheduledSparkApplication"): {"template": spark},
         **{("kubeflow.org", kind): {key: {"Worker": three}} for kind, key in REPLICA_SPECS.items()},
         ("trainer.kubeflow.org", "TrainJob"): {"runtimeRef": {"name": "r"}, "trainer": {"numNodes": 3}},
         ("workload.codeflare.dev", "AppWrapper"): {"components": [{"template": obj("batch/v1", "Job", "inner", job)}]},
@@ -172,7 +173,7 @@ resourceClaims resources hostnameOverride workloadRef schedulingGroup evictionRe
 
 def test_the_field_table_covers_pod_spec_and_every_kind():
     assert TABLE["", "Pod"].names() == set(POD_SPEC.split())
-    assert {key for key in ADAPTERS if key[1] != "CronJob"} <= TABLE.keys()
+    assert {(group, RUN_KINDS.get(kind, kind)) for group, kind in ADAPTERS} <= TABLE.keys()
 
 
 @pytest.mark.parametrize(

@@ -7,7 +7,7 @@ and their leaf by the label ``kai.scheduler/subgroup-name``. A topology constrai
 
 from __future__ import annotations
 
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, field
 from typing import Final
 
 from reference.cluster import (
@@ -18,10 +18,13 @@ from reference.cluster import (
     TopologyConstraint,
 )
 from reference.manifests.builder import ClusterBuilder, short_of_pods
-from reference.manifests.gangs import Part, leaf_group, levels_down_to, pod_count, split_by_shape, workload_parts
+from reference.manifests.gangs import Part, leaf_group, levels_down_to, pod_count, split_by_shape
+from reference.manifests.kai import grouper
+from reference.manifests.metadata import Texts
 from reference.manifests.objects import Object, whole_number
 from reference.manifests.pods import Pod
 from reference.manifests.queue_tree import NamedQueues
+from reference.manifests.templates import patched, text_at
 from reference.parsing.document import Field
 
 POD_GROUP: Final = "pod-group-name"
@@ -38,7 +41,7 @@ def queue_name(source: Object | Pod) -> str:
     if isinstance(source, Object):
         stated = source.spec.get("queue") or source.labels().first(*QUEUE_LABELS)
     else:
-        stated = source.label(*QUEUE_LABELS)
+        stated = source.label(*QUEUE_LABELS) or source.label("project")
     return (stated.string() if stated else "") or DEFAULT
 
 
@@ -80,7 +83,7 @@ class KaiGangs:
             (),
             topology=self._near(spec.get("topologyConstraint")),
             composites=tuple(gang.composites),
-            priority=self.builder.priorities.value(spec),
+            priority=self._priority(text_at(spec, "priorityClassName"), spec),
         )
         self._note_preemptibility(header, group.field, spec.get("preemptibility"))
         self.builder.add(group, header, gang.parts, pods, minimum=minimum, hold=hold)
@@ -88,24 +91,40 @@ class KaiGangs:
     def implied(self, name: str, pods: list[Pod], hold: Reason | None = None) -> None:
         """Add the PodGroup that KAI's pod grouper will create."""
         builder, first, workload = self.builder, pods[0], pods[0].workload
-        if workload is not None and (workload.gang or len(workload.pod_sets) > 1):
-            parts, minimum = workload_parts(pods, builder.shapes)
-        else:
-            parts, minimum = split_by_shape("pods", [pod for pod in pods if pod.is_active], 0, builder.shapes), 1
-        if (stated := first.annotation("kai.scheduler/batch-min-member")) is not None:
-            if not stated.string().isdecimal() or len(stated.string()) > 9:
-                raise stated.error("a whole number")
-            parts, minimum = [replace(part, least=0) for part in parts], int(stated.string())
-        topology = tuple(
-            TopologyConstraint(self._keys(level, first.annotation("kai.scheduler/topology")), mode == "required")
-            for mode in ("required", "preferred")
-            if (level := first.annotation(f"kai.scheduler/topology-{mode}-placement")) is not None
+        minimum, minima = grouper.minima(pods)
+        roles: dict[str, list[Pod]] = {}
+        for pod in pods:
+            if pod.is_active and not pod.is_terminating:
+                roles.setdefault(
+                    pod.role if pod.role and workload and len(workload.pod_sets) > 1 else "pods", []
+                ).append(pod)
+        parts, composites = list[Part](), list[CompositeGroup]()
+        for role, own in roles.items():
+            near = self._annotated(own[0].annotations) if workload and workload.source.group == "ray.io" else ()
+            found, more = leaf_group(role, own, minima.get(role, 0), near, builder.shapes)
+            parts += found
+            composites += more if near else ()
+        header = Application(
+            name,
+            self.queues.resolve(queue_name(first)),
+            (),
+            topology=self._annotated(workload.source.annotations() if workload else first.annotations),
+            composites=tuple(composites),
+            priority=self._priority(grouper.priority_class(first), first.spec),
         )
-        named = first.label("priorityClassName")
-        priority = builder.priorities.named(named) if named else builder.priorities.value(first.spec)
-        header = Application(name, self.queues.resolve(queue_name(first)), (), topology=topology, priority=priority)
         self._note_preemptibility(header, first.source, first.label("kai.scheduler/preemptibility"))
         builder.add(workload.source if workload else first, header, parts, pods, minimum=minimum, hold=hold)
+
+    def _priority(self, class_name: str, spec: Field) -> int:
+        known = grouper.priority(class_name, self.builder.index)
+        return self.builder.priorities.value(patched(spec, priorityClassName=class_name)) if known is None else known
+
+    def _annotated(self, annotations: Texts) -> tuple[TopologyConstraint, ...]:
+        return tuple(
+            TopologyConstraint(self._keys(level, annotations.first("kai.scheduler/topology")), mode == "required")
+            for mode in ("required", "preferred")
+            if (level := annotations.first(f"kai.scheduler/topology-{mode}-placement")) is not None
+        )
 
     def _note_preemptibility(self, gang: Application, source: Field, stated: Field | None) -> None:
         if (stated.value == "non-preemptible") if stated else gang.priority >= NOT_PREEMPTIBLE:

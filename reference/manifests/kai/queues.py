@@ -1,7 +1,8 @@
 """KAI's Queue objects (scheduling.run.ai/v2): the tree that they form.
 
 Of cpu (thousandths of a core), memory (millions of bytes) and gpu (devices) a queue has a ``limit``, its maximum; a
-``quota``, which it may claim back; and ``overQuotaWeight``, its share of what is left. -1 is no limit.
+``quota``, which it may claim back; and ``overQuotaWeight``, its share of what is left. -1 is no limit, and a
+limit that is not set is 0.
 """
 
 from __future__ import annotations
@@ -19,6 +20,7 @@ from reference.manifests.objects import Object, by_name
 from reference.manifests.priorities import number
 from reference.manifests.quantity import INT64_MAX
 from reference.manifests.queue_tree import Declared, NamedQueues, plant
+from reference.manifests.templates import at
 from reference.manifests.yunikorn.queues import ROOT
 from reference.parsing.document import Field
 
@@ -57,9 +59,11 @@ def _declared(each: Object, notices: Notices) -> Declared:
         if (own := _amount(field.get("quota"), unit)) is not None:
             deserved[name] = own
         weights[kind] = _weight(field.get("overQuotaWeight"), notices)
-    for name, most in maximum.items():
-        if deserved.get(name, 0) > most:
-            raise spec.need("resources", "").error("no quota above the limit", f"a quota of {name} above its limit")
+    if unset := [kind for kind in _UNITS if at(spec, "resources", kind, "limit") is None]:
+        maximum |= {_UNITS[kind][0]: 0 for kind in unset}
+        text = f"queue {each.name} sets no limit for {', '.join(unset)}: KAI takes that as 0 (-1 is unlimited)"
+        notices.add(spec, text, "unset limit")
+    deserved = {name: min(amount, maximum.get(name, amount)) for name, amount in deserved.items()}
     weight = next((weights[kind] for kind in _UNITS if kind in weights), 1)
     if len(set(weights.values())) > 1 and resources is not None:
         text = f"overQuotaWeight differs by resource: {weight} is taken for all"

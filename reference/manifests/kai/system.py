@@ -9,8 +9,9 @@ from reference.cluster import (
     Reason,
     ReasonCode,
 )
-from reference.manifests.builder import ClusterBuilder, replicas
+from reference.manifests.builder import ClusterBuilder
 from reference.manifests.kai.gangs import POD_GROUP, QUEUE_LABELS, KaiGangs, queue_name
+from reference.manifests.kai.grouper import split
 from reference.manifests.kai.queues import GROUP, read_kai_queues
 from reference.manifests.kubernetes.resource_quotas import within_quotas
 from reference.manifests.pods import DEFAULT_SCHEDULER, Pod
@@ -36,13 +37,6 @@ def _claims(collection: Collection) -> Callable[[Pod], bool]:
     return claims
 
 
-def _is_grouped_by_pod(pod: Pod) -> bool:
-    """KAI's pod grouper gives each pod of a Deployment or a plain Job its own PodGroup."""
-    if pod.workload is None or pod.annotation("kai.scheduler/batch-min-member"):
-        return False
-    return pod.workload.independent or (pod.workload.source.group, pod.workload.source.kind) == ("batch", "Job")
-
-
 def _read(builder: ClusterBuilder, pods: Sequence[Pod]) -> None:
     index = builder.index
     # Early releases of KAI use Kueue's Topology kind.
@@ -66,11 +60,8 @@ def _read(builder: ClusterBuilder, pods: Sequence[Pod]) -> None:
                 )
     for (namespace, _, name), own in by_workload(rest).items():
         with builder.isolated(own[0], f"{namespace}/{name}", own):
-            if _is_grouped_by_pod(own[0]):
-                for pod in (one for each in own for one in replicas(each)):
-                    gangs.implied(pod.full_name, [pod])
-            else:
-                gangs.implied(f"{namespace}/{name}", own)
+            for group_name, group_pods in split(f"{namespace}/{name}", own).items():
+                gangs.implied(group_name, group_pods)
 
 
 KAI: Final = QueueSystem(System.KAI, ((GROUP, "Queue"), (GROUP, "PodGroup"), _TOPOLOGY), _claims, _read)

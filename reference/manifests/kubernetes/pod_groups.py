@@ -26,7 +26,7 @@ from reference.cluster.settings.kubernetes import (
     WaitingPods,
 )
 from reference.manifests.builder import ClusterBuilder, replicas, short_of_pods
-from reference.manifests.gangs import Part, leaf_group, pod_count, split_by_shape, workload_parts
+from reference.manifests.gangs import Part, leaf_group, pod_count, split_by_shape, startup_deadlock, workload_parts
 from reference.manifests.kubernetes.configuration import read_profiles
 from reference.manifests.kubernetes.resource_quotas import within_quotas
 from reference.manifests.objects import Object, by_name, whole_number
@@ -167,7 +167,8 @@ class PodGroups:
             priority=priorities.named(named) if named else priorities.value(pods[0].spec),
             is_gang=is_gang,
         )
-        status = self.builder.add(workload.source, header, parts, pods, minimum=minimum if is_gang else None)
+        hold = startup_deadlock(pods, minimum) if is_gang else None
+        status = self.builder.add(workload.source, header, parts, pods, minimum=minimum if is_gang else None, hold=hold)
         self._note_order(status.name, parts)
 
     def _templates(self, workloads: Sequence[Object]) -> dict[str, Field]:

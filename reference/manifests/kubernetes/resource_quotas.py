@@ -7,13 +7,13 @@ from collections.abc import Sequence
 from dataclasses import replace
 from typing import Final
 
-from reference.cluster import Caveat, Operator, Reason, ReasonCode, Requirement, Resources
-from reference.manifests.amounts import amount_of, kubernetes_resources
+from reference.cluster import Caveat, Operator, Reason, ReasonCode, Requirement
+from reference.manifests.amounts import amount_of
 from reference.manifests.builder import ClusterBuilder
 from reference.manifests.objects import CORE, Object
 from reference.manifests.pods import Pod
 from reference.manifests.quantity import base_name
-from reference.manifests.requests import effective_request
+from reference.manifests.requests import effective_limits
 from reference.parsing.document import Field
 from reference.schedulers.amounts import show
 
@@ -98,7 +98,7 @@ class _Quota:
     def _usage(self, pod: Pod, key: str) -> int:
         if _resource(key) == "pods":
             return 1
-        amounts = _limits(pod.spec) if key.startswith("limits.") else self.shapes.of(pod).request
+        amounts = effective_limits(pod.spec) if key.startswith("limits.") else self.shapes.of(pod).request
         return amounts.amount(base_name(_resource(key)))
 
 
@@ -114,19 +114,6 @@ def _resource(key: str) -> str:
 
 def _amounts(field: Field | None) -> dict[str, int]:
     return {key: amount_of(value, _resource(key)) for key, value in field.members() if _resource(key)} if field else {}
-
-
-def _limits(spec: Field) -> Resources:
-    """Limits add up as requests do, and stand in for requests that are missing."""
-
-    def without_requests(holder: Field) -> dict[str, object]:
-        resources = holder.optional("resources", Field.mapping, dict[str, object]())
-        return {**holder.mapping(), "resources": {"limits": resources.get("limits")}}
-
-    containers = {key: [without_requests(each) for each in spec.list_of(key)] for key in _CONTAINERS}
-    pod_level = spec.get("resources")
-    summed = effective_request(replace(spec, value=without_requests(spec) | containers))
-    return Resources({**summed, **kubernetes_resources(pod_level.get("limits") if pod_level else None)})
 
 
 def _is_stated(spec: Field, key: str) -> bool:

@@ -7,6 +7,7 @@ from dataclasses import dataclass, field, replace
 from typing import Final
 
 from reference.cluster import (
+    Caveat,
     Reason,
     ReasonCode,
     Resources,
@@ -108,7 +109,13 @@ def _implied(name: str, pods: list[Pod], builder: ClusterBuilder) -> PodGroup:
     request = workload.gang if workload else None
     queue = (request.queue if request else None) or first.annotation(QUEUE_NAME) or first.label(QUEUE_LABEL)
     group = PodGroup(workload.source if workload else first, name, pods, queue=(queue and queue.string()) or DEFAULT)
-    if workload is None or (request is None and len(workload.pod_sets) == 1):
+    if workload is None or request is None:
+        if workload is not None and workload.source.group not in ("apps", "batch"):
+            text = (
+                f"this {workload.source.kind} creates no PodGroup: Volcano makes one for each owner of its pods, "
+                "and these are modelled as one"
+            )
+            builder.notices.caveat(group.place, Caveat("PodGroup", text, name))
         stated = workload.source.annotations().raw.get(MIN_MEMBER, "") if workload else ""
         group.minimum = int(stated) if stated.isdecimal() and len(stated) < 10 else 1
         group.priority = builder.priorities.value(first.spec)
@@ -120,12 +127,11 @@ def _implied(name: str, pods: list[Pod], builder: ClusterBuilder) -> PodGroup:
     group.partitions = _partitions(pods)
     group.min_resources = min_resources(workload.pod_sets, group.minimum, builder.index)
     group.priority = builder.priorities.default
-    if request is not None:
-        group.topology = request.topology
-        if request.min_resources is not None:
-            group.min_resources = request.min_resources
-        if request.priority_class is not None:
-            group.priority = builder.priorities.named(request.priority_class)
+    group.topology = request.topology
+    if request.min_resources is not None:
+        group.min_resources = request.min_resources
+    if request.priority_class is not None:
+        group.priority = builder.priorities.named(request.priority_class)
     return group
 
 

@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Final
 from reference.cluster import Caveat
 from reference.cluster.settings.volcano import PluginSettings, VolcanoSettings
 from reference.manifests.builder import ClusterBuilder
+from reference.manifests.gangs import startup_deadlock
 from reference.manifests.kubernetes.resource_quotas import within_quotas
 from reference.manifests.objects import CORE
 from reference.manifests.pods import DEFAULT_SCHEDULER, Pod
@@ -95,6 +96,8 @@ def _read(builder: ClusterBuilder, pods: Sequence[Pod]) -> None:
     gangs = VolcanoGangs(builder, queues, network)
     for each in groups:
         with builder.isolated(each.source, each.name, each.pods):
+            if settings.plugin("gang") is not None:
+                each.hold = each.hold or startup_deadlock(each.pods, each.minimum)
             gangs.add(each)
     statuses = (queue_status(each, queues.paths[each.name]) for each in objects if each.name in queues.paths)
     settings = replace(

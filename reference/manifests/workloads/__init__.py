@@ -13,21 +13,24 @@ from reference.manifests.workloads import (
     volcano,
 )
 from reference.manifests.workloads.base import Adapter, GangRequest, PodSet, Workload
+from reference.manifests.workloads.cron import scheduled
 
 ADAPTERS: dict[tuple[str, str], Adapter] = {
     ("batch", "Job"): job.job,
-    ("batch", "CronJob"): job.cron_job,
+    ("batch", "CronJob"): scheduled(job.job),
     ("apps", "Deployment"): apps.replicated,
     ("apps", "ReplicaSet"): apps.replicated,
     ("apps", "StatefulSet"): apps.replicated,
     ("batch.volcano.sh", "Job"): volcano.job,
-    ("batch.volcano.sh", "CronJob"): volcano.cron_job,
+    ("batch.volcano.sh", "CronJob"): scheduled(volcano.job),
     ("jobset.x-k8s.io", "JobSet"): jobset.job_set,
     ("leaderworkerset.x-k8s.io", "LeaderWorkerSet"): leader_worker_set.leader_worker_set,
     ("ray.io", "RayCluster"): ray.cluster,
     ("ray.io", "RayJob"): ray.job,
+    ("ray.io", "RayCronJob"): scheduled(ray.job),
     ("ray.io", "RayService"): ray.service,
     ("sparkoperator.k8s.io", "SparkApplication"): spark.application,
+    ("sparkoperator.k8s.io", "ScheduledSparkApplication"): scheduled(spark.application, "template", copies_labels=True),
     **{("kubeflow.org", kind): kubeflow.training_job for kind in kubeflow.REPLICA_SPECS},
     (train_job.GROUP, "TrainJob"): train_job.train_job,
     ("workload.codeflare.dev", "AppWrapper"): app_wrapper.app_wrapper,

@@ -24,29 +24,40 @@ _LABEL: Final = "workload.codeflare.dev/appwrapper"
 def app_wrapper(obj: Object, index: Index) -> Iterator[Workload]:
     """Read the pod sets of all components as one workload."""
     selector = {_LABEL: obj.name}
-    found = [each for component in obj.spec.list_of("components") for each in _pod_sets(obj, component, index)]
+    inner = [each for component in obj.spec.list_of("components") for each in _component(obj, component, index)]
+    found = [replace(pods, selector={**each.selector, **pods.selector}) for each in inner for pods in each.pod_sets]
     pod_sets = tuple(
         replace(each, name=f"{obj.name}-{i}", template=with_labels(each.template, selector))
         for i, each in enumerate(found)
     )
     suspended = obj.spec.optional("suspend", Field.boolean, False)
     finished = text_at(obj.status, "phase") in ("Succeeded", "Failed")
-    yield Workload(obj, obj.name, pod_sets, None, selector, suspended=suspended, finished=finished)
+    yield Workload(
+        obj,
+        obj.name,
+        pod_sets,
+        gang=inner[0].gang if len(inner) == 1 else None,
+        selector=selector,
+        suspended=suspended,
+        finished=finished,
+        hold=None if finished else next((each.hold for each in inner if each.hold), None),
+        caveats=tuple(caveat for each in inner for caveat in each.caveats),
+        embedded=tuple(source for each in inner for source in (each.source, *each.embedded)),
+    )
 
 
-def _pod_sets(obj: Object, component: Field, index: Index) -> Iterator[PodSet]:
+def _component(obj: Object, component: Field, index: Index) -> Iterator[Workload]:
     template = merged(component.need("template", "an object"), {"metadata": {"namespace": obj.namespace}})
     group, kind = text_at(template, "apiVersion").rpartition("/")[0], text_at(template, "kind")
+    source = Object(template, kind, group, obj.number)
     if kind == "Pod":
-        yield PodSet("", 1, template)
+        yield Workload(source, "", (PodSet("", 1, template),))
     elif (adapter := workloads.ADAPTERS.get((group, kind))) is not None:
-        for workload in adapter(Object(template, kind, group, obj.number), index):
-            yield from (replace(each, selector={**workload.selector, **each.selector}) for each in workload.pod_sets)
+        yield from adapter(source, index)
     else:
         for declared in component.list_of("podSets"):
-            yield PodSet(
-                "", whole_number(declared.get("replicas"), 1), _follow(component, declared.need("path", "a path"))
-            )
+            pod = _follow(component, declared.need("path", "a path"))
+            yield Workload(source, "", (PodSet("", whole_number(declared.get("replicas"), 1), pod),))
 
 
 def _follow(field: Field, path: Field) -> Field:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from typing import Final
 
 from reference.manifests.index import Index
 from reference.manifests.metadata import texts
@@ -10,11 +11,14 @@ from reference.manifests.objects import Object, whole_number
 from reference.manifests.templates import pod_template
 from reference.manifests.workloads.base import PodSet, Workload
 
+_REVISION_LABELS: Final = {"Deployment": "pod-template-hash", "StatefulSet": "controller-revision-hash"}
+
 
 def replicated(obj: Object, index: Index) -> Iterator[Workload]:
     """Read ``replicas`` pods of one template."""
     spec = obj.field.need("spec", "a spec with a pod template")
     selector = spec.get("selector")
     labels = texts(selector, "matchLabels").raw
-    pods = PodSet("main", whole_number(spec.get("replicas"), 1), pod_template(spec))
+    revision = {_REVISION_LABELS[obj.kind]: obj.name} if obj.kind in _REVISION_LABELS else {}
+    pods = PodSet("main", whole_number(spec.get("replicas"), 1), pod_template(spec, revision))
     yield Workload(obj, obj.name, (pods,), selector=labels, independent=obj.kind != "StatefulSet")

@@ -32,6 +32,10 @@ class PodSet:
     """Volcano's partitionPolicy."""
     starts_late: bool = False
     """Whether the controller creates these pods only after others run."""
+    elastic_minimum: int | None = None
+    """The size to which it may scale down, if it states one."""
+    completed: bool = False
+    """Whether the workload's status says that all of these pods have succeeded."""
 
     @property
     def required(self) -> int:
@@ -73,6 +77,8 @@ class Workload:
     hold: Reason | None = None
     """Why the controller cannot create the pods, for example a missing TrainingRuntime."""
     caveats: tuple[Caveat, ...] = ()
+    embedded: tuple[Object, ...] = ()
+    """The workload objects that its controller creates from templates. Their caveats apply too."""
 
     @property
     def full_name(self) -> str:

@@ -1,17 +1,13 @@
-"""Job and CronJob of batch/v1."""
+"""Job of batch/v1."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator
-from dataclasses import replace
 
 from reference.manifests.index import Index
-from reference.manifests.metadata import is_stored, texts
 from reference.manifests.objects import Object, whole_number
 from reference.manifests.templates import (
     at,
-    merged,
-    patched,
     pod_template,
 )
 from reference.manifests.workloads.base import GangRequest, PodSet, Workload
@@ -32,20 +28,6 @@ def job(obj: Object, index: Index) -> Iterator[Workload]:
     yield Workload(obj, obj.name, (pods,), request, {"job-name": obj.name}, suspended=suspended, finished=finished)
 
 
-def cron_job(obj: Object, index: Index) -> Iterator[Workload]:
-    """Read the next run of a CronJob."""
-    for run in next_run(obj):
-        yield from job(run, index)
-
-
-def next_run(cron: Object) -> Iterator[Object]:
-    """Yield the job in a CronJob manifest. A CronJob in a live cluster asks for nothing between its runs."""
-    template = cron.field.need("spec", "a spec with a job template").need("jobTemplate", "a job template")
-    if not cron.spec.optional("suspend", Field.boolean, False) and not is_stored(cron.field):
-        own = {key: texts(template.get("metadata"), key).raw for key in ("labels", "annotations")}
-        yield replace(cron, field=patched(template, metadata=merged(cron.metadata, own).value))
-
-
 def parallel_pods(spec: Field, succeeded: int = 0) -> int:
     """Return how many pods the Job controller runs at once."""
     count, completions = whole_number(spec.get("parallelism"), 1), spec.get("completions")
@@ -56,4 +38,5 @@ def parallel_pods(spec: Field, succeeded: int = 0) -> int:
 
 def job_labels(name: str) -> dict[str, str]:
     """Return the labels that the pods of a Job get."""
-    return {"job-name": name, "batch.kubernetes.io/job-name": name}
+    # The name stands in for the UID: matchLabelKeys needs only a value that other Jobs do not have.
+    return {prefix + key: name for prefix in ("", "batch.kubernetes.io/") for key in ("job-name", "controller-uid")}

@@ -7,7 +7,7 @@ from dataclasses import replace
 from typing import Final
 
 from reference.manifests.index import Index
-from reference.manifests.objects import Object
+from reference.manifests.objects import Object, whole_number
 from reference.manifests.templates import (
     exclusive,
     pod_template,
@@ -19,6 +19,7 @@ from reference.manifests.workloads.job import job_labels, parallel_pods
 from reference.parsing.document import Field
 
 NAME: Final = "jobset.sigs.k8s.io/jobset-name"
+REPLICATED_JOB: Final = "jobset.sigs.k8s.io/replicatedjob-name"
 _EXCLUSIVE: Final = "alpha.jobset.sigs.k8s.io/exclusive-topology"
 
 
@@ -35,15 +36,18 @@ def replicated_jobs(obj: Object, definition: Field) -> tuple[PodSet, ...]:
     """Return the pod sets of ``definition``, which is a JobSet or the JobSet template of ``obj``."""
     spec = section(definition, "spec")
     in_order = text_at(spec, "startupPolicy", "startupPolicyOrder") == "InOrder"
+    statuses = [*obj.status.list_of("replicatedJobsStatus"), *obj.status.list_of("jobsStatus")]
+    succeeded = {text_at(each, "name"): whole_number(each.get("succeeded"), 0) for each in statuses}
     found: list[tuple[Field, PodSet]] = []
     for position, each in enumerate(spec.need("replicatedJobs", "a list of replicated jobs").elements()):
         name, job = each.need("name", "a name").name(), section(each, "template", "spec")
         replicas, size = each.optional("replicas", lambda f: f.integer(0, MAX_GROUPS), 1), parallel_pods(job)
-        role = {"jobset.sigs.k8s.io/replicatedjob-name": name}
+        role = {REPLICATED_JOB: name}
         first = job_labels(f"{obj.name}-{name}-0") if replicas == 1 else {}
         template = pod_template(job, {NAME: obj.name, **role, **first})
         is_late = bool(each.list_of("dependsOn")) or (in_order and position > 0)
-        pods = PodSet(name, replicas * size, template, selector=role, starts_late=is_late)
+        completed = succeeded.get(name, 0) >= replicas
+        pods = PodSet(name, replicas * size, template, selector=role, starts_late=is_late, completed=completed)
         path = ("metadata", "annotations", _EXCLUSIVE)
         if not (key := text_at(each, "template", *path) or text_at(definition, *path)):
             found.append((each, pods))

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from dataclasses import replace
 from typing import Final
 
 from reference.manifests.amounts import kubernetes_resources
@@ -13,6 +14,7 @@ from reference.manifests.templates import (
     pod_template,
     section,
     text_at,
+    with_port,
 )
 from reference.manifests.workloads.base import GangRequest, PodSet, Workload, unique
 from reference.manifests.workloads.volcano import min_resources
@@ -27,6 +29,13 @@ REPLICA_SPECS: Final = {
     "MXJob": "mxReplicaSpecs",
     "MPIJob": "mpiReplicaSpecs",
 }
+_PORTS: Final = {
+    "PyTorchJob": ("pytorchjob-port", 23456),
+    "TFJob": ("tfjob-port", 2222),
+    "XGBoostJob": ("xgboostjob-port", 9999),
+    "PaddleJob": ("master", 36543),
+    "JAXJob": ("jaxjob-port", 6666),
+}
 _PREFIX: Final = "training.kubeflow.org/"
 
 
@@ -39,14 +48,21 @@ def training_job(obj: Object, index: Index) -> Iterator[Workload]:
         name = kind.lower()
         role = {_PREFIX + role_label: name}
         count = whole_number(replica.get("replicas"), 0 if is_mpi and name == "worker" else 1)
-        found.append((replica, PodSet(name, count, pod_template(replica, selector | role), selector=role)))
+        template = pod_template(replica, selector | role)
+        if obj.kind in _PORTS:
+            template = with_port(template, *_PORTS[obj.kind])
+        is_late = name == "launcher" and text_at(obj.spec, "launcherCreationPolicy") == "WaitForWorkersReady"
+        found.append((replica, PodSet(name, count, template, selector=role, starts_late=is_late)))
     pod_sets = unique(sorted(found, key=lambda pair: pair[1].name), "replica type")
+    if (elastic := at(obj.spec, "elasticPolicy", "minReplicas")) is not None:
+        workers = max(whole_number(elastic, 1) - sum(each.count for each in pod_sets if each.name != "worker"), 0)
+        pod_sets = tuple(replace(each, elastic_minimum=workers) if each.name == "worker" else each for each in pod_sets)
     policy = section(obj.spec, "runPolicy", "schedulingPolicy")
     minimum = whole_number(policy.get("minAvailable"), sum(each.count for each in pod_sets))
     classes = (at(each.template, "spec", "priorityClassName") for each in pod_sets if is_mpi)
     gang = GangRequest(
         "volcano" if text_at(policy, "queue") else "",
-        minimum,
+        minimum if policy.get("minAvailable") else None,
         policy.get("queue"),
         policy.get("priorityClass") or next(filter(None, classes), None),
         policy.optional("minResources", kubernetes_resources, None) or min_resources(pod_sets, minimum, index),

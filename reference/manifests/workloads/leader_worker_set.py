@@ -32,7 +32,8 @@ def leader_worker_set(obj: Object, index: Index) -> Iterator[Workload]:
             templates = [exclusive(each, topology_key, _PREFIX + "group-key", name) for each in templates]
         pod_sets = (
             PodSet("leader", 1, templates[0], selector=first),
-            PodSet("worker", size - 1, templates[1], 0 if is_late else None, starts_late=is_late),
+            # With exclusive topology the controller waits until the leader has a node.
+            PodSet("worker", size - 1, templates[1], 0 if is_late else None, starts_late=is_late or bool(topology_key)),
         )
         gang = GangRequest(min_resources=requests_of((each, each.count) for each in pod_sets))
         yield Workload(obj, name, pod_sets, gang, selector)

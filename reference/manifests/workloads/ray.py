@@ -7,7 +7,9 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from typing import Final
 
+from reference.cluster import Caveat
 from reference.manifests.index import Index
+from reference.manifests.metadata import texts
 from reference.manifests.objects import Object, whole_number
 from reference.manifests.templates import (
     at,
@@ -15,14 +17,23 @@ from reference.manifests.templates import (
     pod_template,
     text_at,
     with_labels,
+    with_port,
 )
 from reference.manifests.workloads.base import GangRequest, PodSet, Workload, requests_of, unique
 from reference.parsing.document import Field
 
 _YUNIKORN_LABELS: Final = ("yunikorn.apache.org/app-id", "yunikorn.apache.org/queue")
-_AUTOSCALER: Final = {"requests": {"cpu": "500m", "memory": "512Mi"}}
-_SUBMITTER: Final = {"name": "ray-job-submitter", "resources": {"requests": {"cpu": "500m", "memory": "200Mi"}}}
-_WAIT_FOR_HEAD: Final = {"name": "wait-gcs-ready", "resources": {"requests": {"cpu": "200m", "memory": "256Mi"}}}
+_GANG: Final = "ray.io/gang-scheduling-enabled"
+_AUTOSCALER: Final = {"limits": {"cpu": "500m", "memory": "512Mi"}}
+_SUBMITTER: Final = {
+    "name": "ray-job-submitter",
+    "resources": {"requests": {"cpu": "500m", "memory": "200Mi"}, "limits": {"cpu": "1", "memory": "1Gi"}},
+}
+_WAIT_FOR_HEAD: Final = {"name": "wait-gcs-ready", "resources": {"limits": {"cpu": "200m", "memory": "256Mi"}}}
+_SMALL_PLACEHOLDER: Final = Caveat(
+    "spec.enableInTreeAutoscaling",
+    "the head is reserved at its full size, but KubeRay leaves the autoscaler container out of its placeholder",
+)
 _SYSTEMS: Final = {
     "volcano": "volcano",
     "yunikorn": "yunikorn",
@@ -39,20 +50,23 @@ def cluster(obj: Object, index: Index) -> Iterator[Workload]:
 def service(obj: Object, index: Index) -> Iterator[Workload]:
     """Read the cluster of a RayService."""
     names = (text_at(obj.status, key, "rayClusterName") for key in ("activeServiceStatus", "pendingServiceStatus"))
-    yield _workload(obj, obj.spec.need("rayClusterConfig", "a cluster"), next(filter(None, names), obj.name))
+    workload = _workload(obj, obj.spec.need("rayClusterConfig", "a cluster"), next(filter(None, names), obj.name))
+    yield replace(workload, suspended=workload.suspended or obj.spec.optional("suspend", Field.boolean, False))
 
 
 def job(obj: Object, index: Index) -> Iterator[Workload]:
     """Read the cluster of a RayJob and its submitter, which starts when the cluster is ready."""
     spec, mode = obj.spec.get("rayClusterSpec"), text_at(obj.spec, "submissionMode") or "K8sJobMode"
+    if texts(obj.spec, "clusterSelector").raw:
+        spec = None
     if spec is not None and mode == "SidecarMode":
         spec = extended(spec, ("headGroupSpec", "template", "spec", "containers"), [_SUBMITTER])
     submitters: list[PodSet] = []
     if mode == "K8sJobMode":
         default = obj.spec.child("submitterPodTemplate", {"spec": {"containers": [_SUBMITTER]}})
         template = with_labels(obj.spec.get("submitterPodTemplate") or default, _inherited(obj))
-        is_reserved = spec is None or _system(obj) == "yunikorn"
-        submitters.append(PodSet("submitter", 1, template, int(is_reserved), starts_late=True))
+        is_reserved = spec is None or _system(obj, spec) == "yunikorn"
+        submitters.append(PodSet("submitter", 1, template, int(is_reserved), starts_late=spec is not None))
     if spec is None:
         workload = Workload(obj, obj.name, tuple(submitters))
     else:
@@ -62,13 +76,14 @@ def job(obj: Object, index: Index) -> Iterator[Workload]:
 
 
 def _workload(obj: Object, spec: Field, name: str, submitters: Sequence[PodSet] = ()) -> Workload:
-    selector, system = {"ray.io/cluster": name}, _system(obj)
+    selector, system = {"ray.io/cluster": name}, _system(obj, spec)
     autoscales = spec.optional("enableInTreeAutoscaling", Field.boolean, False)
 
     def pod_set(group_name: str, node_type: str, group: Field, count: int, minimum: int | None) -> PodSet:
         role = {"ray.io/group": group_name}
         labels = {**_inherited(obj), **selector, **role, "ray.io/node-type": node_type, "ray.io/is-ray-node": "yes"}
-        return PodSet(group_name, count, pod_template(group, labels), minimum, role)
+        labels = {**texts(group, "labels").raw, **labels, "ray.io/identifier": f"{name}-{node_type}"}
+        return PodSet(group_name, count, with_port(pod_template(group, labels), "metrics", 8080), minimum, role)
 
     found = [(spec, pod_set("headgroup", "head", spec.need("headGroupSpec", "the head's group"), 1, None))]
     for group in spec.list_of("workerGroupSpecs"):
@@ -77,12 +92,8 @@ def _workload(obj: Object, spec: Field, name: str, submitters: Sequence[PodSet] 
         least, most = whole_number(group.get("minReplicas"), 0), whole_number(group.get("maxReplicas"), 2**31)
         replicas = max(min(whole_number(group.get("replicas"), least), most), least)
         is_elastic = system == "yunikorn" or (autoscales and system != "coscheduling")
-        found.append(
-            (
-                group_name,
-                pod_set(group_name.name(), "worker", group, replicas * hosts, least * hosts if is_elastic else None),
-            )
-        )
+        pods = pod_set(group_name.name(), "worker", group, replicas * hosts, least * hosts if is_elastic else None)
+        found.append((group_name, replace(pods, elastic_minimum=least * hosts or None)))
     pod_sets = unique([*found, *((spec, each) for each in submitters)], "group")
     head, *workers = pod_sets[: len(found)]
     # The operator sizes the PodGroup before it adds its own containers.
@@ -93,7 +104,7 @@ def _workload(obj: Object, spec: Field, name: str, submitters: Sequence[PodSet] 
     if "kueue.x-k8s.io/queue-name" not in obj.labels():  # Kueue charges no quota for this container
         workers = [_with(each, "initContainers", _WAIT_FOR_HEAD) for each in workers]
     priority = obj.labels().first("ray.io/priority-class-name")
-    is_gang = system != "yunikorn" or "ray.io/gang-scheduling-enabled" in obj.labels().raw
+    is_gang = system not in ("yunikorn", "coscheduling") or _GANG in obj.labels().raw
     return Workload(
         obj,
         obj.name,
@@ -101,6 +112,7 @@ def _workload(obj: Object, spec: Field, name: str, submitters: Sequence[PodSet] 
         GangRequest(system, None, None, priority, resources, _topology(obj)) if is_gang else None,
         selector,
         suspended=spec.optional("suspend", Field.boolean, False),
+        caveats=(_SMALL_PLACEHOLDER,) if is_gang and autoscales and system == "yunikorn" else (),
     )
 
 
@@ -112,9 +124,16 @@ def _inherited(obj: Object) -> dict[str, str]:
     return {key: text for key, text in obj.labels().raw.items() if key in _YUNIKORN_LABELS}
 
 
-def _system(obj: Object) -> str:
+def _system(obj: Object, spec: Field) -> str:
     """The batch scheduler is a flag of the operator, so it is inferred from the labels."""
-    return "yunikorn" if _inherited(obj) else _SYSTEMS.get(obj.labels().raw.get("ray.io/scheduler-name", ""), "")
+    labels = obj.labels().raw
+    if _inherited(obj):
+        return "yunikorn"
+    # YuniKorn is the only other scheduler for which KubeRay reads this label.
+    names_another = text_at(spec, "headGroupSpec", "template", "spec", "schedulerName") not in ("", "default-scheduler")
+    names_another |= any(key.startswith(("volcano.sh/", "kai.scheduler/")) for key in labels)
+    is_coscheduled = _GANG in labels and not names_another
+    return _SYSTEMS.get(labels.get("ray.io/scheduler-name", ""), "coscheduling" if is_coscheduled else "")
 
 
 def _topology(obj: Object) -> Field | None:

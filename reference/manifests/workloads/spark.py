@@ -8,7 +8,7 @@ from collections.abc import Iterator
 from fractions import Fraction
 from typing import Final
 
-from reference.cluster import Resources, total
+from reference.cluster import Caveat, Resources, total
 from reference.manifests.amounts import amount_of, kubernetes_resources
 from reference.manifests.index import Index
 from reference.manifests.metadata import texts
@@ -39,12 +39,13 @@ def application(obj: Object, index: Index) -> Iterator[Workload]:
     labels = obj.labels().raw | selector
     if system == "yunikorn" and (queue := text_at(options, "queue")):
         labels["queue"] = queue
+    has_driver = text_at(spec, "mode") != "client"
     pod_sets: list[PodSet] = []
-    for name, count in (("driver", int(text_at(spec, "mode") != "client")), ("executor", _executors(spec))):
+    for name, count in (("driver", int(has_driver)), ("executor", _executors(spec))):
         role, is_late = {"spark-role": name}, name == "executor"
         template = with_labels(_template(spec, name), labels | role)
         minimum = 0 if is_late and system in ("volcano", "coscheduling") else None
-        pod_sets.append(PodSet(name, count, template, minimum, role, starts_late=is_late))
+        pod_sets.append(PodSet(name, count, template, minimum, role, starts_late=is_late and has_driver))
     resources = kubernetes_resources(options.get("resources")) or total(
         _declared(spec, each.name) * each.count for each in pod_sets
     )
@@ -53,7 +54,14 @@ def application(obj: Object, index: Index) -> Iterator[Workload]:
     )
     suspended = spec.optional("suspend", Field.boolean, False)
     finished = text_at(obj.status, "applicationState", "state") in ("COMPLETED", "FAILED", "SUCCEEDING", "FAILING")
-    yield Workload(obj, obj.name, tuple(pod_sets), gang, selector, suspended=suspended, finished=finished)
+    caveats = tuple(
+        Caveat(key, f"the file that {key} names is not read")
+        for key in section(spec, "sparkConf").mapping()
+        if key.endswith((".podTemplateFile", ".podGroupTemplateFile"))
+    )
+    yield Workload(
+        obj, obj.name, tuple(pod_sets), gang, selector, suspended=suspended, finished=finished, caveats=caveats
+    )
 
 
 def _setting(spec: Field, part: str, key: str) -> Field | None:
@@ -77,29 +85,43 @@ def _executors(spec: Field) -> int:
 
 def _template(spec: Field, role: str) -> Field:
     own = section(spec, role)
-    requests = {"cpu": _cpu(spec, role), "memory": f"{_memory(spec, role) // _MIB}Mi"}
-    if (gpu := own.get("gpu")) is not None:
-        requests[gpu.need("name", "a resource name").name()] = str(whole_number(gpu.get("quantity"), 0))
     template = Field(own.document, own.path, section(own, "template").mapping())
     names = [text_at(each, "name") for each in section(template, "spec").list_of("containers")]
     main = names[0] if names and f"spark-kubernetes-{role}" not in names else f"spark-kubernetes-{role}"
-    selector = {
-        key.removeprefix(prefix): value.scalar()
-        for prefix in ("spark.kubernetes.node.selector.", f"spark.kubernetes.{role}.node.selector.")
-        for key, value in section(spec, "sparkConf").members()
-        if key.startswith(prefix)
-    }
+    selector = _prefixed(spec, "node.selector.") | _prefixed(spec, f"{role}.node.selector.")
+    scheduler = _prefixed(spec, "scheduler.") | _prefixed(spec, f"{role}.scheduler.")
     common = {
-        "containers": [{"name": main, "resources": {"requests": requests}}],
+        "containers": [{"name": main, "resources": _resources(spec, role)}],
+        "schedulerName": scheduler.get("name"),
         "nodeSelector": selector | texts(spec, "nodeSelector").raw,
         "volumes": spec.mapping().get("volumes"),
     }
-    metadata = {key: texts(own, key).raw for key in ("labels", "annotations")}
+    metadata = {
+        f"{key}s": _prefixed(spec, f"{role}.{key}.") | texts(own, f"{key}s").raw for key in ("label", "annotation")
+    }
     template = merged(template, {"metadata": metadata, "spec": common})
     template = merged(template, {"spec": {key: own.mapping().get(key) for key in _POD_FIELDS}})
     for key, target in _POD_LISTS.items():
         template = extended(template, ("spec", target), [each.value for each in own.list_of(key)])
     return template
+
+
+def _prefixed(spec: Field, prefix: str) -> dict[str, str]:
+    """Return the settings of sparkConf below ``spark.kubernetes.PREFIX``."""
+    prefix, settings = f"spark.kubernetes.{prefix}", section(spec, "sparkConf").members()
+    return {key.removeprefix(prefix): value.scalar() for key, value in settings if key.startswith(prefix)}
+
+
+def _resources(spec: Field, role: str) -> dict[str, dict[str, str]]:
+    limits = {"memory": f"{_memory(spec, role) // _MIB}Mi"}
+    vendor, amount = (_setting(spec, role, f"resource.gpu.{key}") for key in ("vendor", "amount"))
+    if vendor and amount:
+        limits[f"{vendor.name()}/gpu"] = _matching(amount, "[0-9]{1,9}", "a whole number")[0]
+    if (gpu := at(spec, role, "gpu")) is not None:
+        limits[gpu.need("name", "a resource name").name()] = str(whole_number(gpu.get("quantity"), 0))
+    if cores := at(spec, role, "coreLimit") or _setting(spec, "kubernetes", f"{role}.limit.cores"):
+        limits["cpu"] = f"{amount_of(cores, 'cpu')}m"
+    return {"requests": limits | {"cpu": _cpu(spec, role)}, "limits": limits}
 
 
 def _cpu(spec: Field, role: str) -> str:
@@ -115,7 +137,8 @@ def _memory(spec: Field, role: str) -> int:
     key = "memoryOverheadFactor"
     if stated := _setting(spec, role, key) or spec.get(key) or _setting(spec, "kubernetes", key):
         factor = Fraction(_matching(stated, r"[0-9]{0,3}\.?[0-9]{1,20}", "a factor such as 0.1")[0])
-    memory = heap + _size(_setting(spec, role, "memoryOverhead"), max(int(heap * factor), _MIN_OVERHEAD))
+    least = _size(_setting(spec, role, "minMemoryOverhead"), _MIN_OVERHEAD)
+    memory = heap + _size(_setting(spec, role, "memoryOverhead"), max(int(heap * factor), least))
     if role == "executor" and language == "Python":
         memory += _size(_setting(spec, role, "pyspark.memory"), 0)
     if role == "executor" and _is_on(_setting(spec, "memory", "offHeap.enabled")):
@@ -126,11 +149,13 @@ def _memory(spec: Field, role: str) -> int:
 def _declared(spec: Field, role: str) -> Resources:
     """The operator reads JVM sizes as Kubernetes quantities for minResources: 512m is one byte, and 1g is skipped."""
     memory = 0
-    for key in ("memory", "memoryOverhead"):
-        if (stated := at(spec, role, key)) is not None:
-            with contextlib.suppress(QuantityError):
+    with contextlib.suppress(QuantityError):
+        for key in ("memory", "memoryOverhead") if at(spec, role, "memory") else ():
+            if (stated := at(spec, role, key)) is not None:
                 memory += kubernetes_amount(stated.scalar(), "memory")
-    return Resources(vcore=kubernetes_amount(_cpu(spec, role), "cpu"), memory=memory)
+    cores = at(spec, role, "cores")  # the driver's coreRequest is not read
+    cpu = _cpu(spec, role) if role == "executor" else str(whole_number(cores, 1))
+    return Resources(vcore=kubernetes_amount(cpu, "cpu"), memory=memory)
 
 
 def _size(field: Field | None, default: int, unit: str = "m") -> int:

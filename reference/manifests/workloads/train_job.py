@@ -9,6 +9,7 @@ from typing import Final
 from reference.cluster import Reason, ReasonCode
 from reference.manifests.amounts import kubernetes_resources
 from reference.manifests.index import Index
+from reference.manifests.metadata import texts
 from reference.manifests.objects import Object, whole_number
 from reference.manifests.templates import (
     at,
@@ -39,6 +40,7 @@ def train_job(obj: Object, index: Index) -> Iterator[Workload]:
         yield replace(workload, hold=None if finished else missing)
         return
     job_set = runtime.spec.need("template", "a JobSet template")
+    job_set = merged(job_set, {"metadata": {"annotations": texts(obj.spec, "annotations").raw}})
     for patch in obj.spec.list_of("runtimePatches"):
         job_set = merged(job_set, section(patch, "trainingRuntimeSpec", "template").mapping())
     spec = section(job_set, "spec")
@@ -53,7 +55,8 @@ def train_job(obj: Object, index: Index) -> Iterator[Workload]:
         )
     elif at(runtime.spec, "podGroupPolicy", "coscheduling") is not None:
         gang = GangRequest("coscheduling")
-    yield replace(workload, pod_sets=pod_sets, gang=gang)
+    embedded = Object(job_set, "JobSet", "jobset.x-k8s.io", runtime.number)
+    yield replace(workload, pod_sets=pod_sets, gang=gang, embedded=(embedded,))
 
 
 def _overridden(job: Field, obj: Object, runtime: Object) -> Field:
@@ -62,10 +65,13 @@ def _overridden(job: Field, obj: Object, runtime: Object) -> Field:
     is_trainer = text_at(job, "template", "metadata", "labels", f"{GROUP}/trainjob-ancestor-step") == "trainer"
     launcher_is_node = mpi is not None and mpi.optional("runLauncherAsNode", Field.boolean, False)
     spec = section(job, "template", "spec")
-    nodes = whole_number(trainer.get("numNodes") or at(runtime.spec, "mlPolicy", "numNodes"), 1)
-    if name == "node" if mpi else is_trainer:
-        count = max(nodes - 1, 1) if launcher_is_node else nodes
+    count = whole_number(at(runtime.spec, "mlPolicy", "numNodes") if is_trainer else None, 0)
+    if (nodes := trainer.get("numNodes")) is not None and (name == "node" if mpi else is_trainer):
+        count = max(whole_number(nodes, 1) - launcher_is_node, 1)
+    if count:
         spec = patched(spec, parallelism=count, completions=count)
+    if is_trainer:
+        job = patched(job, replicas=1)
     pod = spec.need("template", "a pod template")
     if (resources := trainer.get("resourcesPerNode")) and (is_trainer or (launcher_is_node and name == "node")):
         for key in ("requests", "limits"):

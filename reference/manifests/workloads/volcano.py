@@ -1,21 +1,22 @@
-"""Volcano's Job and CronJob, with the defaults of its admission webhook."""
+"""Volcano's Job, with the defaults of its admission webhook."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 from typing import Final
 
-from reference.cluster import Resources
+from reference.cluster import Caveat, Resources
 from reference.manifests.index import Index
+from reference.manifests.metadata import is_stored
 from reference.manifests.objects import Object, whole_number
 from reference.manifests.priorities import number
 from reference.manifests.templates import (
     at,
     pod_template,
+    section,
     text_at,
 )
 from reference.manifests.workloads.base import GangRequest, PodSet, Workload, requests_of, unique
-from reference.manifests.workloads.job import next_run
 from reference.parsing.document import Field
 
 _ENDED: Final = ("Completed", "Completing", "Aborted", "Aborting", "Terminated", "Terminating", "Failed")
@@ -25,6 +26,9 @@ def job(obj: Object, index: Index) -> Iterator[Workload]:
     """Read a pod set for each task."""
     spec, tasks = obj.spec, obj.spec.need("tasks", "a list of tasks").elements()
     pod_sets = unique(((task, _task(obj, task, i)) for i, task in enumerate(tasks)), "task")
+    for task in tasks:
+        if task.get("replicas") is None and not is_stored(obj.field):
+            index.notices.add(task, "a task without replicas has no pods")
     stated, size = spec.get("minAvailable"), sum(each.count for each in pod_sets)
     if stated is not None and stated.value != 0:
         minimum = stated.integer(1, max(size, 1), f"1 to {size}, the pods of all tasks")
@@ -37,13 +41,13 @@ def job(obj: Object, index: Index) -> Iterator[Workload]:
         "volcano", minimum, spec.get("queue"), spec.get("priorityClassName"), resources, spec.get("networkTopology")
     )
     finished = text_at(obj.status, "state", "phase") in _ENDED
-    yield Workload(obj, obj.name, pod_sets, gang, {"volcano.sh/job-name": obj.name}, finished=finished)
-
-
-def cron_job(obj: Object, index: Index) -> Iterator[Workload]:
-    """Read the next run of a CronJob."""
-    for run in next_run(obj):
-        yield from job(run, index)
+    on_host = any(section(each.template, "spec").mapping().get("hostNetwork") for each in pod_sets)
+    caveats = tuple(
+        Caveat(f"spec.plugins.{name}", f"the host ports that the {name} plugin adds are not modelled")
+        for name in ("mpi", "pytorch", "ray")
+        if on_host and name in section(spec, "plugins").mapping()
+    )
+    yield Workload(obj, obj.name, pod_sets, gang, {"volcano.sh/job-name": obj.name}, finished=finished, caveats=caveats)
 
 
 def min_resources(pod_sets: Sequence[PodSet], minimum: int, index: Index) -> Resources:
@@ -61,7 +65,7 @@ def min_resources(pod_sets: Sequence[PodSet], minimum: int, index: Index) -> Res
 
 
 def _task(obj: Object, task: Field, position: int) -> PodSet:
-    name, count = text_at(task, "name") or f"default{position}", whole_number(task.get("replicas"), 1)
+    name, count = text_at(task, "name") or f"default{position}", whole_number(task.get("replicas"), 0)
     minimum = None
     if (stated := task.get("minAvailable")) is not None:
         minimum = stated.integer(0, count, f"0 to {count}, the replicas")
@@ -76,4 +80,5 @@ def _task(obj: Object, task: Field, position: int) -> PodSet:
     }
     scheduler, priority = text_at(obj.spec, "schedulerName") or "volcano", text_at(obj.spec, "priorityClassName")
     template = pod_template(task, labels, schedulerName=scheduler, priorityClassName=priority)
-    return PodSet(name, count, template, minimum, role, task.get("partitionPolicy"))
+    is_late = bool(section(task, "dependsOn").list_of("name"))
+    return PodSet(name, count, template, minimum, role, task.get("partitionPolicy"), is_late)

@@ -274,7 +274,8 @@
 - id: KAI queues with quotas, limits and weights, and a pod group
   objects:
   - {apiVersion: scheduling.run.ai/v2, kind: Queue, metadata: {name: dept}, spec: {displayName: Department, resources: {
-      cpu: {quota: 0, limit: -1, overQuotaWeight: 1}, memory: {quota: -1, limit: -1, overQuotaWeight: 1}}}}
+      cpu: {quota: 0, limit: -1, overQuotaWeight: 1}, memory: {quota: -1, limit: -1, overQuotaWeight: 1},
+      gpu: {limit: -1}}}}
   - {apiVersion: scheduling.run.ai/v2, kind: Queue, metadata: {name: team.a}, spec: {parentQueue: dept, priority: 90,
       preemptMinRuntime: 5m, reclaimMinRuntime: 1m, resources: {cpu: {quota: 2000, limit: 8000, overQuotaWeight: 3},
       memory: {quota: 1, limit: 2, overQuotaWeight: 1}, gpu: {quota: 0.5, limit: 1.5, overQuotaWeight: 2}}}}

@@ -1,0 +1,80 @@
+"""How KAI's pod grouper forms PodGroups. It has its own rule for each kind and ignores the operators' gang settings."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from typing import Final
+
+from reference.manifests.builder import replicas
+from reference.manifests.index import Index
+from reference.manifests.pods import Pod
+from reference.manifests.priorities import number
+from reference.manifests.templates import text_at
+from reference.manifests.workloads import PodSet
+from reference.manifests.workloads.jobset import REPLICATED_JOB
+
+MIN_MEMBER: Final = "kai.scheduler/batch-min-member"
+_GANG_GROUPS: Final = ("kubeflow.org", "trainer.kubeflow.org", "ray.io", "jobset.x-k8s.io", "leaderworkerset.x-k8s.io")
+_STOCK_PRIORITIES: Final = {"train": 50, "build-preemptible": 75, "build": 100, "inference": 125}
+
+
+def split(name: str, pods: list[Pod]) -> Mapping[str, list[Pod]]:
+    """Return the PodGroups of one workload's pods, by name."""
+    if pods[0].workload is None or pods[0].annotation(MIN_MEMBER):
+        return {name: pods}
+    source = pods[0].workload.source
+    if (source.group, source.kind) in (("apps", "Deployment"), ("batch", "Job")):
+        return {one.full_name: [one] for pod in pods for one in replicas(pod)}
+    if not _starts_in_order(pods[0]):
+        return {name: pods}
+    found: dict[str, list[Pod]] = {}
+    for pod in pods:
+        found.setdefault(f"{name}-{pod.labels.raw.get(REPLICATED_JOB, pod.role)}", []).append(pod)
+    return found
+
+
+def minima(pods: Sequence[Pod]) -> tuple[int, Mapping[str, int]]:
+    """Return how many pods of a PodGroup must run, in all and by role."""
+    if (stated := pods[0].annotation(MIN_MEMBER)) is not None:
+        if not stated.string().isdecimal() or len(stated.string()) > 9:
+            raise stated.error("a whole number")
+        return int(stated.string()), {}
+    workload = pods[0].workload
+    if workload is None or workload.source.group not in _GANG_GROUPS:
+        return 1, {}
+
+    def least(pod_set: PodSet) -> int:
+        if pod_set.starts_late:
+            return 0 if workload.source.kind == "MPIJob" else pod_set.required
+        return pod_set.count if pod_set.elastic_minimum is None else pod_set.elastic_minimum
+
+    roles = {each.name: least(each) for each in workload.pod_sets}
+    if _starts_in_order(pods[0]):
+        roles = {pod.role: roles.get(pod.role, 0) for pod in pods}
+    if workload.gang is not None and workload.gang.minimum is not None:
+        return workload.gang.minimum, {"master": roles.get("master", 0)} if workload.source.kind == "PyTorchJob" else {}
+    return sum(roles.values()), roles
+
+
+def priority_class(pod: Pod) -> str:
+    """Return the priority class of a pod's PodGroup."""
+    label = pod.label("ray.io/priority-class-name", "priorityClassName")
+    default = "inference" if any(kind == "Deployment" for kind, _ in pod.owners) else "train"
+    return label.string() if label else text_at(pod.spec, "priorityClassName") or default
+
+
+def priority(name: str, index: Index) -> int | None:
+    """Return the value of a priority class that is in the input or that KAI installs."""
+    found = index.find("scheduling.k8s.io", "PriorityClass", name)
+    return found.field.optional("value", number, 0) if found else _STOCK_PRIORITIES.get(name)
+
+
+def _starts_in_order(pod: Pod) -> bool:
+    if pod.workload is None:
+        return False
+    objects = (pod.workload.source, *pod.workload.embedded) if pod.workload.source.group in _GANG_GROUPS else ()
+    return any(
+        text_at(each.spec, "startupPolicy", "startupPolicyOrder") == "InOrder"
+        for each in objects
+        if each.kind == "JobSet"
+    )
