@@ -12,6 +12,7 @@ from collections.abc import Iterator
 from dataclasses import replace
 
 from reference.cluster.cluster import Cluster
+from reference.cluster.flavor_quota import needs_flavors
 from reference.cluster.gang import Application, TaskGroup
 from reference.cluster.neighbours import ALONE, Neighbours, PodAffinityTerm
 from reference.cluster.node import Operator
@@ -40,6 +41,7 @@ class Feature(enum.Enum):
     PRIORITY = "priorities of gangs"
     SHARES = "weights, priorities and deserved amounts of queues"
     NAMESPACE_WEIGHTS = "weights of namespaces"
+    FLAVORS = "Kueue's quota by flavor and Workload"
 
 
 RULES = frozenset(
@@ -54,6 +56,7 @@ RULES = frozenset(
         Feature.DEVICES,
         Feature.POD_AFFINITY,
         Feature.SPREAD,
+        Feature.FLAVORS,
     }
 )
 """Those that change which placements are good; the others steer."""
@@ -73,6 +76,8 @@ def features(cluster: Cluster) -> frozenset[Feature]:
         found.add(Feature.POD_AFFINITY)
     if any(weight != 1 for _, weight in cluster.namespace_weights):
         found.add(Feature.NAMESPACE_WEIGHTS)
+    if needs_flavors(cluster):
+        found.add(Feature.FLAVORS)
     if cluster.node_types:
         found.add(Feature.NODE_TYPES)
     if any(node.devices for node in cluster.nodes):
@@ -138,6 +143,8 @@ def _without(cluster: Cluster, lost: frozenset[Feature]) -> Cluster:
             pods = (replace(pod, neighbours=_fewer(pod.neighbours, lost)) for pod in cluster.running)
             foreign = (replace(pod, neighbours=_fewer(pod.neighbours, lost)) for pod in cluster.foreign)
             cluster = replace(cluster, running=tuple(pods), foreign=tuple(foreign))
+        if Feature.FLAVORS in lost:
+            cluster = replace(cluster, settings=replace(cluster.settings, kueue=None))
         if Feature.NODE_TYPES in lost:
             nodes = tuple(replace(node, node_type="") if node.node_type else node for node in cluster.nodes)
             cluster = replace(cluster, nodes=nodes, node_types=())
@@ -188,6 +195,7 @@ _MADE = {
     Feature.DEVICES: "dropped, shares may add up across the devices of a node",
     Feature.POD_AFFINITY: "dropped, pods may be placed beside any others",
     Feature.SPREAD: "dropped, pods may be placed unevenly",
+    Feature.FLAVORS: "the flavors are added up, and only bound pods use quota",
     Feature.PREFERRED_TOPOLOGY: "not looked at",
     Feature.PRIORITY: "not looked at",
     Feature.SHARES: "not looked at",

@@ -175,8 +175,23 @@ TABLE: Final[dict[tuple[str, str], Fields]] = {
     ("kueue.x-k8s.io", "Workload"): Fields(
         "podSets queueName priority priorityClassName priorityClassRef priorityClassSource active",
         "maximumExecutionTimeSeconds",
-        {},
+        {
+            "preemptionGates": "the gates are assumed to be open",
+            "podSets.topologyRequest.podsetSliceRequiredTopologyConstraints": "nested slices may span domains",
+        },
     ),
+    ("kueue.x-k8s.io", "ClusterQueue"): Fields(
+        "cohort cohortName resourceGroups queueingStrategy namespaceSelector flavorFungibility preemption stopPolicy "
+        "fairSharing",
+        "",
+        {
+            **dict.fromkeys(("admissionChecks", "admissionChecksStrategy"), "new Workloads are assumed to pass them"),
+            "admissionScope.admissionMode=UsageBasedAdmissionFairSharing": "Workloads are ordered by priority and age",
+        },
+    ),
+    ("kueue.x-k8s.io", "Cohort"): Fields("parent parentName resourceGroups fairSharing", "", {}),
+    ("kueue.x-k8s.io", "LocalQueue"): Fields("clusterQueue stopPolicy", "fairSharing", {}),
+    ("kueue.x-k8s.io", "ResourceFlavor"): Fields("nodeLabels nodeTaints tolerations topologyName", "", {}),
     ("scheduling.run.ai", "Queue"): Fields(
         "parentQueue resources priority",
         "displayName",
@@ -192,6 +207,8 @@ TABLE: Final[dict[tuple[str, str], Fields]] = {
 
 ANNOTATIONS: Final = {
     "gpu-fraction": _SHARED_GPU,
+    "kueue.x-k8s.io/elastic-job": "each slice of the Workload needs its whole quota",
+    "kueue.x-k8s.io/podset-slice-required-topology-constraints": "nested slices may span domains",
     "gpu-memory": _SHARED_GPU,
     "gpu-fraction-num-devices": _SHARED_GPU,
     "kai.scheduler/segment-topology-required-placement": "segments may span domains",

@@ -21,7 +21,7 @@ def read_node(field: Field, notices: Notices) -> Node:
         name=name,
         capacity=_capacity(field, notices),
         labels=labels.string_map() if labels else {},
-        taints=tuple(_taint(t) for t in spec.list_of("taints")) if spec else (),
+        taints=tuple(read_taint(t) for t in spec.list_of("taints")) if spec else (),
         schedulable=not (unschedulable and unschedulable.boolean()),
     )
 
@@ -38,7 +38,8 @@ def _capacity(field: Field, notices: Notices) -> Resources:
     return capacity
 
 
-def _taint(field: Field) -> Taint:
+def read_taint(field: Field) -> Taint:
+    """Read one element of a list of taints."""
     value = field.get("value")
     return Taint(
         key=field.need("key", "the taint's key").name("the taint's key"),

@@ -30,7 +30,9 @@ from reference.cluster import (
     RunningPod,
     TaskGroup,
 )
+from reference.cluster.flavor_quota import needs_flavors
 from reference.validate.evictions import after_evictions, eviction_faults
+from reference.validate.flavors import flavor_faults
 from reference.validate.gangs import apart, groups_below, no_pod, shares_fit, whole_gang
 from reference.validate.matching import why_not
 from reference.validate.moves import as_placed
@@ -59,6 +61,7 @@ class Rule(enum.Enum):
     MOVE = "move"
     HOST_PORT = "host port"
     EVICTION = "eviction"
+    FLAVOR = "flavor quota"
 
 
 @dataclass(frozen=True, slots=True)
@@ -85,6 +88,8 @@ def validate(cluster: Cluster, placement: Placement) -> list[Violation]:
     counted = {pod.application for pod in before.running}
     after, placed, faults = as_placed(cluster, placement) if placement.moves else (cluster, placement, [])
     moved = _Judge(after, placed) if placement.moves else judge
+    by_flavor = needs_flavors(before)
+    of_flavors = flavor_faults(before, placement) if by_flavor or placement.flavors else ()
     return [
         *judge.form(),
         *judge.names(),
@@ -94,8 +99,8 @@ def validate(cluster: Cluster, placement: Placement) -> list[Violation]:
         *moved.nodes(),
         *(Violation(Rule.EVICTION, *fault) for fault in eviction_faults(before, placement)),
         *moved.neighbours(before if placement.evictions else None),
-        *judge.queues(counted),
-        *judge.reserved(),
+        *(() if by_flavor else (*judge.queues(counted), *judge.reserved())),
+        *(Violation(Rule.FLAVOR, *fault) for fault in of_flavors),
         *judge.users(counted),
         *judge.pending(),
     ]

@@ -22,7 +22,7 @@ USED = {
     ),
     "kueue-cohort": (
         {Feature.TOPOLOGY, Feature.ELASTIC, Feature.RESERVED, Feature.SHARES, Feature.PRIORITY},
-        ["not looked at in a ClusterQueue: namespaceSelector (and 1 more like this)"],
+        [],
     ),
     "podgroup-topology": ({Feature.TOPOLOGY, Feature.ELASTIC, Feature.COMPOSITE, Feature.PRIORITY}, []),
 }

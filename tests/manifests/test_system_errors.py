@@ -116,16 +116,11 @@ BAD: list[tuple[str, str, str]] = [
      "6:90: document 2: spec.resourceGroups[0].flavors[0].resources[0].name",
      "found 'memory', expected one of the coveredResources (cpu)"),
     (CQ + "spec: {resourceGroups: [{flavors: [{name: f, resources: [{name: cpu}, {name: cpu}]}]}]}\n",
-     "6:78: document 2: spec.resourceGroups[0].flavors[0].resources[1].name", "found vcore of 'f' a second time"),
+     "6:78: document 2: spec.resourceGroups[0].flavors[0].resources[1].name", "found cpu of 'f' a second time"),
     (CQ + "spec: {fairSharing: {weight: heavy}}\n", "6:30: document 2: spec.fairSharing.weight", "found 'heavy', expected"),
     (TO + "spec: {levels: []}\n", "6:16: document 2: spec.levels", "found an empty list, expected at least one level"),
     (TO + "spec: {levels: [{nodeLabel: a}, {nodeLabel: a}]}\n", "6:45: document 2: spec.levels[1].nodeLabel",
      "found 'a' a second time, expected each label once"),
-    (TO + "spec: {levels: [{nodeLabel: a}]}\n---\n" + CQ + "spec: {resourceGroups: [{flavors: [{name: f, resources: "
-     "[{name: cpu, nominalQuota: 1}]}]}]}\n---\n" + LQ + "---\n{apiVersion: kueue.x-k8s.io/v1beta2, kind: ResourceFlavor, "
-     "metadata: {name: f}, spec: {topologyName: t}}\n---\n" + KW + "spec: {queueName: lq, podSets: [{topologyRequest: "
-     "{required: z}, " + POD + "}]}\n", "document 6: spec.podSets[0].topologyRequest.required",
-     "found 'z', expected a level of the Topology 't' (a)"),
     (QUEUES + "{apiVersion: batch/v1, kind: Job, metadata: {name: j, labels: {kueue.x-k8s.io/queue-name: lq}, annotations: "
      "{kueue.x-k8s.io/job-min-parallelism: '2'}}, spec: {" + POD + "}}\n", "job-min-parallelism",
      "found '2', expected 1 to 1, the parallelism"),

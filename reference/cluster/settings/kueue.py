@@ -98,6 +98,8 @@ class PodSet:
     request: Resources
     constraints: Constraints = ANYWHERE
     topology: TopologyRequest | None = None
+    pod_priority: int = 0
+    """The priority that kube-scheduler sees."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -5,28 +5,38 @@ A pod set is a task group, and ``minCount`` allows partial admission. Slices of 
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Final
 
 from reference.cluster import (
-    PODS,
     Application,
+    Caveat,
     CompositeGroup,
+    Constraints,
+    GangState,
+    GangStatus,
     Reason,
     ReasonCode,
-    Resources,
     TopologyConstraint,
 )
+from reference.cluster.flavor_quota import QuotaNode, infer_assignment, quota_tree, usage_of
+from reference.cluster.flavors import Flavors
+from reference.cluster.settings.kueue import PodSet, PodSetAssignment, ResourceFlavor, TopologyRequest, Workload
 from reference.manifests.admission import admitted
 from reference.manifests.builder import ClusterBuilder, replicas
 from reference.manifests.fields import pod_caveats
 from reference.manifests.gangs import Part, levels_down_to, split_by_shape, workload_parts
+from reference.manifests.kueue.admission import read_assignment
+from reference.manifests.kueue.queue_specs import stop_policy
 from reference.manifests.kueue.queues import GROUP, Flavor, KueueQueues
-from reference.manifests.objects import Object, whole_number
+from reference.manifests.metadata import is_stored, timestamp
+from reference.manifests.neighbours import NAMESPACE_NAME, read_label_selector
+from reference.manifests.objects import CORE, Object, whole_number
 from reference.manifests.pods import Pod, PodState
 from reference.manifests.queue_system import Groups, by_workload
 from reference.manifests.slices import Slices, slice_part
+from reference.manifests.templates import section
 from reference.parsing.document import Field
 
 QUEUE_NAME: Final = "kueue.x-k8s.io/queue-name"
@@ -37,6 +47,7 @@ POD_GROUP_SIZE: Final = "kueue.x-k8s.io/pod-group-total-count"
 _TOPOLOGY_ANNOTATIONS: Final = {
     "kueue.x-k8s.io/podset-required-topology": "required",
     "kueue.x-k8s.io/podset-preferred-topology": "preferred",
+    "kueue.x-k8s.io/podset-unconstrained-topology": "unconstrained",
     "kueue.x-k8s.io/podset-group-name": "podSetGroupName",
     "kueue.x-k8s.io/podset-slice-required-topology": "podSetSliceRequiredTopology",
     "kueue.x-k8s.io/podset-slice-size": "podSetSliceSize",
@@ -51,7 +62,17 @@ class KueueGangs:
 
     builder: ClusterBuilder
     queues: KueueQueues
+    flavors: Flavors
     uncovered: dict[str, set[str]] = field(default_factory=dict)
+    _workloads: list[Workload] = field(default_factory=list)
+    _tree: dict[str, QuotaNode] = field(init=False)
+
+    def __post_init__(self) -> None:
+        self._tree = quota_tree(self.queues.specs)
+
+    def workloads(self) -> tuple[Workload, ...]:
+        """Return the Workloads that wait for quota or hold it."""
+        return tuple(sorted(self._workloads, key=lambda each: each.name))
 
     def read(self, pods: Sequence[Pod]) -> None:
         """Add every Workload, and the gangs of ``pods`` that have none yet."""
@@ -86,13 +107,12 @@ class KueueGangs:
 
     def _stored(self, each: Object, pods: list[Pod]) -> None:
         spec, builder, admission = each.spec, self.builder, each.status.get("admission")
-        queue = self._cluster_queue(spec.optional("queueName", Field.string, ""), each.namespace)
-        counts: dict[str, Field | None] = {}
-        if admission is not None:
-            if (reserved := admission.optional("clusterQueue", Field.string, "")) in self.queues.quotas:
-                queue = reserved
-            for assignment in admission.list_of("podSetAssignments"):
-                counts[assignment.optional("name", Field.string, "main")] = assignment.get("count")
+        local = spec.optional("queueName", Field.string, "")
+        queue = self.queues.resolve(local, each.namespace)
+        if admission and (reserved := admission.optional("clusterQueue", Field.string, "")) in self.queues.quotas:
+            queue = reserved
+        assignments = _by_name(section(each.status, "admission").list_of("podSetAssignments"))
+        reclaimable = _by_name(each.status.list_of("reclaimablePods"))
         pod_sets: _PodSets = []
         for pod_set in spec.need("podSets", "a list of pod sets").elements():
             name, size = pod_set.optional("name", Field.name, "main"), whole_number(pod_set.get("count"), 1)
@@ -100,8 +120,11 @@ class KueueGangs:
                 raise pod_set.error("each pod set once", f"the pod set {name!r} a second time")
             fewest = pod_set.get("minCount")
             least = size if fewest is None else fewest.integer(1, max(size, 1), f"1 to {size}, the count")
-            if admission is not None:
-                least = size = whole_number(counts.get(name), size)
+            if name in reclaimable:
+                size = max(size - whole_number(reclaimable[name].get("count"), 0), 0)
+            if name in assignments:
+                size = min(size, whole_number(assignments[name].get("count"), size))
+            least = size if admission else min(least, size)
             template = admitted(pod_set.need("template", "a pod template"), each.namespace, builder.index)
             for caveat in pod_caveats(template) if admission is None else ():
                 builder.notices.caveat(template, replace(caveat, gang=each.full_name))
@@ -110,18 +133,71 @@ class KueueGangs:
         priority, reference = builder.priorities.value(spec), spec.get("priorityClassRef")
         if builder.priorities.of(spec) is None and reference is not None:
             priority = builder.priorities.named(reference.need("name", "the name of a priority class"))
-        header, parts = self._gang(each.full_name, queue, priority, self._with_pods(pod_sets, pods))
-        is_active, condition = spec.optional("active", Field.boolean, True), each.condition("QuotaReserved")
-        builder.add(
+        members = [pod for pod in pods if pod.is_active or not reclaimable]
+        is_finished = each.has_condition("Finished")
+        held = assignments if admission and not is_finished else None
+        header, parts, workload = self._gang(each.full_name, queue, priority, self._with_pods(pod_sets, members), held)
+        condition = each.condition("QuotaReserved")
+        workload = replace(
+            workload,
+            reserved_at=(timestamp(condition.get("lastTransitionTime")) if condition else None) or each.created or 0,
+            is_evicted=each.has_condition("Evicted"),
+            uid=each.metadata.optional("uid", Field.string, ""),
+        )
+        workload, hold = self._queued(workload, queue, local, each.namespace)
+        if not spec.optional("active", Field.boolean, True):
+            workload = replace(workload, is_evicted=True, is_queued=False)
+            hold = Reason("the Workload is not active", ReasonCode.SUSPENDED)
+        status = builder.add(
             each,
             header,
             parts,
             pods,
-            hold=None if is_active else Reason("the Workload is not active", ReasonCode.SUSPENDED),
-            holds_quota=admission is not None and not each.has_condition("Finished"),
-            finished=each.has_condition("Finished"),
+            hold=hold or _awaited(each),
+            holds_quota=held is not None,
+            finished=is_finished,
             message=condition.optional("message", Field.string, "") if condition and admission is None else "",
         )
+        self._record(workload, status)
+
+    def _record(self, workload: Workload, status: GangStatus) -> None:
+        if workload.queue and (workload.admission or status.state is not GangState.FINISHED):
+            self._workloads.append(replace(workload, name=status.name))
+
+    def _queued(self, workload: Workload, queue: str, local: str, namespace: str) -> tuple[Workload, Reason | None]:
+        """Apply the stop policies and the namespace selector. Also return why a waiting Workload is not considered."""
+        cluster_queue = self.builder.index.find(GROUP, "ClusterQueue", queue)
+        if cluster_queue is None:
+            return workload, None
+        local_queue = self.builder.index.find(GROUP, "LocalQueue", local, namespace)
+        stopped = stop_policy(local_queue) if local_queue else ""
+        workload = replace(
+            workload,
+            is_evicted=workload.is_evicted or "HoldAndDrain" in (stopped, stop_policy(cluster_queue)),
+            is_queued=local_queue is not None and not stopped,
+            namespace_matches=self._selects(cluster_queue, namespace),
+        )
+        hold = self.queues.closed.get(queue)
+        if stopped:
+            text = f"LocalQueue {namespace}/{local} has stopPolicy {stopped}"
+            hold = Reason(text, ReasonCode.QUEUE_CLOSED, queue=workload.queue)
+        elif hold is None and not workload.namespace_matches:
+            text = f"the namespaceSelector of ClusterQueue {queue} does not match namespace {namespace}"
+            hold = Reason(text, ReasonCode.REJECTED, queue=workload.queue)
+        return workload, None if workload.admission else hold
+
+    def _selects(self, queue: Object, namespace: str) -> bool:
+        stated, known = queue.spec.get("namespaceSelector"), self.builder.index.find(CORE, "Namespace", namespace)
+        selector = read_label_selector(stated)
+        labels = {**(known.labels().raw if known else {}), NAMESPACE_NAME: namespace}
+        if stated is None and not is_stored(queue.field):
+            text = f"ClusterQueue {queue.name} admits nothing without a namespaceSelector: {{}} is assumed"
+        elif stated is not None and known is None and any(each.key != NAMESPACE_NAME for each in selector):
+            text = f"Namespace {namespace} is not given: it is assumed to match ClusterQueue {queue.name}"
+        else:
+            return all(each.matches(labels) for each in selector)
+        self.builder.notices.caveats[Caveat("spec.namespaceSelector", text)] = None
+        return True
 
     def _with_pods(self, pod_sets: _PodSets, pods: Sequence[Pod]) -> _PodSets:
         """Assign each pod to the pod set that it names, or else to one with its request that has room."""
@@ -154,33 +230,42 @@ class KueueGangs:
                 minimum = _count(stated, 2**31 - 1, "the size of the group")
         label, named = first.label(QUEUE_NAME), first.label(PRIORITY_CLASS)
         priority = builder.priorities.named(named) if named else builder.priorities.value(*(pod.spec for pod in pods))
-        queue = self._cluster_queue(label.string() if label else "default", first.namespace)
-        header, parts = self._gang(name, queue, priority, [(part, _topology_request(part.pods[0])) for part in parts])
+        local, is_running = label.string() if label else "default", any(pod.is_bound for pod in pods)
+        queue = self.queues.resolve(local, first.namespace)
+        pod_sets = [(part, _topology_request(part.pods[0])) for part in parts]
+        header, parts, implied = self._gang(name, queue, priority, pod_sets, {} if is_running else None)
+        implied, hold = self._queued(replace(implied, reserved_at=first.created or 0), queue, local, first.namespace)
         source = workload.source if workload else first
-        builder.add(source, header, parts, pods, minimum=minimum, holds_quota=any(pod.is_bound for pod in pods))
+        status = builder.add(source, header, parts, pods, minimum=minimum, hold=hold, holds_quota=is_running)
+        self._record(implied, status)
 
-    def _cluster_queue(self, name: str, namespace: str) -> str | Reason:
-        target = self.queues.local.get(f"{namespace}/{name}")
-        if target is None:
-            return Reason(f"LocalQueue {namespace}/{name} does not exist", ReasonCode.MISSING_QUEUE, queue=name)
-        if target.string() not in self.queues.quotas:
-            return Reason(
-                f"ClusterQueue {target.value} does not exist", ReasonCode.MISSING_QUEUE, queue=target.string()
-            )
-        return target.string()
-
-    def _gang(self, name: str, queue: str, priority: int, pod_sets: _PodSets) -> tuple[Application, list[Part]]:
+    def _gang(
+        self, name: str, queue: str, priority: int, pod_sets: _PodSets, held: Mapping[str, Field] | None
+    ) -> tuple[Application, list[Part], Workload]:
+        """``held`` has the podSetAssignments that the input states, and is None for a Workload without quota."""
+        path = queue if isinstance(queue, Reason) else self.queues.queues.paths[queue]
+        node = self._tree.get(path)
+        specs: list[PodSet] = []
+        admission: list[PodSetAssignment] = []
         parts: list[Part] = []
         composites: dict[str, CompositeGroup] = {}
         together: dict[str, list[str]] = {}
         near: dict[str, tuple[TopologyConstraint, ...]] = {}
         for part, request in pod_sets:
-            flavor = self.flavored(queue, part.shape.request)
+            spec, flavor = self._pod_set(part, request), Flavor()
+            if node and held is not None:
+                admission.append(self._assignment(node, spec, part, held.get(part.name)))
+                flavor = self._common([[self.flavors[each]] for _, each in admission[-1].flavors])
+            elif node:
+                charged = self.flavors.charged(node.spec, spec.request)
+                self.uncovered.setdefault(queue, set()).update(charged.keys() - self.queues.quotas[queue].nominal)
+                flavor = self._common(list(self.flavors.options(node.spec, spec).values()))
             group = request.get("podSetGroupName") if request else None
             topology = self._topology(request, flavor) if request else ()
             part = replace(part, shape=part.shape.at(flavor.constraints), topology=() if group else topology)
             inner, composite = self._sliced(part, request, flavor)
             parts += inner
+            specs.append(replace(spec, task_groups=tuple(each.name for each in inner)))
             if composite:
                 composites[part.name] = composite
             if group is not None and part.size:
@@ -189,18 +274,37 @@ class KueueGangs:
         for own, members in together.items():
             key = f"{own}-group" if own in {part.name for part in parts} | composites.keys() else own
             composites[key] = CompositeGroup(key, tuple(members), len(members), near[own])
-        path = queue if isinstance(queue, Reason) else self.queues.queues.paths[queue]
-        return Application(name, path, (), composites=tuple(composites.values()), priority=priority), parts
+        header = Application(name, path, (), composites=tuple(composites.values()), priority=priority)
+        return header, parts, Workload(name, path if node else "", tuple(specs), tuple(admission))
 
-    def flavored(self, queue: str, request: Resources) -> Flavor:
-        """What the flavor of a ClusterQueue adds to pods with this request; notes what it has no quota of."""
-        if isinstance(queue, Reason):
-            return Flavor()
-        quotas = self.queues.quotas[queue].nominal
-        self.uncovered.setdefault(queue, set()).update(
-            name for name, amount in request.items() if amount and name not in quotas and name != PODS
-        )
-        return self.queues.flavor_of(queue, request)
+    def _pod_set(self, part: Part, request: Field | None) -> PodSet:
+        shape, wanted = part.shape, None
+        # Without any Topology in the input, the labels alone define the domains.
+        if request is not None and self.builder.topologies:
+            keys = ("required", "preferred", "podSetSliceRequiredTopology", "podSetGroupName")
+            required, preferred, sliced, group = (request.optional(key, Field.string, "") for key in keys)
+            if required or preferred or sliced or request.get("unconstrained"):
+                size = whole_number(request.get("podSetSliceSize"), 1) if sliced else 1
+                wanted = TopologyRequest(required or preferred, bool(required), sliced, size, group)
+        priority = self.builder.priorities.default if shape.priority is None else shape.priority
+        return PodSet(part.name, (), part.size, part.least, shape.request, shape.constraints, wanted, priority)
+
+    def _assignment(self, queue: QuotaNode, spec: PodSet, part: Part, stated: Field | None) -> PodSetAssignment:
+        if stated is None or stated.get("flavors") is None:
+            nodes = [self.builder.nodes[pod.node].labels for pod in part.pods if pod.node in self.builder.nodes]
+            return infer_assignment(self.flavors, queue, spec, nodes)
+        assignment = read_assignment(stated, spec.count, self.flavors.charged(queue.spec, spec.request))
+        queue.charge(usage_of([assignment]))
+        return assignment
+
+    def _common(self, options: list[list[ResourceFlavor]]) -> Flavor:
+        """Return the labels that every choice of one flavor per list adds, and the tolerations that any choice adds."""
+        labels = {p for own in options if own for p in own[0].node_labels if all(p in f.node_labels for f in own)}
+        flavors = [flavor for own in options for flavor in own]
+        tolerations = dict.fromkeys(each for flavor in flavors for each in flavor.tolerations)
+        levels = {flavor.levels for flavor in flavors if flavor.levels}
+        topology = next((each.name for each in self.builder.topologies if {each.levels} == levels), None)
+        return Flavor(Constraints(tuple(sorted(labels)), tuple(tolerations)), topology)
 
     def _topology(self, request: Field, flavor: Flavor) -> tuple[TopologyConstraint, ...]:
         found: list[TopologyConstraint] = []
@@ -226,6 +330,23 @@ class KueueGangs:
         if size == part.size or not part.size:
             return [replace(part, topology=(*part.topology, *near))], None
         return slice_part(part, Slices(size, -(-part.least // size), near), self.builder.notices, request)
+
+
+def _by_name(entries: list[Field]) -> dict[str, Field]:
+    return {each.optional("name", Field.string, "main"): each for each in entries}
+
+
+def _awaited(workload: Object) -> Reason | None:
+    """Return the admission check or the backoff that a Workload waits for."""
+    if workload.status.get("admission") is None:
+        until, condition = section(workload.status, "requeueState").get("requeueAt"), workload.condition("Requeued")
+        if until and condition and not workload.has_condition("Requeued"):
+            return Reason(f"it was evicted and is not requeued before {until.scalar()}", ReasonCode.SUSPENDED)
+    elif not workload.has_condition("Admitted"):
+        for name, check in _by_name(workload.status.list_of("admissionChecks")).items():
+            if (state := check.optional("state", Field.string, "Pending")) != "Ready":
+                return Reason(f"has quota, but admission check {name} is {state}", ReasonCode.GATED, gate=name)
+    return None
 
 
 def _count(text: Field, most: int, what: str) -> int:

@@ -1,9 +1,7 @@
 """Kueue's queues (kueue.x-k8s.io): Cohort, ClusterQueue, LocalQueue and ResourceFlavor.
 
-A ClusterQueue is a leaf below its Cohort. It may use its nominalQuota and what it may borrow; what it does not lend is
-reserved for it; the nominalQuota is what it deserves. A Cohort has the quotas of all below it and its own. Quotas are
-by flavor; amounts here have no flavor, so those of several are added up, while a single flavor also says on which nodes
-its pods run.
+A ClusterQueue is a leaf below its Cohort. ``QueueSpec`` has the exact quota of each flavor. The queue tree has their
+sums, for reports and for policies without flavors: what a queue does not lend is reserved for it.
 """
 
 from __future__ import annotations
@@ -12,15 +10,16 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Final
 
+from reference.cluster import Caveat, Reason, ReasonCode, Topology
 from reference.cluster.node import ANYWHERE, Constraints
 from reference.cluster.queue import Queue
 from reference.cluster.resources import Resources
-from reference.errors import sample
-from reference.manifests.amounts import amount_of
-from reference.manifests.constraints import read_toleration
+from reference.cluster.settings.kueue import QueueSpec, ResourceFlavor
+from reference.manifests.fields import object_caveats
+from reference.manifests.kueue.queue_specs import read_flavor, read_queue_spec, stop_policy
 from reference.manifests.notices import Notices
-from reference.manifests.objects import Object, by_name, unread
-from reference.manifests.quantity import QuantityError, base_name, parse_quantity
+from reference.manifests.objects import Object, by_name
+from reference.manifests.quantity import QuantityError, parse_quantity
 from reference.manifests.queue_tree import Declared, NamedQueues, plant
 from reference.manifests.yunikorn.queues import ROOT
 from reference.parsing.document import Field
@@ -32,7 +31,7 @@ _COHORT: Final = "cohort "
 
 @dataclass(frozen=True, slots=True)
 class Flavor:
-    """What a ResourceFlavor adds to the pods that use it, and the name of the Topology of its nodes."""
+    """What a pod set gets whichever of its eligible flavors it takes, and the name of the Topology of its nodes."""
 
     constraints: Constraints = ANYWHERE
     topology: str | None = None
@@ -50,32 +49,23 @@ class Quotas:
 
 @dataclass(slots=True)
 class KueueQueues:
-    """The tree, and what the queue of a workload means for it. ``quotas`` are by ClusterQueue."""
+    """The tree and the flavors. ``quotas`` and ``closed`` are by ClusterQueue, ``local`` is by LocalQueue."""
 
     queues: NamedQueues
     quotas: Mapping[str, Quotas]
-    flavors: Mapping[str, Flavor]
+    flavors: Mapping[str, ResourceFlavor]
     local: Mapping[str, Field]
+    specs: tuple[QueueSpec, ...] = ()
+    closed: Mapping[str, Reason] = field(default_factory=dict)
 
-    def cluster_queue(self, name: Field, namespace: str) -> str:
-        """The ClusterQueue that a LocalQueue of that name leads to. Raises ManifestError."""
-        target = self.local.get(f"{namespace}/{name.string()}")
+    def resolve(self, name: str, namespace: str) -> str | Reason:
+        """Return the ClusterQueue of a LocalQueue, or why there is none."""
+        target = self.local.get(f"{namespace}/{name}")
         if target is None:
-            found = f"the LocalQueue {namespace}/{name.value}, which does not exist"
-            raise name.error(f"a LocalQueue ({sample(sorted(self.local)) or 'there is none'})", found)
-        if target.string() not in self.quotas:
-            found = f"the ClusterQueue {target.value!r}, which does not exist"
-            raise target.error(f"a ClusterQueue ({sample(sorted(self.quotas)) or 'there is none'})", found)
-        return target.string()
-
-    def flavor_of(self, cluster_queue: str, request: Resources) -> Flavor:
-        """What the one flavor that these pods can get adds to them; of several, only a topology common to all."""
-        lists = self.quotas[cluster_queue].flavors
-        names = {each for name in request if name in lists for each in lists[name]}
-        if len(names) == 1:
-            return self.flavors.get(names.pop(), Flavor())
-        topologies = {self.flavors.get(each, Flavor()).topology for each in names}
-        return Flavor(topology=topologies.pop()) if len(topologies) == 1 else Flavor()
+            return Reason(f"LocalQueue {namespace}/{name} does not exist", ReasonCode.MISSING_QUEUE, queue=name)
+        if (queue := target.string()) not in self.quotas:
+            return Reason(f"ClusterQueue {queue} does not exist", ReasonCode.MISSING_QUEUE, queue=queue)
+        return queue
 
 
 def read_kueue_queues(
@@ -84,34 +74,63 @@ def read_kueue_queues(
     local_queues: Iterable[Object],
     flavors: Iterable[Object],
     notices: Notices,
+    topologies: Iterable[Topology] = (),
 ) -> KueueQueues:
-    """Everything that says who may use how much. Raises ManifestError."""
-    known = {name: _flavor(each, notices) for name, each in by_name(flavors, namespaced=False).items()}
-    leaves, groups = by_name(cluster_queues, namespaced=False), by_name(cohorts, namespaced=False)
-    quotas: dict[str, Quotas] = {}
+    """Read the queues and flavors. Raises ManifestError."""
+    levels = {each.name: each.levels for each in topologies}
+    given, local = by_name(flavors, namespaced=False), by_name(local_queues)
+    leaves = by_name(cluster_queues, namespaced=False)
+    objects = leaves | {_COHORT + name: each for name, each in by_name(cohorts, namespaced=False).items()}
+    for each in (*objects.values(), *local.values(), *given.values()):
+        for caveat in object_caveats(each):
+            notices.caveat(each.spec, replace(caveat, text=f"{each.kind} {each.name}: {caveat.text}"))
     declared: dict[str, Declared] = {}
-    specs: dict[str, Field] = {}
-    for name, each in leaves.items():
-        unread(each.spec, notices, "a ClusterQueue", "cohort", "cohortName", "resourceGroups", "fairSharing")
-        above = each.spec.get("cohortName") or each.spec.get("cohort")
-        _declare(declared, name, each, above, Queue(name), set(leaves))
-        quotas[name], specs[name] = _quotas(each.spec, known, notices), each.spec
-    for name, each in groups.items():
-        unread(each.spec, notices, "a Cohort", "parent", "parentName", "resourceGroups", "fairSharing")
-        above = each.spec.get("parentName") or each.spec.get("parent")
-        _declare(declared, _COHORT + name, each, above, Queue(name, is_parent=True), set(leaves))
-        quotas[_COHORT + name], specs[_COHORT + name] = _quotas(each.spec, known, notices), each.spec
-    weights = _weights({key: specs.get(key) for key in declared})
+    for key, each in objects.items():
+        link = "cohort" if key in leaves else "parent"
+        above = each.spec.get(link + "Name") or each.spec.get(link)
+        _declare(declared, key, each, above, Queue(each.name, is_parent=key not in leaves), set(leaves))
+    weights = _weights({key: objects[key].spec if key in objects else None for key in declared})
+    paths = plant(declared, Queue(ROOT), notices).paths  # rejects cycles before the quotas are summed
+    specs: dict[str, QueueSpec] = {}
+    closed: dict[str, Reason] = {}
     for key, node in declared.items():
         node.settings = replace(node.settings, weight=weights[key])
-    plant(declared, Queue(ROOT), notices)  # refuses what is no tree, before anyone walks down it
+        names = paths[key], paths.get(node.parent or "", "")
+        specs[key] = read_queue_spec(objects[key].spec, *names) if key in objects else QueueSpec(*names)
+        if key in leaves and (reason := _why_inactive(leaves[key], specs[key], given, levels, notices)):
+            specs[key], closed[key] = replace(specs[key], active=False), reason
+    quotas = {key: _summed(spec, specs.values()) for key, spec in specs.items()}
     _Limits(declared, quotas).apply()
-    places: dict[str, Field] = {}
-    for full, each in by_name(local_queues).items():
-        unread(each.spec, notices, "a LocalQueue", "clusterQueue")
-        places[full] = each.spec.need("clusterQueue", "the name of a ClusterQueue")
-    planted = plant(declared, Queue(ROOT), notices)
-    return KueueQueues(planted, {name: quotas[name] for name in leaves}, known, places)
+    return KueueQueues(
+        plant(declared, Queue(ROOT), notices),
+        {name: quotas[name] for name in leaves},
+        {name: read_flavor(each, levels) for name, each in sorted(given.items())},
+        {name: each.spec.need("clusterQueue", "the name of a ClusterQueue") for name, each in local.items()},
+        tuple(sorted(specs.values(), key=lambda spec: spec.name)),
+        closed,
+    )
+
+
+def _why_inactive(
+    queue: Object, spec: QueueSpec, flavors: Mapping[str, Object], topologies: Mapping[str, object], notices: Notices
+) -> Reason | None:
+    """An object counts as missing only if the input has others of its kind."""
+    if policy := stop_policy(queue):
+        return Reason(f"ClusterQueue {queue.name} has stopPolicy {policy}", ReasonCode.QUEUE_CLOSED, queue=spec.name)
+    names = [quota.flavor for group in spec.resource_groups for quota in group.flavors]
+    named = [flavors[name].spec.optional("topologyName", Field.string, "") for name in names if name in flavors]
+    for kind, wanted, given in (("ResourceFlavor", names, flavors), ("Topology", named, topologies)):
+        for name in (name for name in wanted if name and name not in given):
+            if given:
+                text = f"ClusterQueue {queue.name} is inactive: {kind} {name} does not exist"
+                notices.finding(queue.spec, text)
+                return Reason(text, ReasonCode.MISSING_OBJECT, queue=spec.name)
+            text = f"the {kind} {name!r} is not given: it is assumed to exist and to allow every node"
+            notices.caveat(queue.spec, Caveat(kind, text))
+    if (condition := queue.condition("Active")) and condition.mapping().get("status") == "False":
+        text = f"ClusterQueue {queue.name} is inactive: {condition.optional('message', Field.string, 'see its status')}"
+        return Reason(text, ReasonCode.QUEUE_CLOSED, queue=spec.name)
+    return None
 
 
 def _declare(
@@ -130,54 +149,22 @@ def _declare(
         declared.setdefault(_COHORT + parent, cohort)
 
 
-def _flavor(each: Object, notices: Notices) -> Flavor:
-    spec = each.spec
-    unread(spec, notices, "a ResourceFlavor", "nodeLabels", "tolerations", "topologyName")
-    labels, topology = spec.get("nodeLabels"), spec.get("topologyName")
-    return Flavor(
-        Constraints(
-            node_selector=tuple(sorted(labels.string_map().items())) if labels else (),
-            tolerations=tuple(read_toleration(each) for each in spec.list_of("tolerations")),
-        ),
-        topology.string() if topology else None,
-    )
-
-
-def _quotas(spec: Field, flavors: Mapping[str, Flavor], notices: Notices) -> Quotas:
+def _summed(spec: QueueSpec, others: Iterable[QueueSpec]) -> Quotas:
+    own = [quota for group in spec.resource_groups for quota in group.flavors]
+    below = [each for each in others if each.name.startswith(spec.name + ".")]
+    used = [*own, *(quota for each in below for group in each.resource_groups for quota in group.flavors)]
     found = Quotas()
-    unlimited: set[str] = set()
-    limited: set[str] = set()
-    for group in spec.list_of("resourceGroups"):
-        unread(group, notices, "resourceGroups", "coveredResources", "flavors")
-        covered = {each.name() for each in group.list_of("coveredResources")}
-        for flavor in group.list_of("flavors"):
-            name = flavor.need("name", "the name of a ResourceFlavor")
-            if name.name() not in flavors:
-                notices.add(name, f"the ResourceFlavor {name.value!r} is not given", f"flavor {name.value}")
-            for quota in flavor.list_of("resources"):
-                unread(quota, notices, "a quota", "name", "nominalQuota", "borrowingLimit", "lendingLimit")
-                resource = quota.need("name", "a resource")
-                if covered and resource.name() not in covered:
-                    raise resource.error(f"one of the coveredResources ({', '.join(sorted(covered))})")
-                key = base_name(resource.name())
-                listed = found.flavors.setdefault(key, [])
-                if name.name() in listed:
-                    raise resource.error("each resource once for a flavor", f"{key} of {name.value!r} a second time")
-                listed.append(name.name())
-                if len(listed) == 2:
-                    text = f"quotas of several flavors are added up: {key}"
-                    notices.add(name, text, "flavors added up")
-                amounts = {each: quota.get(each) for each in ("nominalQuota", "borrowingLimit", "lendingLimit")}
-                nominal, borrow, lend = (amount_of(f, resource.name()) if f else None for f in amounts.values())
-                found.nominal[key] = found.nominal.get(key, 0) + (nominal or 0)
-                if borrow is None:
-                    unlimited.add(key)
-                else:
-                    found.borrow[key] = found.borrow.get(key, 0) + borrow
-                limited |= {key} if lend is not None else set()
-                found.lend[key] = found.lend.get(key, 0) + ((nominal or 0) if lend is None else lend)
-    found.lend = {key: amount for key, amount in found.lend.items() if key in limited}
-    found.borrow = {key: amount for key, amount in found.borrow.items() if key not in unlimited}
+    for name in sorted({name for quota in own for name in quota.nominal}):
+        quotas = [quota for quota in own if name in quota.nominal]
+        found.flavors[name] = [quota.flavor for quota in quotas]
+        found.nominal[name] = sum(quota.nominal[name] for quota in quotas)
+        flavors = {quota.flavor for quota in used if name in quota.nominal}
+        if flavors <= {quota.flavor for quota in quotas if name in quota.borrowing_limit}:
+            found.borrow[name] = sum(quota.borrowing_limit[name] for quota in quotas)
+        if limits := {quota.flavor: quota.lending_limit[name] for quota in quotas if name in quota.lending_limit}:
+            found.lend[name] = sum(limits.values()) + sum(
+                q.nominal.amount(name) for q in used if q.flavor not in limits
+            )
     return found
 
 

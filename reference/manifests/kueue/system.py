@@ -10,9 +10,11 @@ from reference.cluster import (
     Queue,
     QueueTree,
 )
+from reference.cluster.flavors import Flavors
 from reference.manifests.builder import ClusterBuilder
 from reference.manifests.kubernetes.pod_groups import read_gangs
 from reference.manifests.kubernetes.system import KUBERNETES
+from reference.manifests.kueue.configuration import read_configuration
 from reference.manifests.kueue.gangs import QUEUE_NAME, KueueGangs
 from reference.manifests.kueue.queues import GROUP, read_kueue_queues
 from reference.manifests.pods import Pod
@@ -49,10 +51,12 @@ def _read(builder: ClusterBuilder, pods: Sequence[Pod]) -> None:
     index, notices = builder.index, builder.notices
     builder.topologies = read_topologies(index.of(GROUP, "Topology"), notices)
     cohorts, cluster_queues, local_queues, flavors = (index.of(GROUP, kind) for kind in _KINDS[:4])
-    queues = read_kueue_queues(cohorts, cluster_queues, local_queues, flavors, notices)
+    queues = read_kueue_queues(cohorts, cluster_queues, local_queues, flavors, notices, builder.topologies)
+    settings = replace(read_configuration(index), flavors=tuple(queues.flavors.values()), queues=queues.specs)
     managed = set(filter(_claims(builder.collection), pods))
-    gangs = KueueGangs(builder, queues)
+    gangs = KueueGangs(builder, queues, Flavors(settings))
     gangs.read([pod for pod in pods if pod in managed])
+    builder.settings = replace(builder.settings, kueue=replace(settings, workloads=gangs.workloads()))
     nothing = {queues.queues.paths[name]: missing for name, missing in gangs.uncovered.items() if missing}
     for name, missing in sorted(nothing.items()):
         notices.add_general(f"queue {name} has no quota of {', '.join(sorted(missing))}: nothing may use it")

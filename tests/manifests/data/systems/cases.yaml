@@ -116,8 +116,8 @@
       spec: {containers: [{resources: {requests: {cpu: 1, nvidia.com/gpu: 1}}}]}}}}
   gangs: {ns/j: "root.a_b; main 1/3 x 1000 near? rack"}
   queues: {root: "weight 1", root.a_b: "max 6000 0; deserved 6000; weight 500"}
-  warns: ["quotas of several flavors are added up: vcore", "the ResourceFlavor 'f' is not given",
-    "queue root.a_b has no quota of nvidia.com/gpu: nothing may use it", "not looked at in a ClusterQueue: preemption",
+  warns: ["the ResourceFlavor 'f' is not given",
+    "queue root.a_b has no quota of nvidia.com/gpu: nothing may use it",
     "no Topology of the flavor is given: a domain is a value of this label alone"]
 - id: kueue slices and pod sets that go together
   objects:

@@ -1,0 +1,101 @@
+"""Which of Kueue's flavors a pod set may get, and what they add to its pods."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping
+from dataclasses import replace
+
+from reference.cluster.gang import Application
+from reference.cluster.node import Constraints, TaintEffect
+from reference.cluster.resources import PODS
+from reference.cluster.settings.kueue import KueueSettings, PodSet, QueueSpec, ResourceFlavor, ResourceGroup, Workload
+
+
+class Flavors:
+    """Lookups in ``KueueSettings``."""
+
+    def __init__(self, settings: KueueSettings) -> None:
+        self.queues = {each.name: each for each in settings.queues}
+        self.workloads = {each.name: each for each in settings.workloads}
+        self._flavors = {each.name: each for each in settings.flavors}
+        self._excluded = settings.excluded_prefixes
+
+    def __getitem__(self, name: str) -> ResourceFlavor:
+        return self._flavors.get(name) or ResourceFlavor(name)
+
+    def workload(self, app: Application) -> Workload:
+        """Return the Workload of a gang. Until it is admitted, the task groups decide its size and its requests."""
+        known = self.workloads.get(app.name) or Workload(app.name, app.queue, ())
+        if known.admission:
+            return known
+        left = {group.name: group for group in app.task_groups}
+        pod_sets = []
+        for each in known.pod_sets:
+            if groups := [left.pop(name) for name in each.task_groups if name in left]:
+                count, least = sum(g.most for g in groups), sum(g.min_member for g in groups)
+                pod_sets.append(replace(each, count=count, min_count=least, request=groups[0].min_resource))
+        for g in left.values():
+            least = g.most if app.min_members or app.composites else g.min_member  # minCount cannot state those
+            pod_sets.append(PodSet(g.name, (g.name,), g.most, least, g.min_resource, g.constraints))
+        return replace(known, queue=app.queue, pod_sets=tuple(pod_sets))
+
+    def charged(self, queue: QueueSpec, request: Mapping[str, int]) -> dict[str, int]:
+        """Return the part of one pod's request that needs quota. Pods count only if the queue covers them."""
+        covered = {name for group in queue.resource_groups for name in group.resources}
+        return {
+            name: amount
+            for name, amount in {**request, PODS: 1}.items()
+            if (name in covered or (amount and name != PODS)) and not name.startswith(self._excluded)
+        }
+
+    def options(self, queue: QueueSpec, pod_set: PodSet) -> dict[ResourceGroup, list[ResourceFlavor]]:
+        """Return the eligible flavors of each resource group that the pod set needs."""
+        request = self.charged(queue, pod_set.request)
+        return {
+            group: [self[q.flavor] for q in group.flavors if not self.mismatch(queue, group, q.flavor, pod_set)]
+            for group in queue.resource_groups
+            if request.keys() & group.resources
+        }
+
+    def mismatch(self, queue: QueueSpec, group: ResourceGroup, name: str, pod_set: PodSet) -> str:
+        """Return why the pod set cannot get the flavor ``name``, or an empty string. Quota is not checked."""
+        flavor, wanted, own = self[name], pod_set.topology, pod_set.constraints
+        if wanted is None:
+            if flavor.levels and not all(self[q.flavor].levels for g in queue.resource_groups for q in g.flavors):
+                return f"flavor {name} takes only pod sets with a topology request"
+        elif not flavor.levels:
+            if pod_set.request.keys() & group.resources:
+                return f"flavor {name} has no topology"
+        elif missing := {wanted.level, wanted.slice_level} - {"", *flavor.levels}:
+            return f"the topology of flavor {name} has no level {min(missing)}"
+        for taint in flavor.node_taints:
+            is_soft = taint.effect is TaintEffect.PREFER_NO_SCHEDULE
+            if not is_soft and not any(t.tolerates(taint) for t in (*own.tolerations, *flavor.tolerations)):
+                return f"taint {taint.key} of flavor {name} is not tolerated"
+        labels = dict(flavor.node_labels)  # Kueue ignores the keys that the flavor does not set
+        for key, value in own.node_selector:
+            if labels.get(key, value) != value:
+                return f"flavor {name} does not match nodeSelector {key}={value}"
+        if not any(all(r.matches(labels) for r in term if r.key in labels) for term in own.affinity_terms or [()]):
+            return f"flavor {name} does not match the required node affinity"
+        return ""
+
+
+def with_flavors(constraints: Constraints, pod_set: PodSet, flavors: Iterable[ResourceFlavor]) -> Constraints:
+    """Return the constraints of a task group of ``pod_set`` once it has ``flavors``.
+
+    Until then it carries the tolerations of all eligible flavors, so they are rebuilt from the pod set's own.
+    """
+    labels, tolerations = set(constraints.node_selector), list(pod_set.constraints.tolerations)
+    for flavor in flavors:
+        labels.update(flavor.node_labels)
+        tolerations += flavor.tolerations
+    return replace(constraints, node_selector=tuple(sorted(labels)), tolerations=tuple(dict.fromkeys(tolerations)))
+
+
+def flavor_groups(pod_sets: Iterable[PodSet]) -> list[list[PodSet]]:
+    """Return the pod sets in order, with those of one ``podSetGroupName`` together."""
+    groups: dict[str | int, list[PodSet]] = {}
+    for i, each in enumerate(pod_sets):
+        groups.setdefault(each.topology.group if each.topology and each.topology.group else i, []).append(each)
+    return list(groups.values())

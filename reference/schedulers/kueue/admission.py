@@ -1,0 +1,168 @@
+"""Kueue's scheduling cycles, run until nothing changes.
+
+Cycles take milliseconds and pods take seconds to stop, so victims release their quota when the cycles have stalled.
+Workloads that were set aside are retried after that, as Kueue does with a delay of one second.
+"""
+
+from __future__ import annotations
+
+import bisect
+from collections import Counter, defaultdict
+from collections.abc import Iterable, Iterator, Mapping
+from dataclasses import replace
+from typing import Final
+
+from reference.cluster.flavor_quota import UNLIMITED, QuotaNode
+from reference.cluster.settings.kueue import PreemptionPolicy, Workload
+from reference.schedulers.kueue.assignment import Nomination, Nominator
+from reference.schedulers.kueue.fair_sharing import next_head
+from reference.schedulers.kueue.state import State, WorkloadState
+
+MAX_EVICTIONS: Final = 12
+"""A Workload that is evicted more often is in a preemption loop, and stays out."""
+
+
+class Admission:
+    """One run. ``preemptors`` has the first preemptor of each victim, or None if it was not preempted in this run."""
+
+    def __init__(self, state: State, waiting: Iterable[Workload]) -> None:
+        self.state = state
+        self.workloads = {each.name: each for each in state.holders()}
+        self.lines: defaultdict[QuotaNode, list[WorkloadState]] = defaultdict(list)
+        self.preemptors: dict[WorkloadState, WorkloadState | None] = {}
+        self.released: set[str] = set()
+        """The Workloads that lose the quota which they hold in the snapshot."""
+        self.looping: list[str] = []
+        self.log: list[str] = []
+        self._set_aside: defaultdict[QuotaNode, list[WorkloadState]] = defaultdict(list)
+        self._sticky: dict[QuotaNode, WorkloadState] = {}
+        self._failures: dict[WorkloadState, object] = {}
+        self._evictions: Counter[str] = Counter()
+        for spec in waiting:
+            self.workloads[spec.name] = state.track(spec)
+            self._enqueue(self.workloads[spec.name])
+
+    def run(self) -> None:
+        """Admit and evict until nothing changes."""
+        self._release()
+        self._settle()
+        while cohorts := self._release():
+            self._settle()
+            for each in (each for root in cohorts for each in self._set_aside.pop(root, ())):
+                self._enqueue(each)
+            self._settle()
+
+    def newly_admitted(self) -> list[WorkloadState]:
+        """Return the Workloads that got their present quota in this run."""
+        return [each for each in self.state.holders() if not each.spec.admission or each.name in self.released]
+
+    def _enqueue(self, workload: WorkloadState) -> None:
+        if workload.queue.spec.active and workload.spec.is_queued:
+            bisect.insort(self.lines[workload.queue], workload, key=lambda each: each.rank)
+
+    def _release(self) -> list[QuotaNode]:
+        """Requeue the evicted Workloads, and return the roots of their cohorts."""
+        victims = [each for each in self.state.holders() if each.is_evicted]
+        for each in victims:
+            self.preemptors.setdefault(each, None)
+            self.state.release(each)
+            if each.spec.admission:
+                self.released.add(each.name)
+            self._evictions[each.name] += 1
+            for waiting in self.lines[each.queue]:
+                waiting.next_flavor = {}
+            if self._evictions[each.name] > MAX_EVICTIONS:
+                self.looping.append(each.name)
+            else:
+                self._enqueue(each)
+        return [each.queue.path()[-1] for each in victims]
+
+    def _settle(self) -> None:
+        seen = set()
+        while heads := [self._head(queue) for queue, line in self.lines.items() if line]:
+            progress = (len(self.log), *((h, self._failures.get(h), *h.next_flavor.items()) for h in heads))
+            if progress in seen:
+                return
+            seen.add(progress)
+            self._cycle(heads)
+
+    def _head(self, queue: QuotaNode) -> WorkloadState:
+        """A BestEffortFIFO queue keeps a preemptor in front until it is admitted."""
+        sticky = self._sticky.get(queue)
+        return sticky if sticky is not None and sticky in self.lines[queue] else self.lines[queue][0]
+
+    def _cycle(self, heads: list[WorkloadState]) -> None:
+        """Nominate every head against the same usage, then admit those that still fit."""
+        state = self.state
+        nominations = {head: Nominator(state, head).nominate() for head in heads if head.spec.namespace_matches}
+        for head in set(heads) - nominations.keys():
+            self.lines[head.queue].remove(head)
+        victims: dict[WorkloadState, WorkloadState] = {}
+        reservations: list[WorkloadState] = []
+        admitted: dict[WorkloadState, Nomination] = {}
+        for head in self._in_order(nominations):
+            found = nominations[head]
+            fits, has_domains = self._still_fits(head, found, victims)
+            if fits and not has_domains:
+                found = Nominator(state, head, keep=found.admission).nominate()
+                fits, has_domains = self._still_fits(head, found, victims)
+            reservation = replace(head, admission=found.admission, usage=found.usage)
+            if not found.is_viable:
+                self._fail(head, found)
+                if not found.admission or head.queue.spec.reclaim_within_cohort is PreemptionPolicy.ANY:
+                    continue
+                # it could not take this quota back, so later heads of the cycle do not get it
+                limits = head.queue.ceiling if found.borrowing else head.queue.nominal
+                room = {key: limits.get(key, UNLIMITED) - head.queue.usage[key] for key in found.usage}
+                reservation.usage = found.usage & Counter(room)
+            else:
+                head.next_flavor, self._failures[head] = {}, None
+                if not (fits and has_domains and victims.keys().isdisjoint(found.victims)):
+                    continue
+                victims |= dict.fromkeys(found.victims, head)
+                if not found.victims:
+                    admitted[head] = found
+            state.charge(reservation)
+            reservations.append(reservation)
+        for each in reservations:
+            state.charge(each, -1)
+        self._commit(admitted, victims)
+
+    def _in_order(self, nominations: Mapping[WorkloadState, Nomination]) -> Iterator[WorkloadState]:
+        if not self.state.settings.fair_sharing:
+            yield from sorted(nominations, key=lambda head: (nominations[head].borrowing, head.rank))
+            return
+        left = {head: each.usage for head, each in nominations.items()}
+        while left:
+            yield (head := next_head(left))
+            del left[head]
+
+    def _still_fits(self, head: WorkloadState, found: Nomination, gone: Iterable[WorkloadState]) -> tuple[bool, bool]:
+        with self.state.without({*gone, *found.victims}):
+            return head.queue.fits(found.usage), self.state.topologies.fits(head.spec, found.admission)
+
+    def _fail(self, head: WorkloadState, found: Nomination) -> None:
+        # a new message updates the Workload's status, and the update restarts its search for flavors
+        failure = (*found.shortages, *found.mismatches, found.uncovered, found.no_domain)
+        head.next_flavor = found.next_flavor if failure == self._failures.get(head) else {}
+        self._failures[head] = failure
+        if not found.next_flavor and not head.queue.spec.strict_fifo:
+            self.lines[head.queue].remove(head)
+            self._set_aside[head.queue.path()[-1]].append(head)
+
+    def _commit(
+        self, admitted: Mapping[WorkloadState, Nomination], victims: Mapping[WorkloadState, WorkloadState]
+    ) -> None:
+        for head, found in admitted.items():
+            self.state.admit(head, found.admission)
+            self.lines[head.queue].remove(head)
+            if self._sticky.get(head.queue) is head:
+                del self._sticky[head.queue]
+            self.log.append(f"{head.name} gets quota in {head.queue.spec.name}")
+        for victim, head in victims.items():
+            if not head.queue.spec.strict_fifo:
+                self._sticky[head.queue] = head
+            if not victim.is_evicted:
+                victim.is_evicted = True
+                self.preemptors.setdefault(victim, head)
+                self.log.append(f"{victim.name} is preempted for {head.name}")

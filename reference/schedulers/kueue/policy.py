@@ -1,0 +1,130 @@
+"""Predicts what Kueue and kube-scheduler do with a snapshot."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from dataclasses import replace
+from typing import Final
+
+from reference.cluster import Caveat, Cluster, Eviction, EvictionRule, Placement, Reason, ReasonCode
+from reference.cluster.features import Feature, refuse
+from reference.cluster.placement import FlavorAssignment
+from reference.framework.policy import Policy, reject_options
+from reference.schedulers import kubernetes
+from reference.schedulers.kueue.admission import Admission
+from reference.schedulers.kueue.binding import bind
+from reference.schedulers.kueue.reasons import why_evicted, why_no_quota
+from reference.schedulers.kueue.state import State
+from reference.schedulers.limits import refuse_too_many_pods
+from reference.schedulers.result import ScheduleResult
+
+KNOWS: Final = kubernetes.KNOWS | {Feature.RESERVED, Feature.SHARES, Feature.FLAVORS, Feature.PREFERRED_TOPOLOGY}
+
+_NO_TOPOLOGY: Final = "its flavor has no known Topology: kube-scheduler's PodGroup cycle chooses its domains"
+_GROUPED: Final = "a pod set group gets the tightest domain that holds it: Kueue may choose other nodes"
+LEFT_OUT: Final = (_NO_TOPOLOGY, _GROUPED)
+"""The approximations of this policy. Each is a caveat of the gangs that it concerns."""
+
+
+def place(cluster: Cluster) -> Placement:
+    """Return the placement of ``schedule``."""
+    return schedule(cluster).placement
+
+
+def schedule(cluster: Cluster, **options: object) -> ScheduleResult:
+    """Admit and place the gangs of ``cluster``. Raises InputError for options, and for rules not in ``KNOWS``."""
+    reject_options("kueue", options)
+    refuse(cluster, KNOWS, "kueue")
+    refuse_too_many_pods(cluster)
+    no_domain: dict[str, str] = {}
+    required = {app.name for app in cluster.applications if any(near.required for near in app.all_topology)}
+    while True:
+        run = _admit(cluster, no_domain)
+        evictions = tuple(_evictions(cluster, run))
+        bound = bind(cluster, run, {each.victim for each in evictions})
+        placed = bound.placement
+        # Kueue reserves no quota for a Workload without a domain.
+        failed = [name for name in _without_domains(run) if name in required and name in placed.pending]
+        if not failed:
+            break
+        for name in failed:
+            text = f"no topology domain has room: {placed.pending[name]}"
+            no_domain[name] = Reason(text, ReasonCode.NO_TOPOLOGY_DOMAIN)
+    placement = replace(
+        placed,
+        pending=dict(sorted({**placed.pending, **dict(_reasons(cluster, run, placed)), **no_domain}.items())),
+        evictions=tuple(sorted((*evictions, *placed.evictions))),
+        flavors=tuple(sorted(_reservations(run))),
+        released=tuple(sorted(run.released)),
+    )
+    return ScheduleResult("kueue", placement, (*run.log, *bound.log), (*_caveats(cluster, run), *bound.caveats))
+
+
+def _admit(cluster: Cluster, withdrawn: Mapping[str, str]) -> Admission:
+    state = State(cluster)
+    flavors, skipped = state.flavors, {*withdrawn, *(each.name for each in state.holders())}
+    managed = (app for app in cluster.applications if app.queue in flavors.queues or not cluster.settings.kueue)
+    waiting = list(map(flavors.workload, managed))
+    # Kueue does not look at scheduling gates, and finds a wrong namespace only when the Workload has its turn.
+    for name, hold in cluster.on_hold().items():
+        if name in flavors.workloads and hold.code in (ReasonCode.GATED, ReasonCode.REJECTED):
+            waiting.append(flavors.workloads[name])
+    run = Admission(state, sorted((each for each in waiting if each.name not in skipped), key=lambda each: each.name))
+    run.run()
+    return run
+
+
+def _without_domains(run: Admission) -> Iterator[str]:
+    return (
+        each.name
+        for each in run.newly_admitted()
+        if not any(a.domains for a in each.admission) and each.name not in run.released
+    )
+
+
+def _evictions(cluster: Cluster, run: Admission) -> Iterator[Eviction]:
+    for pod in cluster.running:
+        if (name := pod.application or pod.name) in run.released:
+            victim = run.workloads[name]
+            if (preemptor := run.preemptors[victim]) is None:
+                yield Eviction(pod.name, "", EvictionRule.DRAIN)
+            else:
+                rule = EvictionRule.PREEMPT if preemptor.queue is victim.queue else EvictionRule.RECLAIM
+                yield Eviction(pod.name, preemptor.name, rule)
+
+
+def _reservations(run: Admission) -> Iterator[FlavorAssignment]:
+    for each in run.newly_admitted():
+        for own in each.admission:
+            yield from (FlavorAssignment(each.name, own.name, *pair, own.count) for pair in own.flavors if pair[1])
+
+
+def _reasons(cluster: Cluster, run: Admission, placed: Placement) -> Iterator[tuple[str, Reason]]:
+    for each in (run.workloads[app.name] for app in cluster.applications if app.name in run.workloads):
+        if each.name in run.released or each.name in run.looping:
+            yield each.name, why_evicted(run, each)
+        elif not each.admission:
+            yield each.name, why_no_quota(run, each)
+        elif each.name in placed.pending:
+            why = Reason.of(placed.pending[each.name])
+            yield each.name, Reason(f"has quota, but no nodes: {why}", why.code, **why.details)
+
+
+def _caveats(cluster: Cluster, run: Admission) -> Iterator[Caveat]:
+    if cluster.applications and not run.state.settings.is_configured:
+        text = (
+            "Kueue's Configuration is not in the input: the defaults are assumed (no fair sharing or waitForPodsReady)"
+        )
+        yield Caveat("kueue-manager-config", text)
+    for name in run.looping:
+        yield Caveat("preemption loop", f"{name} is admitted and preempted again and again: the outcome is not stable")
+    unassigned = set(_without_domains(run))
+    for app in cluster.applications:
+        each = run.workloads.get(app.name)
+        if app.all_topology and app.name in unassigned:
+            yield Caveat("topology", _NO_TOPOLOGY, app.name)
+        elif each and not each.spec.admission and any(s.topology and s.topology.group for s in each.spec.pod_sets):
+            yield Caveat("podSetGroupName", _GROUPED, app.name)
+
+
+POLICY = Policy("kueue", schedule, KNOWS)

@@ -1,0 +1,95 @@
+"""Explains why a Workload has no quota at the end of a run."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+from reference.cluster import VCORE, Reason, ReasonCode
+from reference.cluster.settings.kueue import PreemptionPolicy
+from reference.errors import sample
+from reference.schedulers.amounts import show
+from reference.schedulers.kueue.admission import Admission
+from reference.schedulers.kueue.assignment import Nomination, Nominator
+from reference.schedulers.kueue.preemption import may_evict
+from reference.schedulers.kueue.state import WorkloadState
+
+
+def why_evicted(run: Admission, victim: WorkloadState) -> Reason:
+    """Return the reason of a Workload that loses its quota."""
+    preemptor = run.preemptors[victim]
+    text = f"it is preempted for {preemptor.name}" if preemptor else "it is being evicted, or its queue is drained"
+    if victim.admission:
+        text += f", and restarts in flavor {', '.join(sorted({flavor for flavor, _ in victim.usage}))}"
+    return Reason(text, ReasonCode.PREEMPTED, preemptor=preemptor.name if preemptor else "")
+
+
+def why_no_quota(run: Admission, workload: WorkloadState) -> Reason:
+    """Return what keeps the smallest size of a waiting Workload out."""
+    spec, line = workload.queue.spec, run.lines[workload.queue]
+    queue, least = spec.name, {each.name: each.min_count for each in workload.spec.pod_sets}
+    if not (spec.active and workload.spec.is_queued and workload.spec.namespace_matches):
+        return Reason(f"{queue} does not accept it", ReasonCode.QUEUE_CLOSED, queue=queue)
+    found = Nominator(run.state, replace(workload, next_flavor={})).attempt(least)
+    if found.is_viable:
+        if spec.strict_fifo and line and (head := line[0]) is not workload:
+            text = f"it waits behind {head.name} in {queue}, which is StrictFIFO"
+            return Reason(text, ReasonCode.QUEUE_ORDER, queue=queue, blocker=head.name)
+        others = [run.lines[q][0].name for q in workload.queue.path()[-1].walk() if run.lines[q] and q.spec is not spec]
+        text = "it did not fit in its turn, and Kueue retries it only when quota is released"
+        if others and line:
+            text = f"the free quota is kept for the head of another queue of the cohort ({sample(others)})"
+        return Reason(text, ReasonCode.QUEUE_ORDER, queue=queue)
+    if found.uncovered:
+        text = f"insufficient quota in {queue}: no resource group covers {_name(found.uncovered)}"
+        return Reason(text, ReasonCode.QUOTA, queue=queue, resource=found.uncovered, available=0)
+    if found.no_domain:
+        return found.no_domain
+    if found.shortages:
+        return _shortage(run, workload, found)
+    return Reason(f"no flavor of {queue} is eligible: {'; '.join(found.mismatches)}", ReasonCode.REJECTED, queue=queue)
+
+
+def _shortage(run: Admission, workload: WorkloadState, found: Nomination) -> Reason:
+    queue = workload.queue
+    # For each flavor, name a resource of which it can never have enough, if there is one.
+    by_flavor = {s.key[0]: s for s in sorted(found.shortages, key=lambda s: s.needed > queue.capacity(s.key))}
+    parts, held = [], []
+    for (flavor, resource), needed, available in by_flavor.values():
+        text = f"needs {show(resource, needed)} {_name(resource)}" + (f" of flavor {flavor}" if flavor else "")
+        if needed > (most := queue.capacity((flavor, resource))):
+            parts.append(f"{text}, can get at most {show(resource, most)}")
+        else:
+            parts.append(f"{text}, {show(resource, available)} available")
+            held.append(flavor)
+    key, needed, available = by_flavor[next(iter(held or by_flavor))]
+    details: dict[str, int | str] = {"resource": key[1], "flavor": key[0], "needed": needed, "available": available}
+    if held:
+        limit = next((q for q in queue.path() if key in q.ceiling and q.usage[key] + needed > q.ceiling[key]), queue)
+        holders = [each for q in limit.walk() for each in run.state.admitted[q].values() if each.usage[key]]
+        holders.sort(key=lambda each: (-each.usage[key], each.name))
+        if holders:
+            details["holder"] = holders[0].name
+            parts += [f"held by {sample([each.name for each in holders], 3)}", _why_no_victims(workload, holders)]
+    text = f"insufficient quota in {queue.spec.name}: {'; '.join((*parts, *found.mismatches))}"
+    return Reason(text, ReasonCode.QUOTA_HELD if held else ReasonCode.QUOTA, queue=queue.spec.name, **details)
+
+
+def _why_no_victims(workload: WorkloadState, holders: list[WorkloadState]) -> str:
+    spec = workload.queue.spec
+    if any(may_evict(workload, each) for each in holders):
+        if all(each.queue is workload.queue for each in holders):
+            return "preemption would not free enough within the nominal quota"
+        return "preemption would not free enough: only borrowed quota is reclaimed, within the limits on borrowing"
+    policies = {
+        True: ("withinClusterQueue", spec.within_cluster_queue),
+        False: ("reclaimWithinCohort", spec.reclaim_within_cohort),
+    }
+    causes = (
+        f"{name} is {policy}" + ("" if policy is PreemptionPolicy.NEVER else " and no holder qualifies")
+        for name, policy in sorted({policies[each.queue is workload.queue] for each in holders})
+    )
+    return f"no preemption: {', '.join(causes)}"
+
+
+def _name(resource: str) -> str:
+    return "cpu" if resource == VCORE else resource

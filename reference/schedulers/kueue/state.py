@@ -1,0 +1,134 @@
+"""Who holds which quota and which topology domains."""
+
+from __future__ import annotations
+
+from collections import Counter, defaultdict
+from collections.abc import Iterable, Iterator
+from contextlib import contextmanager
+from dataclasses import dataclass, field
+
+from reference.cluster import NOTHING, Cluster, Queue, Resources, total
+from reference.cluster.flavor_quota import UNLIMITED, FlavorResource, QuotaNode, charge_admitted, quota_tree, usage_of
+from reference.cluster.flavors import Flavors
+from reference.cluster.settings.kueue import (
+    FlavorQuota,
+    KueueSettings,
+    PodSetAssignment,
+    QueueSpec,
+    ResourceGroup,
+    Workload,
+)
+from reference.schedulers.kueue.topology import Topologies
+
+
+@dataclass(eq=False, slots=True)
+class WorkloadState:
+    """A Workload during a run."""
+
+    spec: Workload
+    queue: QuotaNode
+    priority: int
+    created: int
+    submitted: int
+    admission: tuple[PodSetAssignment, ...] = ()
+    usage: Counter[FlavorResource] = field(default_factory=Counter)
+    reserved_at: int = 0
+    is_evicted: bool = False
+    next_flavor: dict[tuple[str, ResourceGroup], int] = field(default_factory=dict)
+    """Where the next attempt resumes its search, by pod set and resource group."""
+
+    @property
+    def name(self) -> str:
+        """The gang's name."""
+        return self.spec.name
+
+    @property
+    def rank(self) -> tuple[int, int, str, int, str]:
+        """The order within a queue. Kueue breaks ties by UID."""
+        return -self.priority, self.created, self.spec.uid, self.submitted, self.name
+
+
+class State:
+    """The quota tree with the admitted Workloads of a snapshot."""
+
+    def __init__(self, cluster: Cluster) -> None:
+        self.settings = cluster.settings.kueue or KueueSettings()
+        self.flavors = Flavors(self.settings)
+        self.tree = quota_tree(self.settings.queues) if self.settings.queues else _unflavored_tree(cluster)
+        for queue in cluster.queues:
+            self.tree.setdefault(queue.name, QuotaNode(QueueSpec(queue.name))).weight = queue.weight
+        self.admitted: defaultdict[QuotaNode, dict[str, WorkloadState]] = defaultdict(dict)
+        self._gangs = {each.name: each.definition for each in cluster.statuses}
+        self._gangs |= {app.name: app for app in cluster.applications}
+        self._priorities = {pod.application or pod.name: pod.priority for pod in cluster.running}
+        self._has_timestamps = all(gang.created for gang in self._gangs.values())
+        held = charge_admitted(cluster, self.flavors, self.tree)
+        self.topologies = Topologies(cluster, self.flavors)
+        for spec in held:
+            workload = self.track(spec)
+            workload.admission, workload.usage = self.topologies.adopt(spec), usage_of(spec.admission)
+            workload.reserved_at, workload.is_evicted = spec.reserved_at, spec.is_evicted
+            self.admitted[workload.queue][spec.name] = workload
+        self._clock = max((spec.reserved_at for spec in held), default=0)
+
+    def track(self, spec: Workload) -> WorkloadState:
+        """Return the state of a Workload without quota."""
+        gang, queue = self._gangs.get(spec.name), self.tree[spec.queue]
+        if gang is None:
+            return WorkloadState(spec, queue, self._priorities.get(spec.name, 0), 0, 0)
+        created = gang.created if self._has_timestamps else gang.submitted
+        return WorkloadState(spec, queue, gang.priority, created, gang.submitted)
+
+    def holders(self) -> list[WorkloadState]:
+        """Return all admitted Workloads, in the order of admission."""
+        found = (workload for queue in self.admitted.values() for workload in queue.values())
+        return sorted(found, key=lambda each: (each.reserved_at, each.rank))
+
+    def admit(self, workload: WorkloadState, admission: tuple[PodSetAssignment, ...]) -> None:
+        """Reserve quota for ``workload``."""
+        self._clock += 1
+        workload.admission, workload.usage, workload.reserved_at = admission, usage_of(admission), self._clock
+        workload.next_flavor = {}
+        self.admitted[workload.queue][workload.name] = workload
+        self.charge(workload)
+
+    def release(self, workload: WorkloadState) -> None:
+        """Take the quota of an evicted Workload back."""
+        self.charge(workload, -1)
+        del self.admitted[workload.queue][workload.name]
+        workload.admission, workload.usage, workload.is_evicted = (), Counter(), False
+
+    def charge(self, workload: WorkloadState, sign: int = 1) -> None:
+        """Add the usage of ``workload``, or remove it if ``sign`` is -1."""
+        workload.queue.charge(workload.usage, sign)
+        self.topologies.charge(workload.spec, workload.admission, sign)
+
+    @contextmanager
+    def without(self, workloads: Iterable[WorkloadState]) -> Iterator[None]:
+        """Remove the usage of ``workloads`` for the duration of the block."""
+        removed = list(workloads)
+        for each in removed:
+            self.charge(each, -1)
+        yield
+        for each in removed:
+            self.charge(each)
+
+
+def _unflavored_tree(cluster: Cluster) -> dict[str, QuotaNode]:
+    """Read the queues of another system as cohorts with one nameless flavor that covers every resource."""
+    names = {name for app in cluster.applications for group in app.task_groups for name in group.pod_resource}
+    groups = (ResourceGroup(tuple(sorted(names)), (FlavorQuota("", NOTHING),)),)
+    tree = quota_tree(QueueSpec(queue.name, queue.name.rpartition(".")[0], groups) for queue in cluster.queues)
+
+    unshared = dict.fromkeys(names.difference(*(queue.deserved for queue in cluster.queues)), UNLIMITED)
+
+    def fill(queue: Queue) -> Resources:
+        node, below = tree[queue.name], total(map(fill, queue.children))
+        unlent = Resources({name: max(amount - below.amount(name), 0) for name, amount in queue.reserved.items()})
+        node.nominal = Counter({("", name): amount for name, amount in {**unshared, **queue.deserved}.items()})
+        node.unlent = Counter({("", name): amount for name, amount in unlent.items()})
+        node.ceiling = {("", name): amount - below.amount(name) for name, amount in queue.maximum.items()}
+        return below + unlent
+
+    fill(cluster.queues.root)
+    return tree

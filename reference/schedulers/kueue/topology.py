@@ -1,0 +1,232 @@
+"""Topology-aware scheduling: on a flavor with a Topology, Kueue chooses the domains before it admits a Workload."""
+
+from __future__ import annotations
+
+from collections import Counter, defaultdict
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from dataclasses import replace
+
+from reference.cluster import PODS, Cluster, Constraints, Node, Reason, ReasonCode, Resources
+from reference.cluster.flavors import Flavors, flavor_groups, with_flavors
+from reference.cluster.settings.kueue import Domain, PodSet, PodSetAssignment, ResourceFlavor, TopologyRequest, Workload
+from reference.framework.scores import HOSTNAME
+
+Path = tuple[str, ...]
+"""A domain, as its label values from the widest level down."""
+Admission = tuple[PodSetAssignment, ...]
+
+
+class _Leaves:
+    """The narrowest domains of one flavor. ``capacity`` excludes the pods that this flavor did not place."""
+
+    def __init__(self, flavor: ResourceFlavor, cluster: Cluster) -> None:
+        self.flavor = flavor
+        self.capacity: defaultdict[Path, Counter[str]] = defaultdict(Counter)
+        self.used: defaultdict[Path, Counter[str]] = defaultdict(Counter)
+        self.of_node: dict[str, Path] = {}
+        self.of_host: dict[str, Path] = {}
+        self._nodes: dict[Path, Node] = {}
+        self._eligible: dict[Constraints, list[Path]] = {}
+        free = cluster.free_by_node()
+        for node in cluster.nodes:
+            labels = {HOSTNAME: node.name, **node.labels}
+            if node.schedulable and labels.items() >= set(flavor.node_labels) and labels.keys() >= set(flavor.levels):
+                path = tuple(labels[level] for level in flavor.levels)
+                self.of_node[node.name] = self.of_host[labels[HOSTNAME]] = path
+                self.capacity[path].update({PODS: 2**31, **free[node.name]})
+                self._nodes[path] = node
+
+    def room(self, pod_set: PodSet, used: Sequence[Mapping[Path, Counter[str]]]) -> dict[Path, int]:
+        """Return how many pods each leaf holds. Taints and selectors count only if the leaves are nodes."""
+        if pod_set.constraints not in self._eligible:
+            rules = with_flavors(pod_set.constraints, pod_set, [self.flavor])
+            paths = (p for p, node in self._nodes.items() if self.flavor.levels[-1] != HOSTNAME or node.admits(rules))
+            self._eligible[pod_set.constraints] = sorted(paths)
+        request = [(name, amount) for name, amount in _pod(pod_set).items() if amount > 0]
+        room = {}
+        for path in self._eligible[pod_set.constraints]:
+            capacity, taken = self.capacity[path], [each[path] for each in used if path in each]
+            room[path] = max(min((capacity[name] - sum(t[name] for t in taken)) // n for name, n in request), 0)
+        return room
+
+    def domains(self, counts: Mapping[Path, int]) -> tuple[Domain, ...]:
+        """Return ``counts`` in topology order, which keeps the pods of a slice together."""
+        levels = self.flavor.levels
+        return tuple(Domain(tuple(zip(levels, path, strict=True)), n) for path, n in sorted(counts.items()) if n)
+
+
+class Topologies:
+    """The free capacity of all flavors that have a Topology."""
+
+    def __init__(self, cluster: Cluster, flavors: Flavors) -> None:
+        self._cluster, self._flavors = cluster, flavors
+        self._pods = cluster.pods_by_gang()
+        self._leaves: dict[str, _Leaves] = {}
+
+    def _of(self, assignment: PodSetAssignment) -> list[_Leaves]:
+        names = sorted({name for _, name in assignment.flavors if self._flavors[name].levels})
+        for name in set(names) - self._leaves.keys():
+            self._leaves[name] = _Leaves(self._flavors[name], self._cluster)
+        return [self._leaves[name] for name in names]
+
+    def adopt(self, workload: Workload) -> Admission:
+        """Count an admitted Workload by its topology assignment, or by its bound pods if the input has none."""
+        admission = list(workload.admission)
+        for i, (pod_set, assignment) in enumerate(zip(workload.pod_sets, workload.admission, strict=False)):
+            for leaves in self._of(assignment)[:1]:
+                bound, assigned = Counter[Path](), Counter[Path]()
+                for pod in self._pods.get(workload.name, ()):
+                    if pod.task_group in pod_set.task_groups and (path := leaves.of_node.get(pod.node)):
+                        leaves.capacity[path].update(pod.resources)
+                        bound[path] += 1
+                for domain in assignment.domains:
+                    path = leaves.of_host.get(dict(domain.labels).get(HOSTNAME, ""), _path(domain))
+                    if path in leaves.capacity:
+                        assigned[path] += domain.count
+                admission[i] = replace(assignment, domains=leaves.domains(assigned or bound))
+        self.charge(workload, tuple(admission))
+        return tuple(admission)
+
+    def _usage(self, workload: Workload, admission: Admission) -> Iterator[tuple[_Leaves, Path, Resources]]:
+        for pod_set, assignment in zip(workload.pod_sets, admission, strict=False):
+            for leaves in self._of(assignment)[:1] if assignment.domains else ():
+                yield from ((leaves, _path(each), _pod(pod_set) * each.count) for each in assignment.domains)
+
+    def charge(self, workload: Workload, admission: Admission, sign: int = 1) -> None:
+        """Add the domains of ``admission``, or remove them if ``sign`` is -1."""
+        for leaves, path, amounts in self._usage(workload, admission):
+            leaves.used[path].update(amounts * sign)
+
+    def fits(self, workload: Workload, admission: Admission) -> bool:
+        """Return whether the domains of ``admission`` still have room."""
+        return all(
+            amount <= max(leaves.capacity[path][name] - leaves.used[path][name], 0)
+            for leaves, path, amounts in self._usage(workload, admission)
+            for name, amount in amounts.items()
+        )
+
+    def covers(self, assignment: PodSetAssignment) -> bool:
+        """Return whether a flavor of the pod set has a Topology."""
+        return bool(self._of(assignment))
+
+    def assign(self, workload: Workload, admission: Admission, *, if_empty: bool = False) -> Admission | Reason:
+        """Return ``admission`` with domains, or why there are none. ``if_empty`` ignores other Workloads."""
+        result = {each.name: each for each in admission}
+        assumed: dict[_Leaves, defaultdict[Path, Counter[str]]] = {}
+        for group in flavor_groups(workload.pod_sets):
+            sized = [replace(each, count=n) for each in group if (n := result[each.name].count)]
+            found = {leaves for each in sized for leaves in self._of(result[each.name])}
+            if len(found) > 1:
+                text = f"pod set {group[0].name} would get more than one flavor with a topology"
+                return Reason(text, ReasonCode.REJECTED, pod_set=group[0].name)
+            for leaves in found:
+                own = assumed.setdefault(leaves, defaultdict(Counter))
+                placed = _place_group(leaves, sized, [own] if if_empty else [own, leaves.used])
+                if isinstance(placed, Reason):
+                    return placed
+                for pod_set, counts in placed.items():
+                    result[pod_set.name] = replace(result[pod_set.name], domains=leaves.domains(counts))
+                    for path, count in counts.items():
+                        own[path].update(_pod(pod_set) * count)
+        return tuple(result.values())
+
+
+def _place_group(
+    leaves: _Leaves, group: list[PodSet], used: list[Mapping[Path, Counter[str]]]
+) -> dict[PodSet, dict[Path, int]] | Reason:
+    """Place a pod set, or workers with their leader in the tightest domain that holds both."""
+    group = sorted(group, key=lambda each: -each.count)
+    workers = _Search(leaves.flavor, group[0], leaves.room(group[0], used))
+    if len(group) == 1:
+        return {group[0]: counts} if (counts := workers.place()) else workers.reason()
+    for domain in workers.candidates():
+        for order in (group, group[::-1]):
+            placed: dict[PodSet, dict[Path, int]] = {}
+            taken = list(used)
+            for each in order:
+                room = {path: n for path, n in leaves.room(each, taken).items() if path[: len(domain)] == domain}
+                placed[each] = _Search(leaves.flavor, each, room).place()
+                taken.append({path: Counter(_pod(each) * n) for path, n in placed[each].items()})
+            if all(placed.values()):
+                return placed
+    names = " and ".join(each.name for each in group)
+    text = f"no topology domain of flavor {leaves.flavor.name} has room for pod sets {names} together"
+    return Reason(text, ReasonCode.NO_TOPOLOGY_DOMAIN, flavor=leaves.flavor.name)
+
+
+class _Search:
+    """Best fit for a required or preferred level, and least free capacity for an unconstrained pod set."""
+
+    def __init__(self, flavor: ResourceFlavor, pod_set: PodSet, room: Mapping[Path, int]) -> None:
+        self.flavor, self.pod_set = flavor, pod_set
+        self.request = request = pod_set.topology or TopologyRequest()
+        depths = {level: i + 1 for i, level in enumerate(flavor.levels)}
+        self.slice_depth = depths.get(request.slice_level, len(depths))
+        self.depth = depths.get(request.level, 1 if request.slice_level else len(depths))
+        self.needed = -(-pod_set.count // request.slice_size)
+        self.pods, self.slices = Counter(room), Counter[Path]()
+        self.children: defaultdict[Path, list[Path]] = defaultdict(list)
+        self.levels = {len(depths): list(room)}
+        for depth in range(len(depths), 0, -1):
+            for path in self.levels[depth]:
+                if depth == self.slice_depth:
+                    self.slices[path] = self.pods[path] // request.slice_size
+                self.pods[path[:-1]] += self.pods[path]
+                self.slices[path[:-1]] += self.slices[path]
+                self.children[path[:-1]].append(path)
+            self.levels[depth - 1] = list(dict.fromkeys(path[:-1] for path in self.levels[depth]))
+
+    def candidates(self) -> Iterator[Path]:
+        """Yield the domains that hold all pods, best first. The empty path is the whole flavor."""
+        wider = () if self.request.required else range(self.depth - 1, -1, -1) if self.request.level else (0,)
+        for depth in (self.depth, *wider):
+            fitting = (path for path in self.levels[depth] if self.slices[path] >= self.needed)
+            yield from sorted(fitting, key=lambda path: (self.slices[path], self.pods[path], path))
+
+    def place(self) -> dict[Path, int]:
+        """Return the pods per leaf, or nothing if they do not fit."""
+        start = next(self.candidates(), None)
+        if start is None:
+            return {}
+        chosen, depth = {start: self.needed}, len(start)
+        if not start and not self.request.level:
+            chosen, depth = self._fill(self.levels[self.depth], self.needed, self.slices), self.depth
+        for _ in range(depth, self.slice_depth):
+            chosen = self._fill((c for path in chosen for c in self.children[path]), self.needed, self.slices)
+        chosen = {path: slices * self.request.slice_size for path, slices in chosen.items()}
+        for _ in range(self.slice_depth, len(self.flavor.levels)):
+            parts = [self._fill(self.children[path], count, self.pods) for path, count in chosen.items()]
+            chosen = {path: count for part in parts for path, count in part.items()}
+        return chosen
+
+    def _fill(self, domains: Iterable[Path], needed: int, room: Counter[Path]) -> dict[Path, int]:
+        sign = -1 if self.request.level else 1
+        order = sorted(domains, key=lambda path: (sign * self.slices[path], self.pods[path], path))
+        chosen = {}
+        for i, path in enumerate(order):
+            if room[path] >= needed:
+                chosen[min((each for each in order[i:] if room[each] >= needed), key=room.__getitem__)] = needed
+                break
+            if room[path]:
+                chosen[path], needed = room[path], needed - room[path]
+        return chosen
+
+    def reason(self) -> Reason:
+        """Return why the pods do not fit."""
+        request, flavor, count = self.request, self.flavor.name, self.pod_set.count
+        domains = self.levels[self.depth if request.required else 0]
+        most = max((self.slices[path] for path in domains), default=0) * request.slice_size
+        code = ReasonCode.NO_TOPOLOGY_DOMAIN if request.required or request.slice_level else ReasonCode.NO_NODE_FITS
+        where = f"no topology domain has room: the best {request.level} of " if request.required else "no room: "
+        text = f"{where}flavor {flavor} holds {most} of the {count} pods of {self.pod_set.name}"
+        if not domains:
+            text += f" (no node matches the pods and has the labels {', '.join(self.flavor.levels)})"
+        return Reason(text, code, flavor=flavor, pod_set=self.pod_set.name, needed=count, available=most)
+
+
+def _pod(pod_set: PodSet) -> Resources:
+    return pod_set.request + Resources({PODS: 1})
+
+
+def _path(domain: Domain) -> Path:
+    return tuple(value for _, value in domain.labels)

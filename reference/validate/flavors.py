@@ -1,0 +1,120 @@
+"""Validates Kueue's reservations: the quota of each flavor, and the nodes that a flavor allows."""
+
+from __future__ import annotations
+
+from collections import Counter, defaultdict
+from collections.abc import Iterator, Mapping
+from dataclasses import replace
+
+from reference.cluster import NOTHING, PODS, Application, Assignment, Cluster, Constraints, Node, Placement
+from reference.cluster.placement import FlavorAssignment
+from reference.cluster.settings.kueue import KueueSettings, PodSet, QueueSpec, ResourceFlavor
+from reference.validate.gangs import Fault
+from reference.validate.matching import why_not
+
+_Usage = defaultdict[tuple[str, str], Counter[str]]
+"""By flavor and resource, then by ClusterQueue."""
+
+
+def flavor_faults(cluster: Cluster, placement: Placement) -> Iterator[Fault]:
+    """Yield new pods without a valid reservation, and reservations beyond a quota."""
+    settings = cluster.settings.kueue or KueueSettings()
+    queues = {each.name: each for each in settings.queues}
+    workloads = {each.name: each for each in settings.workloads}
+    gangs = {each.name: each.definition for each in cluster.statuses} | {app.name: app for app in cluster.applications}
+    victims, nodes = {each.victim for each in placement.evictions}, {node.name: node for node in cluster.nodes}
+    staying = {pod.application for pod in cluster.running if pod.name not in victims}
+    yield from ((name, "releases its quota, but keeps pods") for name in placement.released if name in staying)
+    holders = {name for name, each in workloads.items() if each.admission and name in gangs} - {*placement.released}
+    held: _Usage = defaultdict(Counter)
+    for name in holders:
+        for assignment in workloads[name].admission:
+            for resource, flavor in assignment.flavors:
+                held[flavor, resource][workloads[name].queue] += assignment.usage.get(resource, 0)
+    reserved, placed = defaultdict[str, list[FlavorAssignment]](list), defaultdict[str, list[Assignment]](list)
+    for each in placement.flavors:
+        reserved[each.application].append(each)
+    for cell in (*placement.assignments, *placement.partial):
+        placed[cell.application].append(cell)
+    added: _Usage = defaultdict(Counter)
+    for name in sorted(reserved.keys() | placed.keys()):
+        if name not in gangs or gangs[name].queue not in queues or name in holders or name in staying:
+            if reserved[name]:
+                yield name, "gets quota, but does not wait in a ClusterQueue"
+            continue
+        queue = queues[gangs[name].queue]
+        for pod_set in _pod_sets(gangs[name], workloads[name].pod_sets if name in workloads else ()):
+            own = [each for each in reserved[name] if each.pod_set == pod_set.name]
+            pods = [
+                (nodes[a.node], a.count)
+                for a in placed[name]
+                if a.task_group in pod_set.task_groups and a.node in nodes
+            ]
+            if own or pods:
+                yield from ((f"{name}/{pod_set.name}", text) for text in _faults(settings, queue, pod_set, own, pods))
+            for each in own:
+                amount = 1 if each.resource == PODS else pod_set.request.get(each.resource, 0)
+                added[each.flavor, each.resource][queue.name] += amount * each.count
+    for key, new in sorted(added.items()):
+        yield from _exceeded(queues, *key, held[key], new)
+
+
+def _pod_sets(gang: Application, known: tuple[PodSet, ...]) -> Iterator[PodSet]:
+    groups = {group.name: group for group in gang.task_groups}
+    for each in known:
+        own = [groups.pop(name) for name in each.task_groups if name in groups]
+        yield replace(each, request=own[0].min_resource) if own else each
+    yield from (PodSet(g.name, (g.name,), g.most, g.min_member, g.min_resource, g.constraints) for g in groups.values())
+
+
+def _faults(
+    settings: KueueSettings,
+    queue: QueueSpec,
+    pod_set: PodSet,
+    own: list[FlavorAssignment],
+    pods: list[tuple[Node, int]],
+) -> Iterator[str]:
+    count, counts = sum(n for _, n in pods), {each.resource: each.count for each in own}
+    needed = {name for name, amount in pod_set.request.items() if amount}
+    for group in queue.resource_groups:
+        needed |= {PODS} & set(group.resources)
+        if len({each.flavor for each in own if each.resource in group.resources}) > 1:
+            yield f"{', '.join(group.resources)} must come from one flavor"
+    for name in sorted(needed):
+        if counts.get(name, 0) < count and not name.startswith(settings.excluded_prefixes):
+            yield f"{count} pods are placed, but {name} is reserved for {counts.get(name, 0)}"
+    offered = {(q.flavor, name) for group in queue.resource_groups for q in group.flavors for name in group.resources}
+    for each in own:
+        if (each.flavor, each.resource) not in offered:
+            yield f"{queue.name} has no {each.resource} of flavor {each.flavor}"
+    flavors: list[ResourceFlavor] = [f for f in settings.flavors if any(each.flavor == f.name for each in own)]
+    tolerations = (*pod_set.constraints.tolerations, *(each for f in flavors for each in f.tolerations))
+    for flavor in flavors:
+        described = Node(flavor.name, NOTHING, labels=dict(flavor.node_labels), taints=flavor.node_taints)
+        for node in (described, *(node for node, _ in pods)):
+            if why := why_not(node, Constraints(flavor.node_labels, tolerations)):
+                yield f"with flavor {flavor.name} on {node.name}: {why}"
+
+
+def _exceeded(
+    queues: Mapping[str, QueueSpec], flavor: str, resource: str, held: Counter[str], new: Counter[str]
+) -> Iterator[Fault]:
+    """Each queue passes its balance, quota less usage, to its cohort, up to its lending limit.
+
+    A balance may fall to minus the borrowing limit, and at the top to zero.
+    """
+    before, after = Counter[str](), Counter[str]()
+    for name in sorted(queues, key=lambda each: (-len(each), each)):  # children first
+        queue = queues[name]
+        quotas = (q for g in queue.resource_groups if resource in g.resources for q in g.flavors if q.flavor == flavor)
+        quota = next(quotas, None)
+        nominal, borrowing, lending = (
+            (quota.nominal, quota.borrowing_limit, quota.lending_limit) if quota else [NOTHING] * 3
+        )
+        before[name] += nominal.get(resource, 0) - held[name]
+        after[name] += nominal.get(resource, 0) - held[name] - new[name]
+        limit = borrowing.get(resource) if queue.cohort else 0
+        if limit is not None and after[name] < min(-limit, before[name]):
+            yield name, f"{resource} of flavor {flavor} exceeds the quota by {-limit - after[name]}"
+        for balance in (before, after):
+            balance[queue.cohort] += min(balance[name], lending.get(resource, balance[name]))
