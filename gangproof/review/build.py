@@ -110,6 +110,8 @@ def build(
     verified = verify(cluster, system=system, time_limit=budget.check_seconds, max_states=budget.max_states)
     checks = tuple(Check(each, cluster, system) for each in verified.results if each.verdict is not Verdict.NOT_CHECKED)
     cautions = [*placed.cautions, *(each.text for each in stand_in_caveats(cluster, placed.policy))]
+    if not checks:  # otherwise each check shows them
+        cautions += [each.text for each in cluster.caveats if not each.gang]
     if checks and (options or placed.policy != verified.policy):
         cautions.append(f"the checks use {verified.policy} as configured in the input, whatever the policy and options")
     return Review(

@@ -2,13 +2,16 @@
 
 A node has a number of slots for a pod. Another pod takes away at most ceil(its request / this request) of them, in the
 resource where that is largest. If all competing pods together cannot take every slot, the pod fits.
+
+That overrates small competitors, so a second bound counts dominant shares: to close a node, competing pods must fill
+one of its resources until the pod no longer fits.
 """
 
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
-from functools import cached_property, partial
+from functools import cache, cached_property, partial
 from typing import Final
 
 from reference.cluster import ALONE, PODS, Constraints, Neighbours, Resources, RunningPod, TaskGroup, total
@@ -66,6 +69,7 @@ class Room:
         self._shapes: dict[tuple[Resources, Constraints, Neighbours | None], Shape] = {}
         self._eligible: dict[Constraints, frozenset[str]] = {}
         self._slots: dict[Shape, tuple[dict[str, int], int, int]] = {}
+        self._meeting: dict[tuple[Shape, Shape], bool] = {}
         self._costs: dict[tuple[Shape, Shape], int] = {}
 
     @cached_property
@@ -112,7 +116,10 @@ class Room:
             for shape, _ in claim.asks:
                 users.setdefault(shape, []).append(claim)
         for shape, own in users.items():
-            found.update(self._short(self._slots_of(shape)[1], partial(self._slots_taken, shape), own, rivals, stuck))
+            short = set(self._short(self._slots_of(shape)[1], partial(self._slots_taken, shape), own, rivals, stuck))
+            if short and shape.neighbours is None and self._slots_of(shape)[1]:
+                short.intersection_update(self._short(*self._shares(shape), own, rivals, stuck))
+            found |= short
         return found
 
     def short_of_quota(self, claims: Iterable[Claim], rivals: Sequence[Claim] = (), *, stuck: bool = False) -> set[str]:
@@ -159,6 +166,33 @@ class Room:
             if demand - counted.get(claim.name, displaced.get(self._gate(claim), 0)) + taken(claim)[0] > supply:
                 yield claim.name
 
+    def _shares(self, shape: Shape) -> tuple[int, Callable[[Claim], tuple[int, int]]]:
+        """Return the supply and the demand function of the bound by dominant shares. Any positive prices are sound."""
+        nodes, request = [self.free[node] for node in self._slots_of(shape)[0]], shape.request
+        sums = {name: sum(free.get(name, 0) for free in nodes) for name, amount in request.items() if amount > 0}
+        prices = {name: 2**80 // amount + 1 for name, amount in sums.items() if amount}
+
+        @cache
+        def share(size: Resources) -> int:
+            return max((size.amount(name) * price for name, price in prices.items()), default=0)
+
+        def taken(claim: Claim) -> tuple[int, int]:
+            costs = [(share(other.request) * self._meet(shape, other), count) for other, count in claim.asks]
+            whole = sum(cost * count for cost, count in costs) + sum(share(pod.resources) for pod in claim.bound)
+            return whole, min(costs, default=(0, 0))[0]
+
+        closing = (
+            min(((free[n] - request[n] + 1) * p for n, p in prices.items() if n in free), default=0) for free in nodes
+        )
+        return sum(closing) + share(request) - 1, taken
+
+    def _meet(self, shape: Shape, other: Shape) -> bool:
+        if (shape, other) not in self._meeting:
+            self._meeting[shape, other] = not self.eligible(other.constraints).isdisjoint(
+                self.eligible(shape.constraints)
+            )
+        return self._meeting[shape, other]
+
     def _gate(self, claim: Claim) -> Quota | None:
         """Return the tightest limit on applications, and of equal ones the highest in the tree."""
         limits = [each for each in claim.quotas if each.applications and each not in self.overrun]
@@ -193,8 +227,9 @@ class Room:
         smallest = UNLIMITED if claim.asks else 0
         for other, count in claim.asks:
             if (cost := self._costs.get((shape, other))) is None:
-                meets = not self.eligible(other.constraints).isdisjoint(self.eligible(shape.constraints))
-                cost = 1 if other is shape else min(_ratio(other.request, shape.request), most) * meets
+                cost = (
+                    1 if other is shape else min(_ratio(other.request, shape.request), most) * self._meet(shape, other)
+                )
                 self._costs[shape, other] = cost
             whole, smallest = whole + cost * count, min(smallest, cost)
         return whole, smallest

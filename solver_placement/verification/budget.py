@@ -1,5 +1,6 @@
 """The time and state limits of one search."""
 
+# float: seconds only
 from __future__ import annotations
 
 import time

@@ -6,7 +6,7 @@ from collections import Counter
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import replace
 
-from reference.cluster import Cluster, GangState, GangStatus, Reason, RunningPod
+from reference.cluster import Cluster, GangState, GangStatus, Reason, ReasonCode, RunningPod
 from reference.cluster.status import is_whole
 from reference.errors import sample
 from solver_placement.verification.results import Event, Step, Violation
@@ -40,6 +40,12 @@ class Inventory:
         """The waiting gangs that hold a part."""
         self.running = [name for name in self.pods if name not in self.waiting]
         """The owners that can finish."""
+        self.uncreated = {
+            name
+            for name, hold in cluster.on_hold().items()
+            if hold.code is ReasonCode.SHORT_OF_PODS and name not in self.pods and not self.gangs[name].holds_quota
+        }
+        """Gangs whose controller may create the pods after admission. In a run they would hold quota forever."""
 
     def owner(self, pod: RunningPod) -> str:
         """Return the name of the work that the pod ends with. A terminating pod ends on its own."""

@@ -8,6 +8,7 @@ from dataclasses import replace
 from functools import cached_property
 from typing import Final
 
+from reference.cluster import Reason
 from solver_placement.verification.bounds import Claim, Room
 from solver_placement.verification.budget import Exhausted
 from solver_placement.verification.inventory import listed, prefixed
@@ -47,6 +48,15 @@ class Progress:
         if found:
             return Result.violated(question, *found)
         return Result(question, Verdict.HOLDS, "every order of arrival and completion was tried")
+
+    def never_admitted(self) -> Result:
+        """Decide whether a gang without pods is refused even on the empty cluster. Raises Exhausted."""
+        names = sorted(self._rules.not_admitted(self._now.uncreated, ()))
+        refused = {n: Reason.of(why) for n in names if (why := self._runs.alone(self._now, n).pending.get(n))}
+        if not refused:
+            return Result(Question.NEVER_STARTS, Verdict.HOLDS, "gangs without pods were checked for admission only")
+        text = f"{listed(refused, 'is', 'are')} not enqueued even on the empty cluster"
+        return Result.violated(Question.NEVER_STARTS, self._now.violation(text, refused))
 
     def deadlock(self) -> Result:
         """Decide whether partly placed gangs can block each other. Raises Exhausted."""

@@ -8,7 +8,7 @@ from collections.abc import Hashable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Final
 
-from reference.cluster import Application, Assignment, Cluster, GangState, Reason, ReasonCode, RunningPod
+from reference.cluster import Application, Assignment, Caveat, Cluster, GangState, Reason, ReasonCode, RunningPod
 from reference.cluster.placement import Eviction, EvictionRule
 from reference.cluster.settings.kubernetes import DisruptionUnit
 from reference.cluster.status import remainder
@@ -57,7 +57,9 @@ class Runs:
     def __init__(self, inventory: Inventory, policy: Policy, budget: Budget) -> None:
         self.inventory, self._policy, self._budget = inventory, policy, budget
         absent = [n for n in inventory.waiting if n not in inventory.pods and not inventory.gangs[n].holds_quota]
-        self.initial = State(Inventory(inventory.without(absent)), tuple(absent))
+        self.initial = State(Inventory(inventory.without([*absent, *inventory.uncreated])), tuple(absent))
+        self.caveats: dict[Caveat, None] = {}
+        """The caveats of all scheduler runs so far."""
 
     def arrive(self, state: State, names: Iterable[str]) -> State:
         """Submit those of the gangs that have not arrived, in order."""
@@ -83,6 +85,7 @@ class Runs:
             return state
         self._budget.spend()
         result = self._policy.schedule(now.cluster)
+        self.caveats.update(dict.fromkeys(result.caveats))
         change, placement = _Change(now), result.placement
         change.enqueue(s.job for s in result.log if isinstance(s, VolcanoStep) and s.kind is StepKind.ENQUEUE)
         change.evict(placement.evictions)

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import itertools
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
 from typing import Final
 
@@ -43,8 +43,11 @@ def quota(rules: Rules, runs: Runs) -> Result:
     return Result(question, Verdict.HOLDS, "every order of arrival and completion was tried")
 
 
-def below_minimum(rules: Rules, runs: Runs) -> Result:
-    """Decide whether a gang can run below its minimum, timeouts aside. Raises Exhausted."""
+def below_minimum(rules: Rules, runs: Runs, evicts_between_requests: Callable[[], bool]) -> Result:
+    """Decide whether a gang can run below its minimum, timeouts aside. Raises Exhausted.
+
+    In ``runs`` a gang requests all its pods at once. ``evicts_between_requests`` covers the other interleavings.
+    """
     question, now = Question.BELOW_MINIMUM, runs.inventory
     if already := _already_below(runs):
         return Result.violated(question, already)
@@ -57,7 +60,7 @@ def below_minimum(rules: Rules, runs: Runs) -> Result:
         if state.broken:
             text = f"{listed(state.broken)} can be left running below the minimum"
             return Result.violated(question, now.violation(text, state.broken, state.steps))
-    if now.cluster.system == "yunikorn":
+    if evicts_between_requests():
         raise Exhausted("no order of arrival breaks a gang, but preemption between single requests is not explored")
     return Result(question, Verdict.HOLDS, "every order of arrival and completion was tried")
 

@@ -1,5 +1,6 @@
 """Choose the analysis for each question, and attach what the answers leave out."""
 
+# float: seconds only
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator
@@ -69,8 +70,8 @@ class _Verifier:
         self._rules, self._policy, self._budget, self._now = rules, policy, budget, rules.inventory
 
     def answer(self, question: Question, caveats: Iterable[Caveat]) -> Result:
-        parts = []
-        for analysis in self._analyses(question):
+        parts, runs = [], Runs(self._now, self._policy, self._budget())
+        for analysis in self._analyses(question, runs):
             try:
                 parts.append(analysis())
             except Exhausted as error:
@@ -78,22 +79,25 @@ class _Verifier:
         result = _combined(parts)
         if question is Question.NEVER_STARTS:
             result = self._with_holds(self._without_dependants(result))
-        return replace(result, caveats=tuple(dict.fromkeys((*result.caveats, *self._caveats(result), *caveats))))
+        every = (*result.caveats, *self._caveats(result), *runs.caveats, *caveats)
+        return replace(result, caveats=tuple(dict.fromkeys(every)))
 
-    def _analyses(self, question: Question) -> Iterator[Callable[[], Result]]:
+    def _analyses(self, question: Question, runs: Runs) -> Iterator[Callable[[], Result]]:
+        if question is Question.BELOW_MINIMUM:
+            yield lambda: safety.below_minimum(self._rules, runs, self._evicts_between_requests)
         if question is Question.QUOTA:
-            yield lambda: safety.quota(self._rules, self._runs())
+            yield lambda: safety.quota(self._rules, runs)
         elif isinstance(self._rules, YuniKornRules):
             yield lambda: self._placeholders.answer(question, self._budget())
         elif question is Question.DEADLOCK:
-            yield Progress(self._rules, self._runs()).deadlock
+            yield Progress(self._rules, runs).deadlock
         elif question is Question.NEVER_STARTS:
-            yield Progress(self._rules, self._runs()).never_starts
-        if question is Question.BELOW_MINIMUM:
-            yield lambda: safety.below_minimum(self._rules, self._runs())
+            yield Progress(self._rules, runs).never_starts
+            if self._now.uncreated:
+                yield Progress(self._rules, runs).never_admitted
 
-    def _runs(self) -> Runs:
-        return Runs(self._now, self._policy, self._budget())
+    def _evicts_between_requests(self) -> bool:
+        return isinstance(self._rules, YuniKornRules) and self._placeholders.may_preempt(self._budget())
 
     @cached_property
     def _placeholders(self) -> Placeholders:
@@ -116,21 +120,24 @@ class _Verifier:
 
     def _needs_others(self, name: str) -> bool:
         now = self._now
-        selectors = [term.selector for group in now.left[name].task_groups for term in group.neighbours.affinity]
+        selectors = [
+            term.selector for group in now.gangs[name].definition.task_groups for term in group.neighbours.affinity
+        ]
         others = [pod.neighbours for owner in now.running for pod in now.pods[owner]]
         others += [group.neighbours for app in now.left.values() if app.name != name for group in app.task_groups]
         return any(selects(selector, other) for selector in selectors for other in others)
 
     def _caveats(self, result: Result) -> Iterator[Caveat]:
         now = self._now
+        held = [name for name, hold in now.cluster.on_hold().items() if hold.code not in _PERMANENT_HOLDS]
+        if held and not result.by_design and result.question is not Question.QUOTA:
+            yield Caveat("on hold", f"{listed(held, 'is', 'are')} on hold and assumed to stay so")
         if result.verdict is not Verdict.HOLDS or result.question is Question.QUOTA:
             return
         if result.question is Question.DEADLOCK and any(self._rules.threats()):
             yield Caveat("evictions", "evicted pods are assumed not to be recreated")
         if result.by_design:
             return
-        if held := now.cluster.on_hold():
-            yield Caveat("on hold", f"{listed(held, 'is', 'are')} on hold and assumed to stay so")
         services = [
             name
             for name in now.running

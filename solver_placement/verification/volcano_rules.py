@@ -36,7 +36,11 @@ class VolcanoRules(Rules):
         self._stored = {each.name: each for each in self._settings.pod_groups} if self._settings else {}
         guarantees = dict(total(queue.guarantee for queue in session.queues.values()))
         self._flat = {n: real_capability(dict(session.total), guarantees, queue) for n, queue in session.queues.items()}
-        self._held = [name for name in inventory.cluster.on_hold() if self._queue(name) in session.queues]
+        self._held = [
+            name
+            for name in inventory.cluster.on_hold().keys() - inventory.uncreated
+            if self._queue(name) in session.queues
+        ]
 
     def _queue(self, gang: str) -> str:
         return self._named(self.inventory.gangs[gang].definition.queue)
@@ -168,7 +172,7 @@ class VolcanoRules(Rules):
         idle -= total([*reserving.values(), *bound])
 
         def may_be_refused(name: str) -> bool:
-            size, path = self._reservation(name), now.cluster.queues.path(now.left[name].queue)
+            size, path = self._reservation(name), now.cluster.queues.path(now.gangs[name].definition.queue)
             if any(q.max_applications is not None and q.max_applications <= len(reserving) for q in path):
                 return True
             asked = Resources({resource: n for resource, n in size.items() if n and resource != PODS})
@@ -177,6 +181,7 @@ class VolcanoRules(Rules):
             fits = not self._has_overcommit or asked.fits_in(idle)
             return not (fits and self._is_within(self._queue(name), size, reserved))
 
+        names = [name for name in names if self._queue(name) in self._session.queues]
         return {name for name in names if not (self._settings and now.gangs[name].holds_quota) and may_be_refused(name)}
 
     @cached_property

@@ -143,7 +143,7 @@ def test_a_phone_does_not_scroll_sideways(visit: Visit, name: str) -> None:
 
 def test_paper_gets_everything_and_no_controls(visit: Visit) -> None:
     page = visit("long trace", width=688)  # A4 within its margins
-    page.get_by_role("slider").fill("0")
+    page.get_by_role("slider").first.fill("0")
     folded = "document.querySelectorAll('details:not([open])').length"
     page.evaluate(f"addEventListener('beforeprint', () => window.folded = {folded})")
     assert page.pdf(format="A4").startswith(b"%PDF")
@@ -151,7 +151,10 @@ def test_paper_gets_everything_and_no_controls(visit: Visit) -> None:
     page.emulate_media(media="print")
     assert not page.is_visible(".controls")
     whole = "e.scrollWidth <= e.clientWidth + 1 && e.scrollHeight <= e.clientHeight + 1"
-    assert page.locator(".run, .scroll").evaluate_all(f"all => all.map(e => {whole})") == [True, True]
+    assert page.locator("#check-1").locator(".run, .scroll").evaluate_all(f"all => all.map(e => {whole})") == [
+        True,
+        True,
+    ]
     assert page.locator("tr.later").last.evaluate("e => getComputedStyle(e).opacity") == "1"
 
 

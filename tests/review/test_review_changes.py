@@ -25,7 +25,18 @@ def edited(source: str | Path, target: Path, file: str, old: str, new: str) -> s
 
 
 @pytest.mark.parametrize(
-    "paths", [[BEFORE, AFTER], [f"{BEFORE}/queues.yaml", f"{AFTER}/queues.yaml", "--common", f"{AFTER}/cluster.yaml"]]
+    "paths",
+    [
+        [BEFORE, AFTER],
+        [
+            f"{BEFORE}/queues.yaml",
+            f"{AFTER}/queues.yaml",
+            "--common",
+            f"{AFTER}/cluster.yaml",
+            "--common",
+            f"{AFTER}/scheduler.yaml",
+        ],
+    ],
 )
 def test_one_weight_stops_every_job(capsys: pytest.CaptureFixture[str], paths: list[str]) -> None:
     assert run(["review", *paths, "--json"]) == 0

@@ -51,7 +51,10 @@ SUBOPTIMAL = [each["problem"] for each in json.loads((ROOT / "tests/reference/ra
 def test_own_checks_and_policy(example: str, system: str | None, policy: str, checked: int) -> None:
     found = review(EXAMPLES / example, system=system)
     jsonschema.validate(review_json(found), SCHEMA)
-    assert (found.placed.policy, [c.outcome for c in found.checks]) == (policy, [Outcome.HOLDS] * checked)
+    assert (found.placed.policy, len(found.checks)) == (policy, checked)
+    # If serve arrives second, it preempts batch below its minCount.
+    broken = [c.result.gangs for c in found.checks if c.outcome is not Outcome.HOLDS]
+    assert broken == ([("ns/batch",)] if example == "podgroup-topology" else [])
     assert review_text(found).count("NOT CHECKED") == len(found.not_checked) == 4 - checked
     assert found.placed.greedy.admitted
     assert found.placed.refusals == ()
@@ -75,7 +78,9 @@ def test_a_policy_must_fit_the_input(capsys: pytest.CaptureFixture[str]) -> None
 
 def test_lint_sees_no_partial_reservation_where_admission_is_atomic(tmp_path: Path) -> None:
     for file in (EXAMPLES / "volcano-queues").glob("*.yaml"):
-        (tmp_path / file.name).write_text(file.read_text().replace('gpu: "12"', 'gpu: "9"'))
+        (tmp_path / file.name).write_text(
+            file.read_text().replace('gpu: "12"', 'gpu: "9"').replace('gpu: "10"', 'gpu: "9"')
+        )
     assert read([str(tmp_path)]).findings == ()
 
 
@@ -90,7 +95,7 @@ def test_a_full_cluster_is_no_fault_of_the_design(example: str) -> None:
     subject = read([str(EXAMPLES / example)])
     pods = tuple(RunningPod(n.name, n.name, "root.default", n.capacity) for n in subject.question.nodes)
     full = replace(subject, question=replace(subject.question, running=pods))
-    assert [check.outcome for check in build(full).checks] == [Outcome.HOLDS] * 4
+    assert [check.outcome for check in build(full).checks] == [check.outcome for check in build(subject).checks]
 
 
 # ---- Kueue

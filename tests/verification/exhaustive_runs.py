@@ -6,6 +6,7 @@ here. Everything else calls the reference scheduler in every state.
 
 from __future__ import annotations
 
+import itertools
 from collections import Counter
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import replace
@@ -16,6 +17,7 @@ from small_clusters import bound_pod, with_units
 from reference.cluster import Application, Cluster, GangState, GangStatus, GangStyle, Node, Queue, RunningPod, TaskGroup
 from reference.cluster.status import remainder
 from reference.framework import get_policy
+from reference.schedulers.yunikorn.current.snapshot import start
 
 DEADLOCK, MINIMUM, QUOTA, START = "no_deadlock", "gangs_keep_minimum", "quotas_honoured", "every_gang_can_start"
 
@@ -26,11 +28,34 @@ def violated(cluster: Cluster) -> set[str]:
         return found | Sessions(cluster, cluster.system).search()
     if cluster.settings.yunikorn.preemption and any(queue.guaranteed for queue in cluster.queues):
         found |= Sessions(cluster, "yunikorn-current").search() & {MINIMUM}
-    return found | Interleavings(cluster).search()
+    return found | Interleavings(cluster).search() | set(behind_reservations(cluster))
 
 
-def visit(start: Any, successors: Callable[[Any], Iterable[Any]]) -> None:
-    seen, todo = {start}, [start]
+def behind_reservations(cluster: Cluster) -> Iterator[str]:
+    """Submit all gangs at once, in every order, to the core with its node reservations."""
+    left, bound = {app.name: app for app in cluster.applications}, cluster.pods_by_gang()
+    started = {name for name, pods in bound.items() if not pods[0].is_placeholder}
+    for order in itertools.permutations(sorted(left.keys() - bound.keys())):
+        run = start(replace(cluster, running=tuple(p for p in cluster.running if p.application in left)), submit=False)
+        for name in sorted(bound.keys() - left.keys()):
+            run.recover(name, bound[name])
+        for name in order:
+            run.submit(left[name])
+        for _ in range(len(cluster.statuses) + 1):
+            for delay in (0, 2001, 27_999):
+                run.partition.set_clock(run.partition.now + delay)
+                run.decide()
+            for name in sorted(started | {name for name, gang in run.gangs.items() if gang.is_running}):
+                run.withdraw(name)
+                run.partition.remove_application(name)
+        for name, gang in run.gangs.items():
+            if gang.bound and run.why(name).code.name == "NODE_RESERVED":
+                yield from [DEADLOCK] * (run.why(name).details["holder"] != name)
+                yield from [MINIMUM] * (gang.application.style is GangStyle.SOFT)
+
+
+def visit(first: Any, successors: Callable[[Any], Iterable[Any]]) -> None:
+    seen, todo = {first}, [first]
     while todo:
         new = set(successors(todo.pop())) - seen
         seen |= new

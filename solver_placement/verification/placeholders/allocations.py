@@ -6,13 +6,14 @@ from collections import Counter, defaultdict
 from collections.abc import Collection, Hashable, Iterator
 from typing import NamedTuple
 
-from reference.cluster import GangStyle, Neighbours, Resources
+from reference.cluster import GangStyle, Neighbours, Resources, total
 from reference.cluster.settings.yunikorn import YuniKornSettings
 from reference.schedulers.yunikorn.nodes import Nodes
 from reference.schedulers.yunikorn.options import NodeOrder
 from solver_placement.verification.bounds import Room
 from solver_placement.verification.quotas import Quota
 from solver_placement.verification.results import Event, Question
+from solver_placement.verification.rules import Victim, YuniKornRules
 
 
 class Move(NamedTuple):
@@ -30,6 +31,8 @@ class _Pod(NamedTuple):
     neighbours: Neighbours
     quotas: tuple[Quota, ...]
     application: str
+    queue: str
+    priority: int
 
 
 class Allocations:
@@ -53,7 +56,16 @@ class Allocations:
         self.ended: dict[str, list[_Pod]] = {}
         self.pods = {
             name: [
-                _Pod(p.node, p.resources, p.neighbours, room.quotas.of(p.queue, p.user), p.application) for p in pods
+                _Pod(
+                    p.node,
+                    p.resources,
+                    p.neighbours,
+                    room.quotas.of(p.queue, p.user),
+                    p.application,
+                    p.queue,
+                    p.priority,
+                )
+                for p in pods
             ]
             for name, pods in now.pods.items()
         }
@@ -77,7 +89,16 @@ class Allocations:
         if move.event is Event.BIND:
             app = self.apps[move.gang]
             group = app.task_groups[move.group]
-            pod = _Pod(move.node, group.pod_resource, group.neighbours, self._quotas[app.name], app.counts_as)
+            lowest = min(app.priority, app.priority if group.priority is None else group.priority)
+            pod = _Pod(
+                move.node,
+                group.pod_resource,
+                group.neighbours,
+                self._quotas[app.name],
+                app.counts_as,
+                app.queue,
+                lowest,
+            )
             self.pods.setdefault(app.name, []).append(pod)
             self.counts[app.name][move.group] += 1
             self._count([pod], 1)
@@ -105,24 +126,57 @@ class Allocations:
             return True
         return all(count >= group.min_member for group, count in zip(app.task_groups, self.counts[name], strict=True))
 
-    def request(self, name: str, index: int) -> Move | None:
-        """Return the allocation of the next pod of a task group, or None if there is no such pod or no room."""
+    def _may_ask(self, name: str, index: int) -> bool:
+        """Return whether the task group has a pod to request, and maxapplications lets the gang start."""
         app = self.apps[name]
         group, count = app.task_groups[index], self.counts[name][index]
         if name in self.ended or count >= group.most:
-            return None
+            return False
         if count >= group.min_member and self.has_timer(name) and not self.is_whole(name):
-            return None
+            return False
+        return all(
+            len(self._started[quota]) < quota.applications or app.counts_as in self._started[quota]
+            for quota in self._quotas[name]
+            if quota.applications is not None and quota not in self._overrun
+        )
+
+    def _exceeded(self, name: str, size: Resources) -> Iterator[Quota]:
         for quota in self._quotas[name]:
-            started, used = self._started[quota], self._used[quota]
-            is_full = quota.applications is not None and len(started) >= quota.applications
-            if is_full and app.counts_as not in started and quota not in self._overrun:
-                return None
-            for resource, limit in quota.maximum.items():
-                if group.pod_resource.amount(resource) > max(limit - used[resource], 0):
-                    return None
+            used = self._used[quota]
+            if any(size.amount(resource) > max(limit - used[resource], 0) for resource, limit in quota.maximum.items()):
+                yield quota
+
+    def request(self, name: str, index: int) -> Move | None:
+        """Return the allocation of the next pod of a task group, or None if there is no such pod or no room."""
+        group = self.apps[name].task_groups[index]
+        if not self._may_ask(name, index) or any(self._exceeded(name, group.pod_resource)):
+            return None
         node = self._nodes.first(group.pod_resource, group.constraints, group.neighbours)
         return None if node is None else Move(Event.BIND, name, index, node)
+
+    def may_preempt(self, rules: YuniKornRules) -> bool:
+        """Return whether a pod that finds no room in this state may evict another."""
+        pods, queues = [pod for own in self.pods.values() for pod in own], self._now.cluster.queues
+        usage = {q.name: total(pod.size for pod in pods if f"{pod.queue}.".startswith(f"{q.name}.")) for q in queues}
+        for name, app in self.apps.items():
+            for index, group in enumerate(app.task_groups):
+                size = group.pod_resource
+                if not self._may_ask(name, index) or self.request(name, index):
+                    continue
+                full = list(self._exceeded(name, size))
+                if any(quota.whose for quota in full):
+                    continue
+                victims = [p for p in pods if rules.may_evict(app, size, Victim(p.queue, p.priority, p.size), usage)]
+                # The predicates run before the eviction, and only the victims on the chosen node make room there.
+                for node in self._nodes.index if victims else ():
+                    freed = total(pod.size for pod in victims if pod.node == node)
+                    if (
+                        self._nodes.admits(node, group.constraints)
+                        and self._nodes.suits(node, group.constraints, group.neighbours)
+                        and Resources(self._nodes.lacking(node, size)).fits_in(freed)
+                    ):
+                        return True
+        return False
 
     def requests(self, name: str) -> Iterator[Move]:
         """Yield the allocations that a gang can get now."""

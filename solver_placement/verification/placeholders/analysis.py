@@ -20,6 +20,8 @@ from solver_placement.verification.results import Event, Question, Result, Verdi
 from solver_placement.verification.rules import YuniKornRules
 from solver_placement.verification.runs import MAX_EXPLORED_GANGS, TOO_LARGE
 
+MAX_PERMUTED: Final = 4
+"""Up to this many gangs, every order of arrival is run with node reservations."""
 _HOLDS: Final = {
     Question.DEADLOCK: "no interleaving of placeholders leaves gangs blocking each other",
     Question.BELOW_MINIMUM: "no Soft gang can be stuck until its timeout",
@@ -50,7 +52,9 @@ class Placeholders:
             return Result.violated(question, *self._hopeless)
         found = self._search(question, budget)
         if not found and question is not Question.NEVER_STARTS and self._may_reserve:
-            found = self._behind_reservations(question, budget)
+            names = tuple(self._now.left)
+            orders = itertools.permutations(names) if len(names) <= MAX_PERMUTED else [names]
+            found = next(filter(None, (self._behind_reservations(question, order, budget) for order in orders)), [])
         if found:
             return replace(Result.violated(question, *found), caveats=tuple(self._timer_caveats(question)))
         settings = self._now.cluster.settings.yunikorn or YuniKornSettings()
@@ -128,7 +132,7 @@ class Placeholders:
         is_proved = True
         for claims, among, holders in goals:
             budget.spend()
-            held = stuck_state(self._room, claims, among, holders, budget.seconds_left / 2)
+            held = stuck_state(self._room, claims, among, holders, budget.seconds_left)
             is_proved = is_proved and held is None
             counts = {(n, i): c for n, own in (held or {}).items() for i, c in zip(self._asking(n), own, strict=True)}
             if counts and (violation := self._first(question, search.towards(counts), budget)):
@@ -198,11 +202,18 @@ class Placeholders:
                 return [violation]
         if self._unreplayed:
             raise Exhausted("gangs may get stuck, but no such run replays on the reference scheduler")
-        pods = {(pod.queue, pod.priority) for pod in now.cluster.running}
-        pods.update((app.queue, min(self._rules.priorities(name))) for name, app in now.left.items())
-        if any(self._rules.may_evict(app, *pod) for app in now.left.values() for pod in pods):
+        if self.may_preempt(budget):
             raise Exhausted("no run without preemption gets stuck, and runs with preemption are not explored")
         return []
+
+    def may_preempt(self, budget: Budget) -> bool:
+        """Return False if no interleaving reaches a state in which a pod can evict another. Raises Exhausted."""
+        settings = self._now.cluster.settings.yunikorn or YuniKornSettings()
+        if not self._rules.evicts():
+            return False
+        if settings.undersized or any(name in self._now.left for name, _ in settings.required_nodes):
+            return True
+        return any(self._state.may_preempt(self._rules) for _ in search.explore(self._state, budget))
 
     def _confirmed(self, question: Question) -> Violation | None:
         """Return the violation in the current state, if it has one and the reference scheduler reaches it."""
@@ -244,10 +255,10 @@ class Placeholders:
         shapes = {shape for claim in claims for shape, _ in claim.asks}
         return len(shapes) > 1 and bool(room.short_of_nodes(claims, claims))
 
-    def _behind_reservations(self, question: Question, budget: Budget) -> list[Violation]:
-        """Run the snapshot in its own order, with reservations, until no more work can finish."""
+    def _behind_reservations(self, question: Question, order: Sequence[str], budget: Budget) -> list[Violation]:
+        """Submit the gangs in order, and run with reservations until no more work can finish."""
         replay = Replay(self._now, ())
-        replay.arrive(self._now.left)
+        replay.arrive(order)
         replay.wait()
         while running := replay.running():
             budget.spend()
@@ -268,8 +279,8 @@ class Placeholders:
             timed = [c.name for c in self._divisible if self._now.left[c.name].style is GangStyle.HARD]
         else:
             timed = self._soft(self._divisible) if question is Question.BELOW_MINIMUM else []
-            if (timed or question is Question.DEADLOCK) and self._may_reserve:
-                yield Caveat("node reservations", "node reservations were checked only for the snapshot's own order")
+            if (timed or question is Question.DEADLOCK or any(self._rules.threats())) and self._may_reserve:
+                yield Caveat("node reservations", "node reservations were tried in sample runs only")
         if waiting := [name for name in timed if name in self._rules.contended]:
             effect = "fail" if question is Question.NEVER_STARTS else "start below the minimum"
             text = f"{listed(waiting)} may {effect} if other gangs hold the room beyond the placeholder timeout"

@@ -1,5 +1,6 @@
 """A CP-SAT model of the stuck states, with free choice of nodes. If it is infeasible, no run gets stuck."""
 
+# float: seconds only
 from __future__ import annotations
 
 import functools
@@ -31,7 +32,7 @@ def stuck_state(
     states = _StuckStates(room, claims)
     states.model.add(sum(states.holds[name] for name in among) >= holders)
     solver = cp_model.CpSolver()
-    solver.parameters.max_time_in_seconds = seconds
+    solver.parameters.max_time_in_seconds = seconds / 2  # the rest is for the exhaustive search
     solver.parameters.num_workers = 1
     solver.parameters.presolve_inclusion_work_limit = 0  # unsound with large amounts in OR-Tools 9.15
     status = solver.solve(states.model)

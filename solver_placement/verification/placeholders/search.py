@@ -5,6 +5,7 @@ from __future__ import annotations
 import heapq
 import random
 from collections.abc import Iterator, Mapping, Sequence
+from fractions import Fraction
 from typing import Final
 
 from solver_placement.verification.budget import Budget
@@ -40,7 +41,7 @@ def greedy(state: Allocations, gangs: Sequence[str]) -> Iterator[Requests]:
         for reverse in (False, True):
             lines = [_pods(state, name, reverse)[:-1] for name in gangs[:size]]
             yield [pod for line in lines for pod in line]
-            shares = ([(i / len(line), pod) for i, pod in enumerate(line)] for line in lines)
+            shares = ([(Fraction(i, len(line)), pod) for i, pod in enumerate(line)] for line in lines)
             yield [pod for _, pod in heapq.merge(*shares)]
         if size >= len(gangs):
             return

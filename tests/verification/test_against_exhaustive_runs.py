@@ -1,0 +1,59 @@
+"""Compare every verdict with an exhaustive search that shares no code with the verifier."""
+
+from __future__ import annotations
+
+from collections import Counter
+
+import pytest
+from exhaustive_runs import violated
+from hypothesis import HealthCheck, Phase, given, settings
+from small_clusters import snapshots
+
+from reference.cluster import Cluster
+from solver_placement.verification import Question, Verdict, verify
+
+SYSTEMS = ("yunikorn", "volcano", "kubernetes")
+
+
+def compare(system: str, examples: int) -> list[tuple[Verdict, ...]]:
+    """Return the verdicts for each cluster, after checking them."""
+    found = []
+
+    @settings(
+        max_examples=examples,
+        derandomize=True,
+        deadline=None,
+        phases=[Phase.generate],
+        suppress_health_check=list(HealthCheck),
+    )
+    @given(snapshots(system))
+    def check(cluster: Cluster) -> None:
+        results, expected = verify(cluster, time_limit=200).results, violated(cluster)
+        for each in results:
+            wrong = Verdict.HOLDS if each.question.value in expected else Verdict.VIOLATED
+            assert each.verdict is not wrong, each
+        found.append(tuple(each.verdict for each in results))
+
+    check()
+    return found
+
+
+@pytest.mark.parametrize("system", SYSTEMS)
+def test_a_sample(system: str) -> None:
+    assert {verdict for each in compare(system, 25) for verdict in each} >= {Verdict.HOLDS, Verdict.VIOLATED}
+
+
+@pytest.mark.slow
+@pytest.mark.timeout(1800)
+@pytest.mark.parametrize("system", SYSTEMS)
+def test_a_thousand_clusters(system: str) -> None:
+    found = compare(system, 1000)
+    holding = sum(set(each) == {Verdict.HOLDS} for each in found)
+    broken, unknown = (sum(verdict in each for each in found) for verdict in (Verdict.VIOLATED, Verdict.UNKNOWN))
+    print(f"\n{system}: all hold {holding}, some violated {broken}, some unknown {unknown}")
+    for question, verdicts in zip(Question, zip(*found, strict=True), strict=True):
+        print(question.value, dict(Counter(each.value for each in verdicts)))
+        assert {Verdict.HOLDS, Verdict.VIOLATED} <= set(verdicts)
+    assert len(found) == 1000
+    assert min(holding, broken) >= 100
+    assert unknown <= 20
