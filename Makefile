@@ -18,6 +18,7 @@
 #   make bench-specs    what a check of each shipped spec costs
 #   make peer-ray       Ray, in environments of its own: the tests then hold the reference against the real scheduler
 #   make peer-kubernetes  build kube-apiserver and kube-scheduler (Go 1.26, 20 CPU minutes); running them needs etcd
+#   make peer-kueue     build Kueue's scheduler and controllers; running them needs kube-apiserver and etcd
 #   make features-ray   how often each feature decides a random problem for Ray's scheduler: 5 of 100 at least
 #   make bench-schedule the reference of Ray's scheduler against the real one, as ratios (after make peer-ray); each policy
 #                       on openb (GANGPROOF_DATA=DIR), on 5,000 nodes, and its growth in nodes
@@ -146,6 +147,12 @@ $(VENV)/peer-kubernetes/kube-apiserver: $(addprefix bench/peers/kubernetes/,main
 	$(KUBE_BUILD) -o $(abspath $@) \
 		-ldflags '-X $(KUBE_VERSION).gitVersion=v1.37.2 -X $(KUBE_VERSION).gitMajor=1 -X $(KUBE_VERSION).gitMinor=37'
 	ln -sf kube-apiserver $(@D)/kube-scheduler
+
+.PHONY: peer-kueue
+peer-kueue: $(VENV)/peer-kubernetes/kueue-peer
+
+$(VENV)/peer-kubernetes/kueue-peer: $(addprefix bench/peers/kueue/,main.go go.mod) | $(READY)
+	$(subst peers/kubernetes,peers/kueue,$(KUBE_BUILD)) -o $(abspath $@)
 
 # An environment that sees the packages of $(VENV) and adds the optional backends.
 $(VENV)/clusters/.ready: | $(READY)
