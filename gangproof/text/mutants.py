@@ -7,8 +7,10 @@ from collections.abc import Sequence
 from gangproof.output import paragraph, table
 from gangproof.text.verdict import trace_text
 from model.verdict import typed
+from specs.design_rules import cited_rules
 from specs.mutant import Mutant
 from specs.parameters import shown
+from specs.registry import SHIPPED
 from specs.trials import Fate, Trial
 
 
@@ -47,6 +49,7 @@ def trial_text(mutant: Mutant, trial: Trial) -> str:
     lines = [
         paragraph(f"{trial.spec} {scope}".strip(), indent="  "),
         paragraph(f"{trial.report + ': ' if trial.report else ''}{trial.source}", indent="  "),
+        *(paragraph(each, indent="  ") for each in cited_rules(trial.source) if trial.spec in SHIPPED),
         paragraph(f"fault: {trial.what}", indent="  "),
         paragraph(f"{trial.fate.value}: {trial.told.name}, {trial.told.how}", indent="  "),
     ]
@@ -61,6 +64,8 @@ def listed_text(pairs: Sequence[tuple[str, Mutant]]) -> str:
     for spec in dict.fromkeys(s for s, _ in pairs):
         rows = [(m.name, m.report or "-", f"{m.violated}: {m.source}") for s, m in pairs if s == spec]
         parts += [f"{spec}: {len(rows)}", "", table(["mutant", "report", "breaks"], rows), ""]
+        if spec in SHIPPED and (rules := cited_rules(" ".join(row[-1] for row in rows))):
+            parts += [*(paragraph(each, indent="  ") for each in rules), ""]
     return "\n".join(parts[:-1])
 
 

@@ -9,6 +9,7 @@ from gangproof.text.coverage import unseen_text, vacuity_text
 from model.language import Machine
 from model.trace import Trace, in_steps
 from model.verdict import Outcome, PropertyVerdict, Verdict, typed
+from specs.design_rules import cited_rules, is_bundled
 
 WORTH_BYTES = 10_000
 """With fewer states the tables are mostly empty, and bytes a state say nothing."""
@@ -100,4 +101,6 @@ def trace_text(machine: Machine, of: PropertyVerdict) -> list[str]:
         return [paragraph(f"{of.name}: there is no trace; {of.how}")]
     verb = "violates" if of.outcome is Outcome.VIOLATED else "reaches"
     note = [] if of.note is None else ["", paragraph(f"Of the shortest runs: {of.note}.")]
-    return [paragraph(f"This run {verb} {of.name}{about}"), "", of.trace.table(WIDTH), *note]
+    cited = cited_rules(claim) if declared is not None and is_bundled(declared.at.file) else []
+    rules = [paragraph(each, indent="  ") for each in cited]
+    return [paragraph(f"This run {verb} {of.name}{about}"), *rules, "", of.trace.table(WIDTH), *note]

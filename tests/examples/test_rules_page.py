@@ -6,6 +6,8 @@ import re
 
 from console_blocks import ROOT
 
+from specs.design_rules import RULES
+
 PAGE = ROOT / "docs" / "rules.md"
 TABLES = (
     ("Y", 30, "YuniKorn's gang scheduling design", "yunikorn/seed"),
@@ -30,6 +32,7 @@ def page() -> str:
         readme = f"specs/{folder}/README.md"
         rows = re.findall(rf"^\| {letter}\d+ \|.*", (ROOT / readme).read_text(encoding="utf-8"), re.MULTILINE)
         assert [row.split()[1] for row in rows] == [f"{letter}{n + 1}" for n in range(count)]
+        assert all(row.split(" | ")[1] == RULES[row.split()[1]] for row in rows)
         parts += [f"## {title}\n\nFrom [{readme}](../{readme}).\n", "| id | rule | where |\n|---|---|---|", *rows, ""]
     return "\n".join(parts)
 

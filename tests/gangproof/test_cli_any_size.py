@@ -45,7 +45,7 @@ def test_options_of_longer_inductions_are_refused(capsys: pytest.CaptureFixture[
     assert run(["prove", toy, "--any-size", "--k", "2"]) == 2
     assert "--k cannot be combined with --any-size" in capsys.readouterr().err
     assert run(["prove", toy, "--any-size", "--certificate", "proof.txt"]) == 2
-    assert "leave --any-size out" in " ".join(capsys.readouterr().err.split())
+    assert "--certificate cannot be combined with --any-size" in " ".join(capsys.readouterr().err.split())
     assert run(["prove", toy, "--any-size", "--property", "nothing"]) == 2
     assert run(["prove", toy, "--any-size", "jobs=many"]) == 2
     assert run(["prove", "yunikorn", "--any-size", "edition=current"]) == 2
@@ -73,7 +73,7 @@ def test_the_time_limit_is_for_the_comparison_too(capsys: pytest.CaptureFixture[
     assert 0.05 <= told["seconds"] < 5
     assert {p["how"] for p in told["properties"]} == {"time limit of 0.05 s ran out"}
     assert run([*arguments]) == 3
-    assert "That it is a slice of volcano edition=" in capsys.readouterr().out
+    assert "The refinement check of volcano edition=" in capsys.readouterr().out
 
 
 @pytest.mark.parametrize("why", ["interrupted", "z3 gave up after 0.1 s: unknown"])

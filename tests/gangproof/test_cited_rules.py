@@ -1,0 +1,36 @@
+"""A design rule that the output cites by ID is also stated."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import pytest
+
+from gangproof.cli import run
+from specs import design_rules
+from specs.design_rules import RULES
+
+STARVING = ["check", "yunikorn", "queues=two_leaves", "--stop-at-first"]
+
+
+def stated(capsys: pytest.CaptureFixture[str]) -> set[str]:
+    text = " ".join(capsys.readouterr().out.split())
+    return {name for name, rule in RULES.items() if rule in text}
+
+
+def test_a_trace_states_the_rules_of_its_property(capsys: pytest.CaptureFixture[str]) -> None:
+    assert run(STARVING) == 1
+    assert stated(capsys) == {"Y7", "Y11"}
+
+
+def test_ids_outside_the_bundled_specs_are_left_alone(
+    capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch, tmp_path: Path
+) -> None:
+    monkeypatch.setattr(design_rules, "__file__", str(tmp_path / "design_rules.py"))
+    assert run(STARVING) == 1
+    assert stated(capsys) == set()
+
+
+def test_the_list_of_mutants_states_their_rules(capsys: pytest.CaptureFixture[str]) -> None:
+    assert run(["mutants", "composite", "--list"]) == 0
+    assert {"K17", "K18"} <= stated(capsys)
