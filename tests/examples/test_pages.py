@@ -9,6 +9,7 @@ from console_blocks import ROOT, Command, blocks, run, steady
 @pytest.mark.parametrize(
     ("page", "count"),
     [
+        ("../README.md", 4),
         ("answers.md", 1),
         ("certificates.md", 7),
         ("conformance.md", 2),

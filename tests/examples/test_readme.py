@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 from console_blocks import ROOT, Command, File, blocks, renewed, replaced, run, steady
 
-PAGES = ("README.md", "docs/tutorial.md", "docs/verifying.md")
+PAGES = ("docs/tour.md", "docs/tutorial.md", "docs/verifying.md")
 
 
 @pytest.fixture(scope="module")
@@ -31,7 +31,7 @@ PROMISED = {
     "sed -n '/^This run/,$p' answer.txt": "This run violates no_starving_gangs",
     "gangproof check yunikorn edition=seed queues=two_leaves gate=reserves": "HOLDS: every property",
     "gangproof check yunikorn edition=seed policy=fair reject_fair=false": "VIOLATED: no_starving_gangs",
-    "gangproof review examples/spark-gangs": "no_starving_gangs is violated",
+    "gangproof review examples/spark-gangs": "can deadlock",
     "gangproof check my_spec.py:toy slots=2 |": "HOLDS: every property",
     "gangproof check wrong.py:wrong": "error: wrong.py:15: done[j]: an expression has no truth value",
     "gangproof mutants my_spec.py:toy --mutant takes_too_many": "slots_are_enough holds with the fault",
