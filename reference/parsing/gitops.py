@@ -42,8 +42,8 @@ class Folders:
 
     def __init__(self, files: Iterable[Path]) -> None:
         folders = {folder for file in files for folder in file.resolve().parents}
-        self._charts = {folder for folder in folders if (folder / "Chart.yaml").is_file()}
-        listings = (folder / name for folder in folders for name in _KUSTOMIZATIONS)
+        self._charts = {folder for folder in folders if Path(folder, "Chart.yaml").is_file()}
+        listings = (Path(folder, name) for folder in folders for name in _KUSTOMIZATIONS)
         self._patches = {patch for each in listings if each.is_file() for patch in _patches(each)}
 
     def classify(self, path: Path, data: bytes) -> Unrendered | None:
@@ -75,4 +75,4 @@ def _patches(kustomization: Path) -> Iterator[Path]:
     for entry in entries:
         name = entry.get("path") if isinstance(entry, dict) else entry
         if isinstance(name, str) and name.isprintable() and len(name) < 256:  # otherwise an inline patch
-            yield (kustomization.parent / name).resolve()
+            yield Path(kustomization.parent, name).resolve()
