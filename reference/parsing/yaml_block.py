@@ -43,13 +43,19 @@ class BlockDecoder:
 
     def __init__(self) -> None:
         self._tree = ryml.Tree()
+        self._entry_of = functools.lru_cache(maxsize=4096)(lambda line: _ENTRY.findall(line)[0])
+
+    def _is_well_formed(self, text: bytes) -> bool:
+        """Most lines of a dump recur, so first assume that each line is a whole entry."""
+        by_line = tuple(map(self._entry_of, text.splitlines(keepends=True)))
+        return _is_nested_properly(by_line) or _is_nested_properly(tuple(_ENTRY.findall(text)))
 
     def decode(self, text: bytes) -> Any:
         """Return the mapping or list in ``text``, or None if ``yaml_text`` has to read it."""
         try:
             if not text.translate(None, _PRINTABLE).decode().isprintable():
                 return None
-            if not _is_nested_properly(tuple(_ENTRY.findall(text))):
+            if not self._is_well_formed(text):
                 return None
             self._tree.clear()
             self._tree.clear_arena()
