@@ -17,13 +17,14 @@ from gangproof.output import paragraph, print_json, table, warn
 from gangproof.text.placement import caveats_text, cut
 from reference.cluster import PODS, Caveat, Cluster, Node
 from reference.cluster.features import reduce_to
+from reference.framework import get_policy
 from reference.manifests import load
 from reference.parsing.files import find_files
 from reference.simulation import Metrics, Run, Settings, Workload, make, simulate
 from reference.simulation.log import lines
 from reference.simulation.metrics import Times
 from reference.simulation.ray_autoscaler import RayAutoscaler
-from reference.simulation.schedulers import KNOWS
+from reference.simulation.schedulers import simulated_features
 from reference.simulation.settings_file import read_settings
 from reference.simulation.traces import generate, read_trace
 
@@ -51,7 +52,7 @@ def run_trace(
         check_file(Path(log), inputs)
     settings_file = read_settings(settings_path, seed)
     loaded = load(list(paths), system=system)
-    cluster, reduced = reduce_to(loaded.cluster, KNOWS.get(policy, frozenset()), f"the simulation of {policy}")
+    cluster, reduced = reduce_to(loaded.cluster, simulated_features(get_policy(policy)), f"the simulation of {policy}")
     warnings = [*map(str, loaded.warnings), *reduced]
     caveats = [*(each for each in cluster.caveats if not each.gang), *(Caveat("policy", text) for text in reduced)]
     if cluster.settings.kueue is not None:

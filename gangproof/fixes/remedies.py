@@ -12,7 +12,6 @@ import yaml
 
 from gangproof.fixes.edits import Addition, Edit, assign, edited_value
 from gangproof.fixes.setting import Change, Remedy, Scope, Setting, amounts, number, quantity, switch
-from gangproof.text.amounts import show_resources
 from reference.cluster import VCORE, GangStyle, Node, Queue, Resources
 from reference.cluster.settings.volcano import VolcanoSettings
 from reference.manifests import PlaceOf
@@ -249,7 +248,10 @@ def _copies(scope: Scope, node: Node, field: Field, count: int) -> Change:
         }
 
     names = (name for i in itertools.count(1) if (name := f"{node.name}-new-{i}") not in scope.source.collection.nodes)
-    text = f"add {count} empty node{'s' * (count > 1)} like {node.name} ({show_resources(node.capacity)})"
+    size = ", ".join(
+        f"{key} {amount}" for key, amount in allocatable.items() if key in ("cpu", "memory") or is_gpu(key)
+    )
+    text = f"add {count} empty node{'s' * (count > 1)} like {node.name} ({size})"
     return Change(
         text, additions=tuple(Addition(field.document.file, copy(name)) for name in itertools.islice(names, count))
     )

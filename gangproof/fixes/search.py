@@ -48,6 +48,7 @@ class Problem:
     fixes: tuple[Fix, ...] = ()
     complete: bool = False
     """Whether the search ended within the time limit."""
+    queues: tuple[str, ...] = ()
 
     @property
     def name(self) -> str:
@@ -112,7 +113,7 @@ class _Search:
     def problems(self, seconds: float) -> Iterator[Problem]:
         for question in Question:
             if (result := self._before.result(question, seconds)).verdict is Verdict.VIOLATED:
-                yield Problem(question, result.gangs)
+                yield Problem(question, result.gangs, queues=result.queues)
         gangs = self._source.cluster.gangs()
         for name in sorted(self._before.placement.pending, key=lambda name: -gangs[name].definition.priority):
             hold = gangs[name].hold
@@ -124,7 +125,8 @@ class _Search:
         try:
             self._seconds()
             gangs = self._source.cluster.gangs()
-            for remedy in remedies(Scope(self._source, tuple(gangs[name].definition for name in problem.gangs))):
+            scope = Scope(self._source, tuple(gangs[name].definition for name in problem.gangs), problem.queues)
+            for remedy in remedies(scope):
                 if (fix := self._smallest(problem, [each for each in remedy if each.steps > 0])) is not None:
                     found.setdefault(fix.changes, fix)
                     if quick:

@@ -44,12 +44,13 @@ class Scope:
 
     source: Source
     gangs: tuple[Application, ...]
+    named_queues: tuple[str, ...] = ()
 
     @cached_property
     def queues(self) -> list[Queue]:
-        """The queues that the gangs run in or below."""
-        tree = self.source.cluster.queues
-        return list({queue.name: queue for gang in self.gangs for queue in tree.path(gang.queue)}.values())
+        """The named queues and those of the gangs, with their ancestors."""
+        tree, names = self.source.cluster.queues, (*self.named_queues, *(gang.queue for gang in self.gangs))
+        return list({queue.name: queue for name in names for queue in tree.path(name)}.values())
 
     @cached_property
     def with_rivals(self) -> tuple[Application, ...]:

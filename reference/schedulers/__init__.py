@@ -25,7 +25,7 @@ KNOWS: Final[Mapping[str, frozenset[Feature]]] = RegistryView(lambda policy: pol
 def schedule(cluster: Cluster, policy: str = "yunikorn", **options: object) -> ScheduleResult:
     """Run ``policy`` on ``cluster`` until nothing more can be placed.
 
-    Raises InputError for an unknown policy, a bad option or an unsupported rule. ``Policy.run`` drops such rules instead.
+    Raises InputError for an unknown policy, a bad option or an unsupported rule. ``Policy.run`` drops such rules.
     """
     chosen = get_policy(policy)
     refuse(cluster, chosen.supported(options), policy)

@@ -154,3 +154,20 @@ def test_the_change_is_the_smallest_and_keeps_the_rest_of_the_text(tmp_path):
 def test_no_fix_is_claimed_after_the_time_limit(tmp_path):
     problems = find_fixes(written(tmp_path, kueue()), time_limit=0).problems
     assert [(each.fixes, each.complete) for each in problems] == [((), False)]
+
+
+def test_a_queue_above_its_maximum_gets_a_fix(tmp_path):
+    objects = volcano()
+    objects[1]["spec"]["capability"] = {"cpu": "1"}
+    for each in objects[3:5]:
+        each["spec"]["nodeName"] = "n1"
+    (problem,) = find_fixes(written(tmp_path, objects[:5])).problems
+    assert problem.fixes[0].patches[0].operations == ({"op": "add", "path": "/spec/capability/cpu", "value": "2"},)
+
+
+def test_the_page_lists_gangs_on_hold(tmp_path):
+    objects, page = volcano(), tmp_path / "report.html"
+    objects[2]["spec"]["queue"] = "no-such-queue"
+    objects[-1]["spec"]["schedulingGates"] = [{"name": "example.com/wait"}]
+    assert run(["review", str(written(tmp_path, objects)), "-o", str(page), "--fixes", str(tmp_path / "fixes")]) == 0
+    assert all(each in page.read_text() for each in ("no-such-queue", "example.com/wait"))

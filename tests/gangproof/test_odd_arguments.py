@@ -31,10 +31,10 @@ def test_no_output_replaces_another_file(line: str) -> None:
     assert all(file.read_bytes() == (EXAMPLE / file.name).read_bytes() for file in Path("cluster").iterdir())
 
 
-def test_an_after_without_gangs_is_named(capsys: pytest.CaptureFixture[str]) -> None:
+def test_an_after_without_gangs_lists_them_as_absent(capsys: pytest.CaptureFixture[str]) -> None:
     Path("cluster/pods.yaml").unlink()
-    assert run(["review", str(EXAMPLE), "cluster"]) == 2
-    assert "cluster: found no waiting application" in capsys.readouterr().err
+    assert run(["review", str(EXAMPLE), "cluster"]) == 0
+    assert "gang hourly-report: admitted -> absent" in capsys.readouterr().out
 
 
 def test_an_objective_without_a_phase(capsys: pytest.CaptureFixture[str]) -> None:

@@ -27,7 +27,8 @@ INTEGERS_ONLY = (
 # The project stands alone: no paths of one machine, no files that it doesn't ship, no registry it happened to use.
 FOREIGN = re.compile(
     r"""(?<![\w.-])/(work|root|home)/ | (?<![\w.-])/tmp/[a-z]
-    | \b(shared|facts|(?<!bench/)peers|sketches)/ | \bseeds/\d | \bseed-rules\b | \b(DESIGN|brief)\.md | \bissues?\ show\b
+    | \b(shared|facts|(?<!bench/)peers|sketches)/ | \bseeds/\d | \bseed-rules\b | \b(DESIGN|brief)\.md
+    | \bissues?\ show\b
     | \bpypi\.org | \bpythonhosted | \bfind-links | \bPIP_(INDEX|CERT|FIND)""",
     re.VERBOSE,
 )

@@ -16,8 +16,9 @@ from reference.parsing.progress import Progress
 from reference.parsing.yaml_block import BlockDecoder
 
 WORDS = [
-    "a", "b c", "1", "-0", "012", "0x1F", "1.50", "1e3", "1.", ".5", "+5", "1_0", "1.2.3", "1e3-4", "500m", "nan", "inf",
-    "-inf", "Infinity", "true", "True", "null", "NULL", "~", "", "<<", "é", "a: b", "a #b", "a#b", "f:x", "--x=1", "it's",
+    "a", "b c", "1", "-0", "012", "0x1F", "1.50", "1e3", "1.", ".5", "+5", "1_0", "1.2.3", "1e3-4", "500m",
+    "nan", "inf", "-inf", "Infinity",
+    "true", "True", "null", "NULL", "~", "", "<<", "é", "a: b", "a #b", "a#b", "f:x", "--x=1", "it's",
     '"', "\\", "x\n", "x\n\n  y", "- x", "---", "9" * 25, 'k:{"a":1}', ".", "long words " * 4 + "end",
     "why: 0/3 nodes - are # not 'free' " * 2,
 ]  # fmt: skip

@@ -41,7 +41,7 @@ ONE = Resources(vcore=1)
         (lambda: Group("g", 0, ONE, size=0), "size 0 with minMember 0"),
         (lambda: CompositeGroup("c", (), 0), "0 of 0 children"),
         (lambda: CompositeGroup("c", ("a",), 2), "2 of 1 children"),
-        (lambda: CompositeGroup("c", ("a",), 0), "0 of 1 children"),
+        (lambda: CompositeGroup("c", ("a",), -1), "-1 of 1 children"),
         (lambda: CompositeGroup("c", ("a", "a"), 1), "names a child twice"),
         (lambda: Application("a", "root", (Group("g", 1, ONE, size=3),), min_members=4), "min_members 4 of 3 pods"),
         (lambda: Application("a", "root", (Group("g", 1, ONE),), min_members=0), "min_members 0 of 1 pods"),

@@ -32,7 +32,7 @@ def make(
         raise InputError(repr(order), f"one of {', '.join(each.value for each in Order)}", where="order")
     for flag, is_given in (("order", order != "fifo"), ("strict", strict)):
         if is_given and flag not in chosen.simulator_flags:
-            raise InputError(f"{policy} does not support --{flag}", "", where=flag)
+            raise InputError(f"{policy} does not support --{flag}", "")
     if options:
         chosen.schedule(Cluster((), cluster.queues, ()), **options)  # validates them
     if not chosen.simulator:
@@ -47,7 +47,8 @@ def _factory(policy: Policy) -> Callable[[Cluster, Order, bool, int], OnlineSche
     return lambda cluster, order, strict, ms: make(policy.name, cluster, order.value, strict=strict, release_ms=ms)
 
 
-def _features(policy: Policy) -> frozenset[Feature]:
+def simulated_features(policy: Policy) -> frozenset[Feature]:
+    """Return the features that a policy supports in a simulation."""
     if not policy.simulator:
         return policy.features & SUPPORTED
     return getattr(pkgutil.resolve_name(policy.simulator), "knows", frozenset())
@@ -57,5 +58,5 @@ POLICIES: Final = RegistryView(
     _factory, ("yunikorn", "yunikorn-current", "volcano", "kubernetes", *(rule.value for rule in NodeRule))
 )
 """The policies with an adapter of their own, as functions of cluster, order, strict and release_ms."""
-KNOWS: Final = RegistryView(_features)
-"""The features that each policy supports in a simulation."""
+KNOWS: Final = RegistryView(simulated_features, ("yunikorn-current", "volcano", "kubernetes"))
+"""The features of the adapters that support more than plain gangs."""
