@@ -13,7 +13,7 @@
 #   make mutants    every mutant of every spec: each must break the property that it names
 #   make bench      the speed benchmark
 #   make bench-explore  the explorer against Spin and TLC (TLC_JAR=tla2tools.jar), as ratios
-#   make bench-load     `schedule` on large JSON and YAML dumps, as a ratio to json.load
+#   make bench-load     `schedule` and `review` on large JSON and YAML dumps, as a ratio to json.load
 #   make bench-prove    proofs for every depth, and traces by bounded search
 #   make bench-specs    what a check of each shipped spec costs
 #   make peer-ray       Ray, in environments of its own: the tests then hold the reference against the real scheduler
@@ -152,7 +152,7 @@ $(VENV)/peer-kubernetes/kube-apiserver: $(addprefix bench/peers/kubernetes/,main
 peer-kueue: $(VENV)/peer-kubernetes/kueue-peer
 
 $(VENV)/peer-kubernetes/kueue-peer: $(addprefix bench/peers/kueue/,main.go go.mod) | $(READY)
-	$(subst peers/kubernetes,peers/kueue,$(KUBE_BUILD)) -o $(abspath $@)
+	$(subst /kubernetes,/kueue,$(KUBE_BUILD)) -o $(abspath $@)
 
 # An environment that sees the packages of $(VENV) and adds the optional backends.
 $(VENV)/clusters/.ready: | $(READY)

@@ -1,4 +1,4 @@
-"""Measure `gangproof schedule` on kubectl dumps against Python's `json.load` of the same file.
+"""Measure `gangproof schedule` and `review` on kubectl dumps against Python's `json.load` of the same file.
 
     python bench/load.py                       generated dumps of 200 nodes and 5,000 pods
     python bench/load.py --nodes 200 2000      and the growth to 2,000 nodes
@@ -25,6 +25,7 @@ import yaml
 
 JSON_LOAD = "import json, sys; json.load(open(sys.argv[1]))"
 TO_NATIVE = "import json, sys, reference.manifests as m; print(json.dumps(m.to_native(m.load(sys.argv[1]).cluster)))"
+TARGETS = {"JSON": ("json.load", 1.5), "YAML": ("JSON", 3), "review": ("json.load", 5)}
 VOLCANO = "scheduling.volcano.sh/v1beta1"
 TIME = "2026-01-01T00:00:00Z"
 
@@ -108,6 +109,8 @@ def measure(as_json: Path, as_yaml: Path, native: Path, runs: int, first: dict[s
     commands: dict[str, list[str | Path]] = {"json.load": ["-c", JSON_LOAD, as_json]}
     for name, path in (("JSON", as_json), ("YAML", as_yaml), ("native", native)):
         commands[name] = ["-m", "gangproof", "schedule", "--json", path]
+    # An undecided review has exit status 3, which stops the benchmark.
+    commands["review"] = ["-m", "gangproof", "review", as_json, "-o", native.with_name("report.html")]
     rounds = [{name: run(command) for name, command in commands.items()} for _ in range(runs)]
     seconds = {name: statistics.median(each[name][0] for each in rounds) for name in commands}
     print(f"{as_json} ({as_json.stat().st_size / 1e6:.0f} MB)")
@@ -115,7 +118,7 @@ def measure(as_json: Path, as_yaml: Path, native: Path, runs: int, first: dict[s
         line = f"  {name:10}{seconds[name]:7.2f} s {max(each[name][1] for each in rounds):6.0f} MB"
         if first:
             line += f"  {seconds[name] / first[name]:.1f} x the first cluster (target: 12 at ten times the size)"
-        elif target := {"JSON": ("json.load", 1.5), "YAML": ("JSON", 3)}.get(name):
+        elif target := TARGETS.get(name):
             line += f"  {seconds[name] / seconds[target[0]]:.2f} x {target[0]} (target: {target[1]})"
         print(line, flush=True)
     return seconds

@@ -161,7 +161,8 @@ def test_help_loads_nothing_heavy() -> None:
 
 def test_output_that_is_not_buffered_is_whole_or_an_error(tmp_path: Path) -> None:
     """A raw file takes of a write what fits, and says nothing of the rest."""
-    command = f"ulimit -f 1; exec {shlex.quote(sys.executable)} -m gangproof check gang --json > out.json"
+    # -B, because the limit would also truncate bytecode files.
+    command = f"ulimit -f 1; exec {shlex.quote(sys.executable)} -B -m gangproof check gang --json > out.json"
     environment = {**os.environ, "PYTHONUNBUFFERED": "1", "PYTHONPATH": str(EXAMPLE.parents[1])}
     done = subprocess.run(["bash", "-c", command], cwd=tmp_path, env=environment, capture_output=True, text=True)
     assert done.returncode == 2

@@ -116,6 +116,7 @@ def test_a_task_group_of_yunikorn(read: Read, tmp_path: Path) -> None:
              "TopologySpreadConstraints": spread}  # fmt: skip
     origin = pod("p", {"applicationId": "a", "queue": "root.default"}, schedulerName="yunikorn")
     origin["metadata"]["annotations"] = {"yunikorn.apache.org/task-groups": json.dumps([group])}
+    origin["metadata"]["annotations"]["yunikorn.apache.org/task-group-name"] = "w"
     result = read(origin)
     even = SpreadConstraint("zone", 1, (Requirement("app", Operator.IN, ("x",)), HERE))
     assert neighbours(result) == Neighbours((("app", "x"), (NS, "ml")), spread=(even,))

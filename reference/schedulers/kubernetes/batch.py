@@ -90,7 +90,7 @@ def _caveats(cluster: Cluster) -> Iterator[Caveat]:
     if settings and not settings.profile.scores_all_nodes and len(cluster.nodes) > ALWAYS_SCORED_NODES:
         text = "kube-scheduler scores only a sample of a cluster this large, so it may choose other nodes"
         yield Caveat("percentageOfNodesToScore", text)
-    for app in cluster.applications:
+    for app in sorted(cluster.applications, key=lambda each: each.name):
         if _has_two_minima(app) and app.min_members != 1:
             text = "PodGroups cannot state a total minimum beside those of roles: the first roles' minima are raised"
             yield Caveat("minimum", text, app.name)

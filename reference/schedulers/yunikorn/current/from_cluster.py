@@ -25,7 +25,7 @@ class ClusterPartition(Partition):
         settings = cluster.settings.yunikorn or YuniKornSettings()
         properties = dict(settings.queues)
         root = cluster.queues.root
-        named = list(_named(root, ROOT))
+        named = list(_named(root, ROOT, cluster.settings.yunikorn is not None))
         configs = [_config(queue, name, properties.get(queue.name, DEFAULT_PROPERTIES)) for queue, name in named]
         self.queue_names = {queue.name: name for queue, name in named}
         if root.is_leaf:  # YuniKorn's root runs no applications
@@ -86,12 +86,13 @@ class ClusterPartition(Partition):
         self.set_config(ROOT, maximum=Resources(size).min_limit(self._own_maximum))
 
 
-def _named(queue: Queue, name: str) -> Iterator[tuple[Queue, str]]:
+def _named(queue: Queue, name: str, keep_order: bool) -> Iterator[tuple[Queue, str]]:
     """A dot in a queue's own name, which other systems allow, is written as YuniKorn writes one in a user's name."""
     yield queue, name
-    for child in queue.children:
+    # The order of siblings breaks ties, and only YuniKorn's own configuration gives them one.
+    for child in queue.children if keep_order else sorted(queue.children, key=lambda each: each.name):
         own = child.name.removeprefix(f"{queue.name}.").replace(".", "_dot_")
-        yield from _named(child, f"{name}.{own}")
+        yield from _named(child, f"{name}.{own}", keep_order)
 
 
 def _config(queue: Queue, name: str, properties: QueueProperties) -> QueueConfig:

@@ -150,17 +150,17 @@
   - &group {apiVersion: scheduling.k8s.io/v1beta1, kind: PodGroup, metadata: {name: g, namespace: ns}, spec: {
       schedulingPolicy: {gang: {minCount: 2}}, schedulingConstraints: {topology: [{key: rack}]}, priority: 9,
       disruptionMode: {all: {}}}}
-  - {kind: Pod, metadata: {name: p0, namespace: ns}, spec: {schedulingGroup: {podGroupName: g},
+  - {kind: Pod, metadata: {name: p0, namespace: ns}, spec: {schedulingGroup: {podGroupName: g}, priority: 9,
       containers: [{resources: {requests: {cpu: 1}}}]}}
-  - {kind: Pod, metadata: {name: p1, namespace: ns}, spec: {schedulingGroup: {podGroupName: g},
+  - {kind: Pod, metadata: {name: p1, namespace: ns}, spec: {schedulingGroup: {podGroupName: g}, priority: 9,
       containers: [{resources: {requests: {cpu: 1}}}]}}
-  - {kind: Pod, metadata: {name: p2, namespace: ns}, spec: {schedulingGroup: {podGroupName: g},
+  - {kind: Pod, metadata: {name: p2, namespace: ns}, spec: {schedulingGroup: {podGroupName: g}, priority: 9,
       containers: [{resources: {requests: {cpu: 2}}}]}}
   gangs: {ns/g: "root.default; g-0 0/2 x 1000, g-1 0/1 x 2000; min 2; near rack; priority 9"}
 - id: kubernetes pod group without enough pods
   objects:
   - *group
-  - {kind: Pod, metadata: {name: p0, namespace: ns}, spec: {schedulingGroup: {podGroupName: g},
+  - {kind: Pod, metadata: {name: p0, namespace: ns}, spec: {schedulingGroup: {podGroupName: g}, priority: 9,
       containers: [{resources: {requests: {cpu: 1}}}]}}
   gangs: {}
   on_hold: {ns/g: short_of_pods}
@@ -289,7 +289,7 @@
   gangs: {ns/g: "root.dept.team_a; g 2/3 x 1000; priority 125"}
   queues: {root: "", root.dept: "", root.dept.team_a: "max 8000 2000000 1500; deserved 2000 1000000 500; weight 2; priority 90"}
   warns: ["overQuotaWeight differs by resource: 2 is taken for all",
-    "not looked at in a KAI Queue: preemptMinRuntime, reclaimMinRuntime", "a gang that is not preemptible"]
+    "preemptMinRuntime is not modelled", "reclaimMinRuntime is not modelled", "a gang that is not preemptible"]
 - id: KAI subgroups in a tree, each near itself
   objects:
   - {apiVersion: kai.scheduler/v1alpha1, kind: Topology, metadata: {name: net}, spec: {levels: [{nodeLabel: zone},
