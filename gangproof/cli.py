@@ -130,7 +130,9 @@ def main(arguments: list[str] | None = None) -> None:
         # none of ours, while an exception in the middle of printing would take the verdict's status away
         signal.signal(signal.SIGPIPE, signal.SIG_DFL)
     gc.set_threshold(20_000)  # most objects live until the command ends, so frequent collections find nothing
-    sys.exit(run(arguments))
+    status = run(arguments)
+    gc.freeze()  # spares the collections at exit
+    sys.exit(status)
 
 
 def run(arguments: list[str] | None = None) -> int:

@@ -42,7 +42,9 @@ def answers(review: Review) -> Iterator[Answer]:
         yield Answer(each.question.title, "NOT CHECKED", each.summary, None, "verdicts")
     placed, best = review.placed, review.placed.solution
     gangs = counted(len(placed.cluster.applications), "gang")
-    more = f"weight {placed.weight}, gap {percent(placed.gap)}{_launches(placed.launched)}"
+    phase = placed.result.standing.open_phase if placed.result else None
+    where = f" in {phase.name}" if phase and phase.name != "admission" else ""
+    more = f"weight {placed.weight}, gap {percent(placed.gap)}{where}{_launches(placed.launched)}"
     tone = (
         Outcome.VIOLATED if placed.falls_short or placed.refusals else Outcome.UNKNOWN if placed.gap else Outcome.HOLDS
     )
