@@ -33,10 +33,13 @@ def without_fix(problem: Problem) -> str:
 
 def fixes_text(fixes: Fixes) -> str:
     """Return the best fix of the first problems."""
-    lines = [
-        f"Fix for {one_line(each.name)}: {describe(each.fixes[0]) if each.fixes else without_fix(each)}"
-        for each in fixes.problems[:_SHOWN]
-    ]
+    lines = []
+    first: dict[tuple[str, ...], Problem] = {}
+    for each in fixes.problems[:_SHOWN]:
+        text = describe(each.fixes[0]) if each.fixes else without_fix(each)
+        if each.fixes and (same := first.setdefault(each.fixes[0].changes, each)) is not each:
+            text = f"The same as for {one_line(same.name)}."
+        lines.append(f"Fix for {one_line(each.name)}: {text}")
     lines += [f"... and {len(fixes.problems) - _SHOWN} more; --json lists all"] if fixes.problems[_SHOWN:] else []
     return "\n".join(paragraph(line, indent="  ") for line in lines)
 
