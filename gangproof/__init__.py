@@ -1,9 +1,9 @@
-"""The face of gangproof: the command line (`gangproof.cli`), the HTML review (`gangproof.review`), and this module.
+"""The Python API. Reviews are in `gangproof.review`.
 
     import gangproof
 
     verdict = gangproof.check("gang", apps=4, size=3, capacity=4, quota=7)
-    verdict = gangproof.check(gangproof.machine("gang", apps=5), symmetry=True, time_limit=60)
+    verdict = gangproof.check("gang", apps=5, symmetry=True, time_limit=60)
     cluster = gangproof.load("examples/spark-gangs").cluster
     greedy, best = gangproof.schedule(cluster).placement, gangproof.place(cluster)
 
@@ -19,6 +19,10 @@ from gangproof.shadowing import explain_shadowing
 if TYPE_CHECKING:
     from collections.abc import Callable
 
+    from gangproof.api.compare import Compared
+    from gangproof.api.pending import PendingReport
+    from gangproof.api.schedule import Scheduled
+    from gangproof.linting import Linted
     from gangproof.sweeps.run import Sweep
     from model.language import Machine
     from model.proof import Proof
@@ -26,7 +30,6 @@ if TYPE_CHECKING:
     from model.verdict import Verdict
     from reference.cluster import Cluster
     from reference.manifests import LoadResult
-    from reference.schedulers import ScheduleResult
     from solver_placement import Solution
 
 
@@ -44,41 +47,50 @@ def machine(spec: Spec, /, **parameters: Any) -> Machine:
     return build_spec(spec, parameters)
 
 
-@explain_shadowing()
-def check(spec: Spec | Machine, /, **keywords: Any) -> Verdict:
-    """Explore every state of ``spec``: one that `machine` knows, or a machine.
+def _split(
+    spec: Spec | Machine, keywords: dict[str, Any], engine: Callable[..., Any]
+) -> tuple[Machine, dict[str, Any]]:
+    """Return the machine and the engine's options. A keyword that both accept goes to the spec."""
+    from inspect import signature
 
-    ``keywords`` are the parameters of a spec. With a machine, which has them already, they are budgets and other
-    options of `model.explore.explore`: ``check(machine("gang", apps=5), symmetry=True, max_states=10_000_000)``.
-    """
-    from model.explore import explore
     from model.language import Machine as _Machine
+    from specs.loading import find_function
 
     if isinstance(spec, _Machine):
-        return explore(spec, **{"coverage": True, **keywords})
-    return explore(machine(spec, **keywords), coverage=True)
+        return spec, keywords
+    names = keywords.keys() & signature(engine).parameters
+    if names:
+        spec = find_function(spec) if isinstance(spec, str) else spec
+        names -= signature(spec).parameters.keys()
+    parameters = {name: value for name, value in keywords.items() if name not in names}
+    return machine(spec, **parameters), {name: keywords[name] for name in names}
+
+
+@explain_shadowing()
+def check(spec: Spec | Machine, /, **keywords: Any) -> Verdict:
+    """Explore every state. ``keywords`` are parameters of the spec and options of `model.explore.explore`."""
+    from model.explore import explore
+
+    built, options = _split(spec, keywords, explore)
+    return explore(built, **{"coverage": True, **options})
 
 
 @explain_shadowing()
 def simulate(spec: Spec | Machine, /, **keywords: Any) -> Simulation:
-    """Random walks over ``spec``; ``keywords`` as for `check`, options those of `model.explore.simulate`."""
+    """Run random walks. ``keywords`` are parameters of the spec and options of `model.explore.simulate`."""
     from model.explore import simulate as _simulate
-    from model.language import Machine as _Machine
 
-    if isinstance(spec, _Machine):
-        return _simulate(spec, **keywords)
-    return _simulate(machine(spec, **keywords))
+    built, options = _split(spec, keywords, _simulate)
+    return _simulate(built, **options)
 
 
 @explain_shadowing()
 def prove(spec: Spec | Machine, /, **keywords: Any) -> Proof:
-    """What holds of ``spec`` in runs of any length; ``keywords`` as for `check`, options of `model.prove.prove`."""
-    from model.language import Machine as _Machine
+    """Prove properties for runs of any length. ``keywords`` are parameters and options of `model.prove.prove`."""
     from model.prove import prove as _prove
 
-    if isinstance(spec, _Machine):
-        return _prove(spec, **keywords)
-    return _prove(machine(spec, **keywords))
+    built, options = _split(spec, keywords, _prove)
+    return _prove(built, **options)
 
 
 @explain_shadowing()
@@ -92,15 +104,15 @@ def sweep(spec: str, grid: dict[str, Any], /, **options: Any) -> Sweep:
 
 
 @explain_shadowing()
-def load(*paths: str) -> LoadResult:
+def load(*paths: str, system: str | None = None) -> LoadResult:
     """Read manifests: see `reference.manifests.load`."""
     from reference.manifests import load as _load
 
-    return _load(paths)
+    return _load(paths, system=system)
 
 
 @explain_shadowing()
-def schedule(cluster: Cluster, policy: str | None = None, **options: object) -> ScheduleResult:
+def schedule(cluster: Cluster, policy: str | None = None, **options: object) -> Scheduled:
     """Run a reference scheduler, by default the cluster's own, as ``gangproof schedule`` does."""
     from gangproof.api.schedule import schedule as _schedule
 
@@ -108,11 +120,55 @@ def schedule(cluster: Cluster, policy: str | None = None, **options: object) -> 
 
 
 @explain_shadowing()
-def place(cluster: Cluster, time_limit: float = 60.0) -> Solution:
-    """The optimal placement: see `solver_placement.solve`."""
-    from solver_placement import solve
+def place(cluster: Cluster, time_limit: float = 60.0, **options: Any) -> Solution:
+    """Compute the best placement. ``options`` are ``gangs`` and those of `solver_placement.solve`."""
+    from gangproof.api.place import place as _place
 
-    return solve(cluster, time_limit=time_limit).accepted()
+    return _place(cluster, time_limit=time_limit, **options).accepted()
 
 
-__all__ = ["check", "load", "machine", "place", "prove", "schedule", "simulate", "sweep"]
+@explain_shadowing()
+def compare(cluster: Cluster, *policies: str, **options: Any) -> Compared:
+    """Compare policies with the optimum. ``options`` are those of `gangproof.api.compare.compare_policies`."""
+    from gangproof.api.compare import compare_policies
+
+    return compare_policies(cluster, policies, **options)
+
+
+@explain_shadowing()
+def explain_pending(cluster: Cluster, gang: str | None = None, **options: Any) -> PendingReport:
+    """Explain why gangs wait. ``options`` are those of `gangproof.api.pending.why_pending`."""
+    from gangproof.api.pending import why_pending
+
+    return why_pending(cluster, gang, **options)
+
+
+@explain_shadowing()
+def lint(*paths: str, system: str | None = None) -> Linted:
+    """Check manifests and queue configurations for known mistakes."""
+    from gangproof.linting import lint as _lint
+
+    return _lint(paths, system)
+
+
+def __getattr__(name: str) -> str:
+    if name != "__version__":
+        raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
+    from importlib.metadata import version  # slow to import
+
+    return version(__name__)
+
+
+__all__ = [
+    "check",
+    "compare",
+    "explain_pending",
+    "lint",
+    "load",
+    "machine",
+    "place",
+    "prove",
+    "schedule",
+    "simulate",
+    "sweep",
+]

@@ -5,7 +5,6 @@ from __future__ import annotations
 import re
 from concurrent.futures import ThreadPoolExecutor
 from concurrent.futures import TimeoutError as StillRunning
-from dataclasses import replace
 from fractions import Fraction
 from typing import TYPE_CHECKING, Any
 
@@ -74,25 +73,15 @@ def command(
     """
     from gangproof.answers import snapshot_json
     from gangproof.text.placement import refusals_text, snapshot_text
-    from reference.cluster.features import reduce_with_caveats
-    from reference.framework.policy import with_gangs_on_hold
     from solver_placement import METHODS, Status
-    from solver_placement.solve import supported_features
 
     if method not in METHODS:
         raise click.BadParameter(f"--method is one of {', '.join(METHODS)}, found {method!r}")
     snapshot, warnings = read_snapshot(paths, gang_seed, system, shared_gpus)
-    cluster, dropped = reduce_with_caveats(snapshot, supported_features(objectives, launch=True), "the solver")
-    caveats = (*snapshot.caveats, *dropped)
-    warnings += new_warnings(snapshot, caveats)
-    if gangs:
-        from solver_placement.explain import waiting_gang
-
-        chosen = {app.name: app for app in (waiting_gang(cluster, name) for name in gangs)}
-        cluster = replace(cluster, applications=tuple(chosen.values()))
     options = {"time_limit": time_limit, "method": method, "seed": seed, "objectives": objectives, "launch": True}
-    solution = _solve(cluster, {**options, "gap": gap, "steps": steps})
-    solution = replace(solution, placement=with_gangs_on_hold(cluster, solution.placement))
+    solution = _solve(snapshot, {**options, "gap": gap, "steps": steps, "gangs": gangs})
+    caveats = solution.cluster.caveats
+    warnings += new_warnings(snapshot, caveats)
     refusals = list(solution.refusals)
     if as_json:
         print_json(_json(solution, refusals, warnings) | snapshot_json(snapshot, solution.placement, caveats))
@@ -106,12 +95,13 @@ def command(
 
 def _solve(cluster: Cluster, options: dict[str, Any]) -> Solution:
     """Solve in a thread of its own, so that this one can take Ctrl-C and show progress."""
-    from solver_placement import Watch, solve
+    from gangproof.api.place import place
+    from solver_placement import Watch
 
     with Bar() as bar, Interrupts() as interrupts, ThreadPoolExecutor(1) as pool:
         seen: list[tuple[str, int, int]] = []
         watch: Watch = Watch(lambda value, bound: seen.append((watch.phase, value, bound)))
-        running = pool.submit(lambda: solve(cluster, watch=watch, **options))
+        running = pool.submit(lambda: place(cluster, watch=watch, **options))
         while True:
             try:
                 return running.result(timeout=0.1)

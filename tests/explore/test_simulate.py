@@ -173,8 +173,8 @@ def test_what_cannot_be_asked_for() -> None:
             simulate(gang(), **wrong)  # type: ignore[arg-type]
     with pytest.raises(TypeError, match="apps"):
         gangproof.simulate(gang(), apps=2)
-    with pytest.raises(SpecLoadError, match="walks"):
-        gangproof.simulate("gang", walks=300)
+    with pytest.raises(SpecLoadError, match="strolls"):
+        gangproof.simulate("gang", strolls=300)
 
 
 def test_the_face_simulates() -> None:
