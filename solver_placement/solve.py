@@ -54,6 +54,7 @@ KNOWS = frozenset(
         Feature.DEVICES,
         Feature.POD_AFFINITY,
         Feature.SPREAD,
+        Feature.FLAVORS,
     }
 )
 """What the models know of a cluster beyond plain gangs."""

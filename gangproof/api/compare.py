@@ -7,7 +7,9 @@ from dataclasses import dataclass, replace
 
 from gangproof.systems import default_policy, run_scheduler
 from reference.cluster import Caveat, Cluster, Placement
-from reference.cluster.features import reduce_with_caveats
+from reference.cluster.features import Feature, reduce_with_caveats
+from reference.cluster.flavor_quota import needs_flavors
+from reference.errors import InputError
 from reference.framework import PolicyRun, get_policy
 from reference.framework.policy import with_gangs_on_hold
 from solver_placement.comparison.compare import Comparison, compare
@@ -44,6 +46,11 @@ def compare_policies(
     names = tuple(policies) or (default_policy(cluster),)
     chosen = tuple(objectives) or (decisive(fair_objectives(cluster)) if quick else fair_objectives(cluster))
     engines = {name: get_policy(name).supported(options) for name in names}
+    summing = [name for name, known in engines.items() if Feature.FLAVORS not in known]
+    if 0 < len(summing) < len(engines) and needs_flavors(cluster):
+        # On the summed quotas, the Kueue policy would no longer predict Kueue.
+        text = f"{summing[0]} does not support this cluster's quota per flavor: compare it in a separate run"
+        raise InputError(text, "", where="--policy")
     # Without --objective, priorities are either used or all equal.
     engines["the solver"] = supported_features(objectives or ("priority",))
     caveats = list(cluster.caveats)

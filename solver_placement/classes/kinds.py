@@ -61,6 +61,8 @@ def node_kinds(cluster: Cluster, detail: Detail = PLAIN) -> list[NodeKind]:
     asked = {key for c in constraints for key, _ in c.node_selector}
     asked |= {requirement.key for c in constraints for term in c.affinity_terms for requirement in term}
     asked |= {key for keys in detail.levels(cluster.applications) for key in keys}
+    if cluster.settings.kueue:
+        asked |= {key for flavor in cluster.settings.kueue.flavors for key, _ in flavor.node_labels}
     used_on: dict[str, Counter[str]] = {node.name: Counter() for node in cluster.nodes}
     shares: dict[str, dict[str, list[int]]] = {node.name: {name: [] for name in node.devices} for node in cluster.nodes}
     for pod in cluster.running:

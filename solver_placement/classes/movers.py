@@ -72,7 +72,7 @@ def with_gangs(placement: Placement, movers: Mapping[str, RunningPod]) -> Placem
     """``placement`` with the gangs of ``movers`` where its moves leave them."""
     target = {move.pod: move.target for move in placement.moves}
     cells = (Assignment(name, GROUP, target.get(pod.name, pod.node), 1) for name, pod in movers.items())
-    return Placement((*placement.assignments, *cells), (*placement.admitted, *movers))
+    return Placement((*placement.assignments, *cells), (*placement.admitted, *movers), flavors=placement.flavors)
 
 
 def with_moves(placement: Placement, movers: Mapping[str, RunningPod], class_of: Mapping[str, int]) -> Placement:

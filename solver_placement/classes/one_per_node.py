@@ -61,6 +61,9 @@ def as_resources(cluster: Cluster) -> Cluster:
         for n in cluster.nodes
     )
     apps = (replace(a, task_groups=tuple(_asking(g, names) for g in a.task_groups)) for a in cluster.applications)
+    if kueue := cluster.settings.kueue:  # the new resources need no quota
+        kueue = replace(kueue, excluded_prefixes=(*kueue.excluded_prefixes, *names.values()))
+        cluster = replace(cluster, settings=replace(cluster.settings, kueue=kueue))
     return replace(cluster, nodes=tuple(nodes), applications=tuple(apps), running=running, foreign=foreign)
 
 

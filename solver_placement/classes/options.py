@@ -91,6 +91,11 @@ def ways(
     return list(found)
 
 
+def minimal_counts(app: Application) -> Iterator[dict[str, int]]:
+    """Yield the pods per task group of each smallest way to be whole. Raises ProblemTooLarge."""
+    return _few(app, _counts(app, grow=False))
+
+
 def _few(app: Application, choices: Iterator[T]) -> Iterator[T]:
     for number, choice in enumerate(choices):
         if number == MOST_WAYS:

@@ -13,6 +13,8 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 
 from reference.cluster import Application, Assignment, Placement, TaskGroup
+from reference.cluster.flavor_quota import FlavorResource
+from reference.cluster.placement import FlavorAssignment
 from solver_placement.classes.arrange import Devices, arrange, loads
 
 Pattern = tuple[tuple[int, int], ...]
@@ -20,6 +22,9 @@ Pattern = tuple[tuple[int, int], ...]
 
 Form = tuple[int, Pattern, Pattern]
 """Of a way to be whole: levels of preferred topology missed, its pods, and the pods that may join them."""
+
+Charge = tuple[tuple[FlavorResource, int], ...]
+"""The Kueue quota that one pod reserves."""
 
 LARGEST = 2**53
 """Above this, sums are refused: up to here integers pass through every solver interface unchanged."""
@@ -76,6 +81,26 @@ class GangClass:
 
 
 @dataclass(frozen=True, slots=True)
+class Reservation:
+    """What each pod of a Kueue pod set reserves."""
+
+    pod_set: str = ""
+    charge: Charge = ()
+
+
+NO_RESERVATION = Reservation()
+
+
+def flavor_assignments(pods: Iterable[tuple[str, Reservation, int]]) -> tuple[FlavorAssignment, ...]:
+    """Sum triples of gang, reservation and pod count into ``Placement.flavors``."""
+    counts = Counter[tuple[str, str, str, str]]()
+    for gang, reservation, count in pods:
+        for (flavor, resource), _ in reservation.charge:
+            counts[gang, reservation.pod_set, resource, flavor] += count
+    return tuple(FlavorAssignment(*key, count) for key, count in sorted(counts.items()))
+
+
+@dataclass(frozen=True, slots=True)
 class Piece:
     """``count`` pods of a gang's task group ``group``, which are of class ``pods``; ``spare`` more may join."""
 
@@ -83,6 +108,7 @@ class Piece:
     pods: int
     count: int
     spare: int = 0
+    reservation: Reservation = NO_RESERVATION
 
 
 @dataclass(frozen=True, slots=True)
@@ -258,6 +284,9 @@ class Problem:
         placed: dict[str, dict[str, Counter[str]]] = {}
         for a in placement.assignments:
             placed.setdefault(a.application, {}).setdefault(a.task_group, Counter())[a.node] += a.count
+        flavors: dict[str, dict[tuple[str, str], str]] = {}
+        for each in placement.flavors:
+            flavors.setdefault(each.application, {})[each.pod_set, each.resource] = each.flavor
         gangs = [0] * len(self.gangs)
         held: dict[str, Counter[int]] = {}
         for name in placement.admitted:
@@ -265,7 +294,7 @@ class Problem:
                 continue
             there = placed.get(name, {})
             every = ((form, parts) for form, alike in self._pieces[name].items() for parts in alike)
-            fitting = (way for way in every if self._is_way(way[1], there, node_of))
+            fitting = (way for way in every if self._is_way(way[1], there, node_of, flavors.get(name, {})))
             form, parts = min(fitting, key=lambda way: (-len(way[1]), way[0]))
             gangs[classes[family_of[name], form]] += 1
             for piece in parts:
@@ -288,10 +317,17 @@ class Problem:
         return packing
 
     def _is_way(
-        self, parts: tuple[Piece, ...], there: Mapping[str, Mapping[str, int]], node_of: Mapping[str, int]
+        self,
+        parts: tuple[Piece, ...],
+        there: Mapping[str, Mapping[str, int]],
+        node_of: Mapping[str, int],
+        flavors: Mapping[tuple[str, str], str],
     ) -> bool:
         """Whether pods that are ``there`` (per group and node) make a gang whole by ``parts``."""
         for piece in parts:
+            own = piece.reservation
+            if any(flavors.get((own.pod_set, resource), flavor) != flavor for (flavor, resource), _ in own.charge):
+                return False
             nodes = there.get(piece.group, {})
             fitting = all(name in node_of and self.nodes[node_of[name]].fits[piece.pods] for name in nodes)
             if not fitting or sum(nodes.values()) < piece.count:
@@ -318,12 +354,14 @@ class Problem:
             way_of |= dict.fromkeys(gang.members[first : first + n], gang)
             used[gang.family] += n
         order = sorted(way_of, key=lambda name: (self._applications[name].submitted, name))
+        reserved: list[tuple[str, Reservation, int]] = []
         for name in order:
             gang = way_of[name]
             for piece in sorted(self._pieces[name][gang.form][0], key=lambda p: p.group):
                 more = min(piece.spare, extra[gang.family, piece.pods])
                 extra[gang.family, piece.pods] -= more
                 waiting[piece.pods].append((name, piece.group, piece.count + more))
+                reserved.append((name, piece.reservation, piece.count + more))
         waiting = [each[::-1] for each in waiting]
         counts: Counter[tuple[str, str, str]] = Counter()
         for node_class, patterns in zip(self.nodes, packing.nodes, strict=True):
@@ -339,7 +377,7 @@ class Problem:
                             waiting[t].append((app, group_name, left - taken))
         pending = {name: self.hopeless.get(name, left_out) for name in sorted(self._applications) if name not in way_of}
         assignments = tuple(Assignment(*key, n) for key, n in sorted(counts.items()))
-        return Placement(assignments, tuple(sorted(way_of)), pending)
+        return Placement(assignments, tuple(sorted(way_of)), pending, flavors=flavor_assignments(reserved))
 
 
 def pattern_of(counts: Mapping[int, int]) -> Pattern:

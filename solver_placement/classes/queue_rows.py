@@ -34,7 +34,7 @@ def queue_rows(
             wanted[f"{queue.name}: {r}"] = (_uses(gangs, asks, names, r), limit - running)
             for i, (uses, room) in enumerate(_reserved(queue, gangs, asks, usage, r, limit)):
                 wanted[f"{queue.name}: {r} beside what is reserved, {i + 1}"] = (uses, room)
-        rows += _binding(gangs, wanted)
+        rows += binding_rows(gangs, wanted)
     return tuple(rows)
 
 
@@ -54,7 +54,7 @@ def account_rows(
     for account, members in charged.items():
         for r, limit in account.maximum.items():
             uses = {g: n for g in members if (n := asks[g].amount(r)) > 0}
-            rows += _binding(gangs, {f"{account.name}: {r}": (uses, limit - account.held[r])})
+            rows += binding_rows(gangs, {f"{account.name}: {r}": (uses, limit - account.held[r])})
         starting: dict[str, list[int]] = {}
         for g, app in members.items():
             if account.counts(app) and not gangs[g].extra:
@@ -72,7 +72,8 @@ def account_rows(
     return tuple(indicators), rows
 
 
-def _binding(gangs: Sequence[GangClass], wanted: Mapping[str, tuple[dict[int, int], int]]) -> Iterator[Limit]:
+def binding_rows(gangs: Sequence[GangClass], wanted: Mapping[str, tuple[dict[int, int], int]]) -> Iterator[Limit]:
+    """Yield the rows that the gangs can exceed, each divided by its common divisor."""
     for name, (uses, room) in wanted.items():
         unit = math.gcd(*uses.values())
         room = max(room, 0)

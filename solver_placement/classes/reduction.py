@@ -13,18 +13,22 @@ from collections import Counter
 from collections.abc import Hashable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 
-from reference.cluster import Application, Cluster, Constraints, Resources, total
+from reference.cluster import Application, Cluster, Constraints, Reason, ReasonCode, Resources, total
 from reference.cluster.features import Feature, reduce_to
+from reference.cluster.flavor_quota import needs_flavors
 from reference.cluster.node import DEVICE
 from solver_placement.classes.accounts import Accounts
 from solver_placement.classes.arrange import Devices
 from solver_placement.classes.devices import room_alone
+from solver_placement.classes.flavors import Choice, Quota, without_summed_quota
 from solver_placement.classes.hopeless import find_hopeless, why_no_way
 from solver_placement.classes.kinds import PLAIN, Detail, NodeKind, node_kinds
-from solver_placement.classes.options import Domain, Part, Way, required_keys, ways
+from solver_placement.classes.options import MOST_WAYS, Domain, Part, Way, required_keys, ways
 from solver_placement.classes.problem import (
     LARGEST,
     LARGEST_WEIGHT,
+    NO_RESERVATION,
+    Charge,
     Form,
     GangClass,
     Limit,
@@ -47,13 +51,17 @@ def reduce_cluster(cluster: Cluster, detail: Detail = PLAIN) -> Problem:
     capacity and queue head room below 0 count as 0. Raises ProblemTooLarge where sums leave the solver's integers, or a
     gang can be whole in too many ways.
     """
-    kinds = node_kinds(cluster, detail)
+    if needs_flavors(cluster):
+        cluster = without_summed_quota(cluster)
+    kinds, quota = node_kinds(cluster, detail), Quota(cluster)
     accounts = Accounts(cluster)
     hopeless = find_hopeless(cluster, kinds, accounts, detail.grow)
+    evicted = Reason("Kueue evicts this Workload", ReasonCode.PREEMPTED)
+    hopeless |= {app.name: evicted for app in cluster.applications if quota.is_evicted(app)}
     apps = sorted((a for a in cluster.applications if a.name not in hopeless), key=lambda a: (a.submitted, a.name))
     space = _Space(kinds, *_units(apps, kinds))
-    families, classes, totals = _families(cluster, apps, space, hopeless, detail, accounts)
-    pods = tuple(PodClass(request, totals[t]) for (request, _, _), t in classes.items())
+    families, classes, totals = _families(cluster, apps, space, hopeless, detail, accounts, quota)
+    pods = tuple(PodClass(request, totals[t]) for (request, *_), t in classes.items())
     nodes = _node_classes(space, classes, totals)
     gangs = tuple(
         GangClass(pattern, family.weight, family.queue, tuple(family.members), f, missed, spare)
@@ -70,6 +78,7 @@ def reduce_cluster(cluster: Cluster, detail: Detail = PLAIN) -> Problem:
     by_name = {a.name: a for a in cluster.applications}
     indicators, personal = account_rows(accounts, by_name, gangs + extras, asks)
     limits = (*_one_way_each(gangs), *joining, *queue_rows(cluster, accounts, gangs + extras, asks), *personal)
+    limits += tuple(quota.rows(gangs + extras, [key[-1] for key in classes]))
     gangs += extras + indicators
     pieces = {name: parts for family in families for name, parts in family.pieces.items()}
     looser = _looser(cluster, apps, hopeless) if detail is PLAIN else None
@@ -190,8 +199,8 @@ class _Family:
     pieces: dict[str, Pieces] = field(default_factory=dict)
 
 
-Classes = dict[tuple[Amounts, Amounts, Hashable], int]
-"""Pod classes by the request, by how many of them one node of each kind holds, and by their tag."""
+Classes = dict[tuple[Amounts, Amounts, Hashable, Charge], int]
+"""Pod classes by the request, by how many of them one node of each kind holds, by their tag and their quota."""
 
 
 def _families(
@@ -201,6 +210,7 @@ def _families(
     hopeless: dict[str, str],
     detail: Detail,
     accounts: Accounts,
+    quota: Quota,
 ) -> tuple[list[_Family], Classes, Counter[int]]:
     """Gangs that are alike, the classes of their pods, and the most pods of each class in all gangs."""
     domains = _all_domains(cluster, detail.levels(apps))
@@ -209,14 +219,19 @@ def _families(
     families: dict[object, _Family] = {}
     known: dict[object, tuple[Pieces, dict[Form, Resources]]] = {}
     for app in apps:
-        shape = (app.task_groups, app.topology, app.composites, app.min_members)
+        pod_sets = quota.pod_sets(app)
+        shape = (app.task_groups, app.topology, app.composites, app.min_members, pod_sets and (pod_sets, app.queue))
         if shape not in known:
-            known[shape] = _patterns(
-                ways(app, domains, space.has_room, detail.grow, detail.topologies), space, classes, detail
+            found = (
+                (way, choice)
+                for narrowed, choice in quota.choices(app)
+                for way in ways(narrowed, domains, space.has_room, detail.grow, detail.topologies)
+                if not quota.shortages(app.queue, choice, ((part.group.name, part.count) for part in way.parts))
             )
+            known[shape] = _patterns(app, found, space, classes, detail)
         pieces, asks = known[shape]
         if not asks:
-            hopeless[app.name] = why_no_way(app)
+            hopeless[app.name] = quota.why_not(app) or why_no_way(app)
             continue
         key = (tuple(asks), tuple(asks.values()), app.weight, app.queue, detail.gang_tag(app), accounts.tag(app))
         family = families.setdefault(key, _Family(app.weight, app.queue, asks))
@@ -233,17 +248,22 @@ def _families(
 
 
 def _patterns(
-    found: Sequence[Way], space: _Space, classes: Classes, detail: Detail
+    app: Application, found: Iterable[tuple[Way, Choice]], space: _Space, classes: Classes, detail: Detail
 ) -> tuple[Pieces, dict[Form, Resources]]:
     """What each way takes: the pods of each class, which group they are of, and the sum of the amounts."""
     pieces: Pieces = {}
     asks: dict[Form, Resources] = {}
-    for way in found:
+    tags = {group.name: detail.pod_tag(group) for group in app.task_groups}
+    for number, (way, choice) in enumerate(found):
+        if number == MOST_WAYS:
+            raise ProblemTooLarge(f"Workload {app.name!r} has more than {MOST_WAYS} choices of flavors and domains")
         parts: list[Piece] = []
         counts, spare = Counter[int](), Counter[int]()
         for part in way.parts:
-            t = classes.setdefault((*space.rooms(part), detail.pod_tag(part.group)), len(classes))
-            parts.append(Piece(part.group.name, t, part.count, part.group.most - part.count if detail.grow else 0))
+            reservation = choice.get(part.group.name, NO_RESERVATION)
+            t = classes.setdefault((*space.rooms(part), tags[part.group.name], reservation.charge), len(classes))
+            more = part.group.most - part.count if detail.grow else 0
+            parts.append(Piece(part.group.name, t, part.count, more, reservation))
             counts[t] += part.count
             spare[t] += parts[-1].spare
         form = (way.missed, pattern_of(counts), pattern_of(spare))
@@ -271,7 +291,7 @@ def _extras(gangs: Sequence[GangClass]) -> tuple[tuple[GangClass, ...], list[Lim
 def _node_classes(space: _Space, classes: Classes, totals: Counter[int]) -> tuple[NodeClass, ...]:
     same: dict[tuple[Amounts, Amounts, tuple[Devices | None, ...], Hashable], list[str]] = {}
     for i, kind in enumerate(space.kinds):
-        most_here = tuple(min(rooms[i], totals[t]) for (_, rooms, _), t in classes.items())
+        most_here = tuple(min(rooms[i], totals[t]) for (_, rooms, *_), t in classes.items())
         if any(most_here):
             same.setdefault((space.capacity[i], most_here, space.devices[i], kind.tag), []).extend(kind.names)
     return tuple(NodeClass(c, fits, tuple(sorted(names)), devices) for (c, fits, devices, _), names in same.items())

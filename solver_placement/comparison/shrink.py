@@ -175,6 +175,8 @@ def _edit(cluster: Cluster, name: str, change: Callable[[Queue], Queue]) -> Clus
 
 def fewer_limits(cluster: Cluster, judge: Judge) -> Cluster:
     """Lift maxima, guarantees and application counts, one at a time."""
+    if cluster.settings.kueue:  # the tree must keep matching the quota of the flavors
+        return cluster
     for queue in list(cluster.queues):
         edits: list[Callable[[Queue], Queue]] = []
         for resource in queue.maximum:
@@ -196,6 +198,8 @@ def _without(amounts: Resources, name: str) -> Resources:
 
 def without_idle_queues(cluster: Cluster) -> Cluster:
     """``cluster`` without the queues below which no gang waits and no pod runs; the root stays."""
+    if cluster.settings.kueue:  # an idle ClusterQueue lends its quota
+        return cluster
     busy = {a.queue for a in cluster.applications} | {p.queue for p in cluster.running}
 
     def visit(queue: Queue) -> Queue:

@@ -8,12 +8,14 @@ from fractions import Fraction
 from typing import Any
 
 from reference.cluster import Cluster, Placement
+from reference.cluster.flavor_quota import needs_flavors
 from reference.validate import validate
 from reference.validate.evictions import after_evictions
 from solver_placement.answer import Phase, Solution
 from solver_placement.classes.launches import Offer
 from solver_placement.classes.question import Question
 from solver_placement.objectives.names import PHASES
+from solver_placement.reservations import with_reservations
 from solver_placement.solve import DEFAULT, solve
 
 
@@ -58,16 +60,24 @@ class Standing:
 class Yardstick:
     """The question that a valid ``placement`` answers.
 
-    The solver gets the room that its evictions free, and must admit the gangs for which they were made.
+    The solver gets the room that its evictions free, and must admit the gangs for which they were made. Quota that
+    Kueue reserves for gangs that the solver cannot place (gated ones, and victims that start again) stays reserved.
     """
 
     def __init__(self, cluster: Cluster, placement: Placement, objectives: Sequence[str]) -> None:
         self._before, self._placement, self._objectives = cluster, placement, tuple(objectives)
-        self.cluster = after_evictions(cluster, placement)
+        placeable = {app.name for app in cluster.applications} - set(placement.released)
+        self._reserved = tuple(each for each in placement.flavors if each.application not in placeable)
+        if placement.evictions and not (placement.flavors or placement.released or needs_flavors(cluster)):
+            # A policy without reservations frees quota pod by pod, as the queue tree does.
+            cluster = replace(cluster, settings=replace(cluster.settings, kueue=None))
+        self.cluster = with_reservations(after_evictions(cluster, placement), self._reserved, placement.released)
         self._required = frozenset(each.preemptor for each in placement.evictions) & frozenset(placement.admitted)
-        self.key = placement.evictions, placement.released, self._required
+        self.key = placement.evictions, placement.released, self._required, self._reserved
         """Equal for placements that answer the same question."""
-        start = replace(placement, evictions=(), partial=())
+        admitted = set(placement.admitted)
+        flavors = tuple(each for each in placement.flavors if each.application in admitted)
+        start = replace(placement, evictions=(), partial=(), flavors=flavors, released=())
         self.start = None if (placement.evictions or placement.partial) and validate(self.cluster, start) else start
         """None if the placement needs a victim or an incomplete gang as the target of a pod affinity."""
 
@@ -79,7 +89,8 @@ class Yardstick:
         options["fewest_nodes"] = names == self._objectives
         best = solve(self.cluster, starts=starts, objectives=names, first=self._required, **options)
         evicting = replace(best.placement, evictions=self._placement.evictions, released=self._placement.released)
-        return replace(best, placement=evicting, cluster=self._before)
+        flavors = tuple(sorted((*evicting.flavors, *self._reserved)))
+        return replace(best, placement=replace(evicting, flavors=flavors), cluster=self._before)
 
     def standing(self, best: Solution) -> Standing:
         """Compare the placement with a result of ``solve``."""

@@ -44,6 +44,9 @@ class Kind(enum.Enum):
     HOST_PORT = "host port"
     SCHEDULER = "scheduler"
     """A rule of the scheduler, such as a fair share, where no other constraint blocks the gang."""
+    FLAVOR_QUOTA = "flavor quota"
+    FLAVOR = "flavor"
+    """Any other rule of Kueue's flavors: their nodes, a resource without one, or a reservation without pods."""
 
 
 @dataclass(frozen=True, slots=True)

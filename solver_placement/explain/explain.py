@@ -14,21 +14,31 @@ from dataclasses import dataclass, replace
 
 from reference.cluster import Application, Assignment, Cluster, Placement
 from reference.cluster.features import Feature, refuse
+from reference.cluster.flavor_quota import needs_flavors
 from reference.errors import InputError, sample
 from reference.schedulers.amounts import show
 from reference.validate import validate
+from solver_placement.classes.flavors import Quota, without_summed_quota
 from solver_placement.classes.problem import Unsound
 from solver_placement.classes.sizes import check_sizes
 from solver_placement.engine import Effort
 from solver_placement.explain.constraints import Constraint, Kind, constraints
 from solver_placement.explain.edits import all_of, settled_pods, without_foreign
 from solver_placement.explain.fit import Answer, Counts, Fit, decide
-from solver_placement.explain.ground import Ground
+from solver_placement.explain.flavors import (
+    before_flavors,
+    decide_with_flavors,
+    flavor_constraints,
+    follow_edits,
+    quota_step,
+)
+from solver_placement.explain.ground import Ground, Question
 from solver_placement.explain.minimal import Found, Memory, Numbers, explore
+from solver_placement.reservations import with_reservations
 
 KNOWS = frozenset(
     {Feature.TOPOLOGY, Feature.ELASTIC, Feature.MIN_MEMBERS, Feature.COMPOSITE, Feature.RESERVED}
-    | {Feature.POD_AFFINITY, Feature.SPREAD}
+    | {Feature.POD_AFFINITY, Feature.SPREAD, Feature.FLAVORS}
     | {Feature.PREFERRED_TOPOLOGY, Feature.PRIORITY, Feature.SHARES}
 )
 """What an explanation knows of a cluster beyond plain gangs. What only steers blocks nothing: it is known in that."""
@@ -93,7 +103,13 @@ def explain_pending(
         raise InputError(f"{app.name} cannot be placed: {hold}", "", where="GANG")
     check_sizes([app])
     began = time.monotonic()
-    return _Search(replace(cluster, applications=(app,)), app, began, time_limit, seed).explain(most)
+    by_flavor = needs_flavors(cluster)
+    alone = replace(without_summed_quota(cluster) if by_flavor else cluster, applications=(app,))
+    if by_flavor and Quota(cluster).pod_sets(app):
+        alone = before_flavors(alone)
+    else:  # the queue tree is exact, or the gang needs no new quota
+        alone = replace(alone, settings=replace(alone.settings, kueue=None))
+    return _Search(alone, alone.applications[0], began, time_limit, seed).explain(most)
 
 
 def waiting_gang(cluster: Cluster, gang: str) -> Application:
@@ -124,6 +140,8 @@ def settled(cluster: Cluster, placement: Placement, gang: str) -> Cluster:
         if a.application != gang
         for pod in settled_pods(apps[a.application], groups[a.application, a.task_group], a.node, a.count)
     )
+    reserved = (each for each in placement.flavors if each.application != gang)
+    cluster = with_reservations(cluster, reserved, set(placement.released) - {gang})
     victims = {each.victim for each in placement.evictions}
     staying = (pod for pod in cluster.running if pod.name not in victims or pod.application == gang)
     return replace(without_foreign(cluster, victims), applications=(apps[gang],), running=(*staying, *pods))
@@ -136,13 +154,21 @@ class _Search:
         self.cluster, self.app, self.began = cluster, app, began
         self.effort = Effort(began + time_limit, workers=2, seed=seed)
         self.constraints = constraints(cluster, app)
+        self.by_flavor = bool(cluster.settings.kueue and cluster.nodes)
+        if self.by_flavor:
+            self.constraints[:0] = flavor_constraints(cluster)
         self.ground = Ground(cluster, app, self.constraints)
         self.answers: dict[Numbers, Answer] = {}
         self.memory = Memory(self._fit)
 
     def _fit(self, lifted: Numbers) -> Fit:
-        self.answers[lifted] = answer = decide(self.ground.question(lifted), self.effort)
+        self.answers[lifted] = answer = self._decide(self.ground.question(lifted), lifted)
         return answer.fit
+
+    def _decide(self, question: Question, lifted: Numbers) -> Answer:
+        if self.by_flavor:
+            return decide_with_flavors(self._lifted(lifted), question, self.effort)
+        return decide(question, self.effort)
 
     def explain(self, most: int) -> Explanation:
         everything: Numbers = frozenset(range(len(self.constraints)))
@@ -168,14 +194,15 @@ class _Search:
         edited = self._lifted(everything - blocking)
         app = edited.applications[0]
         question = Ground(edited, app, constraints(edited, app)).question(frozenset())
-        if decide(question, self.effort).fit is Fit.YES:
+        if self._decide(question, everything - blocking).fit is Fit.YES:
             raise Unsound(f"gang {app.name} fits where only {self._named(blocking)} should block it")
 
     def _named(self, numbers: Iterable[int]) -> list[Constraint]:
         return [self.constraints[i] for i in sorted(numbers)]
 
     def _lifted(self, lifted: Iterable[int]) -> Cluster:
-        return all_of([each.lift for each in self._named(lifted) if each.lift])(self.cluster)
+        edited = all_of([each.lift for each in self._named(lifted) if each.lift])(self.cluster)
+        return follow_edits(self.cluster, edited) if self.by_flavor else edited
 
     def _placed(self, lifted: Numbers) -> Placement:
         """The placement found with ``lifted``, which the judge accepts on the cluster without them."""
@@ -184,6 +211,7 @@ class _Search:
         counts = self._counts(known)
         assert counts is not None
         placement = _placement(self.app, [node.name for node in self.cluster.nodes], counts)
+        placement = replace(placement, flavors=self.answers[known].flavors)
         faults = validate(self._lifted(lifted), placement)
         if faults:
             raise Unsound(
@@ -203,6 +231,8 @@ class _Search:
     def _step(self, number: int, lifted: Numbers, placement: Placement) -> str:
         """How one constraint of a correction is lifted; for a maximum, how far."""
         constraint = self.constraints[number]
+        if constraint.kind is Kind.FLAVOR_QUOTA:
+            return quota_step(constraint, self.cluster, self._lifted(lifted), placement)
         if constraint.kind is not Kind.QUEUE_MAXIMUM:
             return constraint.relax
         groups = {group.name: group for group in self.app.task_groups}

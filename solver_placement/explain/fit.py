@@ -15,6 +15,7 @@ import numpy as np
 import numpy.typing as npt
 
 from reference.cluster import Application
+from reference.cluster.placement import FlavorAssignment
 from solver_placement.engine import Effort
 from solver_placement.explain.fit_model import solve_counts
 from solver_placement.explain.ground import Mask, Near, Question
@@ -37,6 +38,7 @@ class Answer:
 
     fit: Fit
     counts: Counts | None = None
+    flavors: tuple[FlavorAssignment, ...] = ()
 
 
 _NO = Answer(Fit.NO)

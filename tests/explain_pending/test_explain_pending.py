@@ -376,4 +376,4 @@ def test_no_time_is_unknown_and_not_an_answer() -> None:
 
 
 def test_of_all_rules_node_types_and_devices_are_not_known() -> None:
-    assert RULES - KNOWS == {Feature.NODE_TYPES, Feature.DEVICES, Feature.USER_LIMITS, Feature.FLAVORS}
+    assert RULES - KNOWS == {Feature.NODE_TYPES, Feature.DEVICES, Feature.USER_LIMITS}
