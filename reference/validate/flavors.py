@@ -23,7 +23,7 @@ def flavor_faults(cluster: Cluster, placement: Placement) -> Iterator[Fault]:
     workloads = {each.name: each for each in settings.workloads}
     gangs = {each.name: each.definition for each in cluster.statuses} | {app.name: app for app in cluster.applications}
     victims, nodes = {each.victim for each in placement.evictions}, {node.name: node for node in cluster.nodes}
-    staying = {pod.application for pod in cluster.running if pod.name not in victims}
+    staying = {pod.application for pod in cluster.running if pod.name not in victims and not pod.is_terminating}
     yield from ((name, "releases its quota, but keeps pods") for name in placement.released if name in staying)
     holders = {name for name, each in workloads.items() if each.admission and name in gangs} - {*placement.released}
     held: _Usage = defaultdict(Counter)
