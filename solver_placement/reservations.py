@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterable
+from collections.abc import Collection, Iterable, Iterator
 from dataclasses import replace
 
-from reference.cluster import Cluster, Resources
+from reference.cluster import Caveat, Cluster, Resources
 from reference.cluster.flavors import Flavors
 from reference.cluster.placement import FlavorAssignment
 from reference.cluster.settings.kueue import PodSetAssignment
@@ -36,3 +36,15 @@ def with_reservations(cluster: Cluster, reserved: Iterable[FlavorAssignment], re
         workloads[name] = replace(workload, admission=tuple(admission), is_evicted=name in released)
     settings = replace(settings, workloads=tuple(workloads.values()))
     return replace(cluster, settings=replace(cluster.settings, kueue=settings))
+
+
+def reservation_caveats(cluster: Cluster, released: Collection[str] = ()) -> Iterator[Caveat]:
+    """Name the Workloads for which the optimum has more freedom than Kueue."""
+    waiting = {app.name for app in cluster.applications}
+    for each in cluster.settings.kueue.workloads if cluster.settings.kueue else ():
+        if each.name in released:
+            yield Caveat("preemption", "the optimum keeps no room on nodes for this victim to restart", each.name)
+        elif each.name in waiting and any(pod_set.domains for pod_set in each.admission):
+            yield Caveat(
+                "topologyAssignment", "the optimum may place its pods outside its topologyAssignment", each.name
+            )

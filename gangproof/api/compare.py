@@ -9,12 +9,12 @@ from gangproof.systems import default_policy, run_scheduler
 from reference.cluster import Caveat, Cluster, Placement
 from reference.cluster.features import Feature, reduce_with_caveats
 from reference.cluster.flavor_quota import needs_flavors
-from reference.errors import InputError
 from reference.framework import PolicyRun, get_policy
 from reference.framework.policy import with_gangs_on_hold
 from solver_placement.comparison.compare import Comparison, compare
 from solver_placement.comparison.witness import Policy
 from solver_placement.comparison.yardstick import decisive, fair_objectives
+from solver_placement.reservations import reservation_caveats
 from solver_placement.solve import supported_features
 
 
@@ -46,14 +46,13 @@ def compare_policies(
     names = tuple(policies) or (default_policy(cluster),)
     chosen = tuple(objectives) or (decisive(fair_objectives(cluster)) if quick else fair_objectives(cluster))
     engines = {name: get_policy(name).supported(options) for name in names}
+    caveats = list(cluster.caveats)
     summing = [name for name, known in engines.items() if Feature.FLAVORS not in known]
     if 0 < len(summing) < len(engines) and needs_flavors(cluster):
-        # On the summed quotas, the Kueue policy would no longer predict Kueue.
-        text = f"{summing[0]} does not support this cluster's quota per flavor: compare it in a separate run"
-        raise InputError(text, "", where="--policy")
+        text = f"beside {summing[0]}, kueue runs on summed quotas and does not predict Kueue: compare it alone"
+        caveats.append(Caveat("--policy", text))
     # Without --objective, priorities are either used or all equal.
     engines["the solver"] = supported_features(objectives or ("priority",))
-    caveats = list(cluster.caveats)
     for who, known in engines.items():
         cluster, dropped = reduce_with_caveats(cluster, known, who)
         caveats += dropped
@@ -71,4 +70,5 @@ def compare_policies(
     found = compare(cluster, runners, time_limit, objectives=chosen, witness=not quick)
     best = replace(found.solution, placement=with_gangs_on_hold(cluster, found.solution.placement))
     caveats += [caveat for run in runs.values() for caveat in run.caveats]
+    caveats += reservation_caveats(cluster, {name for run in runs.values() for name in run.placement.released})
     return Compared(cluster, replace(found, solution=best), chosen, tuple(dict.fromkeys(caveats)), runs, runners)

@@ -10,6 +10,7 @@ import solver_placement
 from reference.cluster import Cluster
 from reference.cluster.features import reduce_with_caveats
 from reference.framework.policy import with_gangs_on_hold
+from solver_placement.reservations import reservation_caveats
 from solver_placement.solve import supported_features
 
 
@@ -24,5 +25,5 @@ def place(
         chosen = {app.name: app for app in (waiting_gang(reduced, name) for name in gangs)}
         reduced = replace(reduced, applications=tuple(chosen.values()))
     solution = solver_placement.solve(reduced, objectives=objectives, launch=launch, **options)
-    answered = replace(solution.cluster, caveats=(*cluster.caveats, *dropped))
+    answered = replace(solution.cluster, caveats=(*cluster.caveats, *dropped, *reservation_caveats(reduced)))
     return replace(solution, cluster=answered, placement=with_gangs_on_hold(reduced, solution.placement))

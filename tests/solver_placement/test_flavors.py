@@ -15,7 +15,6 @@ from gangproof.api.compare import compare_policies
 from gangproof.api.pending import why_pending
 from reference.cluster import VCORE, Application, Assignment, Cluster, Placement
 from reference.cluster.placement import FlavorAssignment
-from reference.errors import InputError
 from reference.validate import validate
 from solver_placement import solve
 from solver_placement.explain import Status, explain_pending
@@ -93,8 +92,7 @@ def test_a_queue_cannot_borrow_a_flavor_that_it_does_not_list() -> None:
     assert "needs cpu 3 of flavor a, 1 available" in solve(cluster).placement.pending["default/x"]
     (correction,) = explain_pending(cluster, "x").corrections
     assert correction.steps == ("raise the nominalQuota of cpu in flavor a of queue root.all.q from 1 to 3",)
-    with pytest.raises(InputError, match="separate run"):
-        compare_policies(cluster, ["kueue", "kubernetes"])
+    assert any("summed quotas" in each.text for each in compare_policies(cluster, ["kueue", "kubernetes"]).caveats)
 
 
 def test_an_admitted_workload_holds_quota_for_its_unbound_pods_until_it_is_evicted() -> None:
@@ -102,7 +100,9 @@ def test_an_admitted_workload_holds_quota_for_its_unbound_pods_until_it_is_evict
     cluster = run(*preempting, *admitted(3), waiting("x", 3, priority=1)).cluster
     assert "default/x" in solve(cluster).accepted().placement.pending
     assert len(explain_pending(cluster, "x").corrections) == 2
-    assert compare_policies(cluster).comparison.solution.placement.admitted == ("default/x",)
+    compared = compare_policies(cluster)
+    assert compared.comparison.solution.placement.admitted == ("default/x",)
+    assert "default/old" in [each.gang for each in compared.caveats]
 
 
 def test_anti_affinity_needs_no_quota() -> None:
