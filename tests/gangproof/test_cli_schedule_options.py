@@ -51,7 +51,7 @@ def test_todays_volcano_says_that_it_has_no_weights(capsys: Capture, options: tu
     assert cpus(said) == [2, 2, 10, 2]
     (warning,) = said["warnings"]
     assert "does not know weights of namespaces" in warning
-    assert "edition=seed" in warning
+    assert "edition=design" in warning
 
 
 @pytest.mark.parametrize(
