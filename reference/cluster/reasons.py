@@ -44,6 +44,7 @@ class ReasonCode(enum.Enum):
 class Reason(str):
     """A one-line explanation with a code and its figures, such as ``queue``, ``resource``, ``needed``, ``available``.
 
+    ``resource`` and the amounts are as in ``Resources``: CPU is ``vcore``, in thousandths.
     It is a ``str`` because ``Placement.pending`` maps names to text. Branch on ``code``, never on the text.
     """
 

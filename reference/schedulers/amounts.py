@@ -1,4 +1,4 @@
-"""Amounts as a reader writes them, for reasons and messages; never read back."""
+"""Formats resource names and amounts for messages."""
 
 from __future__ import annotations
 
@@ -10,8 +10,16 @@ _BYTES: Final = (MEMORY, "ephemeral-storage")
 _BINARY: Final = (("Ti", 2**40), ("Gi", 2**30), ("Mi", 2**20), ("Ki", 2**10))
 
 
+def resource_name(name: str, system: str = "kubernetes") -> str:
+    """Return what users of ``system`` (``Cluster.system``) call a resource.
+
+    Only YuniKorn and gangproof's own format, whose system is empty, say ``vcore``.
+    """
+    return "cpu" if name == VCORE and system not in ("", "yunikorn") else name
+
+
 def show(name: str, amount: int) -> str:
-    """``amount`` of resource ``name``: cores and GPUs with up to three decimals, bytes in the largest whole unit."""
+    """Format an amount: cores and GPUs with up to three decimals, bytes in the largest whole unit."""
     if name == VCORE or name == "gpu" or name.endswith("/gpu"):
         sign, (whole, part) = "-" if amount < 0 else "", divmod(abs(amount), 1000)
         return f"{sign}{whole}" + (f".{part:03}".rstrip("0") if part else "")

@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Sequence
 
-from reference.cluster import VCORE, Reason, ReasonCode
+from reference.cluster import Reason, ReasonCode
 from reference.framework.node_state import short_of
 from reference.framework.scores import (
     intolerable_taints,
@@ -17,6 +17,7 @@ from reference.framework.scores import (
     pod_affinity_scores,
     topology_spread_scores,
 )
+from reference.schedulers.amounts import resource_name
 from reference.schedulers.kubernetes.api import Pod
 from reference.schedulers.kubernetes.nodeinfo import NodeInfo
 from reference.schedulers.kubernetes.options import Options, Plugin
@@ -103,9 +104,8 @@ def why_unschedulable(snapshot: Snapshot, pod: Pod, nodes: Placement) -> Reason:
             counts[(around.why_not(info.node) if around else None) or "reserved for a nominated pod"] += 1
     details: dict[str, int | str] = {"nodes": len(nodes)}
     for resource, free in sorted(lacking.items(), key=lambda item: (len(item[1]), item[0])):
-        shown = "cpu" if resource == VCORE else resource
-        counts[f"insufficient {shown}"] = len(free)
-        details |= {"resource": shown, "needed": spec.demand[resource], "available": max(0, *free)}
+        counts[f"insufficient {resource_name(resource)}"] = len(free)
+        details |= {"resource": resource, "needed": spec.demand[resource], "available": max(0, *free)}
     found = ", ".join(f"{n} {rule}" for rule, n in sorted(counts.items(), key=lambda item: (-item[1], item[0])))
     text = f"0/{len(nodes)} nodes are available" + (f": {found}" if found else "")
     return Reason(text, ReasonCode.NO_NODE_FITS, **details)

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from reference.cluster import NOTHING, VCORE, Application, Cluster, Reason, ReasonCode, Resources, RunningPod
-from reference.schedulers.amounts import show
+from reference.cluster import NOTHING, Application, Cluster, Reason, ReasonCode, Resources, RunningPod
+from reference.schedulers.amounts import resource_name, show
 from reference.schedulers.kubernetes.plan import Member
 
 
@@ -54,12 +54,11 @@ class Quotas:
             for name, limit in queue.maximum.items():
                 used, needed = self._used[queue.name].amount(name), ask.amount(name)
                 if needed > (left := max(limit - used, 0)):
-                    shown = "cpu" if name == VCORE else name
                     text = (
-                        f"quota of {queue.name}: {shown} {show(name, needed)} asked, "
-                        f"{show(name, used)} of {show(name, limit)} used"
+                        f"exceeds the quota of {queue.name}: needs {show(name, needed)} {resource_name(name)}, "
+                        f"and {show(name, used)} of {show(name, limit)} are in use"
                     )
                     return Reason(
-                        text, ReasonCode.QUOTA, queue=queue.name, resource=shown, needed=needed, available=left
+                        text, ReasonCode.QUOTA, queue=queue.name, resource=name, needed=needed, available=left
                     )
         return None

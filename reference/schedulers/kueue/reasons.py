@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from reference.cluster import VCORE, Reason, ReasonCode
+from reference.cluster import Reason, ReasonCode
 from reference.cluster.settings.kueue import PreemptionPolicy
 from reference.errors import sample
-from reference.schedulers.amounts import show
+from reference.schedulers.amounts import resource_name, show
 from reference.schedulers.kueue.admission import Admission
 from reference.schedulers.kueue.assignment import Nomination, Nominator
 from reference.schedulers.kueue.preemption import may_evict
@@ -40,7 +40,7 @@ def why_no_quota(run: Admission, workload: WorkloadState) -> Reason:
             text = f"the free quota is kept for the head of another queue of the cohort ({sample(others)})"
         return Reason(text, ReasonCode.QUEUE_ORDER, queue=queue)
     if found.uncovered:
-        text = f"insufficient quota in {queue}: no resource group covers {_name(found.uncovered)}"
+        text = f"insufficient quota in {queue}: no resource group covers {resource_name(found.uncovered)}"
         return Reason(text, ReasonCode.QUOTA, queue=queue, resource=found.uncovered, available=0)
     if found.no_domain:
         return found.no_domain
@@ -55,7 +55,7 @@ def _shortage(run: Admission, workload: WorkloadState, found: Nomination) -> Rea
     by_flavor = {s.key[0]: s for s in sorted(found.shortages, key=lambda s: s.needed > queue.capacity(s.key))}
     parts, held = [], []
     for (flavor, resource), needed, available in by_flavor.values():
-        text = f"needs {show(resource, needed)} {_name(resource)}" + (f" of flavor {flavor}" if flavor else "")
+        text = f"needs {show(resource, needed)} {resource_name(resource)}" + (f" of flavor {flavor}" if flavor else "")
         if needed > (most := queue.capacity((flavor, resource))):
             parts.append(f"{text}, can get at most {show(resource, most)}")
         else:
@@ -89,7 +89,3 @@ def _why_no_victims(workload: WorkloadState, holders: list[WorkloadState]) -> st
         for name, policy in sorted({policies[each.queue is workload.queue] for each in holders})
     )
     return f"no preemption: {', '.join(causes)}"
-
-
-def _name(resource: str) -> str:
-    return "cpu" if resource == VCORE else resource

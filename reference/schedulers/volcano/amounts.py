@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Mapping
 from fractions import Fraction
 
-from reference.cluster import MEMORY, PODS, VCORE
-from reference.schedulers.amounts import show
+from reference.cluster import MEMORY, PODS
+from reference.schedulers.amounts import resource_name, show
 
 Amounts = dict[str, int]
 Exact = Mapping[str, Fraction | int]
@@ -39,11 +39,6 @@ def dominant_share(part: Exact, whole: Exact) -> Fraction:
             if a * bottom > top * b:
                 top, bottom = a, b
     return Fraction(top, bottom)
-
-
-def resource_name(name: str) -> str:
-    """Return a resource's name as Kubernetes writes it."""
-    return "cpu" if name == VCORE else name
 
 
 def rounded(name: str, amount: int) -> str:

@@ -11,7 +11,7 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 
 from reference.cluster import PODS
 from reference.framework.neighbourhood import Filter, Neighbourhood
-from reference.schedulers.volcano.amounts import resource_name
+from reference.schedulers.amounts import resource_name
 from reference.schedulers.volcano.api import Job, PodGroupPhase, Queue, Task, TaskStatus, TopologyMode
 from reference.schedulers.volcano.hypernodes import TOP, HyperNodes
 from reference.schedulers.volcano.index import NodeIndex, Rank
