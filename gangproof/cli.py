@@ -20,6 +20,7 @@ from typing import NamedTuple
 
 import click
 
+from gangproof.errors import UserError
 from reference.parsing.pipes import pipes_read_once
 
 BAD_INPUT = 2
@@ -158,7 +159,7 @@ def run(arguments: list[str] | None = None) -> int:
         click.echo("error: the spec nests expressions too deeply; combine values with sum_, all_ or any_", err=True)
         return BAD_INPUT
     except Exception as error:  # noqa: BLE001 - the last line of defence: told as our fault, with a status of its own
-        if _is_users_mistake(error):
+        if isinstance(error, UserError):
             for warning in getattr(error, "warnings", ()):
                 click.echo(f"warning: {warning}", err=True)
             click.echo(f"error: {error}", err=True)
@@ -191,14 +192,6 @@ def _say_on_stderr(text: str) -> None:
     """``text`` on stderr; what is still buffered for stdout cannot be written and must not fail again at exit."""
     os.dup2(os.open(os.devnull, os.O_WRONLY), sys.stdout.fileno())
     click.echo(text, err=True)
-
-
-def _is_users_mistake(error: Exception) -> bool:
-    try:
-        from gangproof.mistakes import USER_MISTAKES
-    except (ImportError, MemoryError):  # a traceback from here would end with status 1, which means violated
-        return False
-    return isinstance(error, USER_MISTAKES)
 
 
 if __name__ == "__main__":

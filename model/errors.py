@@ -5,16 +5,18 @@ Light to import: the command line asks for it.
 
 from __future__ import annotations
 
+from gangproof.errors import UserError
 
-class FileError(Exception):
+
+class FileError(UserError):
     """A file or directory that cannot be used; the message says which and why."""
 
 
-class QueryError(Exception):
+class QueryError(UserError):
     """What is asked cannot be: the text, and what in it has no meaning for this spec."""
 
 
-class GraphTooLarge(Exception):
+class GraphTooLarge(UserError):
     """The graph has more states or nodes than it may; says how many, and what to do."""
 
 

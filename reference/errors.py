@@ -13,8 +13,10 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
+from gangproof.errors import UserError
 
-class InputError(Exception):
+
+class InputError(UserError):
     """Input that cannot be used.
 
     ``file`` is the path as the user gave it ("" where there is none), ``line`` and ``column`` count from 1 (None where

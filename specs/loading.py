@@ -16,6 +16,7 @@ from pathlib import Path
 from types import ModuleType
 from typing import TYPE_CHECKING, Any, Final
 
+from gangproof.errors import UserError
 from model.language import Machine, SpecError
 from model.language.errors import explained
 from specs.editions import of_edition
@@ -31,7 +32,7 @@ _SLICE: Final = ":slice"
 """After the name of a shipped spec: its slice."""
 
 
-class SpecLoadError(Exception):
+class SpecLoadError(UserError):
     """A spec that cannot be had: no such name, file or function, a fault in the user's file, a bad parameter."""
 
 

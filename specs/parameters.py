@@ -15,12 +15,13 @@ from dataclasses import dataclass, field
 from math import prod
 from typing import Any
 
+from gangproof.errors import UserError
 from model.language import Machine
 from model.language.sizes import Size, number_of, within
 from specs.editions import ByEdition, default_edition
 
 
-class ParameterError(Exception):
+class ParameterError(UserError):
     """A parameter that the spec does not have, or a value that it cannot take."""
 
 

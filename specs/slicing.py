@@ -11,6 +11,7 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any, TypeAlias
 
+from gangproof.errors import UserError
 from model.language import Expr, Machine, Sort
 from specs.editions import of_edition
 
@@ -18,7 +19,7 @@ View: TypeAlias = Callable[[Machine], Mapping[str, Callable[..., "Expr | int"]]]
 """For a full machine, what each variable of the slice is there: of the elements that index it, an expression."""
 
 
-class SliceError(Exception):
+class SliceError(UserError):
     """A slice that does not speak of all of the full machine, or of something that this does not have; or of which
     something is said to follow that does not."""
 

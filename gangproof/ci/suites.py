@@ -33,7 +33,7 @@ _STATUS: Final = {
 
 def of_check(words: Sequence[str], machine: Machine, verdict: Verdict) -> Suite:
     """A case for each property, and one for the exploration. ``words``: SPEC and its parameters, as they were given."""
-    from gangproof.text.verdict import headline
+    from gangproof.render.verdict import headline
 
     rest = replace(verdict, properties=())
     idle = [Place(a.at.file, a.at.line) for a in machine.actions if a.name in verdict.never_fired]
@@ -104,8 +104,8 @@ def of_mutants(spec: str, mutants: Mapping[tuple[str, str], Mutant], trials: Seq
 
 def of_sweep(found: Sweep, symmetry: bool) -> Suite:
     """A case for each point."""
+    from gangproof.render.sweep import check_command
     from gangproof.sweeps.grid import assignments_of
-    from gangproof.text.sweep import check_command
     from specs.loading import find_function
 
     places, about = (_defined(find_function(found.spec)),), "The spec holds at every point of the grid."
@@ -119,7 +119,7 @@ def of_sweep(found: Sweep, symmetry: bool) -> Suite:
 
 def of_conformance(spec: str, file: str, machine: Machine, found: Conformance) -> Suite:
     """A case for the log, and one for each property that it breaks."""
-    from gangproof.text.conformance import conformance_text
+    from gangproof.render.conformance import conformance_text
 
     def place(where: str) -> Place:
         line = re.match(r"line (\d+)", where)

@@ -10,10 +10,9 @@ import click
 
 from gangproof.ci.options import Reports, with_reports
 from gangproof.ci.suites import of_check
-from gangproof.interrupts import Interrupts
-from gangproof.output import paragraph, print_json
+from gangproof.commands.terminal import Bar, Interrupts, print_json
+from gangproof.render.text import paragraph
 from gangproof.sizes import Seconds
-from gangproof.text.progress import Bar
 
 _FILE = click.Path(dir_okay=False, path_type=Path)
 # Options that a run goes on without.
@@ -81,9 +80,9 @@ def command(
     """
     from gangproof.files import check_file
     from gangproof.names import known_property
+    from gangproof.render.trace import write_trace
+    from gangproof.render.verdict import headline, verdict_text
     from gangproof.sizes import bytes_of
-    from gangproof.text.verdict import headline, verdict_text
-    from gangproof.trace_output import write_trace
     from model.explore import INTERRUPTED, Saving, explore
     from model.explore.search.checkpoint import check_target
     from model.verdict import Outcome

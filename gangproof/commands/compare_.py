@@ -7,8 +7,16 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
-from gangproof.inputs import cluster_input, new_warnings, objective_option, policy_options, read_snapshot, system_option
-from gangproof.output import paragraph, print_json, table, warn
+from gangproof.commands.options import (
+    cluster_input,
+    new_warnings,
+    objective_option,
+    policy_options,
+    read_snapshot,
+    system_option,
+)
+from gangproof.commands.terminal import print_json, warn
+from gangproof.render.text import paragraph, table
 from gangproof.sizes import Seconds
 
 if TYPE_CHECKING:
@@ -60,10 +68,10 @@ def command(
 
     Exit status: 0 proved, 1 placement validation failed, 2 bad input, 3 the optimum is not proved in time.
     """
-    from gangproof.answers import snapshot_json
     from gangproof.api.compare import compare_policies
     from gangproof.names import known_policy
-    from gangproof.text.placement import snapshot_text
+    from gangproof.render.placement import snapshot_text
+    from gangproof.render.placement_json import snapshot_json
     from reference.framework import policy_names
     from solver_placement.comparison.compaction import compaction
 
@@ -98,9 +106,9 @@ def command(
 
 
 def _json(comparison: Comparison, enough: Mapping[str, tuple[int, ...]], warnings: list[str]) -> dict[str, Any]:
-    from gangproof.answers import fraction_json, placement_json
-    from gangproof.text.gap import gap_json
-    from gangproof.text.metrics import metrics_json
+    from gangproof.render.gap import gap_json
+    from gangproof.render.metrics import metrics_json
+    from gangproof.render.placement_json import fraction_json, placement_json
 
     solution = comparison.solution
     return {
@@ -153,11 +161,11 @@ def _witness_json(witness: Witness) -> dict[str, Any]:
 
 
 def _text(cluster: Cluster, comparison: Comparison, enough: Mapping[str, tuple[int, ...]]) -> str:
-    from gangproof.answers import percent
-    from gangproof.text.amounts import show_limit
-    from gangproof.text.gap import gap_text
-    from gangproof.text.metrics import compaction_text, metrics_text
-    from gangproof.witness_rows import free, members, reasons
+    from gangproof.render.amounts import show_limit
+    from gangproof.render.gap import gap_text
+    from gangproof.render.metrics import compaction_text, metrics_text
+    from gangproof.render.text import percent
+    from gangproof.render.witness import free, members, reasons
 
     gangs, solution = len(cluster.applications) + len(cluster.on_hold()), comparison.solution
     rows: list[tuple[object, ...]] = [

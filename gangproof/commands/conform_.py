@@ -9,9 +9,8 @@ import click
 
 from gangproof.ci.options import Reports, with_reports
 from gangproof.ci.suites import of_conformance
-from gangproof.output import print_json
+from gangproof.commands.terminal import Bar, print_json
 from gangproof.sizes import Seconds
-from gangproof.text.progress import Bar
 from specs.logs import FORMATS, Format, read, read_or_audit
 
 if TYPE_CHECKING:
@@ -67,7 +66,7 @@ def command(
     Exit status: 0 conforms, 1 diverges or violates a property, 2 bad input, 3 unknown (a limit was reached), 4 vacuous
     (no record could have been rejected).
     """
-    from gangproof.text.conformance import conformance_text
+    from gangproof.render.conformance import conformance_text
     from model.conform import Ending, Limits, Log, conform
     from model.errors import FileError
     from specs.loading import load_spec

@@ -5,7 +5,7 @@ from __future__ import annotations
 import click
 
 from gangproof.api.example import example, examples
-from gangproof.output import paragraph, table
+from gangproof.render.text import paragraph, table
 
 
 @click.command("example")

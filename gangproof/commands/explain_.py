@@ -6,8 +6,8 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
+from gangproof.commands.terminal import Bar
 from gangproof.sizes import Seconds
-from gangproof.text.progress import Bar
 
 if TYPE_CHECKING:
     from model.explain.reach import Reached
@@ -51,9 +51,9 @@ def command(
 
     Exit status: 0 answered, 2 bad input, 3 unknown (a limit was reached), 4 no reachable state matches.
     """
-    from gangproof.output import print_json
+    from gangproof.commands.terminal import print_json
+    from gangproof.render.explain import explanation_text
     from gangproof.sizes import bytes_of
-    from gangproof.text.explain import explanation_text
     from model.explain.guards import explain_call
     from model.explain.reach import nearest
     from model.query import read_condition

@@ -8,8 +8,9 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
-from gangproof.inputs import is_ray_input, new_warnings, policy_options, read_snapshot, system_option
-from gangproof.output import print_json, warn
+from gangproof.api.inputs import is_ray_input
+from gangproof.commands.options import new_warnings, policy_options, read_snapshot, system_option
+from gangproof.commands.terminal import print_json, warn
 from gangproof.sizes import Seconds
 
 if TYPE_CHECKING:
@@ -51,7 +52,7 @@ def command(
     """
     from gangproof.api.pending import fit_alone, why_infeasible, why_pending
     from gangproof.names import known_policy
-    from gangproof.text.pending import pending_text
+    from gangproof.render.pending import pending_text
     from reference.schedulers.ray import load_files
 
     if gang is None:
@@ -147,7 +148,7 @@ def _explanation(found: Explanation) -> dict[str, Any]:
 
 
 def _placements(placement: Any) -> Any:
-    from gangproof.answers import placement_json
+    from gangproof.render.placement_json import placement_json
 
     return placement_json(placement)["placements"]
 

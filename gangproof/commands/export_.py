@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING
 
 import click
 
-from gangproof.text.progress import Bar
+from gangproof.commands.terminal import Bar
 
 if TYPE_CHECKING:
     from model.language import Machine

@@ -8,8 +8,9 @@ import click
 
 from gangproof.ci.options import Reports, with_reports
 from gangproof.ci.suites import of_lint
-from gangproof.inputs import system_option
-from gangproof.output import WIDTH, print_json, warn
+from gangproof.commands.options import system_option
+from gangproof.commands.terminal import print_json, warn
+from gangproof.render.text import WIDTH
 
 
 @click.command("lint")

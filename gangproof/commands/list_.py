@@ -5,7 +5,8 @@ from __future__ import annotations
 import click
 
 from gangproof.catalogue import Entry, catalogue
-from gangproof.output import paragraph, print_json
+from gangproof.commands.terminal import print_json
+from gangproof.render.text import paragraph
 from specs.parameters import Parameter, shown
 
 

@@ -8,9 +8,8 @@ import click
 
 from gangproof.ci.options import Reports, with_reports
 from gangproof.ci.suites import of_mutants
-from gangproof.output import print_json
+from gangproof.commands.terminal import Bar, print_json
 from gangproof.sizes import Seconds
-from gangproof.text.progress import Bar
 
 
 @click.command("mutants")
@@ -43,7 +42,7 @@ def command(
 
     Exit status: 0 all are caught, 1 a mutant survives, 2 bad input, 3 unknown (a time limit was reached).
     """
-    from gangproof.text.mutants import listed_text, trial_text, trials_text
+    from gangproof.render.mutants import listed_text, trial_text, trials_text
     from specs.own_mutants import load_mutants
     from specs.registry import SHIPPED
     from specs.trials import Fate, run_trials

@@ -10,11 +10,10 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
-from gangproof.inputs import cluster_input, new_warnings, objective_option, read_snapshot, system_option
-from gangproof.interrupts import Interrupts
-from gangproof.output import paragraph, print_json, warn
+from gangproof.commands.options import cluster_input, new_warnings, objective_option, read_snapshot, system_option
+from gangproof.commands.terminal import Bar, Interrupts, print_json, warn
+from gangproof.render.text import paragraph
 from gangproof.sizes import Seconds
-from gangproof.text.progress import Bar
 
 if TYPE_CHECKING:
     from reference.cluster import Cluster
@@ -71,8 +70,8 @@ def command(
 
     Exit status: 0 proved optimal, 1 placement validation failed, 2 bad input, 3 not proved within the limits.
     """
-    from gangproof.answers import snapshot_json
-    from gangproof.text.placement import refusals_text, snapshot_text
+    from gangproof.render.placement import refusals_text, snapshot_text
+    from gangproof.render.placement_json import snapshot_json
     from solver_placement import METHODS, Status
 
     if method not in METHODS:
@@ -115,7 +114,7 @@ def _solve(cluster: Cluster, options: dict[str, Any]) -> Solution:
 
 
 def _json(solution: Solution, refusals: list[Violation], warnings: list[str]) -> dict[str, Any]:
-    from gangproof.answers import fraction_json, placement_json, refusals_json
+    from gangproof.render.placement_json import fraction_json, placement_json, refusals_json
 
     return {
         **placement_json(solution.placement),
@@ -139,8 +138,8 @@ def _json(solution: Solution, refusals: list[Violation], warnings: list[str]) ->
 
 
 def _text(solution: Solution) -> str:
-    from gangproof.answers import percent
-    from gangproof.text.placement import placement_text
+    from gangproof.render.placement import placement_text
+    from gangproof.render.text import percent
 
     most = f" of at most {solution.bound}" if any(phase.counts_weight for phase in solution.phases) else ""
     least = f" of at least {solution.nodes_bound}" if any(phase.name == "nodes" for phase in solution.phases) else ""

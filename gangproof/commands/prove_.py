@@ -10,10 +10,8 @@ from click.core import ParameterSource
 
 from gangproof.ci.options import Reports, with_reports
 from gangproof.ci.suites import of_proof
-from gangproof.interrupts import Interrupts
-from gangproof.output import print_json, warn
+from gangproof.commands.terminal import Bar, Interrupts, print_json, warn
 from gangproof.sizes import Seconds
-from gangproof.text.progress import Bar
 from model.proof_limits import LENGTH, LONGEST_K, MOST_ATOMS, MOST_K, SAMPLES
 
 
@@ -117,7 +115,7 @@ def command(
     Exit status: 0 holds, 1 violated, 2 bad input, 3 unknown, 4 vacuous.
     """
     from gangproof.names import known_property
-    from gangproof.text.proof import assumed, proof_text
+    from gangproof.render.proof import assumed, proof_text
     from model.proof import Method
     from model.prove import prove
     from model.prove.needs import Limits
@@ -177,8 +175,8 @@ def _any_size(
     reports: Reports,
 ) -> int:
     from gangproof.names import known_property
-    from gangproof.text.any_size import any_size_text, slice_json, without_slice
-    from gangproof.text.proof import assumed
+    from gangproof.render.any_size import any_size_text, slice_json, without_slice
+    from gangproof.render.proof import assumed
     from model.prove.any_size import SAMPLES as SAMPLES_OF_EACH
     from model.prove.any_size import prove_any_size
     from model.prove.solving import INTERRUPTED, Deadline, OutOfTime

@@ -9,7 +9,8 @@ from typing import TYPE_CHECKING
 
 import click
 
-from gangproof.output import WIDTH, print_json
+from gangproof.commands.terminal import print_json
+from gangproof.render.text import WIDTH
 
 if TYPE_CHECKING:
     from model.language import Machine
@@ -78,7 +79,7 @@ def command(spec: str, parameters: tuple[str, ...], file: Path, as_json: bool) -
 
 def _why(machine: Machine, found: Replayed) -> str | None:
     """Which conjunct of its guard forbids the action that is not enabled; None where that is not what is wrong."""
-    from gangproof.text.explain import explanation_text
+    from gangproof.render.explain import explanation_text
     from model.errors import QueryError
     from model.explain.guards import explain_call
     from model.semantics import Semantics

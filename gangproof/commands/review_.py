@@ -9,9 +9,10 @@ import click
 
 from gangproof.ci.options import Reports, with_reports
 from gangproof.ci.suites import of_changes
+from gangproof.commands.options import cluster_input, objective_option, policy_options, system_option
+from gangproof.commands.terminal import print_json, warn
 from gangproof.files import check_file, write_text
-from gangproof.inputs import cluster_input, objective_option, policy_options, system_option
-from gangproof.output import paragraph, print_json, warn
+from gangproof.render.text import paragraph
 from gangproof.sizes import Seconds
 
 UNDECIDED = 3

@@ -9,7 +9,8 @@ import click
 
 from gangproof.ci.options import Reports, with_reports
 from gangproof.ci.suites import of_scenarios
-from gangproof.output import WIDTH, paragraph, print_json
+from gangproof.commands.terminal import print_json
+from gangproof.render.text import WIDTH, paragraph
 
 if TYPE_CHECKING:
     from reference.scenarios import Outcome

@@ -4,9 +4,10 @@ from __future__ import annotations
 
 import click
 
-from gangproof.inputs import cluster_input, new_warnings, policy_options, read_snapshot, system_option
+from gangproof.commands.options import cluster_input, new_warnings, policy_options, read_snapshot, system_option
+from gangproof.commands.terminal import print_json, warn
 from gangproof.names import known_policy
-from gangproof.output import paragraph, print_json, warn
+from gangproof.render.text import paragraph
 from reference.framework import policy_names
 
 RAY = "ray"
@@ -33,15 +34,15 @@ def command(
 
     Exit status: 0 answered, 1 placement validation failed, 2 bad input.
     """
-    from gangproof.answers import placement_json, refusals_json, snapshot_json
     from gangproof.api.schedule import schedule
-    from gangproof.namespace_usage import usage, usage_json, usage_text
-    from gangproof.text.placement import placement_text, refusals_text, snapshot_text
+    from gangproof.render.placement import placement_text, refusals_text, snapshot_text
+    from gangproof.render.placement_json import placement_json, refusals_json, snapshot_json
+    from gangproof.render.usage import usage, usage_json, usage_text
 
     if policy is not None:
         known_policy(policy, RAY)
     if policy == RAY:
-        from gangproof.ray_decision import decide
+        from gangproof.render.ray import decide
 
         if options:
             raise click.BadParameter(f"--option {next(iter(options))}: the policy ray has no options")

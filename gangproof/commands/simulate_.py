@@ -5,10 +5,9 @@ from __future__ import annotations
 import click
 from click.core import ParameterSource
 
-from gangproof.inputs import policy_options, system_option
-from gangproof.output import print_json
+from gangproof.commands.options import policy_options, system_option
+from gangproof.commands.terminal import Bar, print_json
 from gangproof.sizes import Seconds
-from gangproof.text.progress import Bar
 
 _OF_WALKS = ("walks", "steps", "time_limit", "shown")
 _OF_TRACES = ("trace", "order", "strict", "settings", "steps_per_second", "log", "system", "options")
@@ -78,7 +77,7 @@ def command(
         option = next(each.opts[0] for each in ctx.command.params if each.name == given[0])
         raise click.UsageError(f"{option} goes {'with' if policy is None else 'without'} --policy", ctx)
     if policy is not None:
-        from gangproof.cluster_simulation import run_trace
+        from gangproof.render.cluster_simulation import run_trace
 
         return run_trace(
             (target, *more),
@@ -95,7 +94,7 @@ def command(
             as_json=as_json,
         )
     from gangproof.names import known_property
-    from gangproof.text.simulation import simulation_text
+    from gangproof.render.simulation import simulation_text
     from model.explore import simulate
     from specs.loading import load_spec
 

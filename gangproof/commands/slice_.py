@@ -7,8 +7,8 @@ from typing import TYPE_CHECKING
 
 import click
 
-from gangproof.output import WIDTH, print_json, table
-from gangproof.text.progress import Bar
+from gangproof.commands.terminal import Bar, print_json
+from gangproof.render.text import WIDTH, table
 
 if TYPE_CHECKING:
     from model.language import Machine

@@ -8,8 +8,9 @@ from pathlib import Path
 
 import click
 
+from gangproof.commands.terminal import warn
 from gangproof.files import check_file, write_text
-from gangproof.output import paragraph, table, warn
+from gangproof.render.text import paragraph, table
 
 
 @click.command("snapshot")

@@ -7,10 +7,9 @@ from pathlib import Path
 import click
 
 from gangproof.ci.options import Reports, with_reports
+from gangproof.commands.terminal import Bar, print_json
 from gangproof.files import check_file, write_text
-from gangproof.output import print_json
 from gangproof.sizes import Seconds, bytes_of
-from gangproof.text.progress import Bar
 
 _FILE = click.Path(dir_okay=False, path_type=Path)
 
@@ -65,10 +64,10 @@ def command(
     hold.
     """
     from gangproof.ci.suites import of_sweep
+    from gangproof.render.sweep import sweep_csv, sweep_text
     from gangproof.sweeps.plot import plot
     from gangproof.sweeps.points import EXIT_STATUS
     from gangproof.sweeps.run import sweep
-    from gangproof.text.sweep import sweep_csv, sweep_text
 
     if workers is not None and address is not None:
         raise click.UsageError("--workers is for local processes: the cluster at --address has its own")

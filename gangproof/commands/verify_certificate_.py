@@ -8,7 +8,8 @@ import click
 
 from gangproof.ci.options import Reports, with_reports
 from gangproof.ci.suites import of_certificate
-from gangproof.output import paragraph, print_json, warn
+from gangproof.commands.terminal import print_json, warn
+from gangproof.render.text import paragraph
 from gangproof.sizes import Seconds
 
 
@@ -32,7 +33,7 @@ def command(
 
     Exit status: 0 verified, 1 refused, 2 bad input, 3 unknown.
     """
-    from gangproof.text.proof import assumed
+    from gangproof.render.proof import assumed
     from model.prove.certificate.check import Answer, check_certificate
     from model.prove.certificate.read import read_certificate
     from specs.loading import load_spec

@@ -11,7 +11,7 @@ from typing import Any, Final
 
 from gangproof.files import write_text
 from gangproof.fixes.search import Fix, Fixes, Problem
-from gangproof.output import paragraph
+from gangproof.render.text import paragraph
 from reference.errors import one_line, sample
 
 _SHOWN: Final = 5

@@ -7,9 +7,9 @@ from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, fields
 from typing import Any
 
+from gangproof.render.amounts import show_limit
+from gangproof.render.witness import members
 from gangproof.review.build import Review
-from gangproof.text.amounts import show_limit
-from gangproof.witness_rows import members
 from model.verdict import Outcome
 from reference.cluster import Cluster, Placement, Queue, Resources
 from reference.cluster.settings import Settings

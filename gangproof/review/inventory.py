@@ -7,7 +7,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import NamedTuple
 
-from gangproof.text.amounts import show_amount, show_resources
+from gangproof.render.amounts import show_amount, show_resources
 from reference.cluster import NOTHING, Caveat, Cluster, Placement, Resources, total
 
 

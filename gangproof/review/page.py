@@ -8,9 +8,12 @@ import hashlib
 from importlib.metadata import version
 from importlib.resources import files
 
-from gangproof.answers import percent
 from gangproof.fixes.report import describe, without_fix
 from gangproof.linting import SOURCES
+from gangproof.render.amounts import show_resources
+from gangproof.render.placement import lacking
+from gangproof.render.text import percent
+from gangproof.render.witness import free, members, reasons
 from gangproof.review.actions import actions
 from gangproof.review.build import MOST_EXPLAINED, Review
 from gangproof.review.difference import Changes
@@ -18,9 +21,6 @@ from gangproof.review.inventory import gang_table, node_table, queue_table
 from gangproof.review.pictures import gang_colours, node_pictures, quota_pictures, shown_resources, side_by_side
 from gangproof.review.summary import answers
 from gangproof.systems import DEFAULT_POLICIES
-from gangproof.text.amounts import show_resources
-from gangproof.text.placement import lacking
-from gangproof.witness_rows import free, members, reasons
 from model.display import environment
 from reference.cluster import Cluster, Placement
 from reference.cluster.progress import below_minimum, partly_placed

@@ -10,8 +10,8 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import NamedTuple
 
+from gangproof.render.amounts import show_amount
 from gangproof.review.inventory import queue_usage
-from gangproof.text.amounts import show_amount
 from model.display.charts import COLOURS
 from reference.cluster import MEMORY, NOTHING, PODS, VCORE, Cluster, Node, Placement, Resources, total
 from reference.schedulers.amounts import show

@@ -9,7 +9,7 @@ from fractions import Fraction
 from typing import Any
 
 from gangproof.api.compare import compare_policies
-from gangproof.text.gap import gap_json, gap_text
+from gangproof.render.gap import gap_json, gap_text
 from reference.cluster import Caveat, Cluster, Placement
 from reference.errors import InputError
 from reference.framework import PolicyRun, policy_names

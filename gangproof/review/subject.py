@@ -6,7 +6,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 
-from gangproof.inputs import is_ray_input
+from gangproof.api.inputs import is_ray_input
 from gangproof.linting import Finding, cluster_findings, ray_findings
 from reference.cluster import Caveat, Cluster
 from reference.errors import InputError

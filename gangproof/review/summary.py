@@ -6,13 +6,13 @@ from collections.abc import Iterator, Mapping
 from dataclasses import asdict, dataclass
 from typing import Any
 
-from gangproof.answers import fraction_json, percent, placement_json, snapshot_json
 from gangproof.fixes.report import fixes_json
 from gangproof.linting import SOURCES
-from gangproof.output import paragraph, table
+from gangproof.render.placement import caveats_text, snapshot_text
+from gangproof.render.placement_json import fraction_json, placement_json, snapshot_json
+from gangproof.render.text import paragraph, percent, table
 from gangproof.review.build import Review
 from gangproof.review.difference import Changes
-from gangproof.text.placement import caveats_text, snapshot_text
 from model.display import counted
 from model.verdict import Outcome
 from solver_placement import Status

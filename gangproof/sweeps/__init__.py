@@ -4,6 +4,8 @@
 workers are, `journal` keeps finished points, `run` puts these together, and `plot` draws the answer.
 """
 
+from gangproof.errors import UserError
 
-class SweepError(Exception):
+
+class SweepError(UserError):
     """The workers of a sweep cannot be had, or were lost; the message says what to do."""

@@ -8,9 +8,9 @@ from dataclasses import dataclass, field
 from importlib.metadata import version
 from typing import Final
 
+from gangproof.render.verdict import reason_of
 from gangproof.sweeps.grid import assignments_of
 from gangproof.sweeps.source import Source
-from gangproof.text.verdict import reason_of
 from model.explore import explore
 from model.language import Machine, SpecError
 from model.language.describe import describe

@@ -14,6 +14,8 @@ from dataclasses import dataclass
 from pathlib import Path
 from types import CodeType, FrameType, TracebackType
 
+from gangproof.errors import UserError
+
 _LANGUAGE = str(Path(__file__).parent) + os.sep
 _LIBRARY = sysconfig.get_paths()["stdlib"] + os.sep
 
@@ -39,7 +41,7 @@ class Location:
         return str(path.relative_to(here)) if path.is_relative_to(here) else self.file
 
 
-class SpecError(Exception):
+class SpecError(UserError):
     """A mistake in a spec, told with the line where it was made."""
 
     def __init__(self, message: str, at: Location | None) -> None:

@@ -17,6 +17,7 @@ import functools
 import re
 from typing import Final
 
+from gangproof.errors import UserError
 from reference.cluster.resources import VCORE
 
 INT64_MAX: Final = 2**63 - 1
@@ -31,7 +32,7 @@ _YUNIKORN_SUFFIX: Final = {"": 1, "k": 10**3, "K": 10**3, "M": 10**6, "G": 10**9
 _LONGEST: Final = 64  # characters of a number; what is longer is no amount of anything
 
 
-class QuantityError(ValueError):
+class QuantityError(UserError, ValueError):
     """Not an amount; the text says what is wrong and what would be right."""
 
     def __init__(self, problem: str, expected: str) -> None:

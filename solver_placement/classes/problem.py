@@ -12,6 +12,7 @@ from collections import Counter
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 
+from gangproof.errors import UserError
 from reference.cluster import Application, Assignment, Placement, TaskGroup
 from reference.cluster.flavor_quota import FlavorResource
 from reference.cluster.placement import FlavorAssignment
@@ -33,7 +34,7 @@ LARGEST_WEIGHT = 2**40
 """Above this, the sum of all weights is refused: bounds on it pass through floats, which must tell neighbours apart."""
 
 
-class ProblemTooLarge(ValueError):
+class ProblemTooLarge(UserError, ValueError):
     """Amounts or weights whose sums do not fit the solver's integers."""
 
 

@@ -11,7 +11,7 @@ from importlib.resources import files
 import jsonschema
 import pytest
 
-from gangproof.trace_output import trace_text
+from gangproof.render.trace import trace_text
 from model.errors import QueryError
 from model.explain.reach import nearest
 from model.explore import explore

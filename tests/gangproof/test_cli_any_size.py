@@ -6,7 +6,7 @@ import pytest
 from command_line import answer
 
 from gangproof.cli import run
-from gangproof.text.any_size import without_slice
+from gangproof.render.any_size import without_slice
 from model.prove.any_size import prove_any_size
 from model.prove.solving import OutOfTime
 from model.verdict import Outcome

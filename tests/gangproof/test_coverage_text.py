@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from gangproof.output import table
-from gangproof.text.coverage import unseen_text
+from gangproof.render.coverage import unseen_text
+from gangproof.render.text import table
 from model.coverage import Blocked, Conjunct, Taken, Unseen
 
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from gangproof.witness_rows import free, members, reasons
+from gangproof.render.witness import free, members, reasons
 from reference.cluster import Application, Cluster, Node, Queue, QueueTree, Resources, TaskGroup
 from reference.cluster.node import Constraints, Operator, Requirement, Taint, TaintEffect, Toleration
 from reference.schedulers import schedule

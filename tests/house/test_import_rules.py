@@ -52,7 +52,7 @@ def violations(root: Path) -> Iterator[str]:
     for path, text in modules(root, *PACKAGES):
         for line, name in imported(path, text):
             top = name.split(".")[0]
-            if top in {*PACKAGES, *NEVER_IMPORTED} - allowed(path):
+            if top in {*PACKAGES, *NEVER_IMPORTED} - allowed(path) and name != "gangproof.errors":
                 yield f"{path}:{line} imports {name}"
 
 

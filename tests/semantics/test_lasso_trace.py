@@ -7,7 +7,7 @@ from dataclasses import replace
 
 import pytest
 
-from gangproof.text.verdict import verdict_text
+from gangproof.render.verdict import verdict_text
 from model.explore import explore
 from model.language import Expr, Machine, Sort, any_, each, require, strong, weak
 from model.semantics import Semantics

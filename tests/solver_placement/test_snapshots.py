@@ -10,7 +10,7 @@ import pytest
 from every_placement import good_placements, scores, tiny
 
 from gangproof.api.compare import compare_policies
-from gangproof.text.gap import gap_json
+from gangproof.render.gap import gap_json
 from reference.cluster import (
     Application,
     Assignment,

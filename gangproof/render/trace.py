@@ -8,7 +8,7 @@ from pathlib import Path
 import click
 
 from gangproof.files import write_text
-from gangproof.output import WIDTH
+from gangproof.render.text import WIDTH
 from model.language import Machine
 from model.trace import Trace
 from model.verdict import Verdict

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from gangproof.output import paragraph, table
-from gangproof.text.amounts import show_resources
+from gangproof.render.amounts import show_resources
+from gangproof.render.text import paragraph, table
 from reference.cluster import PODS, Caveat, Cluster, Placement
 from reference.cluster.progress import PartlyPlaced, below_minimum, partly_placed
 from reference.errors import one_line, sample

@@ -8,8 +8,9 @@ from collections.abc import Iterable
 
 import click
 
-from gangproof.output import paragraph, print_json, warn
-from gangproof.text.placement import cut
+from gangproof.commands.terminal import print_json, warn
+from gangproof.render.placement import cut
+from gangproof.render.text import paragraph
 from reference.schedulers.ray import NodeStatus, SchedulingReply, Source, load_files, reply_json, schedule
 from reference.schedulers.ray.request import Counted, ResourceRequest
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from gangproof.text.amounts import show_resources
+from gangproof.render.amounts import show_resources
 from reference.cluster import Application, Cluster, Constraints, Node, Requirement, TaskGroup
 from reference.cluster.node import Operator, Taint, TaintEffect, Toleration
 from solver_placement.comparison.witness import Witness

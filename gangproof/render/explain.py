@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import textwrap
 
-from gangproof.output import WIDTH, paragraph
+from gangproof.render.text import WIDTH, paragraph
 from model.explain.guards import Enabling, Part
 from model.explain.reach import Reached
 from model.language import Machine

@@ -5,7 +5,7 @@ from __future__ import annotations
 from decimal import Decimal
 from typing import Any
 
-from gangproof.answers import percent
+from gangproof.render.text import percent
 from reference.cluster import VCORE, Resources
 from reference.manifests.quantity import is_gpu
 from solver_placement.comparison.compare import PolicyResult

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import textwrap
 
-from gangproof.output import WIDTH, paragraph
+from gangproof.render.text import WIDTH, paragraph
 from model.conform import Conformance, Divergence, Ending
 from model.language import Machine
 
@@ -51,7 +51,7 @@ def _verdict(machine: Machine, found: Conformance) -> str:
 
 
 def _divergence(machine: Machine, d: Divergence) -> str:
-    from gangproof.text.explain import explanation_text
+    from gangproof.render.explain import explanation_text
     from model.explain.guards import explain_call
 
     states = "1 state" if d.states == 1 else f"{d.states:,} states"

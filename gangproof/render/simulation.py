@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from gangproof.output import paragraph, table
-from gangproof.text.coverage import never_taken
-from gangproof.text.verdict import also_violated, trace_text
+from gangproof.render.coverage import never_taken
+from gangproof.render.text import paragraph, table
+from gangproof.render.verdict import also_violated, trace_text
 from model.language import Machine
 from model.simulation import Simulation
 from model.verdict import Outcome, typed

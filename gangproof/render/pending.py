@@ -6,8 +6,8 @@ from collections.abc import Iterable, Iterator
 from typing import Final
 
 from gangproof.api.pending import PendingReport
-from gangproof.output import paragraph
-from gangproof.text.placement import caveats_text, cut
+from gangproof.render.placement import caveats_text, cut
+from gangproof.render.text import paragraph
 from reference.cluster import ReasonCode
 from reference.errors import sample
 from solver_placement.explain import Diagnosis, Explanation, Kind, Outlook, Status

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from gangproof.output import paragraph, table
+from gangproof.render.text import paragraph, table
 from model.coverage import Blocked, Conjunct, Taken, Unseen
 from model.vacuity import Vacuity
 

@@ -7,7 +7,7 @@ import io
 import shlex
 from collections import Counter
 
-from gangproof.output import paragraph, table
+from gangproof.render.text import paragraph, table
 from gangproof.sweeps.grid import assignments_of
 from gangproof.sweeps.points import Point
 from gangproof.sweeps.run import Sweep

@@ -65,10 +65,3 @@ def refusals_json(refusals: Sequence[Violation]) -> list[dict[str, str]]:
 def fraction_json(value: Fraction) -> float:
     """A fraction for people and programs to read; nothing is decided on it."""
     return round(float(value), 6)
-
-
-def percent(value: Fraction) -> str:
-    """``12.5 %``; ``< 0.1 %`` rather than a rounded zero."""
-    if 0 < value < Fraction(1, 1000):
-        return "< 0.1 %"
-    return f"{float(value * 100):.1f} %"

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterator
 
-from gangproof.output import paragraph, table
-from gangproof.text.verdict import also_violated, trace_text
+from gangproof.render.text import paragraph, table
+from gangproof.render.verdict import also_violated, trace_text
 from model.language import Machine, PropertyKind
 from model.proof import Claimed, Proof, assumptions
 from model.trace import in_steps

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from gangproof.output import WIDTH, paragraph, table
-from gangproof.text.coverage import unseen_text, vacuity_text
+from gangproof.render.coverage import unseen_text, vacuity_text
+from gangproof.render.text import WIDTH, paragraph, table
 from model.language import Machine
 from model.trace import Trace, in_steps
 from model.verdict import Outcome, PropertyVerdict, Verdict, typed

@@ -3,20 +3,16 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Iterable
 from typing import Any, TypeVar
 
 import click
 
-from gangproof.output import warn
+from gangproof.commands.terminal import warn
 from gangproof.systems import SYSTEMS
 from reference.cluster import Caveat, Cluster
 
 F = TypeVar("F", bound=Callable[..., Any])
-_RAY_KEY = re.compile(
-    r'^available_node_types:|"(node_types|node_?[sS]tates|gangs|requests|instances|constraints)"\s*:', re.MULTILINE
-)
-_OTHER_KEY = re.compile(r'"(apiVersion|kind|gangproof|applicationID|partitions)"\s*:|^(apiVersion|kind):', re.MULTILINE)
 
 
 def cluster_input(command: F) -> F:
@@ -80,15 +76,6 @@ objective_option = click.option(
     help="Comma-separated objectives, most important first: admission, priority, guaranteed, fairness, topology, "
     "members, cost, moves, fragmentation, nodes.",
 )
-
-
-def is_ray_input(paths: Sequence[str]) -> bool:
-    """Return whether a file is a Ray launcher configuration, Ray demand, or the output of ``ray status``."""
-    from reference.parsing.files import small_files
-    from reference.schedulers.ray.status_text import is_status
-
-    texts = (data.decode(errors="replace") for data in small_files(paths))
-    return any(not _OTHER_KEY.search(text) and (_RAY_KEY.search(text) or is_status(text)) for text in texts)
 
 
 def read_snapshot(

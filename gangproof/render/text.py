@@ -1,29 +1,12 @@
-"""What commands print: JSON that is stable, and text that fits 80 columns."""
+"""Tables and paragraphs that fit 80 columns."""
 
 from __future__ import annotations
 
-import codecs
-import json
-import sys
 import textwrap
 from collections.abc import Sequence
-from typing import Any
-
-import click
+from fractions import Fraction
 
 WIDTH = 80
-
-
-def print_json(answer: Any) -> None:
-    """``answer`` on stdout; keys keep their order. Where stdout is not UTF-8, all but ASCII is escaped."""
-    utf8 = codecs.lookup(sys.stdout.encoding or "utf-8").name == "utf-8"
-    click.echo(json.dumps(answer, indent=2, ensure_ascii=not utf8))
-
-
-def warn(warnings: Sequence[object]) -> None:
-    """Each warning on a line of stderr."""
-    for each in warnings:
-        click.echo(f"warning: {each}", err=True)
 
 
 _LEAST = 16
@@ -56,3 +39,10 @@ def table(head: Sequence[str], rows: Sequence[Sequence[object]], width: int = WI
 def paragraph(text: str, width: int = WIDTH, indent: str = "") -> str:
     """``text`` wrapped to ``width``."""
     return textwrap.fill(text, width, subsequent_indent=indent, break_on_hyphens=False, break_long_words=False)
+
+
+def percent(value: Fraction) -> str:
+    """``12.5 %``; ``< 0.1 %`` rather than a rounded zero."""
+    if 0 < value < Fraction(1, 1000):
+        return "< 0.1 %"
+    return f"{float(value * 100):.1f} %"

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from gangproof.output import paragraph, table
-from gangproof.text.verdict import trace_text
+from gangproof.render.text import paragraph, table
+from gangproof.render.verdict import trace_text
 from model.verdict import typed
 from specs.design_rules import cited_rules
 from specs.mutant import Mutant

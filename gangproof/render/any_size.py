@@ -6,9 +6,9 @@ from collections.abc import Iterator
 from dataclasses import replace
 from typing import TYPE_CHECKING, Any
 
-from gangproof.output import WIDTH, paragraph, table
-from gangproof.text.proof import blocked_text, lemmas_text
-from gangproof.text.verdict import also_violated, trace_text
+from gangproof.render.proof import blocked_text, lemmas_text
+from gangproof.render.text import WIDTH, paragraph, table
+from gangproof.render.verdict import also_violated, trace_text
 from model.proof import AnySize, Claimed, Proof
 from model.verdict import Outcome, typed
 

@@ -6,8 +6,8 @@ from collections import Counter, defaultdict
 from collections.abc import Sequence
 from dataclasses import dataclass
 
-from gangproof.text.amounts import show_resources
-from gangproof.text.placement import cut
+from gangproof.render.amounts import show_resources
+from gangproof.render.placement import cut
 from reference.cluster import NOTHING, Cluster, Placement, Resources, total
 from reference.schedulers.volcano.gangs import namespace_of
 

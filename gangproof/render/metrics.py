@@ -6,8 +6,8 @@ from collections.abc import Mapping
 from fractions import Fraction
 from typing import Any
 
-from gangproof.answers import fraction_json, percent
-from gangproof.output import paragraph, table
+from gangproof.render.placement_json import fraction_json
+from gangproof.render.text import paragraph, percent, table
 from reference.cluster import PODS
 from reference.placement_metrics import PlacementMetrics
 from solver_placement.comparison.compare import Comparison

@@ -11,10 +11,11 @@ from typing import Any
 
 import click
 
-from gangproof.answers import fraction_json, percent
+from gangproof.commands.terminal import print_json, warn
 from gangproof.files import check_file, write_text
-from gangproof.output import paragraph, print_json, table, warn
-from gangproof.text.placement import caveats_text, cut
+from gangproof.render.placement import caveats_text, cut
+from gangproof.render.placement_json import fraction_json
+from gangproof.render.text import paragraph, percent, table
 from reference.cluster import PODS, Caveat, Cluster, Node
 from reference.cluster.features import reduce_to
 from reference.framework import get_policy

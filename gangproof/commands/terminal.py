@@ -1,0 +1,100 @@
+"""The terminal of a command: JSON, warnings, a progress line and Ctrl-C."""
+
+from __future__ import annotations
+
+import codecs
+import json
+import signal
+import sys
+import time
+from collections.abc import Sequence
+from types import FrameType, TracebackType
+from typing import TYPE_CHECKING, Any
+
+import click
+
+if TYPE_CHECKING:
+    from model.explore import Progress
+
+
+class Bar:
+    """States, rate, queue and memory on one line of stderr, a few times a second, wiped at the end."""
+
+    def __init__(self) -> None:
+        self._shown = 0.0
+        self._active = sys.stderr.isatty()
+        self._written = False
+
+    def __enter__(self) -> Bar:
+        return self
+
+    def __exit__(self, kind: type[BaseException] | None, value: BaseException | None, tb: TracebackType | None) -> None:
+        if self._written:
+            sys.stderr.write("\r\x1b[K")
+            sys.stderr.flush()
+
+    def update(self, progress: Progress) -> None:
+        """Show ``progress`` if the last line is old enough."""
+        rate = progress.states / max(progress.seconds, 1e-9)
+        self.show(
+            f"{progress.states:,} states  {rate:,.0f}/s  depth {progress.depth}  "
+            f"queue {progress.queue:,}  {progress.memory_bytes / (1 << 20):,.0f} MB"
+        )
+
+    def show(self, line: str) -> None:
+        """Show ``line`` if the last one is old enough."""
+        now = time.monotonic()
+        if not self._active or now - self._shown < 0.2:
+            return
+        self._shown = now
+        self._written = True
+        sys.stderr.write(f"\r\x1b[K{line}")
+        sys.stderr.flush()
+
+
+_SIGNALS = (signal.SIGINT, signal.SIGTERM)
+
+
+class Interrupts:
+    """While entered, the first of these ``signals`` sets ``asked``; a second one ends the process as usual."""
+
+    def __init__(self, *signals: signal.Signals) -> None:
+        self._signals = signals or _SIGNALS
+        self.asked = False
+        self._before: dict[int, Any] = {}
+
+    def stop(self) -> bool:
+        """Whether to stop."""
+        return self.asked
+
+    def __enter__(self) -> Interrupts:
+        for number in self._signals:
+            before = signal.getsignal(number)
+            if before is not signal.SIG_IGN:  # as nohup and some shells want it for work in the background
+                self._before[number] = before
+                signal.signal(number, self._ask)
+        return self
+
+    def __exit__(self, kind: type[BaseException] | None, value: BaseException | None, tb: TracebackType | None) -> None:
+        self._restore()
+
+    def _ask(self, number: int, frame: FrameType | None) -> None:
+        self.asked = True
+        self._restore()
+
+    def _restore(self) -> None:
+        for number, before in self._before.items():
+            signal.signal(number, before)
+        self._before = {}
+
+
+def print_json(answer: Any) -> None:
+    """``answer`` on stdout; keys keep their order. Where stdout is not UTF-8, all but ASCII is escaped."""
+    utf8 = codecs.lookup(sys.stdout.encoding or "utf-8").name == "utf-8"
+    click.echo(json.dumps(answer, indent=2, ensure_ascii=not utf8))
+
+
+def warn(warnings: Sequence[object]) -> None:
+    """Each warning on a line of stderr."""
+    for each in warnings:
+        click.echo(f"warning: {each}", err=True)

@@ -1,0 +1,1 @@
+"""Turns results into text for an 80-column terminal, and into JSON."""
