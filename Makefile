@@ -91,7 +91,7 @@ test-newest: NEWEST_VENV = $(VENV)/$(shell $(NEWEST) -c 'import sys; print(sys.i
 test-newest:
 	$(MAKE) --no-print-directory VENV=$(NEWEST_VENV) PYTHON=$(NEWEST) review
 	@$(NEWEST_VENV)/bin/python -m pip install $(PIP_OPTS) --no-compile --constraint requirements.lock pytest pytest-timeout pytest-cov
-	$(NEWEST_VENV)/bin/python -m pytest -q -m "not slow" tests/language --ignore tests/language/test_typing.py
+	$(NEWEST_VENV)/bin/python -m pytest -q -m "not slow" tests/model/language --ignore tests/model/language/test_typing.py
 
 test-slow: $(READY)
 	GANGPROOF_PEERS=present HYPOTHESIS_PROFILE=thorough $(BIN)/python -m pytest -q -m slow --timeout=3600
@@ -108,10 +108,10 @@ test-peers: $(READY) $(TLC_JAR)
 
 crosswise: $(READY) $(TLC_JAR)
 	TLC_JAR=$(TLC_JAR) GANGPROOF_PEERS=required $(BIN)/python -m pytest -q -n $(WORKERS) --timeout=1800 \
-		tests/export/test_crosswise.py tests/export/test_peers.py
+		tests/model/export/test_crosswise.py tests/model/export/test_peers.py
 
 test-page: $(READY)
-	GANGPROOF_BROWSER=required $(BIN)/python -m pytest -q tests/review/test_page_in_browser.py
+	GANGPROOF_BROWSER=required $(BIN)/python -m pytest -q tests/gangproof/review/test_page_in_browser.py
 
 # Set KUBERNETES_BIN to a directory with your own etcd, kube-apiserver and kubectl to install nothing.
 KUBERNETES_BIN ?= $(VENV)/kubernetes/bin
@@ -120,7 +120,7 @@ $(VENV)/kubernetes/bin/kubectl: | $(READY)
 	micromamba create -q -y -p $(abspath $(VENV))/kubernetes -c conda-forge kubernetes-server=1.34 kubernetes-client=1.34 etcd
 
 test-snapshot: $(READY) $(KUBERNETES_BIN)/kubectl
-	GANGPROOF_KUBERNETES_BIN=$(abspath $(KUBERNETES_BIN)) $(BIN)/python -m pytest -q tests/snapshot
+	GANGPROOF_KUBERNETES_BIN=$(abspath $(KUBERNETES_BIN)) $(BIN)/python -m pytest -q tests/gangproof/snapshot
 
 notebooks: $(READY)
 	$(BIN)/python tests/notebooks/executed.py notebooks/*.ipynb

@@ -24,7 +24,7 @@ from model.prove.claims import claims
 from model.prove.encoding import Encoding
 from model.prove.solving import Deadline
 from model.verdict import Outcome
-from specs.loading import load_spec
+from specs._support.loading import load_spec
 from specs.mutant import Mutant
 from specs.registry import SHIPPED, mutants
 

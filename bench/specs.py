@@ -19,7 +19,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parent.parent))
 
 from model.explore import explore
 from model.verdict import Verdict
-from specs.loading import load_spec
+from specs._support.loading import load_spec
 from specs.registry import SHIPPED
 
 Scopes = Mapping[str, Sequence[str]]

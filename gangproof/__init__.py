@@ -42,7 +42,7 @@ def machine(spec: Spec, /, **parameters: Any) -> Machine:
 
     A parameter may be given as on the command line: ``policy="fair"``.
     """
-    from specs.loading import build_spec
+    from specs._support.loading import build_spec
 
     return build_spec(spec, parameters)
 
@@ -54,7 +54,7 @@ def _split(
     from inspect import signature
 
     from model.language import Machine as _Machine
-    from specs.loading import find_function
+    from specs._support.loading import find_function
 
     if isinstance(spec, _Machine):
         return spec, keywords

@@ -6,9 +6,9 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from typing import Any
 
-from specs.editions import EDITION, editions
-from specs.loading import find_function, load_spec
-from specs.parameters import Parameter, parameters_of, shown
+from specs._support.editions import EDITION, editions
+from specs._support.loading import find_function, load_spec
+from specs._support.parameters import Parameter, parameters_of, shown
 from specs.registry import SHIPPED, mutants
 
 

@@ -34,8 +34,8 @@ def pytest_generate_tests(metafunc: pytest.Metafunc) -> None:
     ):
         if marks := list(metafunc.definition.iter_markers(marker)):
             from model.language import SpecError
-            from specs.loading import SpecLoadError
-            from specs.parameters import ParameterError
+            from specs._support.loading import SpecLoadError
+            from specs._support.parameters import ParameterError
 
             try:
                 found = [case for mark in marks for case in cases(_spec(mark, metafunc.config), mark.kwargs)]
@@ -54,8 +54,8 @@ def _spec(mark: pytest.Mark, config: pytest.Config) -> str:
 
 def _machines(spec: str, parameters: Any) -> Iterator[tuple[str, object]]:
     from gangproof.sweeps.grid import assignments_of, read_grid
-    from specs.loading import find_function, load_spec
-    from specs.parameters import parameters_of
+    from specs._support.loading import find_function, load_spec
+    from specs._support.parameters import parameters_of
 
     for point in read_grid(parameters_of(find_function(spec)), assignments_of(parameters)).points():
         machine = load_spec(spec, assignments_of(point))
@@ -64,7 +64,7 @@ def _machines(spec: str, parameters: Any) -> Iterator[tuple[str, object]]:
 
 def _mutants(spec: str, parameters: Any) -> Iterator[tuple[str, object]]:
     from gangproof.testing import mutants_of
-    from specs.parameters import ParameterError
+    from specs._support.parameters import ParameterError
 
     if parameters:
         raise ParameterError(f"found {', '.join(parameters)}, expected no parameters: each mutant has its own")

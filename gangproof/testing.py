@@ -32,11 +32,11 @@ from model.language.partial import with_definedness
 from model.language.properties import NO_FAULT
 from model.trace import Value
 from model.verdict import Outcome, Verdict
-from specs.loading import load_spec
+from specs._support.loading import load_spec
+from specs._support.own_mutants import load_mutants
+from specs._support.trials import Fate, tried
+from specs._support.walking import Call, SpecWalk
 from specs.mutant import Mutant
-from specs.own_mutants import load_mutants
-from specs.trials import Fate, tried
-from specs.walking import Call, SpecWalk
 
 Spec: TypeAlias = str | Machine | Callable[..., Machine]
 

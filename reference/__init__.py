@@ -1,10 +1,10 @@
-"""The cluster, what users' files say about it, the readable schedulers, and the independent judge of a placement."""
+"""The cluster model, input readers, reference schedulers and the placement validator."""
 
 import pkgutil
 
-from reference import _aliases
+from gangproof._aliases import install as _install_aliases
 
 # Keep the modules in a user's own folder of this name importable.
 __path__ = pkgutil.extend_path(__path__, __name__)
 
-_aliases.install()
+_install_aliases()

@@ -28,8 +28,8 @@ from solver_placement.classes.question import Question
 from solver_placement.classes.reduction import reduce_cluster
 from solver_placement.classes.sizes import check_sizes
 from solver_placement.engine import Effort, Watch
-from solver_placement.formulations.model_cpsat import NodeModel
-from solver_placement.formulations.model_patterns import PatternModel, all_patterns
+from solver_placement.formulations.cpsat import NodeModel
+from solver_placement.formulations.patterns import PatternModel, all_patterns
 from solver_placement.methods.bound import nodes_bound, weight_bound
 from solver_placement.methods.exact import Found, node_variables, two_phases
 from solver_placement.methods.greedy_start import greedy_start

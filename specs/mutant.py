@@ -13,7 +13,7 @@ from typing import Any
 
 from model.language import Machine
 from model.language.mutation import Edit, mutated
-from specs.parameters import shown
+from specs._support.parameters import shown
 
 
 @dataclass(frozen=True)

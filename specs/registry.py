@@ -10,8 +10,8 @@ from typing import TYPE_CHECKING, Final, cast
 from model.language import Machine
 
 if TYPE_CHECKING:
+    from specs._support.slices import Slice
     from specs.mutant import Mutant
-    from specs.slicing import Slice
 
 SpecFunction = Callable[..., Machine]
 

@@ -20,8 +20,8 @@ if TYPE_CHECKING:
     from model.trace import Trace
     from model.verdict import PropertyVerdict, Verdict
     from reference.scenarios import Outcome
+    from specs._support.trials import Trial
     from specs.mutant import Mutant
-    from specs.trials import Trial
 
 _STATUS: Final = {
     **dict.fromkeys(("holds", "caught", "conforms", "verified"), Status.PASSED),
@@ -106,7 +106,7 @@ def of_sweep(found: Sweep, symmetry: bool) -> Suite:
     """A case for each point."""
     from gangproof.render.sweep import check_command
     from gangproof.sweeps.grid import assignments_of
-    from specs.loading import find_function
+    from specs._support.loading import find_function
 
     places, about = (_defined(find_function(found.spec)),), "The spec holds at every point of the grid."
     cases = []

@@ -86,7 +86,7 @@ def command(
     from model.explore import INTERRUPTED, Saving, explore
     from model.explore.search.checkpoint import check_target
     from model.verdict import Outcome
-    from specs.loading import spec_builder
+    from specs._support.loading import spec_builder
 
     only_trace = form is not None and trace_file is None
     if as_json and only_trace:

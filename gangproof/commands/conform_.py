@@ -11,7 +11,7 @@ from gangproof.ci.options import Reports, with_reports
 from gangproof.ci.suites import of_conformance
 from gangproof.commands.terminal import Bar, print_json
 from gangproof.sizes import Seconds
-from specs.logs import FORMATS, Format, read, read_or_audit
+from specs._support.logs import FORMATS, Format, read, read_or_audit
 
 if TYPE_CHECKING:
     from model.conform import Conformance
@@ -69,7 +69,7 @@ def command(
     from gangproof.render.conformance import conformance_text
     from model.conform import Ending, Limits, Log, conform
     from model.errors import FileError
-    from specs.loading import load_spec
+    from specs._support.loading import load_spec
 
     *parameters, file = more
     if not (file == "-" or Path(file).is_file() or Path(file).is_fifo()):

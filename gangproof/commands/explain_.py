@@ -58,7 +58,7 @@ def command(
     from model.explain.reach import nearest
     from model.query import read_condition
     from model.verdict import Outcome
-    from specs.loading import load_spec
+    from specs._support.loading import load_spec
 
     if condition is None and call is None:
         raise click.UsageError("say what to explain: --state EXPR, --action CALL, or both")

@@ -57,7 +57,7 @@ def command(
 
     Exit status: 0 written, 2 bad input or an unsupported construct.
     """
-    from specs.loading import load_spec
+    from specs._support.loading import load_spec
 
     if form in _MODELS and (projections or loops):
         raise click.UsageError(f"--project and --loops apply to diagrams, not to --to {form}")
@@ -80,7 +80,7 @@ def _picture(
     from model.export.graph import life_cycles, merged_graphs, without_repeats
     from model.export.pictures import dot, mermaid
     from model.query import read_queries
-    from specs.loading import find_function
+    from specs._support.loading import find_function
 
     queries = [read_queries(machine, text) for text in projections] or life_cycles(machine)
     with Bar() as bar:

@@ -7,7 +7,7 @@ import click
 from gangproof.catalogue import Entry, catalogue
 from gangproof.commands.terminal import print_json
 from gangproof.render.text import paragraph
-from specs.parameters import Parameter, shown
+from specs._support.parameters import Parameter, shown
 
 
 @click.command("list")

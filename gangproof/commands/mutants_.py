@@ -43,9 +43,9 @@ def command(
     Exit status: 0 all are caught, 1 a mutant survives, 2 bad input, 3 unknown (a time limit was reached).
     """
     from gangproof.render.mutants import listed_text, trial_text, trials_text
-    from specs.own_mutants import load_mutants
+    from specs._support.own_mutants import load_mutants
+    from specs._support.trials import Fate, run_trials
     from specs.registry import SHIPPED
-    from specs.trials import Fate, run_trials
 
     names = [spec] if spec is not None else list(SHIPPED)
     pairs = [(s, m) for s in names for m in load_mutants(s) if (not reported or m.report) and only in (None, m.name)]

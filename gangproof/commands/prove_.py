@@ -12,7 +12,7 @@ from gangproof.ci.options import Reports, with_reports
 from gangproof.ci.suites import of_proof
 from gangproof.commands.terminal import Bar, Interrupts, print_json, warn
 from gangproof.sizes import Seconds
-from model.proof_limits import LENGTH, LONGEST_K, MOST_ATOMS, MOST_K, SAMPLES
+from model.limits import LENGTH, LONGEST_K, MOST_ATOMS, MOST_K, SAMPLES
 
 
 @click.command("prove")
@@ -119,7 +119,7 @@ def command(
     from model.proof import Method
     from model.prove import prove
     from model.prove.needs import Limits
-    from specs.loading import load_spec
+    from specs._support.loading import load_spec
 
     if any_size:
         return _any_size(spec, parameters, only, samples, time_limit, as_json, reports)
@@ -180,7 +180,7 @@ def _any_size(
     from model.prove.any_size import SAMPLES as SAMPLES_OF_EACH
     from model.prove.any_size import prove_any_size
     from model.prove.solving import INTERRUPTED, Deadline, OutOfTime
-    from specs.families import load_family
+    from specs._support.families import load_family
 
     def given(name: str) -> bool:
         return click.get_current_context().get_parameter_source(name) is ParameterSource.COMMANDLINE

@@ -42,7 +42,7 @@ def command(spec: str, parameters: tuple[str, ...], file: Path, as_json: bool) -
     from model.errors import FileError
     from model.replay import replay_itf
     from model.trace import in_steps
-    from specs.loading import load_spec
+    from specs._support.loading import load_spec
 
     machine = load_spec(spec, parameters)
     try:

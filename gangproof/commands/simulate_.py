@@ -96,7 +96,7 @@ def command(
     from gangproof.names import known_property
     from gangproof.render.simulation import simulation_text
     from model.explore import simulate
-    from specs.loading import load_spec
+    from specs._support.loading import load_spec
 
     machine = load_spec(target, more)
     if shown is not None:

@@ -12,8 +12,8 @@ from gangproof.render.text import WIDTH, table
 
 if TYPE_CHECKING:
     from model.language import Machine
-    from specs.slice_check import SliceReport
-    from specs.slicing import Slice
+    from specs._support.slices import Slice
+    from specs._support.slices.check import SliceReport
 
 
 @click.command("slice")
@@ -38,8 +38,8 @@ def command(spec: str, parameters: tuple[str, ...], max_states: int, as_json: bo
 
     Exit status: 0 refines, 1 a step does not refine, 2 bad input.
     """
-    from specs.loading import load_sliced
-    from specs.slice_check import compare
+    from specs._support.loading import load_sliced
+    from specs._support.slices.check import compare
 
     slice_, full, small = load_sliced(spec, parameters)
     with Bar() as bar:

@@ -36,7 +36,7 @@ def command(
     from gangproof.render.proof import assumed
     from model.prove.certificate.check import Answer, check_certificate
     from model.prove.certificate.read import read_certificate
-    from specs.loading import load_spec
+    from specs._support.loading import load_spec
     from specs.registry import SHIPPED
 
     certified = read_certificate(file)

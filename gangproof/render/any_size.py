@@ -13,8 +13,8 @@ from model.proof import AnySize, Claimed, Proof
 from model.verdict import Outcome, typed
 
 if TYPE_CHECKING:
-    from specs.families import SpecFamily
-    from specs.slice_check import SliceReport
+    from specs._support.families import SpecFamily
+    from specs._support.slices.check import SliceReport
 
 
 def without_slice(proof: Proof, why: str = "the spec does not refine the slice") -> Proof:

@@ -7,11 +7,11 @@ from collections.abc import Sequence
 from gangproof.render.text import paragraph, table
 from gangproof.render.verdict import trace_text
 from model.verdict import typed
-from specs.design_rules import cited_rules
+from specs._support.design_rules import cited_rules
+from specs._support.parameters import shown
+from specs._support.trials import Fate, Trial
 from specs.mutant import Mutant
-from specs.parameters import shown
 from specs.registry import SHIPPED
-from specs.trials import Fate, Trial
 
 
 def trials_text(trials: Sequence[Trial]) -> str:

@@ -9,7 +9,7 @@ from gangproof.render.text import WIDTH, paragraph, table
 from model.language import Machine
 from model.trace import Trace, in_steps
 from model.verdict import Outcome, PropertyVerdict, Verdict, typed
-from specs.design_rules import cited_rules, is_bundled
+from specs._support.design_rules import cited_rules, is_bundled
 
 WORTH_BYTES = 10_000
 """With fewer states the tables are mostly empty, and bytes a state say nothing."""

@@ -18,7 +18,7 @@ from unittest.mock import patch
 from joblib import ParallelBackendBase, parallel_config
 
 from gangproof.sweeps import SweepError
-from specs.trials import end_with
+from specs._support.trials import end_with
 
 _LOOPBACK: Final = "127.0.0.1"
 _DIED: Final = "a worker died, perhaps for lack of memory; try --max-memory or fewer --workers"

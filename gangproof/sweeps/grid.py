@@ -10,7 +10,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Final
 
-from specs.parameters import Parameter, ParameterError, check_known
+from specs._support.parameters import Parameter, ParameterError, check_known
 
 MOST_POINTS: Final = 100_000
 _RANGE: Final = re.compile(r"(-?\d{1,18})\.\.(-?\d{1,18})(?:\.\.(\d{1,18}))?", re.ASCII)

@@ -15,7 +15,7 @@ from model.explore import explore
 from model.language import Machine, SpecError
 from model.language.describe import describe
 from model.verdict import Outcome
-from specs.loading import SpecLoadError
+from specs._support.loading import SpecLoadError
 
 EXIT_STATUS: Final = {"violated": 1, "invalid": 2, "unknown": 3, "vacuous": 4, "holds": 0}
 """The verdicts of points, the worst first. Invalid: the spec cannot be built with these parameters."""

@@ -18,8 +18,8 @@ from gangproof.sweeps.plot import plot
 from gangproof.sweeps.points import EXIT_STATUS, Options, Point, check_point, digest_of
 from gangproof.sweeps.source import Source, source_of
 from model.explore.search.memory import default_budget
-from specs.loading import SpecLoadError, find_function
-from specs.parameters import ParameterError, parameters_of
+from specs._support.loading import SpecLoadError, find_function
+from specs._support.parameters import ParameterError, parameters_of
 
 
 @dataclass(frozen=True, slots=True)

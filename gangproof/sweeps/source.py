@@ -12,8 +12,8 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 from model.language import Machine, SpecError
-from specs.loading import SpecLoadError, load_spec
-from specs.user_files import INSTALLED
+from specs._support.loading import SpecLoadError, load_spec
+from specs._support.user_files import INSTALLED
 
 # Loading a spec changes sys.path and sys.modules, which the threads of a Dask worker share.
 _IMPORTING = threading.Lock()
@@ -56,7 +56,7 @@ class Source:
 
 
 def source_of(spec: str) -> Source:
-    """The source of a ``spec`` that `specs.loading.find_function` has found."""
+    """The source of a ``spec`` that `specs._support.loading.find_function` has found."""
     file, _, function = (spec, "", "") if spec.endswith(".py") else spec.rpartition(":")
     if not file.endswith(".py"):
         return Source(spec)

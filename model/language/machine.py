@@ -11,7 +11,6 @@ from typing import Any, TypeVar, overload
 
 from model.language import checks, enabling, liveness, partial
 from model.language.data.declarations import DataDeclarations
-from model.language.displayed import Displayed
 from model.language.errors import Location, SpecError, definition, where
 from model.language.expressions import Expr, Symbol
 from model.language.fairness import Fairness
@@ -79,7 +78,7 @@ class Cell:
 
 
 @dataclass(eq=False, repr=False)
-class Machine(Displayed, DataDeclarations):
+class Machine(DataDeclarations):
     """A spec: sorts, variables, actions, properties. ``parameters`` are its function's, filled in by the loader."""
 
     name: str
@@ -95,6 +94,14 @@ class Machine(Displayed, DataDeclarations):
     _attached: dict[type, object] = field(default_factory=dict, init=False)
     _groups: list[str] = field(default_factory=list, init=False)
     _actions_fixed_at: Location | None = field(default=None, init=False)
+
+    def __repr__(self) -> str:
+        return f"<Machine {self.name}>"
+
+    def _repr_html_(self) -> str:
+        from model.display import html  # loads the template engine, which only a notebook needs
+
+        return html(self)
 
     # ---- declarations
 

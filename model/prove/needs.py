@@ -7,8 +7,8 @@ from dataclasses import dataclass, replace
 from typing import Final, TypeVar
 
 from model.language import Machine
+from model.limits import MOST_ATOMS, MOST_K
 from model.proof import Claimed, Method
-from model.proof_limits import MOST_ATOMS, MOST_K
 from model.prove.any_size.wording import atoms_in
 from model.verdict import Outcome
 

@@ -17,9 +17,9 @@ from model.explore import Exploration
 from model.language import Machine, PropertyKind, SpecError
 from model.language.partial import with_definedness
 from model.language.properties import BUILT_IN
+from model.limits import LENGTH, MOST_K, SAMPLES
 from model.lowering.lower import Event, EventKind, Program, lower
 from model.proof import Blocked, Claimed, Lemma, Method, Proof
-from model.proof_limits import LENGTH, MOST_K, SAMPLES
 from model.prove.bounded import Search
 from model.prove.claims import Claim, claims, premises
 from model.prove.encoding import Encoding

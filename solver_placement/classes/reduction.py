@@ -21,9 +21,9 @@ from solver_placement.classes.accounts import Accounts
 from solver_placement.classes.arrange import Devices
 from solver_placement.classes.devices import room_alone
 from solver_placement.classes.flavors import Choice, Quota, without_summed_quota
-from solver_placement.classes.hopeless import find_hopeless, why_no_way
 from solver_placement.classes.kinds import PLAIN, Detail, NodeKind, node_kinds
 from solver_placement.classes.options import MOST_WAYS, Domain, Part, Way, required_keys, ways
+from solver_placement.classes.presolve import find_hopeless, why_no_way
 from solver_placement.classes.problem import (
     LARGEST,
     LARGEST_WEIGHT,

@@ -16,7 +16,7 @@ from ortools.sat.python import cp_model
 from solver_placement.classes.movers import NO_QUEUE
 from solver_placement.classes.problem import Packing, Pattern, packing_of
 from solver_placement.classes.question import Question
-from solver_placement.formulations.model_cpsat import NodeModel
+from solver_placement.formulations.cpsat import NodeModel
 from solver_placement.formulations.neighbour_rows import Expr, add_rules, total
 
 MOST_POOL_CELLS = 12_000

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 
 from solver_placement.classes.problem import Packing, Problem, Unsound, better
 from solver_placement.engine import Effort, Outcome, run
-from solver_placement.formulations.model_cpsat import Formulation
+from solver_placement.formulations.cpsat import Formulation
 
 
 @dataclass(frozen=True, slots=True)

@@ -17,8 +17,8 @@ import numpy as np
 
 from solver_placement.classes.problem import Packing, Problem, better
 from solver_placement.engine import Effort, Run, run
-from solver_placement.formulations.model_cpsat import NodeModel
-from solver_placement.formulations.model_patterns import PatternModel, all_patterns
+from solver_placement.formulations.cpsat import NodeModel
+from solver_placement.formulations.patterns import PatternModel, all_patterns
 from solver_placement.methods.arrays import Arrays, Column, Floats, columns_of
 from solver_placement.methods.columns.admissions import Admissions
 from solver_placement.methods.columns.dive import WHOLE, dive

@@ -15,7 +15,7 @@ from solver_placement.classes.movers import NO_QUEUE
 from solver_placement.classes.problem import Packing, Pattern, pattern_of
 from solver_placement.classes.question import Question
 from solver_placement.formulations.layouts import Window
-from solver_placement.formulations.model_patterns import all_patterns
+from solver_placement.formulations.patterns import all_patterns
 from solver_placement.objectives.goals import Goal, Moves, OverNodes
 
 NEWCOMERS = 12

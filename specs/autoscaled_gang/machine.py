@@ -29,6 +29,7 @@ from model.language import (
     sum_,
     when,
 )
+from specs._support.parameters import check_member, check_product, check_size
 from specs.autoscaled_gang.life_cycle import (
     ACCEPTS_PLACEHOLDERS,
     GONE,
@@ -37,7 +38,6 @@ from specs.autoscaled_gang.life_cycle import (
     Instance,
     declare_transitions,
 )
-from specs.parameters import check_member, check_product, check_size
 from specs.ray.life_cycle import Status
 
 MOST = 100

@@ -23,11 +23,11 @@ from model.trace import Value
 from reference.cluster import Node, Resources
 from reference.schedulers import kubernetes as code
 from reference.schedulers.kubernetes import Outcome, Phase, Place, Plugin, Pod, PodGroup, PodSpec, Record, Scheduler
+from specs._support.walking import Call, SpecWalk
 from specs.composite.parameters import levels
 from specs.composite.state import Block, Child, Rack
 from specs.composite.state import Outcome as Tried
 from specs.kubernetes.state import Queue
-from specs.walking import Call, SpecWalk
 
 UNIT = 1000
 """Milli-cores in a slot of the spec."""

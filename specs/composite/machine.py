@@ -8,11 +8,11 @@ candidate found is kept beside that of the others, on its own racks, until the b
 from __future__ import annotations
 
 from model.language import Machine, all_, any_, implies, ite, require, sum_, when
+from specs._support.parameters import check_each, check_product, check_size
 from specs.composite.parameters import levels
 from specs.composite.properties import declare_decision, declare_placements, declare_progress
 from specs.composite.state import Block, Child, Middle, Outcome, Rack, Tree
 from specs.kubernetes.state import Queue
-from specs.parameters import check_each, check_product, check_size
 
 
 def composite(

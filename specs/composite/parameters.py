@@ -6,7 +6,7 @@ import itertools
 from collections.abc import Iterator
 from dataclasses import dataclass
 
-from specs.parameters import check_size
+from specs._support.parameters import check_size
 
 MOST_LEVELS = 2
 """A hierarchy has at most four levels, those of the root and of the leaf groups among them."""

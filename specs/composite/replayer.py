@@ -6,9 +6,9 @@ from collections.abc import Hashable, Mapping, Sequence
 from typing import ClassVar
 
 from model.language import Machine
+from specs._support.walking import Call
 from specs.composite.binding import Subject
 from specs.kubernetes.replayer import CycleReplayer, Rerun
-from specs.walking import Call
 
 
 class CompositeReplayer(CycleReplayer[Subject]):

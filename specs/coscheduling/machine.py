@@ -12,7 +12,7 @@ import enum
 from collections.abc import Callable
 
 from model.language import Expr, Machine, Sort, after, all_, any_, each, implies, require, sum_, weak, when
-from specs.parameters import check_each, check_size
+from specs._support.parameters import check_each, check_size
 
 
 class Gang(Sort):

@@ -10,7 +10,7 @@ from __future__ import annotations
 import enum
 
 from model.language import Expr, Machine, Sort, all_, among, implies, ite, require, sum_
-from specs.parameters import check_product, check_size
+from specs._support.parameters import check_product, check_size
 
 MOST = 100
 

@@ -29,11 +29,11 @@ from model.trace import Value
 from reference.cluster import Node, Resources
 from reference.schedulers import kubernetes as code
 from reference.schedulers.kubernetes import Outcome, Phase, Place, Pod, PodGroup, PodSpec, Record, Scheduler
+from specs._support.walking import Call, Divergence, SpecWalk
 from specs.kubernetes.parameters import Cycle, Edition
 from specs.kubernetes.state import Condition, Misfit, Queue
 from specs.kubernetes.state import Node as SpecNode
 from specs.kubernetes.state import PodGroup as SpecGroup
-from specs.walking import Call, Divergence, SpecWalk
 
 UNIT = 1000
 """Milli-cores in a unit of the spec."""

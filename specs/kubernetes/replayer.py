@@ -15,9 +15,9 @@ from typing import ClassVar, Generic, Protocol, Self, TypeVar
 from model.language import Machine
 from model.semantics import State
 from model.trace import NamedState, Value
+from specs._support.replaying import Excused
+from specs._support.walking import Call, Divergence, walked
 from specs.kubernetes.binding import Subject
-from specs.replaying import Excused
-from specs.walking import Call, Divergence, walked
 
 
 class Code(Protocol):

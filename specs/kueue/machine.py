@@ -9,9 +9,9 @@ for ever, so that all must come to rest once all are created.
 from __future__ import annotations
 
 from model.language import Expr, Machine, all_, implies, ite, require, sum_
+from specs._support.parameters import check_each, check_size
 from specs.kueue.properties import declare
 from specs.kueue.shares import Cohort, Gates, Stage, Strategy, Workload
-from specs.parameters import check_each, check_size
 
 
 def kueue(

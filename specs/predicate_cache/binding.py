@@ -38,12 +38,12 @@ from reference.schedulers.volcano import (
     tiers,
 )
 from reference.schedulers.volcano.plugins.plugin import Key
+from specs._support.sessions import SessionFollower, SessionPoint, lead
+from specs._support.walking import Call, Divergence
 from specs.predicate_cache import state as spec
 from specs.predicate_cache.parameters import Annotation, Constraint, First, Scope, Workload, scope
 from specs.predicate_cache.parameters import Edition as SpecEdition
 from specs.predicate_cache.selectors import Selection
-from specs.sessions import SessionFollower, SessionPoint, lead
-from specs.walking import Call, Divergence
 
 UNIT: Final = 1000
 """Milli-cores of a pod, and thousandths of a GPU: a node has room for ``room`` pods, whatever they are."""
@@ -208,7 +208,7 @@ Point = SessionPoint[Scheduler]
 
 
 class SpecReplayer:
-    """For `specs.replaying`: leads a scheduler along runs of the spec. Jobs, nodes, tasks of one priority come in the
+    """Leads a scheduler along runs of the spec. Jobs, nodes, tasks of one priority come in the
     order of the run. That a task is popped and nodes are checked is seen only in what becomes of the task: there is
     nothing to excuse."""
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import enum
 from dataclasses import dataclass
 
-from specs.parameters import check_size
+from specs._support.parameters import check_size
 from specs.predicate_cache.selectors import Labels, Operator, Requirement, Selection
 
 MOST_JOBS = 4

@@ -28,11 +28,11 @@ from reference.schedulers.ray.instance_manager.observed import HEAD_RESOURCE, Cl
 from reference.schedulers.ray.instance_manager.provider import CloudInstance, LaunchNodeError, TerminateNodeError
 from reference.schedulers.ray.request import InstanceStatus as Ray
 from reference.schedulers.ray.request import NodeKind
+from specs._support.walking import Call, Divergence
 from specs.ray.life_cycle import HAS_CLOUD_INSTANCE, Status
 from specs.ray.machine import Phases
 from specs.ray.parameters import Scope, Timers
 from specs.ray.state import Instance, Node, Order, State
-from specs.walking import Call, Divergence
 
 WORKER: Final = "worker"
 SECOND: Final = "second"

@@ -18,12 +18,12 @@ from __future__ import annotations
 from typing import Final
 
 from model.language import Machine
+from specs._support.walking import Call, Divergence, SpecWalk
 from specs.ray.binding import PAUSE_MS, TIME_OUT_S, Change, World, scope_of
 from specs.ray.life_cycle import Status
 from specs.ray.parameters import Timers
 from specs.ray.state import Loop
 from specs.ray.steps import actions_for
-from specs.walking import Call, Divergence, SpecWalk
 
 JUMP_MS: Final = int(2 * TIME_OUT_S * 1000)
 """Longer than any time out."""

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Final
 
 from specs.mutant import Mutant
-from specs.ray.museum import MUSEUM
 from specs.ray.seeded import SEEDED
+from specs.ray.upstream_bugs import MUSEUM
 
 MUTANTS: Final[tuple[Mutant, ...]] = (*MUSEUM, *SEEDED)

@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from types import MappingProxyType
 from typing import Any, Final
 
-from specs.parameters import check_size
+from specs._support.parameters import check_size
 
 CALM: Final[Mapping[str, Any]] = MappingProxyType({"vanish": False, "crash": False})
 """A world in which nothing is lost."""

@@ -1,4 +1,4 @@
-"""The reference's autoscaler makes the runs of the spec: what `specs.replaying` needs to know of it.
+"""The reference's autoscaler makes the runs of the spec: what `specs._support.replaying` needs to know of it.
 
 The spec goes step by step and is free where the program is not: which rows change first, which nodes were idle for
 long, who is stuck. So a subject is all ways in which the program can have come along so far. Where the spec begins a
@@ -19,13 +19,13 @@ from typing import ClassVar, Final
 
 from model.language import Machine
 from model.trace import NamedState, Value
+from specs._support.replaying import Excused
+from specs._support.walking import Call, Divergence
 from specs.ray.binding import scope_of
 from specs.ray.branching import BranchingWorld
 from specs.ray.life_cycle import COUNTED, Status
 from specs.ray.state import Loop, Node
 from specs.ray.steps import actions_for, phase_of
-from specs.replaying import Excused
-from specs.walking import Call, Divergence
 
 _REST: Final = Loop.REST.name
 _FREE: Final = frozenset(status.name for status in COUNTED)

@@ -43,11 +43,11 @@ from reference.schedulers.volcano import (
 from reference.schedulers.volcano.plugins.drf import Drf
 from reference.schedulers.volcano.plugins.plugin import Key
 from reference.schedulers.volcano.plugins.proportion import Proportion
-from specs.sessions import SessionFollower, SessionPoint, lead
+from specs._support.sessions import SessionFollower, SessionPoint, lead
+from specs._support.walking import Call, Divergence
 from specs.volcano import state as spec
 from specs.volcano.parameters import Edition as SpecEdition
 from specs.volcano.parameters import Layout, Scope, Sizes, scope
-from specs.walking import Call, Divergence
 
 UNIT = 1000
 """Milli-cores in a unit of the spec."""
@@ -276,7 +276,7 @@ Point = SessionPoint[Scheduler]
 
 
 class SpecReplayer:
-    """For `specs.replaying`: leads a scheduler along runs of the spec. What the plugins' orders leave open goes as the
+    """Leads a scheduler along runs of the spec. What the plugins' orders leave open goes as the
     run has it, what they decide goes as they decide: there is nothing to excuse."""
 
     code = "reference"

@@ -11,7 +11,7 @@ from collections.abc import Callable
 from typing import Any
 
 from model.language import Machine, all_, any_, require, sum_
-from specs.parameters import check_size
+from specs._support.parameters import check_size
 from specs.volcano.events import declare_events
 from specs.volcano.parameters import Edition, Events, Layout, Sizes, scope
 from specs.volcano.properties import Life, declare

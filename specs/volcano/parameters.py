@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass, fields
 from itertools import islice
 
-from specs.parameters import check_size
+from specs._support.parameters import check_size
 
 MOST = 4
 MOST_UNITS = 32

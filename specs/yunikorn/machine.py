@@ -7,7 +7,7 @@ differently is in editions.md. Rules Y1 to Y30 are those of the design document.
 from __future__ import annotations
 
 from model.language import Machine
-from specs.editions import EDITION, by_edition, of_edition
+from specs._support.editions import EDITION, by_edition, of_edition
 from specs.yunikorn.current.machine import yunikorn_current
 from specs.yunikorn.current.parameters import Recovery, Style
 from specs.yunikorn.parameters import Edition, Queues, Timers

@@ -16,10 +16,10 @@ from model.language import Machine
 from model.trace import NamedState, Value
 from reference.cluster import Application, Cluster, Constraints, Node, Queue, Resources
 from reference.schedulers.yunikorn import ApplicationState, Core, Options, Outcome, Record
-from reference.schedulers.yunikorn.books import NotEnabledError
+from reference.schedulers.yunikorn.partition_state import NotEnabledError
 from reference.schedulers.yunikorn.state import Allocation, Ask
-from specs.replaying import Excused
-from specs.walking import Call, Divergence
+from specs._support.replaying import Excused
+from specs._support.walking import Call, Divergence
 from specs.yunikorn.binding import GROUP, observed, subject_for
 from specs.yunikorn.seed import state as spec
 from specs.yunikorn.snapshot import Snapshot

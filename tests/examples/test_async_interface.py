@@ -14,7 +14,7 @@ from model.language.mutation import disabled, mutated, without_guard, without_up
 from model.semantics import Semantics
 from model.semantics import explore as explore_slowly
 from model.verdict import Outcome, Verdict
-from specs.loading import load_spec
+from specs._support.loading import load_spec
 
 FOLDER = Path(__file__).resolve().parents[2] / "examples" / "async-interface"
 SPEC = str(FOLDER / "interface.py") + ":interface"

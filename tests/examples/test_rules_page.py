@@ -6,7 +6,7 @@ import re
 
 from console_blocks import ROOT
 
-from specs.design_rules import RULES
+from specs._support.design_rules import RULES
 
 PAGE = ROOT / "docs" / "rules.md"
 TABLES = (

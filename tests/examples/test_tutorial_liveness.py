@@ -11,7 +11,7 @@ from console_blocks import ROOT, File, blocks
 
 from model.explore import explore
 from model.verdict import Outcome
-from specs.loading import load_spec
+from specs._support.loading import load_spec
 
 TUTORIAL = (ROOT / "docs" / "tutorial.md").read_text(encoding="utf-8")
 

@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 from model.language import Machine, SpecError
-from specs.loading import load_spec
+from specs._support.loading import load_spec
 
 SPEC = """
 import enum

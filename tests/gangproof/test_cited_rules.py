@@ -7,8 +7,8 @@ from pathlib import Path
 import pytest
 
 from gangproof.cli import run
-from specs import design_rules
-from specs.design_rules import RULES
+from specs._support import design_rules
+from specs._support.design_rules import RULES
 
 STARVING = ["check", "yunikorn", "queues=two_leaves", "--stop-at-first"]
 
@@ -26,7 +26,7 @@ def test_a_trace_states_the_rules_of_its_property(capsys: pytest.CaptureFixture[
 def test_ids_outside_the_bundled_specs_are_left_alone(
     capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:
-    monkeypatch.setattr(design_rules, "__file__", str(tmp_path / "design_rules.py"))
+    monkeypatch.setattr(design_rules, "__file__", str(tmp_path / "_support" / "design_rules.py"))
     assert run(STARVING) == 1
     assert stated(capsys) == set()
 

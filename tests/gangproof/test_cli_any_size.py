@@ -10,7 +10,7 @@ from gangproof.render.any_size import without_slice
 from model.prove.any_size import prove_any_size
 from model.prove.solving import OutOfTime
 from model.verdict import Outcome
-from specs.families import SpecFamily
+from specs._support.families import SpecFamily
 from specs.volcano.slice import volcano_slice
 
 

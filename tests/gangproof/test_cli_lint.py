@@ -15,7 +15,7 @@ from gangproof.linting import SOURCES, Rule, _Linter
 from reference.cluster import Cluster
 from reference.cluster.features import reduce_to
 from reference.schedulers import KNOWS, schedule
-from reference.strategies_rich import rich_clusters
+from reference.strategies.rich import rich_clusters
 
 Json = dict[str, Any]
 POOL = [{"name": f"n{i}", "capacity": {"vcore": 2000}, "labels": {"rack": f"r{i // 2}"}} for i in range(4)]

@@ -275,7 +275,7 @@ def test_a_mutant_that_survives_and_one_that_is_undecided(
     from specs.mutant import Mutant
 
     tame = Mutant("tame", "this breaks nothing of that name", "node_capacity", gang, (disabled("replace"),))
-    monkeypatch.setattr("specs.own_mutants.mutants", lambda _: [tame])
+    monkeypatch.setattr("specs._support.own_mutants.mutants", lambda _: [tame])
     assert run(["mutants", "gang"]) == 1
     out = " ".join(capsys.readouterr().out.split())
     assert "SURVIVES: node_capacity holds with the fault" in out

@@ -15,7 +15,7 @@ import pytest
 
 from gangproof import cli
 from model.explore import Exploration
-from specs.loading import load_spec
+from specs._support.loading import load_spec
 
 ROOT = Path(__file__).resolve().parent.parent.parent
 # `interrupted` gets a signal when it is built for the second time.

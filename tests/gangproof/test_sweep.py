@@ -18,7 +18,7 @@ from gangproof.sweeps.journal import open_journal
 from gangproof.sweeps.points import Options, Point, check_point
 from gangproof.sweeps.source import source_of
 from model.errors import FileError
-from specs.parameters import Parameter
+from specs._support.parameters import Parameter
 
 Capture = pytest.CaptureFixture[str]
 

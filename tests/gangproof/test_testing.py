@@ -11,9 +11,9 @@ from hypothesis import settings
 
 from gangproof.testing import CaughtBy, assert_caught, assert_holds, mutants_of, state_machine
 from model.trace import Value
+from specs._support.walking import Divergence
 from specs.gang.machine import gang
 from specs.gang.mutants import MUTANTS
-from specs.walking import Divergence
 
 
 class Slots:

@@ -4,7 +4,7 @@ from importlib import import_module
 
 import pytest
 
-from reference._aliases import MOVED
+from gangproof._aliases import MOVED, RENAMED
 
 
 @pytest.mark.parametrize("old", MOVED)
@@ -13,3 +13,8 @@ def test_a_moved_name_is_the_same_object(old):
         for name in names:
             assert getattr(import_module(old), name) is getattr(import_module(new), name)
     assert not hasattr(import_module(old), "never_existed")
+
+
+@pytest.mark.parametrize(("old", "new"), RENAMED.items())
+def test_a_renamed_module_is_the_same_object(old, new):
+    assert import_module(old) is import_module(new)

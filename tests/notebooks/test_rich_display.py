@@ -13,7 +13,7 @@ import gangproof
 from model.display.charts import SYSTEM, gantt, sequence
 from model.trace import Step, Trace
 from reference.cluster import Assignment, Placement
-from specs.loading import SpecLoadError
+from specs._support.loading import SpecLoadError
 from specs.registry import SHIPPED
 
 MARKUP = "<img src=x>"

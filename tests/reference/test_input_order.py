@@ -12,7 +12,7 @@ from tiny_clusters import cluster, gang, leaf, tree
 from reference.cluster import Cluster, Queue, QueueTree
 from reference.cluster.features import reduce_to
 from reference.schedulers import KNOWS, POLICIES, kueue, schedule
-from reference.strategies_rich import rich_clusters
+from reference.strategies.rich import rich_clusters
 
 CONTENDED = crowded().map(lambda c: replace(c.cluster, applications=tuple(j.application for j in c.workload.jobs)))
 TIE = cluster([1], tree(leaf("root.a"), leaf("root.b")), gang("a", "root.a", 1), gang("b", "root.b", 1))

@@ -31,7 +31,7 @@ from reference.cluster import (
 )
 from reference.cluster.features import RULES, Feature, features, reduce_to
 from reference.schedulers import KNOWS, POLICIES, schedule
-from reference.strategies_rich import rich_clusters
+from reference.strategies.rich import rich_clusters
 from reference.validate import validate
 
 QUEUE = tree(leaf("root.a"))

@@ -11,7 +11,7 @@ from tiny_clusters import cluster, gang, units
 
 from reference.cluster import Assignment, Cluster, Limit, Placement, Queue, QueueTree, RunningPod, User
 from reference.schedulers import KNOWS, schedule
-from reference.strategies_rich import rich_clusters
+from reference.strategies.rich import rich_clusters
 from reference.validate import Rule, validate
 
 POLICY = "yunikorn-current"

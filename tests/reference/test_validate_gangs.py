@@ -24,7 +24,7 @@ from reference.cluster import TaskGroup as Group
 from reference.cluster.features import RULES, Feature, features, reduce_to, refuse
 from reference.errors import InputError
 from reference.schedulers import schedule
-from reference.strategies_rich import rich_clusters
+from reference.strategies.rich import rich_clusters
 from reference.validate import Rule, validate
 
 POD = Resources(vcore=1)

@@ -25,8 +25,8 @@ from reference.simulation import make, simulate
 from reference.simulation.settings import Settings
 from reference.simulation.workload import Job, NodeChange, Workload
 from reference.strategies import clusters
-from reference.strategies_rich import rich_clusters
-from specs.loading import load_spec
+from reference.strategies.rich import rich_clusters
+from specs._support.loading import load_spec
 
 TODAY = "yunikorn-current"
 QUEUE = tree(leaf("root.a"))

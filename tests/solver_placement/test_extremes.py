@@ -19,7 +19,7 @@ from solver_placement import METHODS, solve
 from solver_placement.classes.arrange import GaveUp, _by_completion, arrange
 from solver_placement.classes.reduction import reduce_cluster
 from solver_placement.engine import Effort, Outcome, run
-from solver_placement.formulations.model_cpsat import NodeModel
+from solver_placement.formulations.cpsat import NodeModel
 from solver_placement.methods.compiled import compiled
 
 pytestmark = pytest.mark.no_cover

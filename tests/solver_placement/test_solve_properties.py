@@ -18,8 +18,8 @@ from solver_placement import METHODS, Status, solve
 from solver_placement.classes.problem import Problem
 from solver_placement.classes.reduction import reduce_cluster
 from solver_placement.engine import Effort
-from solver_placement.formulations.model_cpsat import Formulation, NodeModel
-from solver_placement.formulations.model_patterns import PatternModel, all_patterns
+from solver_placement.formulations.cpsat import Formulation, NodeModel
+from solver_placement.formulations.patterns import PatternModel, all_patterns
 from solver_placement.methods.exact import Found, two_phases
 from solver_placement.methods.phase import Phase
 

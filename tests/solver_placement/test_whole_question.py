@@ -23,7 +23,7 @@ from reference.cluster import (
     TopologyConstraint,
 )
 from reference.cluster.features import Feature, features
-from reference.strategies_rich import rich_clusters
+from reference.strategies.rich import rich_clusters
 from reference.validate import validate
 from reference.validate.gangs import shares_fit
 from solver_placement import Status, solve

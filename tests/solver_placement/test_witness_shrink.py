@@ -6,7 +6,7 @@ from hypothesis import example, given
 
 from reference.cluster import Application, Cluster, Queue, QueueTree, Resources, TaskGroup
 from reference.cluster.features import Feature, features
-from reference.strategies_rich import rich_clusters
+from reference.strategies.rich import rich_clusters
 from solver_placement.comparison.shrink import passes
 
 RIGID = Application("job", "root", (TaskGroup("worker", 2, Resources(vcore=1), size=2),), min_members=2)

@@ -16,8 +16,8 @@ from model.explore import explore
 from model.language import Machine, PropertyKind
 from model.language.machine import Action
 from model.verdict import Outcome, PropertyVerdict, Verdict
-from specs.editions import editions
-from specs.loading import load_spec
+from specs._support.editions import editions
+from specs._support.loading import load_spec
 from specs.registry import SHIPPED, spec_function
 
 CITED = re.compile(r"\b(?:[YRVTK]\d+|YUNIKORN-\d+|[a-z][a-z-]*#\d+)\b")

@@ -11,7 +11,7 @@ from types import MappingProxyType
 from typing import Final
 
 from gangproof.cli import run
-from specs.editions import editions
+from specs._support.editions import editions
 from specs.registry import SHIPPED, spec_function
 
 Subject = tuple[str, str]

@@ -17,8 +17,8 @@ from edition_pages import NAMES
 from tables import rows
 
 from model.language import Machine
-from specs.editions import editions
-from specs.loading import SpecLoadError, load_spec
+from specs._support.editions import editions
+from specs._support.loading import SpecLoadError, load_spec
 from specs.registry import SHIPPED, spec_function
 
 BEGIN: Final = "<!-- written by tests/specs/readme_tables.py -->"

@@ -8,7 +8,7 @@ from model import semantics
 from model.explore import explore
 from model.language import Machine
 from model.verdict import Outcome, Verdict
-from specs.loading import load_spec
+from specs._support.loading import load_spec
 
 _ROW = re.compile(
     r"^\| (?P<parameters>\(default\)|[a-z_]+=\S+(?: [a-z_]+=\S+)*) \| (?P<states>[\d,]+) \| (?P<transitions>[\d,]+) "

@@ -8,8 +8,8 @@ from types import ModuleType
 
 import pytest
 
-from specs.editions import default_edition, editions
-from specs.loading import load_spec
+from specs._support.editions import default_edition, editions
+from specs._support.loading import load_spec
 from specs.registry import SHIPPED, spec_function
 
 FILE = Path(__file__).resolve().parents[2] / "bench" / "specs.py"

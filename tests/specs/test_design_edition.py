@@ -7,8 +7,8 @@ import pytest
 from reference.parsing.document import value_field
 from reference.schedulers.kubernetes import options as kubernetes
 from reference.schedulers.volcano import options as volcano
-from specs.editions import editions
-from specs.loading import find_function, load_spec
+from specs._support.editions import editions
+from specs._support.loading import find_function, load_spec
 from specs.registry import SHIPPED
 
 

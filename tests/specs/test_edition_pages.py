@@ -8,7 +8,7 @@ import pytest
 from edition_pages import SCOPES, page, written
 
 import specs
-from specs.editions import editions
+from specs._support.editions import editions
 from specs.registry import SHIPPED, spec_function
 
 # A tracer would take more time here than the tests do; what they run is run by others too.

@@ -10,10 +10,10 @@ import pytest
 from gangproof.catalogue import catalogue
 from gangproof.cli import run
 from model.language import Machine
-from specs.editions import by_edition, default_edition, editions, of_edition
+from specs._support.editions import by_edition, default_edition, editions, of_edition
+from specs._support.loading import SpecLoadError, build_spec, find_function, load_spec
+from specs._support.parameters import parameters_of
 from specs.gang import gang
-from specs.loading import SpecLoadError, build_spec, find_function, load_spec
-from specs.parameters import parameters_of
 from specs.yunikorn import Edition, yunikorn
 from specs.yunikorn.current import yunikorn_current
 from specs.yunikorn.current.parameters import Style

@@ -18,9 +18,9 @@ from model.export.graph import merged_graphs
 from model.query import read_query
 from model.semantics import Semantics
 from model.verdict import Outcome
+from specs._support.loading import SpecLoadError, load_spec
 from specs.composite import composite
 from specs.kubernetes import Cycle, kubernetes
-from specs.loading import SpecLoadError, load_spec
 
 # A tracer would take more time here than the tests do; what they run is run by others too.
 pytestmark = pytest.mark.no_cover

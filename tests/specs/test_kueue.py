@@ -11,7 +11,7 @@ from tables import assert_same_counts, load, violated
 import specs.kueue
 from model.explore import explore
 from model.semantics import Semantics
-from specs.loading import SpecLoadError, load_spec
+from specs._support.loading import SpecLoadError, load_spec
 
 # A tracer would take more time here than the tests do; what they run is run by others too.
 pytestmark = pytest.mark.no_cover

@@ -10,10 +10,10 @@ from pathlib import Path
 import pytest
 
 from model.language import Machine, SpecError
-from specs.editions import editions
+from specs._support.editions import editions
+from specs._support.loading import SpecLoadError, build_spec, find_function, load_spec
+from specs._support.parameters import check_size, parameters_of
 from specs.gang import gang
-from specs.loading import SpecLoadError, build_spec, find_function, load_spec
-from specs.parameters import check_size, parameters_of
 from specs.registry import SHIPPED
 
 USER_FILE = '''\
@@ -272,7 +272,7 @@ def test_a_size_is_an_integer(value: object) -> None:
 
 def test_naming_a_spec_loads_no_engine_and_no_other_spec() -> None:
     script = (
-        "import sys; from specs.loading import load_spec; load_spec('gang'); "
+        "import sys; from specs._support.loading import load_spec; load_spec('gang'); "
         "print([m for m in sys.modules if m.split('.')[0] in ('numba', 'llvmlite', 'z3', 'ortools', 'numpy')], "
         "[m for m in ('specs.yunikorn', 'specs.autoscaled_gang') if m in sys.modules])"
     )

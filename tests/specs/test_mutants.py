@@ -26,12 +26,12 @@ from model.language.mutation import (
 )
 from model.semantics import Semantics
 from model.verdict import Outcome, Verdict
-from specs import trials
+from specs._support import trials
+from specs._support.trials import Fate, run_trials, scopes, tried
 from specs.gang import gang
 from specs.gang.machine import AppState
 from specs.mutant import Mutant
 from specs.registry import SHIPPED, mutants, spec_function
-from specs.trials import Fate, run_trials, scopes, tried
 
 # A tracer would take more time here than the tests do; what they run is run by others too.
 pytestmark = pytest.mark.no_cover

@@ -11,10 +11,10 @@ import pytest
 from model.language import Machine
 from model.language.machine import Action
 from model.language.mutation import mutated, without_guard
-from specs.editions import EDITION
+from specs._support.editions import EDITION
+from specs._support.parameters import parameters_of, shown
 from specs.gang import gang
 from specs.mutant import Mutant
-from specs.parameters import parameters_of, shown
 from specs.registry import SHIPPED, mutants
 
 # A tracer would take more time here than the tests do; what they run is run by others too.

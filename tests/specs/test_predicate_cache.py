@@ -11,7 +11,7 @@ from tables import assert_same_counts, found, load, rows, told, vacuous, violate
 import specs.predicate_cache
 from model.explore import explore
 from model.verdict import Outcome
-from specs.loading import SpecLoadError
+from specs._support.loading import SpecLoadError
 from specs.predicate_cache import Annotation, Edition, predicate_cache
 from specs.predicate_cache.selectors import Operator, Requirement, Selection
 

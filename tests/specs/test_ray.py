@@ -16,7 +16,7 @@ from model.explore import explore
 from model.export.graph import merged_graphs
 from model.query import read_query
 from model.semantics import Semantics
-from specs.loading import SpecLoadError, load_spec
+from specs._support.loading import SpecLoadError, load_spec
 from specs.ray import Edition, Status
 from specs.ray.life_cycle import published
 

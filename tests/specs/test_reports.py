@@ -9,8 +9,8 @@ from pathlib import Path
 import pytest
 
 import specs
+from specs._support.trials import run_trials
 from specs.registry import SHIPPED, mutants
-from specs.trials import run_trials
 
 pytestmark = [pytest.mark.no_cover, pytest.mark.slow]
 

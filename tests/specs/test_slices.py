@@ -22,11 +22,11 @@ from model.language.mutation import mutated, without_guard
 from model.prove import prove
 from model.prove.solving import Deadline, OutOfTime
 from model.verdict import Outcome, typed
+from specs._support.loading import SpecLoadError, load_sliced, load_spec
+from specs._support.slices.check import SliceError, check_follows, check_names, check_slice, compare
 from specs.kubernetes import kubernetes
-from specs.loading import SpecLoadError, load_sliced, load_spec
 from specs.mutant import Mutant
 from specs.registry import SHIPPED, SLICED, mutants, slice_of
-from specs.slice_check import SliceError, check_follows, check_names, check_slice, compare
 from specs.volcano import Edition
 from specs.yunikorn import Queues, yunikorn
 

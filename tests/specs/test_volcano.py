@@ -17,7 +17,7 @@ from model.explore import explore
 from model.language import Expr, Machine, Table, all_, implies
 from model.language.mutation import mutated
 from model.verdict import Outcome
-from specs.loading import SpecLoadError, load_spec
+from specs._support.loading import SpecLoadError, load_spec
 from specs.volcano import Edition, Layout, Namespace, Queue, Session, volcano
 from specs.volcano.parameters import STATIC
 from specs.volcano.reclaim.mutants import MUTANTS

@@ -18,7 +18,7 @@ from model.language import Machine, PropertyKind
 from model.semantics import Semantics, State
 from model.trace import Trace, named_state
 from model.verdict import Outcome
-from specs.loading import SpecLoadError, load_spec
+from specs._support.loading import SpecLoadError, load_spec
 from specs.yunikorn.seed import Gate, Policy, Queues, Timers, yunikorn_seed
 from specs.yunikorn.seed.parameters import scope
 

@@ -23,7 +23,7 @@ from model.query import read_query
 from model.semantics import Semantics
 from model.trace import named_state
 from model.verdict import Outcome, Verdict
-from specs.loading import SpecLoadError, load_spec
+from specs._support.loading import SpecLoadError, load_spec
 from specs.registry import mutants
 
 # A tracer would take more time here than the tests do; what they run is run by others too.

@@ -16,7 +16,7 @@ from numpy.typing import NDArray
 from model.explore.liveness.components import NODE_BYTES, strong_components
 from model.explore.search.budget import Budget, OutOfMemory
 from model.explore.traces.steps import Batch, Numbers, Steps
-from model.semantics_liveness import Demand
+from model.semantics.liveness import Demand
 
 _WORD = 64
 _PASSES = 32  # inside one batch

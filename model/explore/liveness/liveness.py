@@ -3,7 +3,7 @@
 A run goes round in the cycles of the state graph (`core`, found once for all claims) or stays somewhere. For each
 property and each combination of its arguments: where fair runs can do that without the goal (`fair`), the nearest such
 place that a run can come to (`region`), the shortest loop there (`shortest`), and a simple way to it (`stems`). What
-fairness and violation mean is said by `model.semantics_liveness`.
+fairness and violation mean is said by `model.semantics.liveness`.
 """
 
 from __future__ import annotations
@@ -26,7 +26,7 @@ from model.explore.traces.steps import Steps
 from model.language import Property
 from model.lowering.lower import LiveClaim
 from model.semantics import Semantics
-from model.semantics_liveness import demands
+from model.semantics.liveness import demands
 from model.trace import Trace, in_steps
 from model.verdict import Outcome, PropertyVerdict
 

@@ -10,7 +10,7 @@ from typing import Final
 
 from model.errors import FileError
 from model.language import Machine
-from model.proof_limits import LONGEST_K
+from model.limits import LONGEST_K
 from model.prove.certificate.cells import CellNames
 from model.prove.certificate.syntax import Command, NotSMT, SExpr, commands, one_line, symbol, unquoted
 from model.prove.certificate.write import VERSION, Invariant, OfAll

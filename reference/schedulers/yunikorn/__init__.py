@@ -4,11 +4,11 @@ Start reading at ``core.py`` (events), then ``state.py`` (what an application is
 """
 
 from reference.schedulers.yunikorn.batch import KNOWS, schedule
-from reference.schedulers.yunikorn.books import NotEnabledError
 from reference.schedulers.yunikorn.core import Core
 from reference.schedulers.yunikorn.enabled import Environment, Timers
 from reference.schedulers.yunikorn.events import CORE_DECIDES, Event, EventName, Outcome, Record
 from reference.schedulers.yunikorn.options import Gate, NodeOrder, Options
+from reference.schedulers.yunikorn.partition_state import NotEnabledError
 from reference.schedulers.yunikorn.state import Allocation, ApplicationState, Ask, GroupCount, TrackedApplication
 
 __all__ = [

@@ -23,10 +23,10 @@ import bisect
 
 from reference.cluster import ALONE, ANYWHERE, Constraints, Neighbours, Resources
 from reference.schedulers.yunikorn import cycle
-from reference.schedulers.yunikorn.books import Books, NotEnabledError, require
 from reference.schedulers.yunikorn.enabled import Environment, enabled_events
 from reference.schedulers.yunikorn.events import Event, EventName, Outcome, Record
 from reference.schedulers.yunikorn.invariants import broken_invariants
+from reference.schedulers.yunikorn.partition_state import Books, NotEnabledError, require
 from reference.schedulers.yunikorn.reasons import why_rejected
 from reference.schedulers.yunikorn.state import Allocation, ApplicationState, Ask, GroupCount, TrackedApplication
 

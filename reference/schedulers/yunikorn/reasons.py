@@ -13,8 +13,8 @@ from reference.schedulers.yunikorn.queues import Shortage
 from reference.schedulers.yunikorn.state import ApplicationState, TrackedApplication
 
 if TYPE_CHECKING:
-    from reference.schedulers.yunikorn.books import Books
     from reference.schedulers.yunikorn.core import Core
+    from reference.schedulers.yunikorn.partition_state import Books
 
 
 def why_rejected(core: Books, application: Application) -> Reason | None:

@@ -7,8 +7,8 @@ for all of them, or gives all of them back.
 from __future__ import annotations
 
 from model.language import Expr, Machine, after, all_, any_, implies, require, sum_
+from specs._support.parameters import check_size
 from specs.kubernetes.state import Node, PodGroup
-from specs.parameters import check_size
 
 
 def kubernetes_slice(

@@ -6,11 +6,11 @@ from collections.abc import Mapping
 from typing import Any, Final
 
 from model.language import Expr, Machine, ite, sum_
+from specs._support.slices import Slice
 from specs.kubernetes.machine import kubernetes
 from specs.kubernetes.parameters import Cycle
 from specs.kubernetes.slice.machine import kubernetes_slice
 from specs.kubernetes.state import Node, PodGroup, State
-from specs.slicing import Slice
 
 
 def _scale(full: Mapping[str, Any]) -> dict[str, Any]:

@@ -37,10 +37,10 @@ from reference.schedulers.volcano import (
 )
 from reference.schedulers.volcano.options import ALL_POINTS
 from reference.schedulers.volcano.plugins.plugin import Key
-from specs.parameters import shown as as_text
-from specs.sessions import SessionFollower, SessionPoint, lead
+from specs._support.parameters import shown as as_text
+from specs._support.sessions import SessionFollower, SessionPoint, lead
+from specs._support.walking import Call, Divergence
 from specs.volcano.reclaim import state as spec
-from specs.walking import Call, Divergence
 
 UNIT: Final = 6000
 """Milli-cores in a unit of the spec: a half and a third of it are whole."""
@@ -243,7 +243,7 @@ Led = SessionPoint[Scheduler]
 
 
 class SpecReplayer:
-    """For `specs.replaying`. The spec is free only where the reference asks its ``Ties``: nothing is excused."""
+    """The spec is free only where the reference asks its ``Ties``: nothing is excused."""
 
     code = "reference"
     excuses: Mapping[str, str] = MappingProxyType({})

@@ -7,7 +7,7 @@ or discarded.
 from __future__ import annotations
 
 from model.language import Expr, Machine, Sort, after, all_, any_, implies, require, sum_
-from specs.parameters import check_size
+from specs._support.parameters import check_size
 from specs.volcano.state import Queue
 
 

@@ -6,7 +6,7 @@ from collections.abc import Mapping
 from typing import Any, Final
 
 from model.language import Expr, Machine
-from specs.slicing import Slice
+from specs._support.slices import Slice
 from specs.volcano import state
 from specs.volcano.machine import volcano
 from specs.volcano.parameters import Layout

@@ -38,7 +38,7 @@ from reference.schedulers.yunikorn.current import (
     TerminationType,
 )
 from reference.schedulers.yunikorn.current.shim.restart import anew
-from specs.walking import Call, Divergence, SpecWalk
+from specs._support.walking import Call, Divergence, SpecWalk
 from specs.yunikorn.current import state as spec
 from specs.yunikorn.current.groups import Group
 from specs.yunikorn.current.parameters import Style

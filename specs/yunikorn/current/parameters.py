@@ -5,7 +5,7 @@ from __future__ import annotations
 import enum
 from dataclasses import dataclass
 
-from specs.parameters import check_size
+from specs._support.parameters import check_size
 from specs.yunikorn.parameters import Queues, Timers
 
 MOST_APPS = 4

@@ -26,8 +26,8 @@ from reference.schedulers.yunikorn.current import (
     QueueConfig,
     Request,
 )
-from specs.replaying import Excused
-from specs.walking import Call, Divergence
+from specs._support.replaying import Excused
+from specs._support.walking import Call, Divergence
 from specs.yunikorn.current import state as spec
 from specs.yunikorn.current.binding import CYCLE, REMOVAL, UNIT, Sizes, Subject, call_of
 from specs.yunikorn.snapshot import Snapshot

@@ -6,7 +6,7 @@ import enum
 from collections.abc import Sequence
 from dataclasses import dataclass
 
-from specs.parameters import check_size
+from specs._support.parameters import check_size
 from specs.yunikorn.parameters import Queues
 
 MOST_APPS = 16

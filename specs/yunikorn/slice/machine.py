@@ -6,7 +6,7 @@ It is the seed edition without order, gates, timers and messages: each action to
 from __future__ import annotations
 
 from model.language import Machine, among, ite, require
-from specs.parameters import check_size
+from specs._support.parameters import check_size
 from specs.yunikorn.seed.state import App, Node
 from specs.yunikorn.slice.properties import declare
 from specs.yunikorn.slice.state import Life, Queue, State

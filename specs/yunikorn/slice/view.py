@@ -6,7 +6,7 @@ from collections.abc import Mapping
 from typing import Any, Final
 
 from model.language import Expr, Machine, among, ite, sum_
-from specs.slicing import Slice, one_number
+from specs._support.slices import Slice, one_number
 from specs.yunikorn.machine import yunikorn
 from specs.yunikorn.parameters import Edition, Queues
 from specs.yunikorn.seed.state import App, AppState, State

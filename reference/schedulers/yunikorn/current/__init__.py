@@ -6,7 +6,6 @@ Start reading at ``partition.py`` (events), then ``cycle.py`` (who is next) and 
 
 from reference.cluster import Limit
 from reference.schedulers.yunikorn.current.application import Application, PlaceholderData, Request
-from reference.schedulers.yunikorn.current.books import PartitionOptions, Predicates
 from reference.schedulers.yunikorn.current.messages import (
     AcceptedApplication,
     AddApplication,
@@ -20,6 +19,7 @@ from reference.schedulers.yunikorn.current.messages import (
     UpdatedApplication,
 )
 from reference.schedulers.yunikorn.current.partition import Partition
+from reference.schedulers.yunikorn.current.partition_state import PartitionOptions, Predicates
 from reference.schedulers.yunikorn.current.queue import QueueConfig
 from reference.schedulers.yunikorn.current.releases import Removed
 from reference.schedulers.yunikorn.current.result import Result, ResultType

@@ -7,7 +7,7 @@ pkg/scheduler/partition.go (UpdateAllocation).
 from __future__ import annotations
 
 from reference.schedulers.yunikorn.current.application import Application, Request
-from reference.schedulers.yunikorn.current.books import Books
+from reference.schedulers.yunikorn.current.partition_state import Books
 from reference.schedulers.yunikorn.current.states import ApplicationEvent, ApplicationState
 
 

@@ -2,7 +2,7 @@
 
 A request is an ask until it is allocated, and the same object then: upstream has one type for both. The task group's
 counters (``PlaceholderData``) decide whether a real ask waits for a placeholder. Nothing here changes anything but the
-application itself; the books of nodes, queues and users are kept by ``books.py``.
+application itself; ``partition_state.py`` accounts for nodes, queues and users.
 """
 
 from __future__ import annotations

@@ -14,8 +14,8 @@ from collections.abc import Callable
 from reference.cluster import Resources, SortPolicy
 from reference.schedulers.yunikorn.current.allocate import allocate, park
 from reference.schedulers.yunikorn.current.application import Application, Request
-from reference.schedulers.yunikorn.current.books import Books
 from reference.schedulers.yunikorn.current.messages import AllocationResponse, TerminationType
+from reference.schedulers.yunikorn.current.partition_state import Books
 from reference.schedulers.yunikorn.current.preemption import can_preempt, try_preemption
 from reference.schedulers.yunikorn.current.queue import QueueState
 from reference.schedulers.yunikorn.current.reservations import (

@@ -7,8 +7,8 @@ from dataclasses import asdict, replace
 
 from reference.cluster import NOTHING, PODS, Cluster, Node, Queue, Resources, RunningPod, total
 from reference.cluster.settings.yunikorn import DEFAULT_PROPERTIES, QueueProperties, YuniKornSettings
-from reference.schedulers.yunikorn.current.books import PartitionOptions
 from reference.schedulers.yunikorn.current.partition import Partition
+from reference.schedulers.yunikorn.current.partition_state import PartitionOptions
 from reference.schedulers.yunikorn.current.queue import ROOT, QueueConfig
 from reference.schedulers.yunikorn.current.releases import Removed
 from reference.schedulers.yunikorn.options import NodeOrder

@@ -11,7 +11,7 @@ from collections.abc import Iterator, Mapping
 
 from reference.cluster import Resources, total
 from reference.schedulers.yunikorn.current.application import Application, Request
-from reference.schedulers.yunikorn.current.books import Books
+from reference.schedulers.yunikorn.current.partition_state import Books
 from reference.schedulers.yunikorn.current.states import TERMINATED, ApplicationState
 
 

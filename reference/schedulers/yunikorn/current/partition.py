@@ -13,7 +13,6 @@ from reference.cluster.reasons import Reason, ReasonCode
 from reference.schedulers.yunikorn.current import cycle, releases, timers
 from reference.schedulers.yunikorn.current.allocate import place, recover
 from reference.schedulers.yunikorn.current.application import Application, Request
-from reference.schedulers.yunikorn.current.books import Books
 from reference.schedulers.yunikorn.current.messages import (
     AcceptedApplication,
     AddApplication,
@@ -24,6 +23,7 @@ from reference.schedulers.yunikorn.current.messages import (
     RejectedApplication,
     TerminationType,
 )
+from reference.schedulers.yunikorn.current.partition_state import Books
 from reference.schedulers.yunikorn.current.releases import Removed
 from reference.schedulers.yunikorn.current.result import Result
 from reference.schedulers.yunikorn.current.states import ApplicationEvent, ApplicationState

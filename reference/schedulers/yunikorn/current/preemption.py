@@ -17,7 +17,7 @@ from typing import Final
 from reference.cluster import NOTHING, Resources
 from reference.cluster.settings.yunikorn import PreemptionPolicy
 from reference.schedulers.yunikorn.current.application import Obstacle, Request
-from reference.schedulers.yunikorn.current.books import Books
+from reference.schedulers.yunikorn.current.partition_state import Books
 from reference.schedulers.yunikorn.current.queue import QueueState
 from reference.schedulers.yunikorn.current.reservations import RESERVATION_TIMEOUT_MS, cancel_if_stale
 from reference.schedulers.yunikorn.current.result import Result, ResultType

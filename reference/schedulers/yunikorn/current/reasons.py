@@ -9,7 +9,7 @@ from reference.cluster import NOTHING
 from reference.cluster.reasons import Reason, ReasonCode
 from reference.errors import sample
 from reference.schedulers.yunikorn.current.application import Application, Obstacle, Request
-from reference.schedulers.yunikorn.current.books import Books
+from reference.schedulers.yunikorn.current.partition_state import Books
 from reference.schedulers.yunikorn.current.preemption import can_preempt
 from reference.schedulers.yunikorn.current.queue import QueueState
 from reference.schedulers.yunikorn.current.room import passes

@@ -16,8 +16,8 @@ from dataclasses import dataclass
 
 from reference.schedulers.yunikorn.current.allocate import add_allocation
 from reference.schedulers.yunikorn.current.application import Application, Request
-from reference.schedulers.yunikorn.current.books import Books
 from reference.schedulers.yunikorn.current.messages import AllocationRelease, AllocationResponse, TerminationType
+from reference.schedulers.yunikorn.current.partition_state import Books
 from reference.schedulers.yunikorn.current.states import ApplicationEvent, ApplicationState
 
 _NOT_ECHOED = (TerminationType.TIMEOUT, TerminationType.PREEMPTED_BY_SCHEDULER)

@@ -12,7 +12,7 @@ from typing import Final
 from reference.cluster import NOTHING, Resources
 from reference.schedulers.yunikorn.current.allocate import allocate
 from reference.schedulers.yunikorn.current.application import Application, Request
-from reference.schedulers.yunikorn.current.books import Books
+from reference.schedulers.yunikorn.current.partition_state import Books
 from reference.schedulers.yunikorn.current.queue import QueueState
 from reference.schedulers.yunikorn.current.result import Result, ResultType
 from reference.schedulers.yunikorn.current.room import choices, fits, is_kept, may_start, passes, user_room

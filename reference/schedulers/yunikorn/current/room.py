@@ -6,7 +6,7 @@ from collections.abc import Iterator
 
 from reference.cluster import Resources
 from reference.schedulers.yunikorn.current.application import Application, Request
-from reference.schedulers.yunikorn.current.books import Books
+from reference.schedulers.yunikorn.current.partition_state import Books
 
 
 def fits(request: Request, *rooms: Resources | None) -> bool:

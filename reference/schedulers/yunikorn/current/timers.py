@@ -10,8 +10,8 @@ from collections.abc import Iterator
 
 from reference.cluster import GangStyle
 from reference.schedulers.yunikorn.current.application import DEFAULT_TIMEOUT_MS, Application, Request
-from reference.schedulers.yunikorn.current.books import Books
 from reference.schedulers.yunikorn.current.messages import AddApplication, TerminationType
+from reference.schedulers.yunikorn.current.partition_state import Books
 from reference.schedulers.yunikorn.current.states import ApplicationEvent, ApplicationState
 
 

@@ -1,0 +1,1 @@
+"""Code shared by the shipped specs: loading, editions, mutants, slices and bindings."""

@@ -1,0 +1,64 @@
+"""The mutants of any spec: a shipped one's, or those that ``MUTANTS`` in the user's file lists for its function."""
+
+from __future__ import annotations
+
+import inspect
+import sys
+from collections.abc import Callable, Sequence
+
+from model.language import Machine
+from model.language.properties import BUILT_IN
+from specs._support.loading import SpecLoadError, find_function
+from specs._support.parameters import ParameterError, check_known, parameters_of
+from specs.mutant import Mutant
+from specs.registry import SHIPPED, mutants
+
+
+def load_mutants(spec: str) -> Sequence[Mutant]:
+    """The mutants of ``spec``, a shipped name or ``FILE.py:FUNCTION``.
+
+    SpecLoadError says what is wrong with the user's list, SpecError which edit of theirs finds nothing.
+    """
+    if spec in SHIPPED:
+        return mutants(spec)
+    function = find_function(spec)
+    path = inspect.getsourcefile(function) or spec
+    own = [mutant for mutant in _listed(path, function) if mutant.build is function]
+    if not own:
+        raise SpecLoadError(
+            f"{path}: MUTANTS has none of {function.__name__}: expected one whose build is {function.__name__}"
+        )
+    names = [mutant.name for mutant in own]
+    for mutant in own:
+        if names.count(mutant.name) > 1:
+            raise SpecLoadError(f"{path}: MUTANTS has {mutant.name!r} twice: expected a name for each")
+        _checked(path, function, mutant)
+    return own
+
+
+def _listed(path: str, function: Callable[..., Machine]) -> Sequence[Mutant]:
+    listed = getattr(sys.modules[function.__module__], "MUTANTS", None)
+    if listed is None:
+        raise SpecLoadError(f"{path}: it has no MUTANTS: expected MUTANTS = (Mutant(...), ...), see specs/mutant.py")
+    if not isinstance(listed, list | tuple):
+        kind = type(listed).__name__
+        raise SpecLoadError(f"{path}: MUTANTS is of type {kind}: expected a tuple of specs.mutant.Mutant")
+    for place, mutant in enumerate(listed):
+        if not isinstance(mutant, Mutant):
+            found = f"MUTANTS[{place}] is of type {type(mutant).__name__}"
+            raise SpecLoadError(f"{path}: {found}: expected a specs.mutant.Mutant")
+    return listed
+
+
+def _checked(path: str, function: Callable[..., Machine], mutant: Mutant) -> None:
+    """The parameters and the property that ``mutant`` names are the spec's, and its edits can be made."""
+    known = {parameter.name: parameter for parameter in parameters_of(function)}
+    try:
+        for name in [*mutant.parameters, *mutant.changed]:
+            check_known(known, name)
+    except ParameterError as error:
+        raise SpecLoadError(f"{path}: mutant {mutant.name}: {error}") from None
+    properties = [*(each.name for each in mutant.make().properties), *BUILT_IN]
+    if mutant.violated not in properties:
+        expected = f"expected one of {', '.join(properties)}"
+        raise SpecLoadError(f"{path}: mutant {mutant.name} names the property {mutant.violated!r}: {expected}")

@@ -1,0 +1,173 @@
+"""Every proposed fix, applied to the input files by ``git apply``, resolves its problem in a new review."""
+
+import json
+import shutil
+import subprocess
+from pathlib import Path
+
+import pytest
+import yaml
+
+from gangproof.cli import run
+from gangproof.fixes import find_fixes
+
+EXAMPLES = Path(__file__).resolve().parents[3] / "examples"
+
+
+def obj(api, kind, name, **members):
+    return {"apiVersion": api, "kind": kind, **members, "metadata": {"name": name, **members.get("metadata", {})}}
+
+
+def node(cpu):
+    return obj("v1", "Node", "n1", status={"allocatable": {"cpu": str(cpu), "pods": "20"}})
+
+
+def pod(name, scheduler, metadata):
+    spec = {"schedulerName": scheduler, "containers": [{"name": "c", "resources": {"requests": {"cpu": "1"}}}]}
+    return obj("v1", "Pod", name, metadata=metadata, spec=spec)
+
+
+QUEUES = """partitions:
+- name: default
+  queues:
+  - name: root
+    submitacl: '*'
+    queues:
+    - name: team  # shared
+      resources: {max: {vcore: 4}}
+      queues: [{name: a}, {name: b}]
+"""
+
+
+def yunikorn():
+    """Two Soft gangs of three under a quota of four."""
+    groups = json.dumps([{"name": "w", "minMember": 3, "minResource": {"cpu": "1"}}])
+    notes = {"yunikorn.apache.org/task-groups": groups, "yunikorn.apache.org/task-group-name": "w"}
+    pods = [
+        pod(x, "yunikorn", {"labels": {"applicationId": x, "queue": f"root.team.{x}"}, "annotations": dict(notes)})
+        for x in "ab"
+    ]
+    return [node(8), obj("v1", "ConfigMap", "yunikorn-configs", data={"queues.yaml": QUEUES}), *pods]
+
+
+def volcano():
+    """Two gangs of two in equal queues on three CPUs: neither queue deserves enough."""
+    objects, api = [node(3)], "scheduling.volcano.sh/v1beta1"
+    for x in "ab":
+        objects += [
+            obj(api, "Queue", x, spec={"weight": 1}),
+            obj(api, "PodGroup", x, spec={"minMember": 2, "queue": x}),
+        ]
+        objects += [pod(f"{x}-{i}", "volcano", {"annotations": {"scheduling.k8s.io/group-name": x}}) for i in range(2)]
+    return objects
+
+
+def kueue():
+    """A workload without quota."""
+    api, flavor = "kueue.x-k8s.io/v1beta2", {"name": "f", "resources": [{"name": "cpu", "nominalQuota": "500m"}]}
+    quota = {"namespaceSelector": {}, "resourceGroups": [{"coveredResources": ["cpu"], "flavors": [flavor]}]}
+    queues = [
+        obj(api, "ResourceFlavor", "f"),
+        obj(api, "ClusterQueue", "q", spec=quota),
+        obj(api, "LocalQueue", "q", spec={"clusterQueue": "q"}),
+    ]
+    return [node(3), *queues, pod("p", "", {"labels": {"kueue.x-k8s.io/queue-name": "q"}})]
+
+
+class BlockDumper(yaml.SafeDumper):
+    def represent_scalar(self, tag, value, style=None):
+        return super().represent_scalar(tag, value, "|" if "\n" in value else style)
+
+
+FORMS = {
+    "block.yaml": lambda objects: yaml.dump_all(objects, Dumper=BlockDumper),
+    "from windows.yaml": lambda objects: (
+        "\ufeff" + yaml.safe_dump({"kind": "List", "items": objects}).replace("\n", "\r\n")
+    ),
+    "list.json": lambda objects: json.dumps({"kind": "List", "items": objects}, indent=2),
+}
+
+
+def written(tmp_path, objects, form="block.yaml"):
+    (tmp_path / "input").mkdir()
+    (tmp_path / "input" / form).write_bytes(FORMS[form](objects).encode())
+    return tmp_path / "input"
+
+
+def apply_every_fix(source, tmp_path, capsys):
+    """Return the changes that were proposed."""
+
+    def review(folder, *more):
+        assert run(["review", str(folder), "--json", *more]) in (0, 3)
+        return json.loads(capsys.readouterr().out)
+
+    original = {path: path.read_bytes() for path in source.iterdir()}
+    before = review(source, "--fixes", str(tmp_path / "fixes"))
+    assert {path: path.read_bytes() for path in source.iterdir()} == original
+    changes = []
+    for problem in before["fixes"]:
+        assert problem["alternatives"], problem
+        for fix in problem["alternatives"]:
+            copy = shutil.copytree(source, tmp_path / fix["name"])
+            subprocess.run(
+                ["git", "apply", tmp_path / "fixes" / f"{fix['name']}.diff"], cwd=copy, check=True, capture_output=True
+            )
+            after = review(copy)
+            verdicts = {each["question"]: each["verdict"] for each in after["checks"]}
+            assert fix["verdicts"].items() <= verdicts.items()
+            assert set(after["greedy"]["admitted"]) - set(before["greedy"]["admitted"]) == set(fix["gains"])
+            assert verdicts[problem["check"]] == "holds" if problem["check"] else problem["gangs"][0] in fix["gains"]
+            changes += fix["changes"]
+    return " ".join(changes)
+
+
+@pytest.mark.parametrize(
+    "form", ["block.yaml", *(pytest.param(each, marks=pytest.mark.slow) for each in list(FORMS)[1:])]
+)
+@pytest.mark.parametrize(
+    ("objects", "settings"),
+    [
+        (yunikorn, ["resources.max", "maxapplications", "Hard"]),
+        (volcano, ["weight", "capacity", "node"]),
+        (kueue, ["nominalQuota"]),
+    ],
+)
+def test_every_fix_works_when_applied(objects, settings, form, tmp_path, capsys):
+    changes = apply_every_fix(written(tmp_path, objects(), form), tmp_path, capsys)
+    assert [each for each in settings if each not in changes] == []
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("example", ["spark-gangs", "user-limits", "podgroup-topology"])
+def test_every_fix_of_an_example_works(example, tmp_path, capsys):
+    assert apply_every_fix(shutil.copytree(EXAMPLES / example, tmp_path / "input"), tmp_path, capsys)
+
+
+def test_the_change_is_the_smallest_and_keeps_the_rest_of_the_text(tmp_path):
+    (fix,) = find_fixes(written(tmp_path, yunikorn()), quick=True).problems[0].fixes
+    (patch,) = fix.patches
+    # With five CPUs one of two gangs of three always completes.
+    assert patch.operations == ({"op": "add", "path": "/data/queues.yaml", "value": QUEUES.replace("4", '"5"')},)
+    assert patch.target == ("configmap/yunikorn-configs",)
+
+
+def test_no_fix_is_claimed_after_the_time_limit(tmp_path):
+    problems = find_fixes(written(tmp_path, kueue()), time_limit=0).problems
+    assert [(each.fixes, each.complete) for each in problems] == [((), False)]
+
+
+def test_a_queue_above_its_maximum_gets_a_fix(tmp_path):
+    objects = volcano()
+    objects[1]["spec"]["capability"] = {"cpu": "1"}
+    for each in objects[3:5]:
+        each["spec"]["nodeName"] = "n1"
+    (problem,) = find_fixes(written(tmp_path, objects[:5])).problems
+    assert problem.fixes[0].patches[0].operations == ({"op": "add", "path": "/spec/capability/cpu", "value": "2"},)
+
+
+def test_the_page_lists_gangs_on_hold(tmp_path):
+    objects, page = volcano(), tmp_path / "report.html"
+    objects[2]["spec"]["queue"] = "no-such-queue"
+    objects[-1]["spec"]["schedulingGates"] = [{"name": "example.com/wait"}]
+    assert run(["review", str(written(tmp_path, objects)), "-o", str(page), "--fixes", str(tmp_path / "fixes")]) == 0
+    assert all(each in page.read_text() for each in ("no-such-queue", "example.com/wait"))

@@ -1,0 +1,181 @@
+"""The page in headless Chromium. Without one on the PATH these tests are skipped; `make test-page` fails instead."""
+
+from __future__ import annotations
+
+import os
+import shutil
+from collections.abc import Callable, Iterator
+from dataclasses import replace
+from pathlib import Path
+
+import pytest
+from playwright.sync_api import Browser, Page, sync_playwright
+
+from gangproof.linting import cluster_findings
+from gangproof.review import Review, changes, render, review
+from gangproof.review.build import build
+from gangproof.review.subject import Subject
+from reference.cluster import Application, Cluster, Node, Queue, QueueTree, Resources, TaskGroup
+from reference.manifests import LoadResult
+
+pytestmark = [pytest.mark.browser, pytest.mark.no_cover]
+
+EXAMPLES = Path(__file__).resolve().parents[3] / "examples"
+MARKUP = """"'></script></title><img src=x onerror=alert(1)>&amp;{{7*7}}"""
+Visit = Callable[..., Page]
+
+
+@pytest.fixture(scope="module")
+def browser() -> Iterator[Browser]:
+    path = next(filter(None, map(shutil.which, ("chromium", "chromium-browser", "google-chrome"))), None)
+    if path is None:
+        stop = pytest.fail if os.environ.get("GANGPROOF_BROWSER") == "required" else pytest.skip
+        stop("no chromium on the PATH: the review page is not tested in a browser")
+    with sync_playwright() as playwright:
+        launched = playwright.chromium.launch(executable_path=path)
+        yield launched
+        launched.close()
+
+
+def starving(name: str, quota: int = 4) -> Review:
+    """Two gangs of three in two leaves; everything that has a name begins with ``name``."""
+    leaves = tuple(Queue(f"root.{name}.{x}") for x in "ab")
+    tree = QueueTree(Queue("root", children=(Queue(f"root.{name}", Resources({name: quota}), children=leaves),)))
+    group = TaskGroup(name, 3, Resources({name: 1}))
+    gangs = tuple(Application(f"{name}-{i}", leaf.name, (group,), submitted=i) for i, leaf in enumerate(leaves))
+    cluster = Cluster(tuple(Node(f"{name}-node-{i}", Resources({name: 3})) for i in range(2)), tree, gangs)
+    subject = Subject(cluster, name, inputs=(name,), warnings=(name,))
+    return build(replace(subject, findings=cluster_findings(LoadResult(cluster), name)))
+
+
+@pytest.fixture(scope="module")
+def plain(browser: Browser) -> Review:
+    return starving("etl")
+
+
+@pytest.fixture(scope="module")
+def pages(plain: Review) -> dict[str, str]:
+    hostile = starving(MARKUP)
+    return {
+        "plain": render(plain),
+        "hostile": render(hostile, changes(starving(MARKUP, quota=6), hostile)),
+        "long trace": render(review(EXAMPLES / "spark-gangs")),
+    }
+
+
+@pytest.fixture
+def visit(browser: Browser, pages: dict[str, str], tmp_path: Path) -> Iterator[Visit]:
+    """Opens a page. Whatever a test does there, the console stays empty and nothing else is requested."""
+    file = tmp_path / "report.html"
+    noise: list[object] = []
+
+    def opened(name: str, width: int = 1200, **options: bool) -> Page:
+        file.write_text(pages[name], encoding="utf-8")
+        page = browser.new_page(viewport={"width": width, "height": 800}, offline=True, **options)
+        page.set_default_timeout(120_000)
+        for event in ("console", "pageerror"):
+            page.on(event, lambda what: noise.append(what))
+        page.on("request", lambda request: request.url == file.as_uri() or noise.append(request))
+        page.goto(file.as_uri())
+        return page
+
+    yield opened
+    for context in browser.contexts:
+        context.close()
+    assert noise == []
+
+
+def test_the_slider_shows_the_difference_of_each_step(visit: Visit, plain: Review) -> None:
+    check = visit("plain").locator("#check-1")
+    steps, trace = plain.checks[0].result.violations[0].steps, plain.checks[0].counterexamples[0].trace
+    assert check.locator("output").inner_text() == "Step 4 of 4"
+    for number, (step, changed) in enumerate(zip(steps, trace.changes(), strict=True), 1):
+        check.get_by_role("slider").fill(str(number))
+        lines = check.locator(".difference").inner_text().replace("\xa0", " ").splitlines()
+        assert lines == [step.text, *(f"{cell}: {old} → {new}" for cell, (old, new) in changed.items())]
+        assert check.locator(".steps .now .call").inner_text() == step.text
+        assert sorted(check.locator(".gantt div.now").all_inner_texts()) == sorted(str(v) for _, v in changed.values())
+
+
+def test_keyboard_and_mouse_move_one_cursor(visit: Visit) -> None:
+    page = visit("plain")
+    for focus in ("#check-1 input", "#check-1 .run"):
+        page.focus(focus)
+        for key, step in (("Home", 0), ("ArrowLeft", 0), ("ArrowRight", 1), ("End", 4), ("ArrowRight", 4)):
+            page.keyboard.press(key)
+            assert page.inner_text("#check-1 output") == f"Step {step} of 4"
+    for target, step in (("[aria-label='Previous step']", 3), ("tr[data-step='1']", 1), ("input", 2)):
+        page.click(f"#check-1 {target}")
+        assert page.inner_text("#check-1 output") == f"Step {step} of 4"
+
+
+def test_an_arrow_runs_from_the_gang_to_its_node(visit: Visit, plain: Review) -> None:
+    check = visit("plain").locator("#check-1")
+    arrow = check.locator(".now .arrow").bounding_box()
+    step = plain.checks[0].result.violations[0].steps[-1]
+    heads = [check.locator(".entities").get_by_text(name).bounding_box() for name in (*step.gangs, step.nodes[-1])]
+    assert [arrow["x"], arrow["x"] + arrow["width"]] == pytest.approx([h["x"] + h["width"] / 2 for h in heads], abs=2)
+
+
+def test_each_counterexample_has_its_own_cursor(visit: Visit) -> None:
+    page = visit("plain")
+    page.get_by_role("slider").last.fill("1")
+    assert [text.split()[1] for text in page.locator(".player output").all_inner_texts()] == ["4", "1"]
+
+
+def test_names_with_markup_stay_text(visit: Visit) -> None:
+    page = visit("hostile")
+    page.get_by_role("slider").first.fill("3")
+    assert (page.locator("img").count(), page.locator("script").count()) == (0, 1)
+    assert MARKUP in page.title()
+    for part in ("h1", "#changes", "#verdicts", "#placements", "#pending", "#lint", "#check-1", "#abstracted"):
+        assert MARKUP in page.inner_text(part)
+    assert page.get_attribute(".meter [title]", "title").startswith(MARKUP)
+
+
+@pytest.mark.parametrize("name", ["hostile", "long trace"])
+def test_a_phone_does_not_scroll_sideways(visit: Visit, name: str) -> None:
+    page = visit(name, width=340)
+    page.locator("details").evaluate_all("all => all.forEach(each => each.open = true)")
+    assert page.evaluate("document.documentElement.scrollWidth") <= 340
+    assert page.locator("a").evaluate_all("all => all.every(a => document.querySelector(a.hash))")
+
+
+def test_paper_gets_everything_and_no_controls(visit: Visit) -> None:
+    page = visit("long trace", width=688)  # A4 within its margins
+    page.get_by_role("slider").first.fill("0")
+    folded = "document.querySelectorAll('details:not([open])').length"
+    page.evaluate(f"addEventListener('beforeprint', () => window.folded = {folded})")
+    assert page.pdf(format="A4").startswith(b"%PDF")
+    assert page.evaluate("window.folded") == 0 < page.evaluate(folded)
+    page.emulate_media(media="print")
+    assert not page.is_visible(".controls")
+    whole = "e.scrollWidth <= e.clientWidth + 1 && e.scrollHeight <= e.clientHeight + 1"
+    assert page.locator("#check-1").locator(".run, .scroll").evaluate_all(f"all => all.map(e => {whole})") == [
+        True,
+        True,
+    ]
+    assert page.locator("tr.later").last.evaluate("e => getComputedStyle(e).opacity") == "1"
+
+
+def test_without_scripts_the_run_can_be_read(visit: Visit) -> None:
+    page = visit("plain", java_script_enabled=False)
+    assert not page.is_visible(".controls")
+    assert page.is_visible(".gantt")
+    assert page.is_visible("tr[data-step='6']")
+
+
+def test_every_row_of_a_large_cluster_can_be_found_and_sorted(visit: Visit, pages: dict[str, str]) -> None:
+    nodes = tuple(Node(f"node-{i}", Resources(vcore=1000 * (1 + i % 12))) for i in range(2000))
+    leaves = tuple(Queue(f"root.team-{i}") for i in range(100))
+    group = TaskGroup("worker", 2, Resources(vcore=1000))
+    gangs = tuple(Application(f"job-{i}", leaves[i % 100].name, (group,), submitted=i) for i in range(300))
+    pages["large"] = render(build(Subject(Cluster(nodes, QueueTree(Queue("root", children=leaves)), gangs), "large")))
+    page = visit("large")
+    page.click("#nodes th:nth-child(2)", click_count=2)
+    assert page.inner_text("#nodes td:nth-child(2)") == "12 / 12"
+    page.click("#nodes .more")
+    assert page.locator("#nodes tbody tr").count() == 100
+    for table, name in (("nodes", "node-1999"), ("gangs", "job-299"), ("queues", "root.team-99")):
+        page.fill(f"#{table} input", name)
+        assert page.locator(f"#{table} td:first-child").all_inner_texts() == [name]

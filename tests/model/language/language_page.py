@@ -1,0 +1,194 @@
+"""The language reference, docs/language.md, from the docstrings of `model.language`; as a script it writes it anew."""
+
+from __future__ import annotations
+
+import inspect
+import re
+from collections.abc import Callable
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Any, Final
+
+import model.language as language
+from model.language import Machine, Sort
+from model.language import data as data_words
+from model.language.data import BoundedSet, Channel, ElementScalar, Record, Timer
+
+ROOT: Final = Path(__file__).resolve().parents[3]
+PAGE: Final = ROOT / "docs" / "language.md"
+
+ENGINES: Final = frozenset(
+    """attach attached cells environment_action finish initial_choices reserve show show_cell values
+    """.split()
+)
+"""Methods of a machine that engines call, and specs do not."""
+
+PARTS: Final = frozenset(
+    """Action After Cell Const Expr Fairness Guard Ite Location Lookup Message Op Operand Property PropertyKind
+    Quantified Read Record RecordType Scalar SortDeclaration SpecError Symbol Table Update Variable VariableBase
+    describe_domain Machine""".split()
+)
+"""What a spec is made of when it has been read: types that a spec may name, but does not make."""
+
+
+@dataclass(frozen=True)
+class Chapter:
+    """A heading, a sentence, and the words below it: functions, or methods of ``of`` as ``shown``."""
+
+    title: str
+    about: str
+    words: tuple[str, ...]
+    of: Any = language
+    shown: str = ""
+
+
+CHAPTERS: Final = (
+    Chapter(
+        "Sorts",
+        "A spec speaks of kinds of things. A sort is a class; `m.sort` says how many of them there are.",
+        ("sort", "rename"),
+        Machine,
+        "m.",
+    ),
+    Chapter(
+        "Variables and constants",
+        "What a state is made of. A domain is `bool`, an enum, or a `range` of integers.",
+        ("variable", "scalar", "constant", "initially"),
+        Machine,
+        "m.",
+    ),
+    Chapter("Initial values", "Where a variable may start with one of several.", ("one_of",)),
+    Chapter(
+        "Actions",
+        "A function whose parameters are sorts. Reads see the state before the step, and all writes happen at once.",
+        ("action", "terminal", "enabled", "any_enabled"),
+        Machine,
+        "m.",
+    ),
+    Chapter("Inside an action", "", ("require", "when", "choose", "choose_subset")),
+    Chapter(
+        "Expressions",
+        "`+ - *`, `//` and `%` by a positive constant, `== != < <= > >=`, `& | ~`; and these.",
+        ("ite", "implies", "among", "first", "successor", "predecessor"),
+    ),
+    Chapter(
+        "Quantifiers",
+        "Over all elements of one or more sorts: `sum_(held[j] for j in Job)`. A generator may also take a range,\n"
+        "an enum or a list, which is unrolled (at most 1,000 values): "
+        "`all_(held[j] != k for j in Job for k in range(2, 5))`.",
+        ("all_", "any_", "sum_", "count_", "min_", "max_"),
+    ),
+    Chapter(
+        "Properties",
+        "A decorated function that returns the condition; its name and docstring are what people read.",
+        ("always", "step", "sometimes", "possible", "eventually", "leads_to"),
+        Machine,
+        "m.",
+    ),
+    Chapter("In a step property", "", ("after",)),
+    Chapter(
+        "Fairness", "What runs are assumed to do; each liveness property names its own.", ("weak", "strong", "each")
+    ),
+    Chapter("Fairness of everything", "", ("progress",), Machine, "m."),
+    Chapter(
+        "Data",
+        "Each of these is made of plain variables, and a trace shows it as one value.",
+        ("set", "element", "record", "channel", "timer", "clock"),
+        Machine,
+        "m.",
+    ),
+    Chapter("Fields of records and messages", "", ("record",)),
+    Chapter(
+        "Of a set", "", ("add", "discard", "assign", "clear", "contains", "is_empty", "size"), BoundedSet, "waiting."
+    ),
+    Chapter("Of an element or none", "", ("is_", "is_none"), ElementScalar, "holder."),
+    Chapter("Of a record", "", ("assign",), Record, "pod."),
+    Chapter(
+        "Of a channel",
+        "",
+        ("send", "receive", "has", "count", "length", "is_empty", "is_full", "consistent"),
+        Channel,
+        "line.",
+    ),
+    Chapter("Of a timer", "", ("start", "stop", "expire", "running", "expired", "off", "left"), Timer, "timeout."),
+)
+
+
+def page() -> str:
+    """The whole reference, as Markdown."""
+    text = ["# The language of specs", "", _preface(), ""]
+    for chapter in CHAPTERS:
+        text += [f"## {chapter.title}", ""]
+        if chapter.about:
+            text += [chapter.about, ""]
+        for word in chapter.words:
+            text += [f"### `{chapter.shown}{word}{_signature(getattr(chapter.of, word))}`", ""]
+            text += [_described(getattr(chapter.of, word)), ""]
+    text += ["## Choices by name", "", "| name | values | |", "|---|---|---|"]
+    for kind in (data_words.Order, data_words.Delivery):
+        values = ", ".join(f"`{kind.__name__}.{member.name}`" for member in kind)
+        text.append(f"| `{kind.__name__}` | {values} | {_first_line(kind)} |")
+    return "\n".join(text) + "\n"
+
+
+def left_out() -> set[str]:
+    """Public words of the language that no chapter names: none, or the page is incomplete."""
+    functions = {word for chapter in CHAPTERS if chapter.of is language for word in chapter.words}
+    methods = {word for chapter in CHAPTERS if chapter.of is Machine for word in chapter.words}
+    public = set(language.__all__) - PARTS - {Sort.__name__, "Order", "Delivery"} - functions
+    declared = {name for name, _ in inspect.getmembers(Machine, inspect.isfunction) if not name.startswith("_")}
+    return public | {f"Machine.{name}" for name in declared - methods - ENGINES}
+
+
+def _preface() -> str:
+    return """Written from the docstrings of [model/language](../model/language/__init__.py). The
+[tutorial](tutorial.md) has a first spec and the mistakes that Python invites;
+[model/semantics/__init__.py](../model/semantics/__init__.py) says exactly what a spec means.
+Below, `m` is a `Machine`; an operand is an
+expression, a number, a boolean or a member of an enum."""
+
+
+def _signature(word: Callable[..., Any]) -> str:
+    """The parameters as a reader needs them: names and defaults."""
+    shown = []
+    starred = False
+    for parameter in inspect.signature(word).parameters.values():
+        if parameter.name == "self":
+            continue
+        if parameter.kind is inspect.Parameter.KEYWORD_ONLY and not starred:
+            shown.append("*")
+            starred = True
+        prefix = {inspect.Parameter.VAR_POSITIONAL: "*", inspect.Parameter.VAR_KEYWORD: "**"}.get(parameter.kind, "")
+        starred = starred or prefix == "*"
+        default = "" if parameter.default is inspect.Parameter.empty else f"={_default(parameter.default)}"
+        shown.append(f"{prefix}{parameter.name}{default}")
+    return f"({', '.join(shown)})"
+
+
+def _default(value: object) -> str:
+    return str(value) if hasattr(value, "name") else repr(value)
+
+
+def _described(word: object) -> str:
+    """The docstring, with its double backquotes and indented examples in Markdown."""
+    text = inspect.getdoc(word)
+    assert text, f"{word!r} has no docstring"
+    paragraphs = [_paragraph(part) for part in re.split(r"\n\s*\n", text)]
+    return "\n\n".join(paragraphs)
+
+
+def _paragraph(text: str) -> str:
+    lines = text.splitlines()
+    if all(line.startswith("    ") for line in lines) or lines[0].startswith("@"):
+        return "```python\n" + inspect.cleandoc(text) + "\n```"
+    plain = re.sub(r"`+([^`]+)`+", r"`\1`", "\n".join(lines))
+    plain = re.sub(r"`(data)\.(\w+)`", r"[\1.\2](../model/language/\1/\2.py)", plain)
+    return plain.replace("see `fairness`", "see [fairness](../model/language/fairness.py)")
+
+
+def _first_line(word: object) -> str:
+    return (inspect.getdoc(word) or "").splitlines()[0]
+
+
+if __name__ == "__main__":
+    PAGE.write_text(page(), encoding="utf-8")

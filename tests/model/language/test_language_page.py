@@ -1,0 +1,13 @@
+"""docs/language.md is what the docstrings say, and leaves no word out."""
+
+from __future__ import annotations
+
+from language_page import PAGE, left_out, page
+
+
+def test_the_page_is_what_the_docstrings_say() -> None:
+    assert PAGE.read_text(encoding="utf-8") == page(), "write it anew: python tests/model/language/language_page.py"
+
+
+def test_every_word_of_the_language_is_in_it() -> None:
+    assert left_out() == set()
