@@ -31,6 +31,8 @@ MAY_IMPORT = {
     "gangproof": set(PACKAGES),
 }
 BOUND_FOLDERS = {("seed",), ("current",), ("reclaim",)}
+# These import nothing of the project, so every package may use them.
+LEAVES = {"gangproof._aliases", "gangproof.errors"}
 NEVER_IMPORTED = {"tests", "examples", "notebooks", "bench"}
 
 
@@ -52,7 +54,7 @@ def violations(root: Path) -> Iterator[str]:
     for path, text in modules(root, *PACKAGES):
         for line, name in imported(path, text):
             top = name.split(".")[0]
-            if top in {*PACKAGES, *NEVER_IMPORTED} - allowed(path) and name != "gangproof.errors":
+            if top in {*PACKAGES, *NEVER_IMPORTED} - allowed(path) and name not in LEAVES:
                 yield f"{path}:{line} imports {name}"
 
 
