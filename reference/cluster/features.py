@@ -107,7 +107,7 @@ def refuse(cluster: Cluster, known: frozenset[Feature], who: str) -> None:
     """Raises InputError where ``cluster`` states a rule that is not in ``known``; ``who`` says for whom."""
     unknown = sorted(f.value for f in (features(cluster) & RULES) - known)
     if unknown:
-        raise InputError(", ".join(unknown), f"what {who} knows; see reference.cluster.features.reduce_to")
+        raise InputError(", ".join(unknown), f"only features that {who} supports (Policy.run drops the others)")
 
 
 def reduce_to(cluster: Cluster, known: frozenset[Feature], who: str) -> tuple[Cluster, tuple[str, ...]]:
@@ -167,7 +167,7 @@ def reduce_with_caveats(cluster: Cluster, known: frozenset[Feature], who: str) -
 
 
 def _note(feature: Feature, who: str) -> str:
-    return f"{who} does not know {feature.value}: {_MADE[feature]}"
+    return f"{who} does not support {feature.value}: {_MADE[feature]}"
 
 
 def repelling_terms(cluster: Cluster) -> set[PodAffinityTerm]:
@@ -185,22 +185,22 @@ def repelling_terms(cluster: Cluster) -> set[PodAffinityTerm]:
 
 
 _MADE = {
-    Feature.TOPOLOGY: "dropped, pods may be placed apart",
+    Feature.TOPOLOGY: "pods may be placed in different domains",
     Feature.ELASTIC: "only the minimum of each group is placed",
-    Feature.MIN_MEMBERS: "the minima of its groups are raised to it, in their order",
-    Feature.COMPOSITE: "the first groups that are enough are taken as required, their topology for the whole gang",
-    Feature.RESERVED: "dropped, other queues may use them",
-    Feature.USER_LIMITS: "dropped, they may be exceeded (yunikorn-current obeys them)",
-    Feature.NODE_TYPES: "dropped, only nodes that are there are used",
-    Feature.DEVICES: "dropped, shares may add up across the devices of a node",
-    Feature.POD_AFFINITY: "dropped, pods may be placed beside any others",
-    Feature.SPREAD: "dropped, pods may be placed unevenly",
+    Feature.MIN_MEMBERS: "the minima of the first groups are raised to reach it",
+    Feature.COMPOSITE: "the first sufficient groups become required, and their topology applies to the whole gang",
+    Feature.RESERVED: "other queues may use them",
+    Feature.USER_LIMITS: "they may be exceeded (yunikorn-current enforces them)",
+    Feature.NODE_TYPES: "only existing nodes are used",
+    Feature.DEVICES: "a fractional request may span the devices of a node",
+    Feature.POD_AFFINITY: "pods may be placed beside any others",
+    Feature.SPREAD: "pods may be placed unevenly",
     Feature.FLAVORS: "the flavors are added up, and only bound pods use quota",
-    Feature.PREFERRED_TOPOLOGY: "not looked at",
-    Feature.PRIORITY: "not looked at",
-    Feature.SHARES: "not looked at",
+    Feature.PREFERRED_TOPOLOGY: "it is ignored",
+    Feature.PRIORITY: "they are ignored",
+    Feature.SHARES: "they are ignored",
     Feature.NAMESPACE_WEIGHTS: (
-        "not looked at (Volcano removed them in 2023; schedule --policy volcano --option edition=design obeys them)"
+        "they are ignored (Volcano removed them in 2023; --policy volcano --option edition=design applies them)"
     ),
 }
 

@@ -234,7 +234,7 @@ class Filter:
         if not self._avoided.isdisjoint(labels.items()):
             return "node does not match the pod anti-affinity"
         if not self.forbidden.isdisjoint(labels.items()):
-            return "node does not match the anti-affinity of a pod that runs"
+            return "node does not match the anti-affinity of a running pod"
         for key, crowded in self._crowded:
             if key not in labels:
                 return "node lacks a topology label of the spread constraints"

@@ -72,4 +72,4 @@ def with_gangs_on_hold(cluster: Cluster, placement: Placement) -> Placement:
 def reject_options(policy: str, options: Mapping[str, object]) -> None:
     """Raise InputError if a policy without options was given one."""
     for name in options:
-        raise InputError(f"option {name!r}", f"none: the policy {policy} has no options", where="options")
+        raise InputError(f"unknown option {name!r}: the policy {policy} has no options", "", where="options")

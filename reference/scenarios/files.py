@@ -58,7 +58,7 @@ def load(path: Path | str, systems: tuple[str, ...]) -> list[Scenario]:
     for element in elements:
         scenario = _scenario(element, system, edition)
         if scenario.id in found:
-            raise element.need("id", "a name").error(f"an id of its own, not that of {found[scenario.id].field.where}")
+            raise element.need("id", "a name").error(f"a unique id, not that of {found[scenario.id].field.where}")
         found[scenario.id] = scenario
     return list(found.values())
 
@@ -69,10 +69,10 @@ def _scenario(field: Field, system: str, edition: str | None) -> Scenario:
         raise steps.error("at least one step")
     expects = False
     for step in steps.elements():
-        op = step.need("op", "what happens in this step").name()
+        op = step.need("op", "the operation of this step").name()
         expects = expects or op == "expect" or not OUTCOMES.isdisjoint(step.mapping())
     if not expects:
-        raise steps.error("a step that says what has to come of it, such as 'expect': else nothing can fail", "none")
+        raise steps.error("at least one expectation, such as an 'expect' step", "none")
     return Scenario(
         system,
         field.need("id", "a name").name(),

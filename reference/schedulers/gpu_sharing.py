@@ -38,13 +38,13 @@ from reference.cluster import (
     Node,
     Placement,
     Reason,
-    ReasonCode,
     Resources,
 )
 from reference.framework.policy import Policy, reject_options
 from reference.schedulers.result import ScheduleResult
 from reference.schedulers.yunikorn.queues import Queues
 from reference.simulation.fragmentation import DEVICE, Devices, PodClass, gpu_resource, pod_classes, unusable
+from reference.simulation.schedulers.room import why_no_room
 
 MILLION = 1_000_000
 
@@ -251,12 +251,9 @@ def place_gangs(cluster: Cluster, rule: GpuRule, seed: int = 0) -> Placement:
     admitted: list[str] = []
     pending: dict[str, str] = {}
     for app in sorted(cluster.applications, key=lambda a: (a.submitted, a.name)):
-        if not queues.admits(app):
-            pending[app.name] = Reason("its queue is full", ReasonCode.QUOTA, queue=app.queue)
-            continue
-        places = _place(fleet, app)
-        if places is None:
-            pending[app.name] = Reason(f"{rule.value} finds no room on devices", ReasonCode.NO_NODE_FITS)
+        places = queues.why_not(app) or _place(fleet, app)
+        if isinstance(places, Reason):
+            pending[app.name] = places
             continue
         queues.take(app.queue, app.placeholder_ask)
         queues.count_application(app, app.queue, 1)
@@ -266,8 +263,8 @@ def place_gangs(cluster: Cluster, rule: GpuRule, seed: int = 0) -> Placement:
     return Placement(assignments, tuple(sorted(admitted)), dict(sorted(pending.items())))
 
 
-def _place(fleet: Fleet, app: Application) -> list[tuple[str, int]] | None:
-    """A node for each pod; None, and everything as before, where one finds none."""
+def _place(fleet: Fleet, app: Application) -> list[tuple[str, int]] | Reason:
+    """Take a node for each pod, or change nothing and return the reason."""
     places: list[tuple[str, int]] = []
     before: list[tuple[int, Look]] = []
     for group in app.task_groups:
@@ -277,7 +274,7 @@ def _place(fleet: Fleet, app: Application) -> list[tuple[str, int]] | None:
             if found is None:
                 for node, look in reversed(before):
                     fleet.move(node, look)
-                return None
+                return why_no_room(app, len(places))
             before.append(found)
             places.append((group.name, found[0]))
     return places

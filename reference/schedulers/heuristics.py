@@ -30,11 +30,10 @@ def place(cluster: Cluster, rule: NodeRule, order: Order = Order.FIFO) -> Placem
     admitted = {app for app, _, _ in cells}
     closed = {c.application: c.reason for c in changes if isinstance(c, Closed)}
     waiting = sorted(app.name for app in cluster.applications if app.name not in admitted)
-    reason = f"{rule.value} finds no room, or its queue is full"
     return Placement(
         tuple(Assignment(*cell, count) for cell, count in sorted(cells.items())),
         tuple(sorted(admitted)),
-        {name: closed.get(name, reason) for name in waiting},
+        {name: closed.get(name) or scheduler.why_pending(name) for name in waiting},
     )
 
 

@@ -25,7 +25,7 @@ from reference.simulation.summary import summarise
 from reference.simulation.workload import NodeChange, Workload
 
 _MOST_CYCLES = 1_000_000
-"""A scheduler that changes something for ever at one instant is stopped here."""
+"""A scheduler that does not reach a stable state at one instant is stopped here."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -68,7 +68,7 @@ def _refuse_features(cluster: Cluster, workload: Workload, scheduler: OnlineSche
     refuse(replace(cluster, applications=()), known, who)
     for number, job in enumerate(workload.jobs):
         if unknown := sorted(f.value for f in set(gang_features(job.application)) & (RULES - known)):
-            expected = f"what {who} knows; see docs/simulation.md"
+            expected = f"only features that {who} supports; see docs/simulation.md"
             raise InputError(", ".join(unknown), expected, where=f"trace: jobs[{number}].application")
 
 
@@ -150,7 +150,7 @@ class _Simulation(Gangs):
                 break
             self._take_all(changes)
         else:
-            raise SchedulerError(f"{self.scheduler.name} changes something for ever at {self.now} ms")
+            raise SchedulerError(f"{self.scheduler.name} does not reach a stable state at {self.now} ms")
         self.meter.settle(self.now)
         if self.fleet and self.left and (tick := self.fleet.next_look(self.now, self.held)) is not None:
             self.queue.put(Happening(tick, Rank.AUTOSCALE, "autoscaler", background=True))

@@ -98,7 +98,7 @@ class Gangs:
         joins = job.state is JobState.RUNNING and bound.task_group in job.open_groups and not bound.placeholder
         is_wanted = joins or job.state is JobState.PENDING
         if not is_wanted or group is None or bound.pod in job.pods or bound.node not in self.nodes:
-            raise SchedulerError(f"{self.scheduler.name} binds what it may not at {self.now} ms: {bound}")
+            raise SchedulerError(f"{self.scheduler.name} made an invalid binding at {self.now} ms: {bound}")
         pod = Pod(bound.pod, group.name, bound.node, group.pod_resource, bound.placeholder)
         try:
             self.meter.allocate(pod.number, job.application.queue, pod.node, pod.resources, self.now)
@@ -119,7 +119,7 @@ class Gangs:
         if not pod.placeholder:
             job.bound[group.name] += 1
             if job.bound[group.name] > group.most:
-                raise SchedulerError(f"{self.scheduler.name} binds more than the gang has at {self.now} ms: {bound}")
+                raise SchedulerError(f"{self.scheduler.name} bound too many pods of a gang at {self.now} ms: {bound}")
             if joins:
                 self._join(job, pod)
             elif job.is_whole:

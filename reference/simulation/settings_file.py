@@ -74,7 +74,7 @@ def _autoscaler(field: Field) -> AutoscalerSettings:
 
 def _node_type(name: str, field: Field) -> NodeTypeSettings:
     only_keys(field, "resources", "max", "min", "labels", "launch_ms")
-    most = field.need("max", "how many nodes there may be").integer(0, 10**6)
+    most = field.need("max", "the maximum number of nodes").integer(0, 10**6)
     return NodeTypeSettings(
         name,
         read_resources(field.need("resources", "a mapping of resources to amounts")),

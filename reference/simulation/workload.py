@@ -96,7 +96,7 @@ class Workload:
         in_time = sorted(enumerate(self.node_changes), key=lambda each: (each[1].time, each[1].node is None))
         for number, change in in_time:
             if (change.node is None) is not (change.name in there):
-                kind = "goes, but is not there" if change.node is None else "comes, but is there already"
+                kind = "is removed, but does not exist" if change.node is None else "is added, but already exists"
                 path = ("remove",) if change.node is None else ("add", "name")
                 text = f"node {change.name!r} {kind} at {change.time} ms"
                 found.append(Problem("nodes", number, path, text))
@@ -116,7 +116,7 @@ def _job_problems(job: Job, leaves: Collection[str], again: bool) -> Iterator[tu
     elif not app.members and not app.min_members:
         yield ("application", "task_groups"), f"job {job.name!r} needs no pod: every task group has the minimum 0"
     if len({group.name for group in app.task_groups}) != len(app.task_groups):
-        yield ("application", "task_groups"), f"job {job.name!r}: two task groups of one name"
+        yield ("application", "task_groups"), f"job {job.name!r}: two task groups have the same name"
     if len(job.durations) != len(app.task_groups) or min(job.durations, default=1) < 1:
         yield ("durations_ms",), f"job {job.name!r}: each task group needs a duration of at least 1 ms"
     if job.arrival < 0:

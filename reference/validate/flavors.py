@@ -9,6 +9,7 @@ from dataclasses import replace
 from reference.cluster import NOTHING, PODS, Application, Assignment, Cluster, Constraints, Node, Placement
 from reference.cluster.placement import FlavorAssignment
 from reference.cluster.settings.kueue import KueueSettings, PodSet, QueueSpec, ResourceFlavor
+from reference.schedulers.amounts import resource_name, show
 from reference.validate.gangs import Fault
 from reference.validate.matching import why_not
 
@@ -79,14 +80,14 @@ def _faults(
     for group in queue.resource_groups:
         needed |= {PODS} & set(group.resources)
         if len({each.flavor for each in own if each.resource in group.resources}) > 1:
-            yield f"{', '.join(group.resources)} must come from one flavor"
+            yield f"{', '.join(map(resource_name, group.resources))} must come from one flavor"
     for name in sorted(needed):
         if counts.get(name, 0) < count and not name.startswith(settings.excluded_prefixes):
-            yield f"{count} pods are placed, but {name} is reserved for {counts.get(name, 0)}"
+            yield f"{count} pods are placed, but {resource_name(name)} is reserved for {counts.get(name, 0)}"
     offered = {(q.flavor, name) for group in queue.resource_groups for q in group.flavors for name in group.resources}
     for each in own:
         if (each.flavor, each.resource) not in offered:
-            yield f"{queue.name} has no {each.resource} of flavor {each.flavor}"
+            yield f"{queue.name} has no {resource_name(each.resource)} of flavor {each.flavor}"
     flavors: list[ResourceFlavor] = [f for f in settings.flavors if any(each.flavor == f.name for each in own)]
     tolerations = (*pod_set.constraints.tolerations, *(each for f in flavors for each in f.tolerations))
     for flavor in flavors:
@@ -115,6 +116,7 @@ def _exceeded(
         after[name] += nominal.get(resource, 0) - held[name] - new[name]
         limit = borrowing.get(resource) if queue.cohort else 0
         if limit is not None and after[name] < min(-limit, before[name]):
-            yield name, f"{resource} of flavor {flavor} exceeds the quota by {-limit - after[name]}"
+            over = show(resource, -limit - after[name])
+            yield name, f"{resource_name(resource)} of flavor {flavor} exceeds the quota by {over}"
         for balance in (before, after):
             balance[queue.cohort] += min(balance[name], lending.get(resource, balance[name]))

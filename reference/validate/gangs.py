@@ -1,7 +1,4 @@
-"""The judge's rules on one gang: which of its groups have to be whole, and which pods in one domain; and on devices.
-
-Part of ``reference.validate``, with its rule: nothing is shared with schedulers and solver but the data.
-"""
+"""Validates one gang (its minima and topology domains), and fractional requests on devices."""
 
 from __future__ import annotations
 
@@ -37,8 +34,8 @@ def whole_gang(app: Application, placed: Mapping[str, int]) -> Iterator[Fault]:
             if there >= each.min_children:
                 whole.add(each.name)
             elif each.name not in inside or any(placed[name] for name in groups_below(app, each)):
-                shown = f"{there} of {len(each.children)} groups are whole and pods"
-                yield _partial(app, each.name, shown, "admitted", f"{each.min_children} whole groups")
+                text = f"{there} of {len(each.children)} groups reach their minimum, but {each.min_children} must"
+                yield f"{app.name}/{each.name}", text
             del waiting[each.name]
     total = sum(placed.values())
     if app.min_members is not None and total < app.min_members:
@@ -76,13 +73,13 @@ def apart(constraint: TopologyConstraint, used: Sequence[Node]) -> str | None:
         name, labels = node.name, node.labels
         missing = [each for each in constraint.keys if each not in labels]
         if missing:
-            return f"pods have to be in one domain of {key}; node {name!r} has no label {missing[0]}"
+            return f"pods must be in one domain of {key}; node {name!r} has no label {missing[0]}"
         domain = tuple(labels[each] for each in constraint.keys)
         if first is None:
             first = (name, domain)
         elif domain != first[1]:
             both = f"{'/'.join(first[1])} (node {first[0]!r}) and {'/'.join(domain)} (node {name!r})"
-            return f"pods have to be in one domain of {key}; they are in {both}"
+            return f"pods must be in one domain of {key}; they are in {both}"
     return None
 
 

@@ -19,7 +19,7 @@ def as_placed(cluster: Cluster, placement: Placement) -> tuple[Cluster, Placemen
     for move in placement.moves:
         pod = staying.get(move.pod)
         if pod is None:
-            faults.append((move.pod, "no such pod runs, or it is moved twice"))
+            faults.append((move.pod, "no such pod is running, or it is moved twice"))
         elif pod.node != move.source:
             faults.append((move.pod, f"is moved from {move.source!r}, but runs on {pod.node!r}"))
         elif move.target not in nodes or move.target == pod.node:

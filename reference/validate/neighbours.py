@@ -102,8 +102,8 @@ def _too_near(everyone: Sequence[Pods]) -> Iterator[Broken]:
                 counts = (mine.where or other.where) and (other is not mine or mine.count > 1)
                 if counts and other.selected(term.selector):
                     place = f"{term.topology_key}={domain}"
-                    who = other.where or "a pod that runs"
-                    yield False, mine.where or other.where, f"anti-affinity: {who} is in {place}, too"
+                    who = other.where or "a running pod"
+                    yield False, mine.where or other.where, f"anti-affinity: {who} is also in {place}"
                     break
 
 
@@ -128,7 +128,7 @@ def _too_far(placed: Sequence[Pods], select: Select) -> Iterator[Broken]:
             lonely = min((lonely - first for first in firsts), key=len, default=lonely)
         for mine in pods:
             if _domains(mine, keys) & lonely:
-                yield False, mine.where, f"affinity: no other pod that is selected is in the same {', '.join(keys)}"
+                yield False, mine.where, f"affinity: no matching pod is in the same {', '.join(keys)}"
 
 
 def _domains(pods: Pods, keys: Sequence[str]) -> set[tuple[str, str]]:
@@ -150,7 +150,7 @@ def _uneven(cluster: Cluster, placed: Sequence[Pods], select: Select) -> Iterato
             domain = mine.node.labels[constraint.topology_key]
             if then[domain] - fewest > constraint.max_skew:
                 told = f"{then[domain]} pods in {constraint.topology_key}={domain}, {fewest} in another domain"
-                yield True, mine.where, f"{told}: more than {constraint.max_skew} apart"
+                yield True, mine.where, f"{told}: maxSkew is {constraint.max_skew}"
 
 
 def _counted(

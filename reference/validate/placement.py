@@ -1,14 +1,14 @@
 """Checks that a placement keeps every hard rule of its cluster.
 
-It shares no code with a scheduler or the solver. From ``reference.cluster`` it takes the data only: it adds up amounts,
+It shares no logic with a scheduler or the solver. From ``reference.cluster`` it takes only data: it adds up amounts,
 walks the queues and matches labels, taints and affinity itself, so that a fault in a helper that scheduler and solver
 both use does not hide here too. The rules are those of the Kubernetes filters NodeResourcesFit, NodeUnschedulable,
 TaintToleration, NodeAffinity, InterPodAffinity and PodTopologySpread, and of YuniKorn's queues (maximum and
 maxapplications at every level); those of elastic and composite gangs, topology domains, reserved amounts and limits of
 users are in the docstrings of ``reference.cluster``.
 
-A limit that running pods alone already break is held against a placement only where the placement adds to it. What only
-steers (guaranteed and deserved amounts, weights, priorities, wishes) is no rule.
+A limit that running pods already exceed is a violation only if the placement adds to it. Guarantees, weights,
+priorities and preferences are not hard rules.
 """
 
 from __future__ import annotations
@@ -31,13 +31,14 @@ from reference.cluster import (
     TaskGroup,
 )
 from reference.cluster.flavor_quota import needs_flavors
+from reference.schedulers.amounts import resource_name, show
 from reference.validate.evictions import after_evictions, eviction_faults
 from reference.validate.flavors import flavor_faults
 from reference.validate.gangs import apart, groups_below, no_pod, shares_fit, whole_gang
 from reference.validate.matching import why_not
 from reference.validate.moves import as_placed
 from reference.validate.neighbours import Pods, neighbours_broken, ports_taken
-from reference.validate.users import limits_broken
+from reference.validate.users import excess, limits_broken
 
 
 class Rule(enum.Enum):
@@ -83,30 +84,30 @@ def validate(cluster: Cluster, placement: Placement) -> list[Violation]:
     left out of every other sum.
     """
     before, cluster = cluster, after_evictions(cluster, placement)
-    judge = _Judge(cluster, placement)
+    checks = _Validator(cluster, placement)
     # A gang that loses its placeholders and then places pods is not a new application.
     counted = {pod.application for pod in before.running}
     after, placed, faults = as_placed(cluster, placement) if placement.moves else (cluster, placement, [])
-    moved = _Judge(after, placed) if placement.moves else judge
+    moved = _Validator(after, placed) if placement.moves else checks
     by_flavor = needs_flavors(before)
     of_flavors = flavor_faults(before, placement) if by_flavor or placement.flavors else ()
     return [
-        *judge.form(),
-        *judge.names(),
-        *judge.gangs(),
-        *judge.topology(),
+        *checks.form(),
+        *checks.names(),
+        *checks.gangs(),
+        *checks.topology(),
         *(Violation(Rule.MOVE, *fault) for fault in faults),
         *moved.nodes(),
         *(Violation(Rule.EVICTION, *fault) for fault in eviction_faults(before, placement)),
         *moved.neighbours(before if placement.evictions else None),
-        *(() if by_flavor else (*judge.queues(counted), *judge.reserved())),
+        *(() if by_flavor else (*checks.queues(counted), *checks.reserved())),
         *(Violation(Rule.FLAVOR, *fault) for fault in of_flavors),
-        *judge.users(counted),
-        *judge.pending(),
+        *checks.users(counted),
+        *checks.pending(),
     ]
 
 
-class _Judge:
+class _Validator:
     """The lookups that the rules share; a rule is a generator of violations."""
 
     def __init__(self, cluster: Cluster, placement: Placement) -> None:
@@ -217,11 +218,10 @@ class _Judge:
                 capacity = node.capacity.get(name, 0)
                 used = running[node.name].get(name, 0) + amount
                 if amount > 0 and used > capacity:
-                    yield Violation(
-                        Rule.NODE_CAPACITY, node.name, f"{name}: {used} used ({amount} placed), capacity {capacity}"
-                    )
+                    message = excess(name, used, amount, "capacity", capacity, self.cluster.system)
+                    yield Violation(Rule.NODE_CAPACITY, node.name, message)
                 elif amount > 0 and name in node.devices and not self._arranged(node, name):
-                    message = f"{name}: the shares on this node do not fit on its {capacity // 1000} devices"
+                    message = f"{name}: the fractional requests do not fit on its {capacity // 1000} devices"
                     yield Violation(Rule.NODE_CAPACITY, node.name, message)
         for a in self.known:
             reason = why_not(self.node_of[a.node], self.groups[a.application, a.task_group].constraints)
@@ -268,18 +268,15 @@ class _Judge:
                     running |= {pod.application} - {""}
             for name, limit in queue.maximum.items():
                 if added.get(name, 0) > 0 and used[name] > max(limit, 0):
-                    yield Violation(
-                        Rule.QUEUE_MAXIMUM,
-                        queue.name,
-                        f"{name}: {used[name]} used ({added[name]} placed), maximum {limit}",
-                    )
+                    message = excess(name, used[name], added[name], "maximum", limit, self.cluster.system)
+                    yield Violation(Rule.QUEUE_MAXIMUM, queue.name, message)
             new = {self.apps[name].counts_as for name in here} - running
             if (
                 new - counted
                 and queue.max_applications is not None
                 and len(new) + len(running) > queue.max_applications
             ):
-                beside = f" beside {len(running)} that run" if running else ""
+                beside = f" and {len(running)} running" if running else ""
                 yield Violation(
                     Rule.MAX_APPLICATIONS,
                     queue.name,
@@ -301,14 +298,13 @@ class _Judge:
         for each in _walk(self.cluster.queues.root):
             old, new, used = (_taken(each, use, kept) for use, kept in ((before, True), (after, True), (after, False)))
             for name, limit in each.maximum.items():
-                # what is over the maximum without what is kept is told by the rule on maxima
+                # Usage that exceeds the maximum by itself is reported as QUEUE_MAXIMUM.
                 if new.get(name, 0) > max(limit, old.get(name, 0)) and used.get(name, 0) <= limit:
-                    yield Violation(
-                        Rule.QUEUE_RESERVED,
-                        each.name,
-                        f"{name}: {used.get(name, 0)} used, {new[name]} with what queues below have reserved, "
-                        f"maximum {limit}",
+                    message = (
+                        f"{resource_name(name, self.cluster.system)}: {show(name, used.get(name, 0))} used, "
+                        f"{show(name, new[name])} with the reservations of child queues, maximum {show(name, limit)}"
                     )
+                    yield Violation(Rule.QUEUE_RESERVED, each.name, message)
 
     def users(self, counted: set[str]) -> Iterator[Violation]:
         """No user and no group has more in a queue than its limit there."""

@@ -1,4 +1,4 @@
-"""The judge's rule on limits of users and groups, as ``reference.cluster.Limit`` states it."""
+"""Validates the limits of users and groups (``reference.cluster.Limit``)."""
 
 from __future__ import annotations
 
@@ -7,6 +7,7 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 
 from reference.cluster import Application, Limit, Queue, RunningPod, User
+from reference.schedulers.amounts import resource_name, show
 
 
 @dataclass(slots=True)
@@ -17,6 +18,12 @@ class _Account:
     placed: Counter[str] = field(default_factory=Counter)
     running: set[str] = field(default_factory=set)
     started: set[str] = field(default_factory=set)
+
+
+def excess(resource: str, used: int, placed: int, kind: str, limit: int, system: str) -> str:
+    """Describe usage above a limit, such as ``cpu: 9 used (4 placed), capacity 8``."""
+    total, new, most = (show(resource, amount) for amount in (used, placed, limit))
+    return f"{resource_name(resource, system)}: {total} used ({new} placed), {kind} {most}"
 
 
 def limits_broken(
@@ -43,7 +50,7 @@ def limits_broken(
         for name, most in limit.resources.items() if any(limit.resources.values()) else ():
             used = account.held[name] + account.placed[name]
             if account.placed[name] > 0 and used > most:
-                yield where, f"{name}: {used} used ({account.placed[name]} placed), maxresources {most}"
+                yield where, excess(name, used, account.placed[name], "maxresources", most, "yunikorn")
         new, old = len(account.started - account.running), len(account.running)
         if new and account.started.difference(counted) and 0 < limit.applications < new + old:
             yield where, f"{new + old} applications ({new} placed), maxapplications {limit.applications}"

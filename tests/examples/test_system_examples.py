@@ -100,4 +100,4 @@ def test_pod_groups_as_the_readme_says() -> None:
 )
 def test_who_leaves_out_limits_of_users_says_so(command: str, capsys: pytest.CaptureFixture[str]) -> None:
     run([*command.split(), str(ROOT / "examples" / "user-limits"), "--json"])
-    assert "does not know limits of users and groups" in "".join(capsys.readouterr())
+    assert "does not support limits of users and groups" in "".join(capsys.readouterr())

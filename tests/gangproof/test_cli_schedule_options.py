@@ -50,7 +50,7 @@ def test_todays_volcano_says_that_it_has_no_weights(capsys: Capture, options: tu
     _, said, _ = answer(capsys, "schedule", WEIGHTED, *options)
     assert cpus(said) == [2, 2, 10, 2]
     (warning,) = said["warnings"]
-    assert "does not know weights of namespaces" in warning
+    assert "does not support weights of namespaces" in warning
     assert "edition=design" in warning
 
 

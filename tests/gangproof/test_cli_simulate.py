@@ -185,7 +185,7 @@ def changed(path: str, value: object) -> str:
         (
             "t.json",
             changed("nodes.1.add.name", "n1"),
-            "nodes[1].add.name: found node 'n1' comes, but is there already at 400 ms",
+            "nodes[1].add.name: found node 'n1' is added, but already exists at 400 ms",
         ),
         (
             "t.json",

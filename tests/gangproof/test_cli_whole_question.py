@@ -23,13 +23,13 @@ def test_an_example_of_its_system_is_answered_whole(
     answer = json.loads(told.out)
     assert answer["refusals"] == answer["pending"] == []
     for rule in KNOWS[policy] & RULES:
-        assert f"{policy} does not know {rule.value}" not in told.err
-    assert "dropped, pods may be placed apart" not in told.err
+        assert f"{policy} does not support {rule.value}" not in told.err
+    assert "pods may be placed in different domains" not in told.err
 
 
 def test_yunikorn_says_what_it_does_not_know(capsys: pytest.CaptureFixture[str]) -> None:
     run(["schedule", str(EXAMPLES / "podgroup-topology"), "--policy", "yunikorn", "--json"])
-    assert "yunikorn does not know required topology" in capsys.readouterr().err
+    assert "yunikorn does not support required topology" in capsys.readouterr().err
 
 
 @pytest.mark.parametrize(

@@ -112,4 +112,4 @@ def test_a_scenario_tells_them_with_the_step(monkeypatch: pytest.MonkeyPatch) ->
     assert run(scenario) == ()
     monkeypatch.setattr(NodeInfo, "remove", lambda info, pod: info.pods.pop(pod.name))
     [told] = run(scenario)
-    assert told.startswith("steps[2] (delete_pods): the books do not add up: node n: counted")
+    assert told.startswith("steps[2] (delete_pods): inconsistent scheduler state: node n: counted")

@@ -57,7 +57,7 @@ def test_a_difference_is_told_with_its_place() -> None:
         ({"op": "create_pods", "names": ["p"], "requests": {"cpu": "much"}}, r"steps\[0\].requests.cpu: found"),
         ({"op": "expect", "bound": []}, r"steps\[0\]: found the unknown key 'bound'|steps\[0\].bound: found"),
         ({"op": "create_pod_group", "name": "g", "minCount": 0}, r"steps\[0\].minCount: found 0, expected"),
-        ({"op": "expect"}, r"steps\[0\]: found nothing, expected what is expected"),
+        ({"op": "expect"}, r"steps\[0\]: found nothing, expected one of"),
         ({"op": "expect", "nodes": {"p9": None}}, r"steps\[0\].nodes.p9: found 'p9', expected a pod or a group"),
         ({"op": "expect", "count": {"g9": 0}}, r"steps\[0\].count.g9: found 'g9', expected a pod or a group"),
         ({"op": "expect", "count": {"g9": False}}, r"steps\[0\].count.g9: found false, expected"),

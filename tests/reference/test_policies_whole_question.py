@@ -247,7 +247,7 @@ def test_volcano_says_what_its_jobs_cannot() -> None:
     app = gang("app", "root.a", 2, 2)
     apart = replace(app, task_groups=tuple(replace(group, topology=near) for group in app.task_groups))
     placement = asked("volcano", Cluster(racks(1, 1, 1, 1), QUEUE, (apart,)))
-    assert placement.pending["app"].startswith("Volcano cannot say: a domain for a task group of its own")
+    assert placement.pending["app"].startswith("Volcano cannot express a separate domain for one task group")
     crossing = tuple(Node(f"n{i}", units(2), {"zone": f"z{i // 2}", "rack": f"r{i % 2}"}) for i in range(4))
     zone, rack = (
         replace(gang(key, "root.a", 4, submitted=i), topology=(TopologyConstraint((key,)),))
@@ -255,7 +255,10 @@ def test_volcano_says_what_its_jobs_cannot() -> None:
     )
     placement = asked("volcano", Cluster(crossing, QUEUE, (zone, rack)))
     assert placement.admitted == ("zone",)
-    assert placement.pending["rack"] == "Volcano cannot say: domains of rack are no tier of one tree of HyperNodes"
+    assert (
+        placement.pending["rack"]
+        == "Volcano cannot express domains of rack that do not form a tier of one HyperNode tree"
+    )
 
 
 def test_volcano_takes_the_lowest_tier_that_will_do() -> None:

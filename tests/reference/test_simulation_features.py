@@ -60,7 +60,7 @@ def test_volcano_rejects_domains_that_cut_across_its_tree() -> None:
     where = Cluster(tuple(node(x + y, 2, rack=x, power=y) for x in "ab" for y in "ab"), QUEUE, ())
     found = run("volcano", where, job(elastic("z", 2, 2, "rack"), 0, 9), job(elastic("a", 2, 2, "power"), 1, 9))
     assert [each.state.value for each in found.jobs] == ["finished", "rejected"]
-    assert "power are no tier" in found.jobs[1].reason
+    assert "power that do not form a tier" in found.jobs[1].reason
 
 
 def test_a_minimum_of_the_whole_gang_is_waited_for_and_told_to_the_autoscaler() -> None:

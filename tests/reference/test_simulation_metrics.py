@@ -121,7 +121,7 @@ def test_a_failure_and_a_lost_node_by_hand(policy: str) -> None:
     assert run.metrics.node_hours == {"node": F(14, 3600)}
     assert run.metrics.utilisation == {"vcore": F(14, 14)}
     twice = simulate(one, work, make(policy, one), Settings(attempts=2))
-    assert (twice.metrics.failed, twice.jobs[0].reason) == (1, "its node is gone")
+    assert (twice.metrics.failed, twice.jobs[0].reason) == (1, "its node was removed")
 
 
 def test_the_autoscaler_by_hand() -> None:
@@ -289,9 +289,9 @@ class Broken:
 @pytest.mark.parametrize(
     ("changes", "told"),
     [
-        ([Bound("a", "g0", 1, "n9")], "binds what it may not"),
-        ([Bound("a", "g9", 1, "n0")], "binds what it may not"),
-        ([Bound("a", "g0", 1, "n0"), Bound("a", "g0", 1, "n0")], "binds what it may not"),
+        ([Bound("a", "g0", 1, "n9")], "invalid binding"),
+        ([Bound("a", "g9", 1, "n0")], "invalid binding"),
+        ([Bound("a", "g0", 1, "n0"), Bound("a", "g0", 1, "n0")], "invalid binding"),
         ([Bound("a", "g0", n, "n0") for n in range(3)], "has no room for pod 2"),
         ([Released("a", 7, "why")], "which has no such pod"),
     ],

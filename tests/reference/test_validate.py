@@ -168,6 +168,7 @@ def test_every_rule_has_a_corruption() -> None:
     """COUNT is below: a count under 1 can't be alone, it breaks a gang too."""
     elsewhere = {Rule.COUNT, Rule.POD_AFFINITY, Rule.SPREAD, Rule.MOVE}  # test_neighbours.py, test_moves.py
     elsewhere.add(Rule.USER_LIMIT)  # test_user_limits.py
+    elsewhere.add(Rule.FLAVOR)  # test_kueue_policy.py
     elsewhere |= {Rule.EVICTION, Rule.HOST_PORT}  # test_validate_snapshot.py
     assert {rule for rule, *_ in CORRUPTED.values()} == set(Rule) - elsewhere
 
@@ -230,7 +231,7 @@ def test_a_limit_that_running_pods_break_is_not_held_against_a_placement_that_ad
 def test_messages_name_place_and_numbers() -> None:
     rule, _, cluster, placement = CORRUPTED["maximum with running pods"]
     assert [str(v) for v in validate(cluster, placement)] == [
-        "queue maximum: root.p: vcore: 9 used (8 placed), maximum 8"
+        "queue maximum: root.p: vcore: 0.009 used (0.008 placed), maximum 0.008"
     ]
     assert rule is MAX
 

@@ -56,12 +56,12 @@ TREE = Application(
         (
             TREE,
             {"m": 1},
-            ["a/top: 0 of 2 groups are whole and pods are placed; the gang is admitted, expected 1 whole groups"],
+            ["a/top: 0 of 2 groups reach their minimum, but 1 must"],
         ),
         (
             TREE,
             {"m": 1, "x": 2, "y": 1},
-            ["a/in: 1 of 2 groups are whole and pods are placed; the gang is admitted, expected 2 whole groups"],
+            ["a/in: 1 of 2 groups reach their minimum, but 2 must"],
         ),
         (
             TREE,
@@ -135,7 +135,7 @@ def test_a_rule_that_is_not_known_is_refused() -> None:
         refuse(made, frozenset({Feature.TOPOLOGY}), "it")
     assert str(caught.value).startswith(
         "found a minimum of the whole gang above those of its groups, task groups larger than their minimum, "
-        "expected what it knows"
+        "expected only features that it supports"
     )
     with pytest.raises(InputError):
         schedule(made)

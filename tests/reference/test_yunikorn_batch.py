@@ -130,7 +130,7 @@ REASONS = {
     "gate": (
         cluster((99000,), tree(leaf("root.a", 8000)), gang("w", "root.a", 4, unit=1000), replace(FIVE, submitted=1)),
         {},
-        "cannot start: the whole gang does not fit what is free in queue root.a: vcore 9 > 8"),
+        "cannot start: the whole gang does not fit the free quota of queue root.a: vcore 9 > 8"),
     "maxapplications": (
         cluster((99000,), tree(leaf("root.a"), most=1), gang("w", "root.a", 1), replace(FIVE, submitted=1)), {},
         "cannot start: queue root runs 1 gangs, maxapplications is 1"),

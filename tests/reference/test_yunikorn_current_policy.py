@@ -121,8 +121,8 @@ def test_a_gang_that_times_out_leaves_its_room_to_those_that_wait(
         (leaf("root.a", 1), "rejected: the gang is larger than the maximum of queue root.a"),
         (leaf("root.a", policy=SortPolicy.FAIR), "unsupported sort type"),
         (leaf("root.a", 2), "one more pod of g0 exceeds the quota of queue root.a"),
-        (leaf("root.a", most=1), "queue root.a runs as many gangs as maxapplications allows"),
-        (leaf("root.a", most=0), "queue root.a runs as many gangs as maxapplications allows"),
+        (leaf("root.a", most=1), "queue root.a has reached maxapplications"),
+        (leaf("root.a", most=0), "queue root.a has reached maxapplications"),
     ],
 )
 def test_the_reason_names_the_queue(queue: Queue, reason: str) -> None:

@@ -21,6 +21,7 @@ from reference.manifests.pods import Pod
 from reference.manifests.queue_system import Groups, QueueSystem, System
 from reference.manifests.queue_tree import without_use_of
 from reference.manifests.topologies import read_topologies
+from reference.schedulers.amounts import resource_name
 
 if TYPE_CHECKING:
     from reference.manifests.collect import Collection
@@ -59,7 +60,8 @@ def _read(builder: ClusterBuilder, pods: Sequence[Pod]) -> None:
     builder.settings = replace(builder.settings, kueue=replace(settings, workloads=gangs.workloads()))
     nothing = {queues.queues.paths[name]: missing for name, missing in gangs.uncovered.items() if missing}
     for name, missing in sorted(nothing.items()):
-        notices.add_general(f"queue {name} has no quota of {', '.join(sorted(missing))}: nothing may use it")
+        resources = ", ".join(sorted(map(resource_name, missing)))
+        notices.add_general(f"queue {name} has no quota of {resources}: Workloads that request it are not admitted")
     root = without_use_of(queues.queues.tree.root, nothing)
     builder.queues = QueueTree(root)
 

@@ -78,7 +78,7 @@ def _check_names(cluster: Cluster) -> None:
         for each in [*(g.name for g in app.task_groups), *(c.name for c in app.composites)]:
             if (name := group_name(app.name, each)) in gangs:
                 raise InputError(
-                    f"a gang that is called {name!r}", f"another name: it is that of {app.name}'s group", where="gangs"
+                    f"a gang named {name!r}", f"another name, because a group of {app.name} has this one", where="gangs"
                 )
 
 
@@ -286,7 +286,9 @@ class _Run:
         if preemptor := self.lost_to.get(gang):
             text = f"{preemptor} preempts its bound pods, and too few pods are left for its minimum"
             return Reason(text, ReasonCode.PREEMPTED, preemptor=preemptor)
-        return Reason(f"its groups are in more than {MOST_LEVELS} levels, or never ready", ReasonCode.REJECTED)
+        return Reason(
+            f"its groups are nested more than {MOST_LEVELS} levels deep, or have too few pods", ReasonCode.REJECTED
+        )
 
     def placement(self) -> Placement:
         """Return the result."""

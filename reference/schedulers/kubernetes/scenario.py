@@ -92,13 +92,13 @@ class _Player:
 
     def do(self, step: Field) -> list[str]:
         """One step; the differences that it shows."""
-        operation = step.need("op", "what happens in this step").name()
+        operation = step.need("op", "the operation of this step").name()
         told, self.refusals = self.refusals, []
         if operation == "expect":
             return [*([] if {"refused", "outcome"} & step.mapping().keys() else told), *self._compare(step)]
         self.happen(operation, step)
         broken, self.broken = [*self.broken, *broken_invariants(self.scheduler)], []
-        return [*told, *(f"{step.where} ({operation}): the books do not add up: {line}" for line in broken)]
+        return [*told, *(f"{step.where} ({operation}): inconsistent scheduler state: {line}" for line in broken)]
 
     def happen(self, operation: str, step: Field) -> None:
         """An event, or several alike."""
@@ -185,7 +185,7 @@ class _Player:
         known = ("scheduled", "nodes", "count", "domains", "queue", "conditions", "evicted", "nominated")
         only_keys(step, "op", "outcome", "refused", *known)
         if len(step.mapping()) == 1:
-            raise step.error(f"what is expected: outcome, refused, {', '.join(known)}", "nothing")
+            raise step.error(f"one of outcome, refused, {', '.join(known)}", "nothing")
         differences = []
         for key, expected in step.mapping().items():
             if key == "op":
@@ -199,7 +199,7 @@ class _Player:
     def _found(self, key: str, step: Field) -> object:
         """What there is of ``key``, in the form in which the step expects it."""
         scheduler, registry = self.scheduler, self.scheduler.registry
-        field = step.need(key, "what is expected")
+        field = step.need(key, "an expectation")
         if key == "refused":
             field.boolean()
         if key == "count":

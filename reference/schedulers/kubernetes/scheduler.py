@@ -59,7 +59,7 @@ class Scheduler:
     def add_node(self, node: Node) -> Record:
         """A node is there."""
         if node.name in self.cache.infos:
-            return _refused(EventName.ADD_NODE, node.name, "there is a node of that name")
+            return _refused(EventName.ADD_NODE, node.name, "the node already exists")
         self.cache.put_node(node)
         self._wake_all()
         return Record(EventName.ADD_NODE, node.name)
@@ -87,13 +87,13 @@ class Scheduler:
         """The object of a PodGroup or CompositePodGroup is seen (K2)."""
         registry = self.registry
         if group.name in registry.groups or group.name in registry.composites:
-            return _refused(EventName.CREATE_POD_GROUP, group.name, "there is a group of that name")
+            return _refused(EventName.CREATE_POD_GROUP, group.name, "the group already exists")
         if group.name in registry.pods:
-            return _refused(EventName.CREATE_POD_GROUP, group.name, "a pod has that name, and the queue goes by names")
+            return _refused(EventName.CREATE_POD_GROUP, group.name, "a pod has the same name")
         if group.least < 1:
             return _refused(EventName.CREATE_POD_GROUP, group.name, "minCount and minGroupCount are at least 1")
         if registry.would_contain_itself(group):
-            return _refused(EventName.CREATE_POD_GROUP, group.name, "it would be below itself")
+            return _refused(EventName.CREATE_POD_GROUP, group.name, "the group would be its own ancestor")
         registry.add_group(group)
         self._regroup(group.name)
         return Record(EventName.CREATE_POD_GROUP, group.name, activated=self._admit_above(group.name))
@@ -130,9 +130,9 @@ class Scheduler:
     def create_pod(self, pod: Pod, node: str = "") -> Record:
         """A pod is seen; one with a ``node`` runs there already (K2, K6)."""
         if pod.name in self.registry.pods:
-            return _refused(EventName.CREATE_POD, pod.name, "there is a pod of that name")
+            return _refused(EventName.CREATE_POD, pod.name, "the pod already exists")
         if not pod.pod_group and (pod.name in self.registry.groups or pod.name in self.registry.composites):
-            return _refused(EventName.CREATE_POD, pod.name, "a group has that name, and the queue goes by names")
+            return _refused(EventName.CREATE_POD, pod.name, "a group has the same name")
         tracked = TrackedPod(pod, (self.queue.now, self.queue.number()))
         self.registry.add_pod(tracked)
         if node:
@@ -178,7 +178,7 @@ class Scheduler:
         None where activeQ is empty. Pods that do not agree, or another hierarchy than was queued, end the cycle.
         """
         if self.running is not None:
-            return _refused(EventName.POP, self.running.entry.name, "a cycle runs")
+            return _refused(EventName.POP, self.running.entry.name, "a cycle is in progress")
         entry = self.queue.pop()
         if entry is None:
             return None
@@ -186,7 +186,7 @@ class Scheduler:
         shape = registry.shape(root)
         if shape != entry.shape:
             self.queue.activate(entry, shape)
-            return Record(EventName.CYCLE, root, Outcome.HIERARCHY_CHANGED, reason="groups were added or taken away")
+            return Record(EventName.CYCLE, root, Outcome.HIERARCHY_CHANGED, reason="groups were added or removed")
         wrong = registry.why_invalid(root, self.options.edition)
         if wrong is not None:
             for leaf in registry.leaves_of(root):
@@ -201,7 +201,7 @@ class Scheduler:
         """The algorithm on the snapshot of the cycle that runs, PodGroupPostFilter where it fails, and what follows for
         the whole root at once (K5, K7, K8, K19)."""
         if self.running is None:
-            return _refused(EventName.CYCLE, "", "no cycle runs")
+            return _refused(EventName.CYCLE, "", "no cycle is in progress")
         cycle, self.running = self.running, None
         root = cycle.entry.name
         if self.queue.entries.get(root) is not cycle.entry:

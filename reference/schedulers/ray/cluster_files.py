@@ -114,7 +114,7 @@ def _take(root: Field, found: RayFiles, arithmetic: Arithmetic) -> None:
             raise root.error("one cluster", f"a second one (first at {found.cluster.source.location})")
         found.cluster = reader.ray_cluster(root) if "kind" in members else reader.cluster_yaml(root)
     elif "kind" in members:
-        found.notices.add(root, f"an object of kind {members['kind']!r} is passed over", "other kind")
+        found.notices.add(root, f"skipping unsupported kind {members['kind']!r}", "other kind")
     elif found.request is not None:
         raise root.error("one request", f"a second one (first at {found.request.location})")
     else:
@@ -132,7 +132,7 @@ class _Reader:
         unread(spec, self._notices, "a RayCluster", "headGroupSpec", "workerGroupSpecs", "autoscalerOptions",
                "enableInTreeAutoscaling", "rayVersion")  # fmt: skip
         if not spec.optional("enableInTreeAutoscaling", Field.boolean, False):
-            self._notices.add(spec, "enableInTreeAutoscaling is not on: nobody would ask this scheduler")
+            self._notices.add(spec, "enableInTreeAutoscaling is off: the autoscaler would not run")
         options = spec.get("autoscalerOptions")
         unread(options, self._notices, "autoscalerOptions", "idleTimeoutSeconds", "version")
         idle = float(options.optional("idleTimeoutSeconds", _count, 60)) if options else 60.0
@@ -215,7 +215,7 @@ class _Reader:
                 if not gpu:
                     gpu, found["GPU"] = key, amount
                 elif key != gpu:
-                    text = f"Ray counts one kind of GPU in a container, here {gpu}: {key} is passed over"
+                    text = f"Ray counts one kind of GPU in a container, here {gpu}: {key} is ignored"
                     self._notices.add(quantity, text, f"second GPU {key}")
         if "TPU" in found and (head := _tpu_head(texts(template.get("spec"), "nodeSelector").raw)):
             found[head] = 1

@@ -160,7 +160,7 @@ class Reader:
     def node_type(self, name: str, field: Field) -> NodeTypeConfig:
         """A worker group."""
         only_keys(field, "resources", "max", "min", "labels", "priority", "idle_timeout_s", "launch_config_hash")
-        most = field.need("max", "how many nodes there may be").integer(0, _MOST)
+        most = field.need("max", "the maximum number of nodes").integer(0, _MOST)
         return NodeTypeConfig(
             name=name,
             resources=dict(self.bundle(field.need("resources", "a mapping of resources to amounts"))),
@@ -193,7 +193,7 @@ class Reader:
         config = node_types.get(name)
         runs = status is InstanceStatus.RAY_RUNNING
         if runs and config is None and (unchecked or is_head):
-            raise field.need("type", "").error("one of node_types: Ray's own scheduler ends in a KeyError without it")
+            raise field.need("type", "").error("one of node_types (Ray raises a KeyError otherwise)")
         reported_total = field.get("total")
         total = dict(self.bundle(reported_total) if reported_total else ())
         if not total and runs:
@@ -270,7 +270,7 @@ def _check(root: Field, request: SchedulingRequest) -> None:
     heads = 0
     for field, instance in zip(instances, request.instances if instances else (), strict=True):
         if instance.name in seen:
-            raise field.error("an id of its own", f"the id {instance.name!r} again")
+            raise field.error("a unique id", f"the id {instance.name!r} again")
         seen.add(instance.name)
         heads += instance.kind is NodeKind.HEAD
         if heads > 1:
@@ -278,7 +278,7 @@ def _check(root: Field, request: SchedulingRequest) -> None:
     gangs: set[str] = set()
     for field, gang in zip(root.list_of("gangs"), request.gangs, strict=True):
         if gang.name in gangs:
-            raise field.error("an id of its own", f"the id {gang.name!r} again")
+            raise field.error("a unique id", f"the id {gang.name!r} again")
         gangs.add(gang.name)
     spread = {PLACEMENT_GROUP_LABEL + gang.name for gang in request.gangs if gang.strategy is Strategy.STRICT_SPREAD}
     types = root.get("node_types")

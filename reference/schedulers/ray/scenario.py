@@ -68,7 +68,7 @@ class _Player:
 
     def do(self, step: Field) -> list[str]:
         """One step; the differences that it shows."""
-        operation = step.need("op", "what happens in this step").name()
+        operation = step.need("op", "the operation of this step").name()
         match operation:
             case "expect":
                 return self._compare(step)
@@ -104,7 +104,7 @@ class _Player:
         only_keys(step, "op", *known)
         named = {key: _plain(value) for key, value in step.mapping().items() if key != "op"}
         if is_loop and not named:
-            raise step.error(f"what is expected: {', '.join(known)}", "nothing")
+            raise step.error(f"one of {', '.join(known)}", "nothing")
         wanted = {"ended_early": False, **named} if is_loop else {**{k: _NOTHING.get(k) for k in found}, **named}
         if "counts" in named:
             found = {**found, "counts": _counts(found)}

@@ -60,7 +60,7 @@ class World:
 
     def do(self, step: Field) -> None:
         """One step. Raises ManifestError for one that cannot be read."""
-        operation = step.need("op", "what happens in this step")
+        operation = step.need("op", "the operation of this step")
         found: Callable[[Field], None] | None = getattr(self, f"op_{operation.name()}", None)
         if found is None:
             raise operation.error(f"one of {', '.join(OPERATIONS)}")

@@ -71,7 +71,7 @@ class _Status(Document):
             self._line = line.strip()
             if (title := _FORMER.get(self._line, self._line)) in sections:
                 if title in seen:
-                    raise self._error("one status: this section was there already")
+                    raise self._error("one status, but this section is repeated")
                 reader = sections[title]
                 seen.add(title)
             elif line.startswith("Node: "):
@@ -119,7 +119,7 @@ class _Status(Document):
 
     def _pending(self) -> None:
         if found := re.fullmatch(r"(.+), ([0-9]{1,5}) launching", self._line):
-            self._warn("ray status counts launch requests, not their nodes: each is taken for one node")
+            self._warn("ray status counts launch requests, not their nodes: each is assumed to be one node")
             for n in range(int(found[2])):
                 self._add("instances", id=f"{found[1]}-launching-{n}", type=self._type(found[1]), status="REQUESTED")
         else:
@@ -128,7 +128,7 @@ class _Status(Document):
 
     def _failure(self) -> None:
         if ": LaunchFailed" in self._line:
-            self._warn("a failed launch is not held against its node type")
+            self._warn("a failed launch does not lower the priority of its node type")
 
     def _constraint(self) -> None:
         bundle, count = self._match(
@@ -158,7 +158,7 @@ class _Status(Document):
         if not 0 < int(count) * sum(n for _, n in counted) <= _MOST:
             raise self._error(f"1 to {_MOST:,} bundles")
         if int(count) > 1:
-            self._warn("ray status shows the bundles of one placement group for each strategy: all are taken as equal")
+            self._warn("ray status shows the bundles of one placement group per strategy: all are assumed to be equal")
         for _ in range(int(count)):
             bundles = [each for each, n in counted for _ in range(n)]
             self._add("gangs", id=f"pg{len(self._parts['gangs'])}", strategy=strategy, bundles=bundles)
@@ -174,7 +174,7 @@ class _Status(Document):
         self._listed[self._type(kind)] += 1
         is_head = kind == self._head and self._listed[kind] == 1
         if kind == self._head and not is_head:
-            self._warn("several nodes have the head's type: the first is taken for the head")
+            self._warn("several nodes have the head's type: the first is assumed to be the head")
         name, labels = name or f"node-{self._listed.total()}", dict(self._types[kind].labels)
         self._node = self._add("instances", id=name, type=kind, head=is_head, labels=labels, total={}, available={})
 

@@ -84,13 +84,13 @@ def _own_network(levels: Sequence[str], nodes: Sequence[Node]) -> Network:
 def why_inexpressible(app: Application, network: Network) -> str | None:
     """What of the gang Volcano's jobs cannot say, or None."""
     if len(app.task_groups) > 1 and any(together(group.topology) for group in app.task_groups):
-        return "a domain for a task group of its own, which a job's networkTopology does not have"
+        return "a separate domain for one task group, because networkTopology applies to the whole job"
     keys = required_keys(app)
     is_alone = sum(group.most for group in app.task_groups) == 1
     if keys and not is_alone and any(group.min_resource.is_zero() for group in app.task_groups):
-        return "a domain for pods that request nothing, which backfill places anywhere"
+        return "a domain for pods without requests, because backfill places them anywhere"
     if keys and keys not in network.tiers:
-        return f"domains of {', '.join(keys)} are no tier of one tree of HyperNodes"
+        return f"domains of {', '.join(keys)} that do not form a tier of one HyperNode tree"
     return None
 
 

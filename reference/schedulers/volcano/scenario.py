@@ -83,7 +83,7 @@ def run(scenario: Mapping[str, object]) -> tuple[str, ...]:
             if expected != found:
                 differences.append(f"{step.where} ({op}): {what}: expected {expected}, found {found}")
         broken = player.scheduler.check_invariants()
-        differences += [f"{step.where} ({op}): the books do not add up: {line}" for line in broken]
+        differences += [f"{step.where} ({op}): inconsistent scheduler state: {line}" for line in broken]
     return tuple(differences)
 
 
@@ -117,7 +117,7 @@ class _Player:
     @staticmethod
     def _accept(record: Record, field: Field) -> None:
         if record.reason:
-            raise field.error("something that the scheduler takes", record.reason)
+            raise field.error("an event that the scheduler accepts", record.reason)
 
     def _add_job(self, name: str, field: Field) -> Record:
         spec, running = _job(name, field)
@@ -190,7 +190,7 @@ class _Player:
             "one_of": self._one_of,
         }
         if step.mapping().keys() <= {"op", "note"}:
-            raise step.error(f"what is expected: {', '.join(sorted(read))}", "nothing")
+            raise step.error(f"one of {', '.join(sorted(read))}", "nothing")
         _refuse_nulls(step)
         for key, field in step.members():
             if key in read:
@@ -206,7 +206,7 @@ class _Player:
     def _amounts(self, field: Field, known: Container[str], jobs_of: Callable[[str], set[str]]) -> Iterator[Found]:
         for name, amounts in field.members():
             if name not in known:
-                raise amounts.error("a name that is there", repr(name), of_key=True)
+                raise amounts.error("an existing name", repr(name), of_key=True)
             if not amounts.mapping():
                 raise amounts.error("at least one amount, 0 where there is none")
             expected = kubernetes_resources(amounts)
@@ -238,7 +238,7 @@ class _Player:
 def _refuse_nulls(field: Field) -> None:
     """A null would be read as what is not there: an expectation of nothing."""
     if field.value is None:
-        raise field.error("what is expected")
+        raise field.error("an expectation")
     if isinstance(field.value, dict):
         for key, value in field.value.items():
             _refuse_nulls(field.child(key, value))

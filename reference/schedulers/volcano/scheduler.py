@@ -115,9 +115,9 @@ class Scheduler:
     # --- nodes ---
 
     def add_node(self, node: Node) -> Record:
-        """A node joins, empty; one that is there already is not changed by this."""
+        """A node joins, empty; one that already exists is not changed by this."""
         if node.name in self.nodes:
-            return Record(EventName.ADD_NODE, node.name, "the node is there already")
+            return Record(EventName.ADD_NODE, node.name, "the node already exists")
         self._set_nodes({**self.nodes, node.name: NodeInfo(node, self._around)})
         return Record(EventName.ADD_NODE, node.name)
 
@@ -174,7 +174,7 @@ class Scheduler:
         if queue.name != ROOT and queue.parent not in self.queues:
             return Record(EventName.ADD_QUEUE, queue.name, f"no queue is named {queue.parent!r}")
         if queue.name != ROOT and queue.name in self._above(queue.parent):
-            return Record(EventName.ADD_QUEUE, queue.name, "the queue would be above itself")
+            return Record(EventName.ADD_QUEUE, queue.name, "the queue would be its own ancestor")
         self.queues[queue.name] = queue
         self.queues = dict(sorted(self.queues.items()))
         return Record(EventName.ADD_QUEUE, queue.name)
@@ -182,7 +182,7 @@ class Scheduler:
     def add_job(self, spec: JobSpec, running: Mapping[str, str] | None = None) -> Record:
         """A PodGroup and its pods are created. ``running``: pods that run already, and on which nodes."""
         if spec.name in self.jobs:
-            return Record(EventName.ADD_JOB, spec.name, "a job of that name is there already")
+            return Record(EventName.ADD_JOB, spec.name, "a job of that name already exists")
         names = Counter(task.name for task in spec.tasks)
         taken = next((name for name, times in names.items() if name in self.tasks or times > 1), None)
         if taken is not None:
@@ -221,7 +221,7 @@ class Scheduler:
         if job is None:
             return Record(EventName.ADD_TASK, spec.name, f"no job is named {job_name!r}")
         if spec.name in self.tasks:
-            return Record(EventName.ADD_TASK, spec.name, "a pod of that name is there already")
+            return Record(EventName.ADD_TASK, spec.name, "a pod of that name already exists")
         self.restore_task(job, spec, TaskStatus.PENDING)
         return Record(EventName.ADD_TASK, spec.name)
 
@@ -242,7 +242,7 @@ class Scheduler:
         """A pod is deleted, and not made anew."""
         task = self.tasks.pop(name, None)
         if task is None:
-            return Record(EventName.DELETE_TASK, name, "no such pod is there")
+            return Record(EventName.DELETE_TASK, name, "no such pod exists")
         self._leave(task)
         task.job.remove(task)
         return Record(EventName.DELETE_TASK, name)

@@ -84,7 +84,7 @@ class Snapshot:
             if app.queue not in self._queues:
                 raise InputError(repr(app.queue), "a leaf queue", where=f"application {app.name}")
             if why := why_inexpressible(app, self._network):
-                self.refused[app.name] = Reason(f"Volcano cannot say: {why}", ReasonCode.UNSUPPORTED)
+                self.refused[app.name] = Reason(f"Volcano cannot express {why}", ReasonCode.UNSUPPORTED)
         bound: dict[str, list[RunningPod]] = {}
         loose: dict[tuple[str, str], list[RunningPod]] = {}
         for pod in self.cluster.running:

@@ -12,7 +12,8 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 from fractions import Fraction
 
-from reference.cluster import NOTHING, Application, Cluster, Queue, Resources, total
+from reference.cluster import NOTHING, Application, Cluster, Queue, Reason, ReasonCode, Resources, total
+from reference.schedulers.amounts import resource_name, show
 from reference.schedulers.yunikorn.state import TrackedApplication
 
 
@@ -62,6 +63,7 @@ class Queues:
 
     def __init__(self, cluster: Cluster) -> None:
         self.states: dict[str, QueueState] = {}
+        self._system = cluster.system
         self._cluster_total = total(node.capacity for node in cluster.nodes)
         self.root = self._build(cluster.queues.root, ())
         by_queue: dict[str, list[Resources]] = {}
@@ -129,12 +131,28 @@ class Queues:
         has_slot = self._counted[app.counts_as] > 0 or not self.full_of_applications(app.queue)
         return has_slot and self.fits(app.queue, app.placeholder_ask)
 
+    def why_not(self, app: Application) -> Reason | None:
+        """Return the limit that has no room for the whole gang, or None."""
+        ask = app.placeholder_ask
+        if short := self.too_large(app.queue, ask) or self.shortage(app.queue, ask):
+            name, left = short.resource, max(short.limit - short.needed + short.asked, 0)
+            text = (
+                f"exceeds the quota of queue {short.queue}: needs {show(name, short.asked)} "
+                f"{resource_name(name, self._system)}, {show(name, left)} available"
+            )
+            return Reason(text, ReasonCode.QUOTA, queue=short.queue, resource=name, needed=short.asked, available=left)
+        if not self._counted[app.counts_as] and (full := self.full_of_applications(app.queue)):
+            most = full.queue.max_applications or 0
+            text = f"queue {full.name} already runs its maximum of {most} applications"
+            return Reason(text, ReasonCode.MAX_APPLICATIONS, queue=full.name, limit=most)
+        return None
+
     def is_counted(self, app: TrackedApplication) -> bool:
         """Return whether ``app`` already counts against maxapplications."""
         return self._counted[app.application.counts_as] > 0
 
     def too_large(self, leaf: str, ask: Resources) -> Shortage | None:
-        """Y5: the first maximum on the path that ``ask`` alone exceeds; usage is not looked at."""
+        """Return the first maximum on the path that ``ask`` alone exceeds."""
         return next((s for state in self.states[leaf].path for s in _over(state, ask, {}, {})), None)
 
     def shortage(self, leaf: str, request: Resources, *, with_owed: bool = False) -> Shortage | None:

@@ -18,7 +18,7 @@ if TYPE_CHECKING:
 
 
 def why_rejected(core: Books, application: Application) -> Reason | None:
-    """Y5, Y6: the rule that refuses ``application`` at submission, or None."""
+    """Return the rule that refuses ``application`` at submission, or None."""
     leaf = core.queues.leaf(application.queue)
     if application.is_gang and core.options.reject_fair and core.policy(leaf) is SortPolicy.FAIR:
         text = f"rejected: queue {leaf.name} has sort policy FAIR, which cannot keep gangs whole"
@@ -38,14 +38,14 @@ def why_timed_out(core: Core, app: TrackedApplication) -> Reason:
 def why_pending(core: Core, app: TrackedApplication) -> Reason:
     """Return why a live application cannot proceed."""
     if app.state is ApplicationState.NEW:
-        return Reason("no placeholder was asked for")
+        return Reason("it has requested no placeholders")
     ahead = cycle.ahead_of(core, app)
     if ahead is not None:
         text = f"waits behind {ahead.name} in queue {app.leaf} ({core.policy(core.queues.leaf(app.leaf)).value})"
         return Reason(text, ReasonCode.QUEUE_ORDER, queue=app.leaf, holder=ahead.name)
     gate = cycle.stopped_by_gate(core, app)
     if gate is not None:
-        return exceeded("cannot start: the whole gang does not fit what is free in", gate, ReasonCode.QUOTA)
+        return exceeded("cannot start: the whole gang does not fit the free quota of", gate, ReasonCode.QUOTA)
     full = core.queues.full_of_applications(app.leaf)
     if full is not None and not core.queues.is_counted(app):
         most = full.queue.max_applications or 0

@@ -37,7 +37,7 @@ class BatchScheduler:
         for number, pod in list(self._pods.items()):
             if pod.node == node:
                 self.pod_ended(pod.application, number, now)
-                self._changes.append(Released(pod.application, number, "its node is gone"))
+                self._changes.append(Released(pod.application, number, "its node was removed"))
 
     def submit(self, application: Application, now: int) -> None:
         """Queue a gang."""

@@ -24,11 +24,11 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field, replace
 from fractions import Fraction
 
-from reference.cluster import Application, Cluster, Node, TaskGroup
+from reference.cluster import Application, Cluster, Node, Reason, ReasonCode, TaskGroup
 from reference.schedulers.yunikorn.queues import Queues
 from reference.simulation.metrics import dominant_share
 from reference.simulation.scheduler import Bound, Change, Closed, Ending, Released
-from reference.simulation.schedulers.room import NodeRule, Room
+from reference.simulation.schedulers.room import NodeRule, Room, why_no_room
 
 
 class Order(enum.Enum):
@@ -62,8 +62,8 @@ class HeuristicScheduler:
         self._changes: list[Change] = []
         self._arrivals, self._numbers = itertools.count(), itertools.count(1)
         self._shapes: dict[tuple[object, ...], int] = {}
-        self._hopeless: set[int] = set()
-        """Shapes for which there was no room since anything was given back."""
+        self._no_room: dict[int, int] = {}
+        """The shapes that have not fitted since room was last freed, with the number of pods that did."""
 
     @property
     def name(self) -> str:
@@ -73,14 +73,14 @@ class HeuristicScheduler:
     def add_node(self, node: Node, now: int) -> None:
         """More room."""
         self._room.add(node)
-        self._hopeless.clear()
+        self._no_room.clear()
 
     def remove_node(self, node: str, now: int) -> None:
         """The pods on it are lost."""
         for gang in self._gangs.values():
             for pod in [number for number, (_, place) in gang.pods.items() if place == node]:
                 self._forget(gang, pod)
-                self._changes.append(Released(gang.application.name, pod, "its node is gone"))
+                self._changes.append(Released(gang.application.name, pod, "its node was removed"))
         self._room.remove(node)
 
     def submit(self, application: Application, now: int) -> None:
@@ -88,9 +88,9 @@ class HeuristicScheduler:
         shape = tuple(replace(group, name="") for group in application.task_groups)
         number = self._shapes.setdefault(shape, len(self._shapes))
         gang = _Gang(application, number, (*self._urgency(application), next(self._arrivals)))
-        large = self._queues.too_large(application.queue, application.placeholder_ask)
-        if large is not None:
-            self._changes.append(Closed(application.name, Ending.REJECTED, f"larger than queue {large.queue} may be"))
+        too_large = self._queues.too_large(application.queue, application.placeholder_ask)
+        if too_large and (reason := self._queues.why_not(application)):
+            self._changes.append(Closed(application.name, Ending.REJECTED, reason))
             return
         self._gangs[application.name] = gang
         bisect.insort(self._waiting, gang, key=lambda other: other.rank)
@@ -128,16 +128,22 @@ class HeuristicScheduler:
         changes, self._changes = self._changes, []
         return changes
 
+    def why_pending(self, application: str) -> Reason:
+        """Return why a gang was left waiting by the last ``cycle``."""
+        gang = self._gangs[application]
+        if gang.shape in self._no_room:
+            return why_no_room(gang.application, self._no_room[gang.shape])
+        return self._queues.why_not(gang.application) or Reason("it waits for its turn", ReasonCode.QUEUE_ORDER)
+
     def _start(self, gang: _Gang) -> bool:
         application = gang.application
-        if gang.shape in self._hopeless:
+        if gang.shape in self._no_room:
             return False
         asked = application.placeholder_ask
         if not self._queues.admits(application):
-            return False  # not hopeless for the nodes: another gang of this shape may be asked for later
+            return False
         places = self._places(gang)
         if places is None:
-            self._hopeless.add(gang.shape)
             return False
         self._queues.take(application.queue, asked)
         self._queues.count_application(application, application.queue, 1)
@@ -156,6 +162,7 @@ class HeuristicScheduler:
                 if node is None:
                     for taken, where in places:
                         self._room.give(where, taken)
+                    self._no_room[gang.shape] = len(places)
                     return None
                 self._room.take(node, group)
                 places.append((group, node))
@@ -165,7 +172,7 @@ class HeuristicScheduler:
         group, node = gang.pods.pop(pod)
         self._room.give(node, group)
         self._queues.give(gang.application.queue, group.pod_resource)
-        self._hopeless.clear()
+        self._no_room.clear()
 
     def _end(self, gang: _Gang) -> None:
         del self._gangs[gang.application.name]

@@ -81,7 +81,7 @@ class KubernetesScheduler:
         self._advance(now)
         self.scheduler.remove_node(node)
         lost = [pod for pod, tracked in self.scheduler.registry.pods.items() if tracked.node == node]
-        self._lose(lost, "its node is gone")
+        self._lose(lost, "its node was removed")
 
     def submit(self, application: Application, now: int) -> None:
         """The gang's controller is to create its PodGroup and pods."""

@@ -8,11 +8,23 @@ Scores are made of millionths: an amount keeps 42 bits before it is multiplied b
 from __future__ import annotations
 
 import enum
+import itertools
 
 import numpy as np
 import numpy.typing as npt
 
-from reference.cluster import PODS, Cluster, Constraints, Node, Resources, TaskGroup, total
+from reference.cluster import (
+    PODS,
+    Application,
+    Cluster,
+    Constraints,
+    Node,
+    Reason,
+    ReasonCode,
+    Resources,
+    TaskGroup,
+    total,
+)
 
 Row = npt.NDArray[np.int64]
 
@@ -28,6 +40,14 @@ class NodeRule(enum.Enum):
     FIRST_FIT = "first-fit"
     BEST_FIT = "best-fit"
     DOT_PRODUCT = "dot-product"
+
+
+def why_no_room(app: Application, placed: int) -> Reason:
+    """Return the reason of a gang for which a heuristic found nodes for only the first ``placed`` pods."""
+    ends = itertools.accumulate(group.min_member for group in app.task_groups)
+    group = next(group.name for group, end in zip(app.task_groups, ends, strict=True) if end > placed)
+    text = f"only {placed} of {app.members} pods fit; no node for another" if placed else "no node for a"
+    return Reason(f"{text} pod of {group}", ReasonCode.NO_NODE_FITS, task_group=group, fit=placed, minimum=app.members)
 
 
 class Room:

@@ -65,7 +65,9 @@ class VolcanoScheduler:
         lost = self.scheduler.remove_node(node).evicted
         self._pending += len(lost)
         for task in lost:
-            self._changes.append(Released(self.scheduler.tasks[task].job.name, self._forget(task), "its node is gone"))
+            self._changes.append(
+                Released(self.scheduler.tasks[task].job.name, self._forget(task), "its node was removed")
+            )
 
     def submit(self, application: Application, now: int) -> None:
         """The job and its PodGroup are created."""

@@ -51,5 +51,5 @@ class LiveNetwork:
             job.spec = replace(job.spec, network_topology=topology_of(app, self._network))
             reason = None if job.ready_task_num else why_inexpressible(app, self._network)
             if reason and any(node.labels.keys() >= set(required_keys(app)) for node in nodes):
-                refused[name] = f"Volcano cannot say: {reason}"
+                refused[name] = f"Volcano cannot express {reason}"
         return refused

@@ -48,7 +48,7 @@ class YuniKornScheduler:
         """Placeholders on it are gone at once, whether or not they were to be released; so are real pods."""
         self._now = now
         for record, replaced in self.core.remove_node(node):
-            self._note(record, replaced, "its node is gone")
+            self._note(record, replaced, "its node was removed")
 
     def submit(self, application: Application, now: int) -> None:
         """The shim submits the application, whose time of submission is now, and asks for all of its placeholders."""

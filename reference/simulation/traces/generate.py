@@ -25,7 +25,7 @@ def generate(cluster: Cluster, settings: GeneratorSettings, seed: int) -> Worklo
     submission. Arrivals are a Poisson process; the first comes at time 0. InputError where the cluster has no gang."""
     gangs = sorted(cluster.applications, key=lambda app: (app.submitted, app.name))
     if not gangs:
-        raise InputError("no gang", "gangs that wait in the cluster, or a trace", where="trace")
+        raise InputError("no gang", "pending gangs in the cluster, or a trace", where="trace")
     choice, gaps, work = (stream(seed, name) for name in ("gangs", "arrivals", "durations"))
     count = len(gangs) if settings.jobs is None else settings.jobs
     digits = len(str(count))

@@ -37,7 +37,7 @@ def _job(field: Field) -> Job:
     durations = field.need("durations_ms", "a duration for each task group")
     names = [group.name for group in application.task_groups]
     only_keys(durations, *names)
-    found = (durations.need(name, f"how long task group {name!r} has work").integer(1, INT64_MAX) for name in names)
+    found = (durations.need(name, f"the duration of task group {name!r}").integer(1, INT64_MAX) for name in names)
     return Job(application, _time(field, "arrival_ms"), tuple(found))
 
 

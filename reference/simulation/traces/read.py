@@ -64,7 +64,7 @@ def _read(file: str, text: str, cluster: Cluster, steps_per_second: int) -> Trac
         workload, warnings, rows = read_table(file, text, cluster)
         return Trace(workload, warnings, rows=rows)
     if is_gavel(text):
-        assumed = f"every job is taken to make {steps_per_second} steps a second, whatever its type"
+        assumed = f"every job is assumed to make {steps_per_second} steps a second, whatever its type"
         return Trace(read_gavel(file, text, cluster, steps_per_second), (InputWarning(assumed, file),))
-    expected = "a trace: Gavel's four columns, openb's pod list, or CSV or JSON as docs/simulation.md has it"
+    expected = "a trace: Gavel's four columns, openb's pod list, or CSV or JSON as described in docs/simulation.md"
     raise ManifestError(f"a first line {text.partition(chr(10))[0][:60]!r}", expected, file, 1)

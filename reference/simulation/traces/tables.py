@@ -42,7 +42,7 @@ def read_openb(table: Table, cluster: Cluster) -> tuple[Workload, tuple[InputWar
         for number, pod in enumerate(pods)
     )
     never = sum(pod.scheduled is None for pod in pods)
-    text = f"{never} pods never ran; they are taken to have had work from their creation to their deletion"
+    text = f"{never} pods never ran: they are assumed to run from their creation to their deletion"
     return Workload(jobs), (InputWarning(text, table.file),) if never else ()
 
 

@@ -205,7 +205,7 @@ def test_the_example(capsys: pytest.CaptureFixture[str]) -> None:
     assert told["infeasible_gangs"] == ["huge:STRICT_PACK"]
     assert [w.split(": ", 1)[1] for w in told["warnings"]] == [
         "spec.autoscalerOptions.upscalingMode: not looked at in autoscalerOptions: upscalingMode",
-        "items[0]: an object of kind 'Node' is passed over (and 1 more like this)",
+        "items[0]: skipping unsupported kind 'Node' (and 1 more like this)",
     ]
 
 
@@ -225,7 +225,7 @@ def test_of_several_kinds_of_gpu_the_first_counts(tmp_path: Path, resources: str
     found = read_files([path])
     assert found.cluster is not None
     assert found.cluster.node_types[HEAD].resources == {"GPU": gpus}
-    told = [f"{passed_over} is passed over" in str(each) for each in found.warnings if "kind of GPU" in str(each)]
+    told = [f"{passed_over} is ignored" in str(each) for each in found.warnings if "kind of GPU" in str(each)]
     assert told == [True] * bool(passed_over)
 
 

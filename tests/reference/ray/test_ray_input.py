@@ -29,7 +29,7 @@ def problem(**more: Any) -> dict[str, Any]:
         ({}, "node_types: found nothing"),
         (problem(instance=[]), "the unknown key 'instance', expected one of node_types, instances,"),
         ({"node_types": {"A": {"max": 1}}}, "node_types.A.resources: found nothing"),
-        ({"node_types": {"A": {"resources": {}}}}, "node_types.A.max: found nothing, expected how many nodes"),
+        ({"node_types": {"A": {"resources": {}}}}, "node_types.A.max: found nothing, expected the maximum number"),
         ({"node_types": {"A": {**A, "min": 4}}}, "min: found 4, expected a whole number, at most max (3)"),
         ({"node_types": {"A": {**A, "max": 1.5}}}, "max: found 1.5"),
         ({"node_types": {"A": {**A, "resources": {"CPU": -1}}}}, "resources.CPU: found -1, expected a number from 0"),

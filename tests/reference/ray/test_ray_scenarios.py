@@ -52,7 +52,7 @@ def test_a_scenario_that_expects_something_else_fails(scenario: Field) -> None:
         ([{"op": "instance", "id": "i", "history": []}], "steps[0].history", "at least one status"),
         ([{"op": "ray_node", "id": "n", "available": {"CPU": 3}, "total": {"CPU": 2}}], "available.CPU", "at most"),
         ([{"op": "configure", "speed": 2}], "steps[0].speed", "one of"),
-        ([{"op": "loop"}, {"op": "expect"}], "steps[1]", "what is expected"),
+        ([{"op": "loop"}, {"op": "expect"}], "steps[1]", "one of events"),
         ([{"op": "cloud_instance_gone", "id": "c"}], "steps[0].id", "an instance the cloud lists: there is none"),
         (
             [{"op": "cloud_instance", "id": "c", "type": "A"}, *[{"op": "cloud_instance_gone", "id": "c"}] * 2],

@@ -92,7 +92,7 @@ def test_nodes_and_demand_are_read(release: str) -> None:
         ("STRICT_SPREAD", "NEAR", "STRICT_PACK"),
         ("7+ pending", "some pending", "tasks/actors"),
         ("* 2", "* 9999999", "1,000,000 bundles"),
-        ("Node: cpu1", "Node: gpu1", "an id of its own"),
+        ("Node: cpu1", "Node: gpu1", "a unique id"),
     ],
 )
 def test_a_wrong_line_is_named(tmp_path: Path, old: str, new: str, said: str) -> None:

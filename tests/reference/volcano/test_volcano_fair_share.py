@@ -146,13 +146,13 @@ def test_many_pods_of_one_user_do_not_keep_back_the_few_of_another() -> None:
 
 
 SENSELESS: dict[str, tuple[Callable[[Scheduler], Record], str]] = {
-    "node added twice": (lambda s: s.add_node(Node("n", Resources(vcore=9))), "the node is there already"),
+    "node added twice": (lambda s: s.add_node(Node("n", Resources(vcore=9))), "the node already exists"),
     "unknown node removed": (lambda s: s.remove_node("m"), "no node has that name"),
     "unknown node drained": (lambda s: s.drain_node("m"), "no node has that name"),
     "open node uncordoned": (lambda s: s.uncordon_node("n"), "the node is not cordoned"),
     "queue below nothing": (lambda s: s.add_queue(Queue("x", parent="y")), "no queue is named 'y'"),
-    "queue above itself": (lambda s: s.add_queue(Queue("q", parent="q")), "the queue would be above itself"),
-    "job added twice": (lambda s: s.add_job(job("a", 1)), "a job of that name is there already"),
+    "queue above itself": (lambda s: s.add_queue(Queue("q", parent="q")), "the queue would be its own ancestor"),
+    "job added twice": (lambda s: s.add_job(job("a", 1)), "a job of that name already exists"),
     "job on an unknown node": (lambda s: s.add_job(job("x", 1), {"x-0": "m"}), "no node is named 'm'"),
     "pod that does not run ended": (lambda s: s.task_ended("a-1"), "no such pod is on a node"),
     "unknown pod ended": (lambda s: s.task_ended("z"), "no such pod is there"),
@@ -176,7 +176,7 @@ def test_an_event_that_makes_no_sense_changes_nothing_and_says_why(name: str) ->
 
 def test_a_pod_cannot_have_the_name_of_another() -> None:
     made = scheduler(1, job("a", 2))
-    assert made.add_task("a", TaskSpec("a-0")).reason == "a pod of that name is there already"
+    assert made.add_task("a", TaskSpec("a-0")).reason == "a pod of that name already exists"
     assert made.add_job(JobSpec("b", "q", 0, (TaskSpec("a-1"),))).reason == "two pods are named 'a-1'"
 
 

@@ -66,7 +66,7 @@ def test_an_event_that_is_refused_is_a_difference_and_no_crash() -> None:
         (lambda s: s["configuration"].update(actions=["alocate"]), "action 'alocate'"),
         (lambda s: s["configuration"].update(tiers=[["gnag"]]), "configuration.tiers[0][0]: found 'gnag'"),
         (lambda s: s["steps"][1].update(bind={}), "steps[1].bind"),
-        (lambda s: s["steps"].append({"op": "expect"}), "steps[2]: found nothing, expected what is expected"),
+        (lambda s: s["steps"].append({"op": "expect"}), "steps[2]: found nothing, expected one of"),
         (lambda s: s["steps"][1].update(queues={"q9": {"cpu": 0}}), "steps[1].queues.q9: found 'q9'"),
         (lambda s: s["steps"][1].update(allocated={"pg9": {"cpu": 0}}), "steps[1].allocated.pg9: found 'pg9'"),
         (lambda s: s["steps"][1].update(allocated={"pg1": {}}), "steps[1].allocated.pg1: found"),

@@ -129,12 +129,12 @@ def _place(session: Session, job: Job, tasks: list[Task], domain: str) -> Statem
     while tasks:
         task = tasks.pop()
         if not session.allocatable(task):
-            job.reason = f"queue {job.queue} may not have more"
+            job.reason = f"queue {job.queue} has reached its limit"
             if job.failure is None:
                 fail(task, ReasonCode.QUOTA)
             continue
         if task.role and task.role in failed_roles:
-            job.fit_errors[task.name] = "another task of its role has found no node"
+            job.fit_errors[task.name] = "no node fits another task of its role"
             continue
         session.prefiltered.add(task.name)
         node = errors.best(task, domain, near if topology else "")

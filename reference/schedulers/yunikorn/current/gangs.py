@@ -479,6 +479,6 @@ class Gangs:
 
 _WHY = {
     TerminationType.PLACEHOLDER_REPLACED: "replaced",
-    TerminationType.STOPPED_BY_RM: "its node is gone",
+    TerminationType.STOPPED_BY_RM: "its node was removed",
     TerminationType.PREEMPTED_BY_SCHEDULER: "preempted",
 }

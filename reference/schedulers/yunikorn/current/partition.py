@@ -92,7 +92,7 @@ class Partition(Books):
     def why_rejected(self, message: AddApplication) -> Reason | None:
         """Return why the core refuses an application, or None. Current usage and cluster size do not count."""
         if message.application in self.applications:
-            return Reason(f"application {message.application} is there already", ReasonCode.REJECTED)
+            return Reason(f"application {message.application} already exists", ReasonCode.REJECTED)
         queue, ask = self.queues.get(message.queue), message.placeholder_ask
         if queue is None or not queue.is_leaf:
             return Reason(f"{message.queue} is not a leaf queue", ReasonCode.MISSING_QUEUE, queue=message.queue)

@@ -23,7 +23,7 @@ def why_waiting(books: Books, app: Application, ask: Request) -> Reason:
     if app.state is ApplicationState.ACCEPTED:
         for queue in reversed(app.queue.path()):
             if not queue.can_run(app.id):
-                text = f"cannot start: queue {queue.name} runs as many gangs as maxapplications allows"
+                text = f"cannot start: queue {queue.name} has reached maxapplications"
                 return Reason(text, ReasonCode.MAX_APPLICATIONS, queue=queue.name)
     group = ask.task_group
     if limited := _why_limited(books, app, ask, group):

@@ -51,7 +51,7 @@ def run(scenario: Mapping[str, object]) -> tuple[str, ...]:
     only_keys(root, "id", "upstream", "note", "edition", "repaired", "steps")
     edition = root.optional("edition", Field.string, CURRENT)
     if edition != CURRENT:
-        raise root.need("edition", CURRENT).error(f"'{CURRENT}': the seed design has no scenarios")
+        raise root.need("edition", CURRENT).error(f"'{CURRENT}': the 2020/21 design has no scenarios")
     repaired = root.optional("repaired", Field.boolean, False)
     player = _Player(repaired)
     differences: list[str] = []
@@ -61,7 +61,7 @@ def run(scenario: Mapping[str, object]) -> tuple[str, ...]:
             if expected != found:
                 name = f"{step.where} ({op})" + (f": {what}" if what else "")
                 differences.append(f"{name}: expected {plain(expected)}, found {plain(found)}")
-        differences += [f"{step.where} ({op}): the books do not add up: {line}" for line in player.broken()]
+        differences += [f"{step.where} ({op}): inconsistent scheduler state: {line}" for line in player.broken()]
     return tuple(differences)
 
 
@@ -227,7 +227,7 @@ class _Player:
         only_keys(step, "op", "app", "key", "type", "released", "confirmed", "ignored")
         key = step.optional("key", Field.string, "")
         app = step.optional("app", Field.name, self.app_of.get(key, ""))
-        type_ = step.need("type", "why it goes").choice(TerminationType)
+        type_ = step.need("type", "the termination type").choice(TerminationType)
         found = self.ignored(step, not self.has(app, key, with_asks=type_ is not TerminationType.TIMEOUT))
         removed = self.partition.release(AllocationRelease(app, key, type_))
         if "released" in step.mapping():

@@ -44,13 +44,13 @@ def expectations(partition: Partition, step: Field, user: str, more: Mapping[str
     readers = {**_readers(partition, user), **more}
     only_keys(step, "op", *readers)
     if len(step.mapping()) == 1:
-        raise step.error(f"what is expected: {', '.join(readers)}", "nothing")
+        raise step.error(f"one of {', '.join(readers)}", "nothing")
     found: Found = []
     for name, value in step.mapping().items():
         if name != "op":
             field = step.child(name, value)
             if value is None:
-                raise field.error("what is expected")
+                raise field.error("an expectation")
             found += readers[name](name, field)
     return found
 
