@@ -1,16 +1,10 @@
-"""Exhaustive exploration, compiled: every reachable state of a machine, and a verdict with shortest traces.
+"""Compiled exhaustive search, with shortest counterexamples. Start at `explorer`.
 
-The way of a machine through here, folder by folder:
+`packing` lays out a state, `codegen` compiles the successor function, and `search` runs it. `symmetry`, `liveness`,
+`possible`, `traces` and `coverage` build on the search. `walks` samples machines that are too large.
 
-- `packing`: a layout packs a state into words; `model.lowering` made the machine ground before.
-- `codegen`: guards are ordered, the successor function is written as LLVM text, and so are the table and the rounds of
-  the search; `native` compiles both.
-- `search` runs them level by level within budgets, in shards that threads share; it can be kept and resumed.
-- `symmetry`: of states that differ by an exchange of equals, the one that stands for all.
-- `explorer` says what all that means, property by property: with `possible`, which follows steps backwards, `liveness`,
-  which looks for fair runs, and `traces`, which makes runs in the spec's words of numbers of states.
-- `coverage` tells what was not seen, and which properties no mutant breaks.
-- `walks` goes at random instead, where a machine is too big.
+States are compared in full, without fingerprints, so none is mistaken for another. Predecessors are not stored: a
+trace expands again the batches that found its states, and is then replayed in the interpreter.
 """
 
 from model.explore.explorer import Exploration, explore

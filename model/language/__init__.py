@@ -1,22 +1,12 @@
-"""What a spec is written in.
+"""The spec language. Start at `machine`.
 
-    class App(Sort): "An application."
+A spec body runs once, on symbols, and leaves quantified data that engines unroll, print, mutate or export.
+`model.semantics` defines its meaning.
 
-    def toy(apps: int = 2) -> Machine:
-        m = Machine("toy")
-        m.sort(App, apps, symmetric=True)
-        running = m.variable("running", App, bool, init=False)
-
-        @m.action
-        def start(a: App) -> None:
-            require(~running[a], count_(running[b] for b in App) < 1)
-            running[a] = True
-        ...
-        return m
-
-A body is run once, on symbols, and leaves data: parameters, guards, updates (`machine`). `model.semantics` says what
-the data means. Start reading at `machine`; `tracing` records; `sorts`, `refused`, `blocks`, `traps` and `checks` keep
-Python from meaning something else; `data` makes sets, records, channels and timers of plain variables.
+Ordinary Python could silently mean something else: a loop over a sort would run once, and ``x is y`` cannot be
+overloaded. `sorts`, `refused`, `blocks`, `traps` and `checks` reject such code. They read bytecode because, unlike
+source text, it is also available under ``exec`` and for standard input. `bytecode` hides the differences between
+Python versions.
 """
 
 from model.language.data import Delivery, Message, Order, Record, RecordType, record

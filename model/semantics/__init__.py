@@ -1,9 +1,10 @@
-"""The meaning of a machine: small, slow, obvious. Every engine is tested against this file.
+"""The interpreter that defines the spec language. It is kept simple, and every engine is tested against it.
 
-A state is a tuple of raw integers, one per cell, in the order of ``machine.cells()``. A step of an action instance
-reads the state before it, everywhere; the new value of a cell is what was assigned to it, or its old value plus all
-that was added to it, or its old value. A step that assigns one cell twice, that assigns and adds to one cell, or that
-leaves a domain is a fault: it has no state after it, and it is a violation.
+A state is a tuple of integers, one per cell, in the order of ``machine.cells()``. A step reads only the state before
+it. A cell's new value is the value assigned, or its old value plus all increments. Assigning a cell twice, assigning
+and incrementing it, or leaving its domain is a fault: the step has no successor and is a violation.
+
+A step that changes nothing counts for ``deadlock_free``, but not for fairness.
 """
 
 from __future__ import annotations

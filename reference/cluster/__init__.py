@@ -1,4 +1,8 @@
-"""Nodes, queues, gangs and placements: the vocabulary that schedulers, solver and judge share."""
+"""Nodes, queues, gangs and placements, shared by the schedulers, the solver and the validator.
+
+Amounts are integers. A topology domain is a set of nodes that agree on some labels. Volcano's HyperNodes become one
+label per tier, so every system's topology is the same rule. `features` lets an engine state which rules it supports.
+"""
 
 from reference.cluster.cluster import Cluster, DisruptionBudget, RunningPod
 from reference.cluster.gang import NOBODY, Application, CompositeGroup, GangStyle, TaskGroup, User

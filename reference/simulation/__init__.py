@@ -1,7 +1,7 @@
-"""Discrete-event simulation: arrivals, durations, failures, nodes that come and go, autoscaling, over any scheduler.
+"""Discrete-event simulation of arrivals, failures and autoscaling over any scheduler. Start at `engine`.
 
-Start reading at ``engine.py`` (what happens at an instant), then ``scheduler.py`` (what a scheduler has to be) and
-``metrics.py`` (what a run comes to, exactly). ``schedulers/`` adapts schedulers, ``traces/`` reads traces.
+Events at one instant have a total order. Each gang and node has its own random stream, so policies see identical
+random failures. The tests recompute the metrics from the log alone.
 """
 
 from reference.simulation.engine import Run, simulate

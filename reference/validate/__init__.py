@@ -1,4 +1,7 @@
-"""The placement validator. It shares only data types with the schedulers and the solver."""
+"""The placement validator.
+
+It shares only data types with the schedulers and the solver, because a fault in a common helper would hide in both.
+"""
 
 from reference.validate.placement import Rule, Violation, validate
 

@@ -1,1 +1,6 @@
-"""The counted problem as exact CP-SAT models: over single nodes, or over patterns."""
+"""Exact CP-SAT models of the counted problem, over single nodes or over patterns.
+
+An objective is stated once, for a window: the part of a packing that may change. The whole cluster gives the exact
+model, pooled nodes give the relaxation, and a few nodes give a search step. Large clusters thus use the code that
+brute force checks on small ones.
+"""

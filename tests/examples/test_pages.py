@@ -1,34 +1,23 @@
-"""What the pages in docs show is what the commands print."""
+"""The console examples in the documentation print what their pages show."""
 
 from __future__ import annotations
 
 import pytest
 from console_blocks import ROOT, Command, blocks, run, steady
 
+SLOW = {"sweep.md", "logs.md", "comparing-how-to.md"}
+OWN_TESTS = {"tour.md", "tutorial.md", "verifying.md", "simulation.md"}
+PAGES = [
+    pytest.param(page, id=page.relative_to(ROOT).as_posix(), marks=[pytest.mark.slow] if page.name in SLOW else [])
+    for page in [ROOT / "README.md", *sorted((ROOT / "docs").rglob("*.md"))]
+    if page.name not in OWN_TESTS and "```console" in page.read_text(encoding="utf-8")
+]
 
-@pytest.mark.parametrize(
-    ("page", "count"),
-    [
-        ("../README.md", 4),
-        ("answers.md", 1),
-        ("certificates.md", 7),
-        ("conformance.md", 2),
-        ("exports.md", 4),
-        ("lint.md", 1),
-        ("reviewing.md", 5),
-        ("ci.md", 3),
-        ("schedulers.md", 2),
-        ("schedulers/volcano.md", 1),
-        ("schedulers/yunikorn.md", 1),
-        pytest.param("sweep.md", 3, marks=pytest.mark.slow),
-        pytest.param("logs.md", 8, marks=pytest.mark.slow),
-        pytest.param("comparing-how-to.md", 5, marks=pytest.mark.slow),
-        ("testing.md", 1),
-    ],
-)
-def test_every_command_prints_what_the_page_shows(page: str, count: int) -> None:
-    steps = blocks((ROOT / "docs" / page).read_text(encoding="utf-8"))
+
+@pytest.mark.parametrize("page", PAGES)
+def test_every_command_prints_what_the_page_shows(page) -> None:
+    steps = blocks(page.read_text(encoding="utf-8"))
     commands = [step for step in steps if isinstance(step, Command)]
-    assert len(commands) == count
+    assert commands
     for command, printed in zip(commands, run(steps), strict=True):
         assert steady(printed) == steady(command.printed), f"$ {command.line}\n{printed}"

@@ -1,1 +1,5 @@
-"""What every fair run does: cycles of the state graph, those that fairness allows, the nearest as a lasso."""
+"""Liveness checking: finds the nearest fair cycle and reports it as a lasso.
+
+Each property names the fairness that it assumes. As in TLA+, a run may stutter forever unless fairness forbids it.
+The tests compare the results with `model.semantics.liveness`.
+"""

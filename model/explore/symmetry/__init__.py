@@ -1,9 +1,8 @@
-"""Symmetry: of states that differ only in the names of interchangeable elements one stands for all.
+"""Exact symmetry reduction: the search keeps one state of each orbit, at its true distance.
 
-`classes` finds which elements may be exchanged and refuses a spec that tells them apart; `group` says how exchanging
-them acts on cells and instances; `canonical` picks the state that stands for an orbit, and `codegen.canon` writes the
-same as LLVM text, which the search applies to every state that it finds. What is found is one state of each orbit of
-reachable states, exactly; distances stay what they are. Traces are told in concrete names: see `Lift`.
+`classes` finds interchangeable elements. Its check is syntactic, because a spec can only tell elements apart by order
+or by constants. `group` applies permutations, and `canonical` picks an orbit's representative, as `codegen.canon`
+does in compiled code. `lift` restores concrete names in traces.
 """
 
 from model.explore.symmetry.canonical import Canonical

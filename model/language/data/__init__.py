@@ -1,7 +1,8 @@
-"""Data that schedulers need in specs, as constructs over plain variables: sets, elements, records, channels, timers.
+"""Sets, optional elements, records, channels and timers, lowered to plain variables.
 
-Nothing here has a meaning of its own. `sets`, `elements`, `records`, `channels` (`fifo`, `bag`) and `timers` declare
-variables and build guards and updates; `base` has what they share. `declarations` is what a `Machine` offers.
+A set has one boolean per element. A queue has a length and the fields of each slot, cleared after the last message.
+A bag counts messages by content. Equal contents are therefore one state, elements stay symmetric, and the engines
+only see variables, guards and updates. A `View` shows several cells as one value, such as ``{app1, app2}``.
 """
 
 from model.language.data.channels import Channel, ChannelFamily, Message, Order

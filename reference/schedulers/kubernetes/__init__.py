@@ -1,7 +1,7 @@
-"""kube-scheduler with the PodGroup scheduling cycle: an event machine, and a batch run over it.
+"""kube-scheduler with the PodGroup scheduling cycle. Start at `scheduler`, then `algorithm`.
 
-Start reading at ``scheduler.py`` (events), then ``algorithm.py`` (what a cycle tries) and ``findnode.py`` (one pod, one
-node). ``api.py`` has the objects.
+`snapshot` keeps a journal, so rolling back a tried gang, domain or preemption is exact and cheap. `findnode` tries
+every node. `index` gives the same answer incrementally, except where other pods matter.
 """
 
 from reference.cluster.neighbours import PodAffinityTerm

@@ -1,10 +1,8 @@
-"""Ray's autoscaler v2, as releases 2.60 and 2.48 have it: which nodes to launch and terminate, and the loop that does
-so.
+"""Ray's autoscaler v2, releases 2.60 and 2.48. Start at `scheduler` for one decision, and `autoscaler` for the loop.
 
-Start reading at ``scheduler.py`` (the order of one decision), then ``node.py`` (how a node is filled and scored) and
-``candidates.py`` (the index that finds the best node fast). The input is one ``SchedulingRequest``, in JSON or as
-types. The loop around it is ``autoscaler.py``, its Reconciler in ``instance_manager``; ``script.py`` plays events on
-it.
+`node` states how a node is filled and scored, and `candidates` computes the same answer incrementally. Arithmetic uses
+doubles where Ray does, because its answer depends on them; ``EXACT`` shows where rounding alone decides. Requests and
+scripts are JSON, so the same input can be run on the real Ray.
 """
 
 from reference.schedulers.ray.arithmetic import DOUBLES, EXACT, Arithmetic

@@ -1,8 +1,8 @@
-"""Volcano's scheduler: queues, namespaces by weight, gangs, statements, preemption and network topology.
+"""Volcano's scheduler as of August 2026, and two earlier designs (``Edition``). Start at `scheduler` and `session`.
 
-After pkg/scheduler of volcano-sh/volcano in August 2026, and after two designs of its past: "Namespace fair share" of
-2019 and the predicate error cache as it was until 2024 (``Edition``). Start reading at ``scheduler.py`` (events), then
-``session.py``, ``statement.py`` and ``actions/allocate.py``; each plugin is a file in ``plugins``.
+Upstream copies the state for each session. Here statements change the state in place, so the tests can check that a
+discarded statement leaves no trace. Plugins use exact fractions where upstream uses floats. ``Session.best_of`` is the
+rule for choosing a node, and `index` computes the same answer incrementally.
 """
 
 from reference.schedulers.volcano.api import (

@@ -1,6 +1,7 @@
-"""YuniKorn's gang scheduling as first designed: an event-driven core, and a batch run over it.
+"""YuniKorn's original gang scheduling design. Start at `core`.
 
-Start reading at ``core.py`` (events), then ``state.py`` (what an application is) and ``cycle.py`` (who is next).
+The core has one method per event, so tests can drive it with random events and match each to a step of the spec.
+`batch` is a loop over the same core.
 """
 
 from reference.schedulers.yunikorn.batch import KNOWS, schedule

@@ -1,7 +1,7 @@
-"""YuniKorn's core and shim as their code is today (2026): a partition, and the shim that talks to it.
+"""YuniKorn's core and shim as of 2026, on a virtual clock. Start at `partition`, then `cycle` and `releases`.
 
-Start reading at ``partition.py`` (events), then ``cycle.py`` (who is next) and ``releases.py`` (what goes).
-``gangs.py`` drives a cluster's gangs through it, for ``batch.py`` and the simulation.
+It reproduces upstream's bugs, except where upstream crashes or corrupts its accounting; comments mark those places.
+The ``repaired`` option applies the fixes that the findings suggest.
 """
 
 from reference.cluster import Limit
