@@ -15,7 +15,7 @@ from reference.cluster.queue import QueueTree
 from reference.cluster.reasons import Caveat, Reason
 from reference.cluster.resources import Resources, total
 from reference.cluster.settings import Settings
-from reference.cluster.status import GangState, GangStatus, required_pods
+from reference.cluster.status import GangState, GangStatus, Lifetime, required_pods
 from reference.cluster.topology import Topology
 
 MOST_LEVELS: Final = 50
@@ -52,6 +52,7 @@ class RunningPod:
     started: int = 0
     """status.startTime, in the same unit."""
     priority_class: str = ""
+    lifetime: Lifetime = Lifetime.UNKNOWN
 
 
 @dataclass(frozen=True, slots=True)

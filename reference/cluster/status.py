@@ -24,6 +24,15 @@ class GangState(enum.Enum):
     FINISHED = "finished"
 
 
+class Lifetime(enum.Enum):
+    """Whether a workload ends by itself."""
+
+    UNKNOWN = "unknown"
+    BATCH = "batch"
+    SERVICE = "service"
+    """Its controller keeps it running, as that of a Deployment or a DaemonSet does."""
+
+
 @dataclass(frozen=True, slots=True)
 class GangStatus:
     """One gang of a snapshot, in any state. Its bound pods are those of ``Cluster.running`` that name it."""
@@ -43,6 +52,7 @@ class GangStatus:
     """The kind of the object that defines it."""
     message: str = ""
     """What the real scheduler reported in the status of the gang or of one of its pods."""
+    lifetime: Lifetime = Lifetime.UNKNOWN
 
     @property
     def name(self) -> str:

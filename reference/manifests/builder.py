@@ -27,7 +27,7 @@ from reference.cluster import (
     Topology,
     total,
 )
-from reference.cluster.status import is_whole, remainder, required_pods, without_groups
+from reference.cluster.status import Lifetime, is_whole, remainder, required_pods, without_groups
 from reference.manifests.admission import admission_caveats
 from reference.manifests.constraints import NODE_NAME
 from reference.manifests.fields import object_caveats, pod_caveats, template_caveats
@@ -137,7 +137,8 @@ class ClusterBuilder:
             message = message or next((text for pod in pods if pod.is_waiting and (text := pod.message)), "")
         for pod in bound if gang.queue else ():
             self.run(pod, gang.queue, gang, group_of.get(pod, ""))
-        status = GangStatus(gang, state, least, succeeded, hold, holds_quota, kind, message)
+        lifetime = pods[0].lifetime if pods else Lifetime.UNKNOWN
+        status = GangStatus(gang, state, least, succeeded, hold, holds_quota, kind, message, lifetime)
         self.record(field, source.created, source.number, status, left)
         return status
 
@@ -322,6 +323,7 @@ class ClusterBuilder:
             created=pod.created or 0,
             started=(timestamp(status.get("startTime")) if status else None) or 0,
             priority_class=pod.spec.optional("priorityClassName", Field.string, ""),
+            lifetime=pod.lifetime,
         )
 
 

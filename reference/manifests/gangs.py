@@ -100,7 +100,7 @@ def startup_deadlock(pods: Sequence[Pod], minimum: int) -> Reason | None:
     text = (
         f"it needs {minimum} pods to start, but {', '.join(late)} is created only after the first {early} have started"
     )
-    return Reason(text, ReasonCode.SHORT_OF_PODS, needed=minimum, available=early)
+    return Reason(text, ReasonCode.SHORT_OF_PODS, needed=minimum, available=early, limit=early)
 
 
 def task_groups(

@@ -7,6 +7,7 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING, Final
 
 from reference.cluster import Reason, ReasonCode
+from reference.cluster.status import Lifetime
 from reference.manifests.metadata import Texts, created_at, namespace_of, object_name, texts
 from reference.parsing.document import Field
 
@@ -16,6 +17,18 @@ if TYPE_CHECKING:
 DEFAULT_SCHEDULER: Final = "default-scheduler"
 # A queue system removes its own gates when it admits the pod.
 _QUEUE_GATES: Final = ("kueue.x-k8s.io/", "scheduling.volcano.sh/queue-allocation-gate")
+_SERVICES: Final = frozenset(
+    {
+        "DaemonSet",
+        "Deployment",
+        "LeaderWorkerSet",
+        "Node",
+        "RayService",
+        "ReplicaSet",
+        "ReplicationController",
+        "StatefulSet",
+    }
+)
 
 
 class PodState(enum.Enum):
@@ -77,6 +90,17 @@ class Pod:
     def is_active(self) -> bool:
         """Whether it is waiting or bound."""
         return self.state in (PodState.WAITING, PodState.BOUND)
+
+    @property
+    def lifetime(self) -> Lifetime:
+        """Whether it ends by itself, judging by its owners and its restart policy."""
+        kinds = [kind for kind, _ in self.owners]
+        if not _SERVICES.isdisjoint(kinds):
+            return Lifetime.SERVICE
+        if "RayCluster" in kinds:  # its pods are replaced whatever their restart policy
+            return Lifetime.BATCH if "RayJob" in kinds else Lifetime.UNKNOWN
+        ends = self.spec.mapping().get("restartPolicy") in ("Never", "OnFailure")
+        return Lifetime.BATCH if ends or any(kind.endswith("Job") for kind in kinds) else Lifetime.UNKNOWN
 
     @property
     def requested_system(self) -> str:

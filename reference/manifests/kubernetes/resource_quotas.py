@@ -91,7 +91,8 @@ class _Quota:
                     f"ResourceQuota {self.name} allows {left // each} of {pod.count} new pods: "
                     f"{key} {show(unit, needed)} needed, {show(unit, left)} of {show(unit, hard)} left"
                 )
-                reason = Reason(text, ReasonCode.QUOTA, quota=self.name, resource=key, needed=needed, available=left)
+                figures = {"needed": needed, "available": left, "limit": hard}
+                reason = Reason(text, ReasonCode.QUOTA, quota=self.name, resource=key, **figures)
                 found.append((left // each, reason))
         return found
 

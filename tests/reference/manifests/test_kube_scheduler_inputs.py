@@ -122,7 +122,7 @@ def test_pods_that_disagree_are_rejected(run: Run, field: str, value: Any) -> No
 def test_a_reason_names_the_resource_that_is_short(run: Run) -> None:
     why = reason(run(node("n1", 3), group("train", "low", 2), pod("train-0", "low", 2), pod("train-1", "low", 2)))
     assert why.code is ReasonCode.NO_NODE_FITS
-    assert [why.details[key] for key in ("resource", "needed", "available")] == ["cpu", 2000, 1000]
+    assert [why.details[key] for key in ("resource", "needed", "available")] == ["vcore", 2000, 1000]
 
 
 def test_a_gang_that_loses_its_bound_pod_names_the_preemptor(run: Run) -> None:
