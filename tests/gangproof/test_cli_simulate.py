@@ -275,7 +275,7 @@ def test_bad_arguments(arguments: list[object], found: str, capsys: pytest.Captu
 
 def test_no_gang_and_no_trace(cluster: Path, capsys: pytest.CaptureFixture[str]) -> None:
     assert run(["simulate", str(cluster), "--policy", "yunikorn"]) == 2
-    assert "found no gang, expected gangs that wait in the cluster, or a trace" in capsys.readouterr().err
+    assert "found no gang, expected pending gangs in the cluster, or a trace" in capsys.readouterr().err
 
 
 def test_what_ray_cannot_say_is_told(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
