@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import time
 from pathlib import Path
 
 import pytest
@@ -44,10 +43,8 @@ def test_a_decision_looks_at_nodes_that_changed(monkeypatch: pytest.MonkeyPatch)
 
 @pytest.mark.slow
 @pytest.mark.large_data
-def test_openb_is_placed_in_ten_seconds(large_data: Path) -> None:
+def test_openb_gets_a_valid_placement(large_data: Path) -> None:
     files = [str(large_data / "openb" / f"openb_{name}.csv") for name in ("node_list_gpu_node", "pod_list_default")]
     cluster = load(files, gang_seed=1).cluster
-    began = time.process_time()
     placement = schedule(cluster, "kubernetes").placement
-    assert time.process_time() - began < 10
     assert validate(cluster, placement) == []

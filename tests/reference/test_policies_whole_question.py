@@ -309,9 +309,10 @@ def test_the_page_says_what_each_policy_knows() -> None:
 
 def test_the_page_names_a_test_that_exists_for_each_rule() -> None:
     tests = Path(__file__).parents[1]
-    page, rules = ((tests.parent / "docs" / name).read_text(encoding="utf-8") for name in ("schedulers.md", "rules.md"))
-    table = page.partition("| rule | test or scenario |")[2].partition("##")[0]
+    names = ("reference/schedulers/README.md", "docs/rules.md")
+    page, rules = ((tests.parent / name).read_text(encoding="utf-8") for name in names)
+    table = page.partition("| Rule | Test or scenario |")[2].partition("##")[0]
     assert set(re.findall(r"\b[RT]\d+", table)) == set(re.findall(r"\| ([RT]\d+) \|", rules))
-    files = (f for pattern in ("reference/**/*.py", "binding/*.py", "data/scenarios/*") for f in tests.glob(pattern))
+    files = (f for pattern in ("reference/**/*.py", "*/binding/*.py", "data/scenarios/*") for f in tests.glob(pattern))
     known = "".join(file.read_text(encoding="utf-8") for file in files)
     assert [n for n in re.findall(r"`(.+?)`", table) if f"def {n}(" not in known and f'"id": "{n}"' not in known] == []
