@@ -1,7 +1,8 @@
 """Why the cluster's own scheduler leaves each gang pending, and whether waiting will help.
 
 The outlook comes from running the scheduler again: first after every gang that can run has finished, round by round,
-and then with each remaining gang alone. No new gang arrives, and pods outside the queues stay.
+and then with each remaining gang alone. No new gang arrives. Services stay, and so do pods outside the queues, unless
+they are batch pods.
 """
 
 # float: seconds only
@@ -15,9 +16,11 @@ from dataclasses import dataclass, replace
 from typing import Final
 
 from reference.cluster import Cluster, GangState, Reason, ReasonCode
+from reference.cluster.status import Lifetime
 from reference.framework import PolicyRun, get_policy
 from reference.schedulers.volcano import Step, StepKind
-from solver_placement.explain.edits import without_foreign
+from solver_placement.explain.edits import leaves, settled_pods, stays, without_foreign
+from solver_placement.reservations import with_reservations
 
 
 class Outlook(enum.Enum):
@@ -82,17 +85,22 @@ def diagnose(
     )
 
 
+def exceeds_limit(hold: Reason) -> bool:
+    """Return whether the hold is for a limit that the gang would exceed even on its own."""
+    return "limit" in hold.details and int(hold.details["needed"]) > int(hold.details["limit"])
+
+
 def only_gangs(cluster: Cluster, names: Collection[str]) -> Cluster:
-    """Return the cluster after all other gangs have finished and all terminating pods are gone."""
-    settings = cluster.settings
+    """Return the cluster after all other work that can finish has finished."""
+    settings, present = cluster.settings, {*names, *(pod.application for pod in cluster.running if stays(pod))}
     if settings.kueue:
-        workloads = tuple(each for each in settings.kueue.workloads if each.name in names)
+        workloads = tuple(each for each in settings.kueue.workloads if each.name in present)
         settings = replace(settings, kueue=replace(settings.kueue, workloads=workloads))
     return replace(
-        without_foreign(cluster, {pod.name for pod in cluster.foreign if pod.is_terminating}),
+        without_foreign(cluster, {pod.name for pod in cluster.foreign if leaves(pod)}),
         applications=tuple(app for app in cluster.applications if app.name in names),
-        statuses=tuple(each for each in cluster.statuses if each.name in names),
-        running=tuple(pod for pod in cluster.running if pod.application in names and not pod.is_terminating),
+        statuses=tuple(each for each in cluster.statuses if each.name in present),
+        running=tuple(p for p in cluster.running if stays(p) or (p.application in names and not p.is_terminating)),
         settings=settings,
     )
 
@@ -121,19 +129,21 @@ class _Forecast:
                 found[name] = Outlook.UNKNOWN, "Unknown: gangproof does not model this gang."
             elif reason == self._holds.get(name):
                 step = _NEXT_STEP.get(reason.code, "No. The workload or its queue must be changed.")
-                found[name] = Outlook.EXTERNAL, step
+                found[name] = Outlook.EXTERNAL, "No. The workload must be changed." if exceeds_limit(reason) else step
         last = self._drain(reasons)
         for name, reason in reasons.items():
             if name in found or last is None or (alone := self._run(only_gangs(self._cluster, {name}))) is None:
                 continue
             if not self._starts(name, alone):
                 subject = "Its remaining pods stay" if name in self._elastic else "It stays"
-                text = f"No. {subject} pending even without any other gang"
+                text = f"No. {subject} pending even after all other gangs have finished"
                 found[name] = Outlook.NEVER, _with_cause(text, alone.placement.pending[name], reason)
             elif name in self._elastic:
                 found[name] = Outlook.WAIT, "Yes. It has its minimum, and can grow when other gangs are gone."
             else:
-                text = "No. It would start alone, but other pending gangs block it even when nothing else runs"
+                text = (
+                    "No. It would start alone, but other pending workloads block it even after the rest have finished"
+                )
                 found[name] = Outlook.STUCK, _with_cause(text, last.placement.pending[name], reason)
         return found
 
@@ -142,7 +152,7 @@ class _Forecast:
         cluster, run, first = self._cluster, self._first, self._first.placement.pending
         left = set(first)
         while reasons.keys() - self._found.keys():
-            cluster = _with_enqueued(only_gangs(cluster, left), run)
+            cluster = _with_enqueued(only_gangs(_with_services(cluster, run), left), run)
             if (following := self._run(cluster)) is None:
                 break
             run = following
@@ -165,6 +175,29 @@ class _Forecast:
         if time.monotonic() >= self._deadline:
             return None
         return get_policy(self._first.policy).run(cluster, self._options)
+
+
+def _with_services(cluster: Cluster, run: PolicyRun) -> Cluster:
+    """Bind the pods of the services that the run admits. They stay in later rounds."""
+    gangs, placement = cluster.gangs(), run.placement
+    names = {name for name in placement.admitted if gangs[name].lifetime is Lifetime.SERVICE}
+    if not names:
+        return cluster
+    groups = {(app.name, group.name): (app, group) for app in cluster.applications for group in app.task_groups}
+    pods = (
+        replace(pod, lifetime=Lifetime.SERVICE)
+        for each in placement.assignments
+        if each.application in names
+        for pod in settled_pods(*groups[each.application, each.task_group], each.node, each.count)
+    )
+    victims = {each.victim for each in placement.evictions if each.preemptor in names}
+    return replace(
+        without_foreign(
+            with_reservations(cluster, (f for f in placement.flavors if f.application in names), ()), victims
+        ),
+        running=(*(pod for pod in cluster.running if pod.name not in victims), *pods),
+        statuses=tuple(replace(g, state=GangState.RUNNING) if g.name in names else g for g in gangs.values()),
+    )
 
 
 def _with_enqueued(cluster: Cluster, run: PolicyRun) -> Cluster:

@@ -21,6 +21,7 @@ from reference.cluster import (
     Taint,
     TaskGroup,
 )
+from reference.cluster.status import Lifetime
 from reference.cluster.topology import TopologyConstraint
 
 Edit = Callable[[Cluster], Cluster]
@@ -191,6 +192,16 @@ uncordoned: Edit = _nodes(lambda n: n if n.schedulable else replace(n, schedulab
 def without_running(owner: Callable[[RunningPod], tuple[str, str]], key: tuple[str, str]) -> Edit:
     """The running pods of one owner have ended."""
     return lambda cluster: replace(cluster, running=tuple(pod for pod in cluster.running if owner(pod) != key))
+
+
+def stays(pod: RunningPod) -> bool:
+    """Return whether the pod is known never to finish."""
+    return pod.lifetime is Lifetime.SERVICE and not pod.is_terminating
+
+
+def leaves(pod: RunningPod) -> bool:
+    """Return whether the pod is known to finish."""
+    return pod.lifetime is Lifetime.BATCH or pod.is_terminating
 
 
 def without_foreign(cluster: Cluster, names: Container[str]) -> Cluster:

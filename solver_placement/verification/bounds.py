@@ -9,12 +9,13 @@ one of its resources until the pod no longer fits.
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import cache, cached_property, partial
 from typing import Final
 
-from reference.cluster import ALONE, PODS, Constraints, Neighbours, Resources, RunningPod, TaskGroup, total
+from reference.cluster import ALONE, NOTHING, PODS, Constraints, Neighbours, Resources, RunningPod, TaskGroup, total
 from reference.framework.neighbourhood import Neighbourhood, selects
 from solver_placement.verification.inventory import Inventory
 from solver_placement.verification.quotas import Quota, Quotas
@@ -53,15 +54,15 @@ class Claim:
 
 
 class Room:
-    """The nodes and quotas of a snapshot. Unless ``busy``, the running work has finished."""
+    """The nodes and quotas of a snapshot. Unless ``busy``, only the services still run."""
 
     def __init__(self, inventory: Inventory, *, busy: bool = False) -> None:
         cluster = inventory.cluster
         self.inventory, self._busy, self.quotas = inventory, busy, Quotas(cluster)
-        self._fixed = cluster.running if busy else ()
+        self._fixed = cluster.running if busy else tuple(p for n in inventory.staying for p in inventory.pods[n])
         self._used = self.quotas.usage(self._fixed)
         self.overrun = self.quotas.overrun()
-        free = cluster.free_by_node() if busy else {node.name: node.available for node in cluster.nodes}
+        free = replace(cluster, running=self._fixed).free_by_node()
         self.free = {name: dict(amounts.items()) for name, amounts in free.items()}
         competing = [group.neighbours for app in cluster.applications for group in app.task_groups]
         competing += [pod.neighbours for name in inventory.holders for pod in inventory.pods[name]]
@@ -82,11 +83,21 @@ class Room:
                 around.change(pod.node, pod.neighbours, 1)
         return around
 
+    @cached_property
+    def _coming(self) -> list[Claim]:
+        """The services that may start before any gang, and then keep all their pods."""
+        return [] if self._busy else [self.claim(name) for name in self.inventory.coming]
+
+    def left_of(self, quota: Quota) -> dict[str, int]:
+        """Return the part of a maximum that the fixed pods leave."""
+        used = self._used.get(quota, NOTHING)
+        return {name: limit - used.amount(name) for name, limit in quota.maximum.items()}
+
     def claim(self, name: str, count: Callable[[TaskGroup], int] = lambda group: group.most) -> Claim:
         """Return the claim of a gang that asks for ``count`` pods of each task group."""
         app = self.inventory.left[name]
         asks = [(self._shape(group), count(group)) for group in app.task_groups if count(group)]
-        bound = () if self._busy else self.inventory.pods.get(name, ())
+        bound = self.inventory.pods.get(name, ()) if name in self.inventory.waiting and not self._busy else ()
         return Claim(name, asks, bound, self.quotas.of(app.queue, app.user))
 
     def _shape(self, group: TaskGroup) -> Shape:
@@ -116,24 +127,27 @@ class Room:
             for shape, _ in claim.asks:
                 users.setdefault(shape, []).append(claim)
         for shape, own in users.items():
-            short = set(self._short(self._slots_of(shape)[1], partial(self._slots_taken, shape), own, rivals, stuck))
-            if short and shape.neighbours is None and self._slots_of(shape)[1]:
-                short.intersection_update(self._short(*self._shares(shape), own, rivals, stuck))
+            slots, among = self._slots_of(shape)[1], (own, rivals, self._coming, stuck)
+            short = set(self._short(slots, partial(self._slots_taken, shape), *among))
+            if short and shape.neighbours is None and slots:
+                short.intersection_update(self._short(*self._shares(shape), *among))
             found |= short
         return found
 
     def short_of_quota(self, claims: Iterable[Claim], rivals: Sequence[Claim] = (), *, stuck: bool = False) -> set[str]:
         """Return the claims that a quota may stop. The arguments are those of ``short_of_nodes``."""
         found: set[str] = set()
-        sharing = _by_quota(rivals)
+        sharing, coming = _by_quota(rivals), _by_quota(self._coming)
+        fixed = {(pod.queue, pod.user, pod.application) for pod in self._fixed if pod.application}
+        started = Counter(quota for leaf, user, _ in fixed for quota in self.quotas.of(leaf, user))
         for quota, own in _by_quota(claims).items():
-            others = sharing.get(quota, [])
-            if not stuck and not self._busy and quota.applications is not None and len(others) >= quota.applications:
+            others, services = sharing.get(quota, []), coming.get(quota, [])
+            count = len(others) + len(services) + started[quota]
+            if not stuck and not self._busy and quota.applications is not None and count >= quota.applications:
                 found.update(claim.name for claim in own if not claim.bound)
-            for name, limit in quota.maximum.items():
-                left = limit - (self._used[quota].amount(name) if quota in self._used else 0)
+            for name, left in self.left_of(quota).items():
                 asking = [claim for claim in own if claim.size.amount(name)]
-                found.update(self._short(left, partial(_amount_taken, name), asking, others, stuck))
+                found.update(self._short(left, partial(_amount_taken, name), asking, others, services, stuck))
         return found
 
     def blockable(self, claims: Sequence[Claim], rivals: Sequence[Claim] = (), *, stuck: bool = False) -> set[str]:
@@ -146,14 +160,15 @@ class Room:
         taken: Callable[[Claim], tuple[int, int]],
         claims: Iterable[Claim],
         rivals: Iterable[Claim],
+        services: Iterable[Claim],
         stuck: bool,
     ) -> Iterator[str]:
         """``taken`` gives the demand of a whole claim and of its smallest pod."""
         groups: dict[Quota | None, list[tuple[int, str]]] = {}
-        for rival in rivals:
+        counted = {each.name: taken(each)[0] for each in services}
+        for rival in (each for each in rivals if each.name not in counted):
             whole, smallest = taken(rival)
             groups.setdefault(self._gate(rival) if stuck else None, []).append((whole - smallest * stuck, rival.name))
-        counted: dict[str, int] = {}
         displaced: dict[Quota | None, int] = {}
         for gate, demands in groups.items():
             # Only maxapplications gangs hold anything, and the claim itself is one of them.

@@ -1,4 +1,4 @@
-"""Sort the gangs and pods of a snapshot into work that finishes and gangs that still need their minimum."""
+"""Sort a snapshot into work that finishes, services that stay, and gangs that still need their minimum."""
 
 from __future__ import annotations
 
@@ -7,8 +7,9 @@ from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import replace
 
 from reference.cluster import Cluster, GangState, GangStatus, Reason, ReasonCode, RunningPod
-from reference.cluster.status import is_whole
+from reference.cluster.status import Lifetime, is_whole
 from reference.errors import sample
+from solver_placement.explain.edits import stays
 from solver_placement.verification.results import Event, Step, Violation
 
 
@@ -26,6 +27,7 @@ class Inventory:
     def __init__(self, cluster: Cluster) -> None:
         self.cluster, self.gangs = cluster, cluster.gangs()
         self.left = {app.name: app for app in sorted(cluster.applications, key=lambda app: (app.submitted, app.name))}
+        self._serving = {pod.application for pod in cluster.running if pod.lifetime is Lifetime.SERVICE}
         self.pods: dict[str, list[RunningPod]] = {}
         """Bound pods by ``owner``."""
         for pod in cluster.running:
@@ -38,8 +40,15 @@ class Inventory:
         """The gangs that still need their minimum, oldest first."""
         self.holders = [name for name in self.waiting if name in self.pods]
         """The waiting gangs that hold a part."""
-        self.running = [name for name in self.pods if name not in self.waiting]
+        self.services = {name for name, pods in self.pods.items() if any(map(stays, pods))}
+        """The owners that never finish, whether they run or wait."""
+        self.services.update(name for name in self.left if self.gangs[name].lifetime is Lifetime.SERVICE)
+        self.running = [name for name in self.pods if name not in self.waiting and name not in self.services]
         """The owners that can finish."""
+        self.staying = [name for name in self.pods if name not in self.waiting and name in self.services]
+        """The services that have started."""
+        self.coming = [name for name in self.left if name in self.services]
+        """The services that ask for pods."""
         self.uncreated = {
             name
             for name, hold in cluster.on_hold().items()
@@ -51,6 +60,8 @@ class Inventory:
         """Return the name of the work that the pod ends with. A terminating pod ends on its own."""
         gang = self.gangs.get(pod.application)
         is_member = pod.application and not pod.is_terminating and not (gang and gang.state is GangState.WAITING)
+        if pod.application in self._serving and not stays(pod):  # YuniKorn puts unrelated pods into one application
+            is_member = is_member and gang is not None
         return pod.application if is_member else f"pod {pod.name}"
 
     def without(self, names: Iterable[str]) -> Cluster:
@@ -64,8 +75,8 @@ class Inventory:
         )
 
     def only(self, *names: str) -> Cluster:
-        """Return the cluster with no other work in its queues."""
-        return self.without({*self.gangs, *self.pods}.difference(names))
+        """Return the cluster with no other work in its queues, apart from the services that have started."""
+        return self.without({*self.gangs, *self.pods}.difference(names, self.staying))
 
     def violation(
         self, summary: str, reasons: Mapping[str, Reason], steps: Iterable[Step] = (), *, in_snapshot: bool = False

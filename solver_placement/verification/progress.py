@@ -78,7 +78,7 @@ class Progress:
         return Result(question, Verdict.HOLDS, "every order of arrival and completion was tried")
 
     def _grows_alone(self, state: State, name: str) -> bool:
-        return any(step.event is Event.BIND for step in self._runs.alone(state.now, name).steps)
+        return len(self._runs.alone(state.now, name).now.pods.get(name, ())) > len(state.now.pods[name])
 
     def _starvation(self, state: State) -> Violation:
         text = f"{listed(state.stuck)} can wait forever, even after all other work has finished"
@@ -88,6 +88,8 @@ class Progress:
         yield from self._runs.play([suspects], drained=True)
         if blocked and blocked != suspects:
             yield from self._runs.play([blocked, suspects], drained=True)
+        if self._now.coming:
+            yield from self._runs.play([self._now.coming, suspects], drained=True)
 
     def _other_states(self, suspects: Sequence[str]) -> Iterator[State]:
         for name in [name for name in suspects if name in self._runs.initial.absent][:MAX_ORDERS]:
@@ -108,7 +110,7 @@ class Progress:
             unproved = room.short_of_nodes(claims, rivals)
             for name in (each.name for each in claims if each.name not in blocked):
                 if name in unproved or not rules.is_regular(self._now.left[name]):
-                    is_alone = rules.is_atomic and all(rival.name == name for rival in rivals)
+                    is_alone = rules.is_atomic and {*(r.name for r in rivals), *self._now.coming} <= {name}
                     if not (is_alone and self._starts_alone(name)):
                         blocked.add(name)
             suspects = blocked | rules.not_admitted([c.name for c in claims if c.name not in blocked], blocked)

@@ -105,7 +105,7 @@ class Runs:
 
     def explore(self) -> Iterator[State]:
         """Yield every reachable state in which the scheduler is idle. Raises Exhausted if there are too many."""
-        if len({*self.inventory.left, *self.inventory.pods}) > MAX_EXPLORED_GANGS:
+        if len({*self.inventory.left, *self.inventory.running}) > MAX_EXPLORED_GANGS:
             raise Exhausted(TOO_LARGE)
         frontier, seen = deque([self.initial]), {self.initial.key()}
         while frontier:
@@ -120,7 +120,7 @@ class Runs:
                     frontier.append(following)
 
     def alone(self, now: Inventory, name: str) -> State:
-        """Schedule one gang with no other work in the queues."""
+        """Schedule one gang beside nothing but the services that have started."""
         return self.schedule(State(Inventory(now.only(name)), ()))
 
 
@@ -189,6 +189,7 @@ class _Change:
                     group.constraints,
                     app.user,
                     preemptable=group.name not in protected,
+                    lifetime=self._gangs[app.name].lifetime,
                 )
 
     def below_minimum(self, pending: Mapping[str, str]) -> dict[str, Reason]:

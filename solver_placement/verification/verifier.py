@@ -1,4 +1,4 @@
-"""Choose the analysis for each question, and attach what the answers leave out."""
+"""Choose the analysis for each question."""
 
 # float: seconds only
 from __future__ import annotations
@@ -8,15 +8,15 @@ from dataclasses import replace
 from functools import cached_property
 from typing import Final
 
-from reference.cluster import Caveat, Cluster, ReasonCode
+from reference.cluster import Caveat, Cluster
 from reference.cluster.features import reduce_with_caveats
 from reference.framework import Policy, get_policy
-from reference.framework.neighbourhood import selects
 from reference.schedulers.limits import refuse_too_many_pods
-from solver_placement.explain.edits import without_foreign
+from solver_placement.explain.edits import leaves, without_foreign
 from solver_placement.verification import safety
+from solver_placement.verification.assumptions import qualified
 from solver_placement.verification.budget import Budget, Exhausted
-from solver_placement.verification.inventory import Inventory, listed
+from solver_placement.verification.inventory import Inventory
 from solver_placement.verification.placeholders.analysis import Placeholders
 from solver_placement.verification.progress import Progress
 from solver_placement.verification.results import Question, Result, Verdict, Verification
@@ -29,8 +29,6 @@ _SYSTEMS: Final[dict[str, tuple[str, type[Rules]]]] = {
     "volcano": ("volcano", VolcanoRules),
     "kubernetes": ("kubernetes", KubernetesRules),
 }
-_PERMANENT_HOLDS: Final = frozenset({ReasonCode.MISSING_QUEUE, ReasonCode.QUEUE_CLOSED, ReasonCode.REJECTED})
-_SERVICES: Final = frozenset({"Deployment", "StatefulSet", "LeaderWorkerSet", "RayCluster", "RayService"})
 
 
 def verify(
@@ -60,8 +58,8 @@ def verify(
 
 
 def _with_leaving_pods(cluster: Cluster) -> Cluster:
-    """Turn the terminating pods outside the queues into work that finishes."""
-    leaving = {pod.name: replace(pod, queue="", application="") for pod in cluster.foreign if pod.is_terminating}
+    """Turn the batch pods and the terminating pods outside the queues into work that finishes."""
+    leaving = {pod.name: replace(pod, queue="", application="") for pod in cluster.foreign if leaves(pod)}
     return replace(without_foreign(cluster, leaving), running=(*cluster.running, *leaving.values()))
 
 
@@ -76,11 +74,7 @@ class _Verifier:
                 parts.append(analysis())
             except Exhausted as error:
                 parts.append(Result(question, Verdict.UNKNOWN, str(error)))
-        result = _combined(parts)
-        if question is Question.NEVER_STARTS:
-            result = self._with_holds(self._without_dependants(result))
-        every = (*result.caveats, *self._caveats(result), *runs.caveats, *caveats)
-        return replace(result, caveats=tuple(dict.fromkeys(every)))
+        return qualified(_combined(parts), self._rules, (*runs.caveats, *caveats))
 
     def _analyses(self, question: Question, runs: Runs) -> Iterator[Callable[[], Result]]:
         if question is Question.BELOW_MINIMUM:
@@ -103,49 +97,6 @@ class _Verifier:
     def _placeholders(self) -> Placeholders:
         assert isinstance(self._rules, YuniKornRules)
         return Placeholders(self._rules)
-
-    def _with_holds(self, result: Result) -> Result:
-        held = {name: hold for name, hold in self._now.cluster.on_hold().items() if hold.code in _PERMANENT_HOLDS}
-        if not held:
-            return result
-        refused = self._now.violation(f"the scheduler does not accept {listed(held)}", held, in_snapshot=True)
-        return Result.violated(result.question, refused, *result.violations)
-
-    def _without_dependants(self, result: Result) -> Result:
-        """A gang with affinity to other work cannot start once that work has finished. This proves no fault."""
-        if result.violations and all(map(self._needs_others, result.gangs)):
-            text = f"{listed(result.gangs, 'has', 'have')} pod affinity to other work, so the answer depends on timing"
-            return Result(result.question, Verdict.UNKNOWN, text)
-        return result
-
-    def _needs_others(self, name: str) -> bool:
-        now = self._now
-        selectors = [
-            term.selector for group in now.gangs[name].definition.task_groups for term in group.neighbours.affinity
-        ]
-        others = [pod.neighbours for owner in now.running for pod in now.pods[owner]]
-        others += [group.neighbours for app in now.left.values() if app.name != name for group in app.task_groups]
-        return any(selects(selector, other) for selector in selectors for other in others)
-
-    def _caveats(self, result: Result) -> Iterator[Caveat]:
-        now = self._now
-        held = [name for name, hold in now.cluster.on_hold().items() if hold.code not in _PERMANENT_HOLDS]
-        if held and not result.by_design and result.question is not Question.QUOTA:
-            yield Caveat("on hold", f"{listed(held, 'is', 'are')} on hold and assumed to stay so")
-        if result.verdict is not Verdict.HOLDS or result.question is Question.QUOTA:
-            return
-        if result.question is Question.DEADLOCK and any(self._rules.threats()):
-            yield Caveat("evictions", "evicted pods are assumed not to be recreated")
-        if result.by_design:
-            return
-        services = [
-            name
-            for name in now.running
-            if not now.pods[name][0].is_terminating
-            and (name not in now.gangs or now.gangs[name].kind in _SERVICES or not now.gangs[name].definition.is_gang)
-        ]
-        if services and now.waiting.keys() & self._rules.contended:
-            yield Caveat("services", f"{listed(services, 'is', 'are')} assumed to finish, but may be long-running")
 
 
 def _combined(parts: list[Result]) -> Result:

@@ -79,11 +79,22 @@ class VolcanoRules(Rules):
             yield from ((name, self._capacity.attrs[name].real_capability) for name in self._capacity.paths[leaf])
 
     def _by_queue(self, sizes: Iterable[tuple[str, Resources]]) -> dict[str, Resources]:
+        """Add up the sizes of these gangs, on top of all that the services hold or ask for."""
         found = dict.fromkeys(self._session.queues, NOTHING)
-        for gang, size in sizes:
-            leaf = self._queue(gang)
+        for leaf, size in (*self._services.items(), *((self._queue(gang), size) for gang, size in sizes)):
             for queue in self._capacity.paths[leaf] if self._capacity else (leaf,):
                 found[queue] += size
+        return found
+
+    @cached_property
+    def _services(self) -> dict[str, Resources]:
+        now = self.inventory
+        sizes = [(pod.queue, pod.resources) for name in now.staying for pod in now.pods[name]]
+        sizes += [(now.left[name].queue, full_size(now.left[name])) for name in now.coming]
+        found: dict[str, Resources] = {}
+        for queue, size in sizes:
+            if (leaf := self._named(queue)) in self._session.queues:
+                found[leaf] = found.get(leaf, NOTHING) + size
         return found
 
     def _is_within(self, leaf: str, size: Resources, others: Mapping[str, Resources]) -> bool:
@@ -123,6 +134,8 @@ class VolcanoRules(Rules):
         used, found = self._by_queue(sizes.items()), set[str]()
         for claim in claims:
             leaf, more = self._queue(claim.name), claim.size - sizes.get(claim.name, NOTHING)
+            if claim.name in self.inventory.coming and not claim.bound:
+                more *= 0  # it is counted already
             if not (self._is_within(leaf, more, used) and self._deserves(leaf, more + used[leaf], requests)):
                 found.add(claim.name)
         return found
@@ -154,6 +167,10 @@ class VolcanoRules(Rules):
         app = self.inventory.gangs[name].definition
         return (app.min_resources or NOTHING) if self._settings else app.placeholder_ask
 
+    def _excess(self, name: str) -> Resources:
+        requested = full_size(self.inventory.gangs[name].definition)
+        return Resources({key: max(n - requested.amount(key), 0) for key, n in self._reservation(name).items()})
+
     def not_admitted(self, names: Collection[str], blocked: Collection[str]) -> set[str]:
         if "enqueue" not in self._actions:
             return set()
@@ -166,14 +183,19 @@ class VolcanoRules(Rules):
             or not self._gates_enqueue
             or self._is_within(self._queue(name), self._reservation(name), {})
         }
-        reserved = self._by_queue(reserving.items())
-        bound = (full_size(now.gangs[name].definition) for name in blocked if name in now.pods or not self.is_atomic)
+        # A service may have declared more than its pods request.
+        excess = {name: self._excess(name) for name in now.services & now.gangs.keys() & set(self._all)}
+        reserved = self._by_queue([*reserving.items(), *excess.items()])
+        bound = [full_size(now.gangs[name].definition) for name in blocked if name in now.pods or not self.is_atomic]
+        bound += [full_size(now.left[name]) for name in now.coming]
         idle = total(Resources(node.idle) for node in self._session.nodes.values())
-        idle -= total([*reserving.values(), *bound])
+        idle -= total([*reserving.values(), *excess.values(), *bound])
+
+        count = len(reserving) + len(now.services)
 
         def may_be_refused(name: str) -> bool:
             size, path = self._reservation(name), now.cluster.queues.path(now.gangs[name].definition.queue)
-            if any(q.max_applications is not None and q.max_applications <= len(reserving) for q in path):
+            if any(q.max_applications is not None and q.max_applications <= count for q in path):
                 return True
             asked = Resources({resource: n for resource, n in size.items() if n and resource != PODS})
             if any(resource not in self._session.total for resource in asked):

@@ -119,8 +119,16 @@ class Allocations:
                 self.pods[move.gang] = self.ended.pop(move.gang)
                 self._count(self.pods[move.gang], 1)
 
+    def can_finish(self, name: str) -> bool:
+        """Return whether an owner of pods has its minimum and is not a service."""
+        return name not in self._now.services and self.is_whole(name)
+
+    def holders(self) -> list[str]:
+        """Return the gangs that hold a part of their minimum."""
+        return sorted(name for name in self.pods if not self.is_whole(name))
+
     def is_whole(self, name: str) -> bool:
-        """Return whether an owner of pods has its minimum, and so can finish."""
+        """Return whether an owner of pods has its minimum."""
         app = self._now.waiting.get(name)
         if app is None or not app.is_gang:
             return True
@@ -180,11 +188,11 @@ class Allocations:
 
     def requests(self, name: str) -> Iterator[Move]:
         """Yield the allocations that a gang can get now."""
-        return filter(None, (self.request(name, index) for index in range(len(self.counts[name]))))
+        return filter(None, (self.request(name, index) for index in range(len(self.counts.get(name, ())))))
 
     def is_stuck(self) -> bool:
-        """Return whether some gangs hold a part, and none of them can finish or grow."""
-        return bool(self.pods) and not any(self.is_whole(name) or any(self.requests(name)) for name in self.pods)
+        """Return whether no owner of pods can finish or grow."""
+        return not any(self.can_finish(name) or any(self.requests(name)) for name in self.pods)
 
     def has_timer(self, name: str) -> bool:
         """Return whether the gang reserves with placeholders. One that already runs real pods never times out."""
@@ -192,9 +200,9 @@ class Allocations:
 
     def enabled(self) -> list[Move]:
         """Return all moves. A Hard gang times out only when it is stuck."""
-        moves = [Move(Event.FINISH, name) for name in self.pods if self.is_whole(name)]
+        moves = [Move(Event.FINISH, name) for name in self.pods if self.can_finish(name)]
         if self.is_stuck():
-            hard = (name for name in self.pods if self.has_timer(name) and self.apps[name].style is GangStyle.HARD)
+            hard = (name for name in self.holders() if self.has_timer(name) and self.apps[name].style is GangStyle.HARD)
             moves += [Move(Event.TIMEOUT, name) for name in hard]
         return moves + [move for name in self.apps for move in self.requests(name)]
 
@@ -206,19 +214,21 @@ class Allocations:
         """Return the gangs for which this state violates the property."""
         if not self.is_stuck():
             return []
-        holders = sorted(self.pods)
+        if not (holders := self.holders()):
+            unplaced = (name for name in self.apps if name not in self.pods and name not in self.ended)
+            return [n for n in unplaced if not any(self.requests(n))] if question is Question.NEVER_STARTS else []
         if question is Question.BELOW_MINIMUM:
             return [name for name in holders if self.has_timer(name) and self.apps[name].style is GangStyle.SOFT]
-        hopeless = self._stuck_alone()
+        hopeless = self._stuck_alone(holders)
         if question is Question.DEADLOCK:
             return holders if len(hopeless) < len(holders) else []
         return hopeless if any(map(self.has_timer, holders)) else holders
 
-    def _stuck_alone(self) -> list[str]:
-        everyone, found = [pod for pods in self.pods.values() for pod in pods], []
+    def _stuck_alone(self, holders: list[str]) -> list[str]:
+        everyone, found = [pod for name in holders for pod in self.pods[name]], []
         self._count(everyone, -1)
-        for name, pods in sorted(self.pods.items()):
-            self._count(pods, 1)
+        for name in holders:
+            self._count(pods := self.pods[name], 1)
             if not any(self.requests(name)):
                 found.append(name)
             self._count(pods, -1)

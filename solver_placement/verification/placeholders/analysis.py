@@ -40,6 +40,7 @@ class Placeholders:
         """The gangs that counting cannot prove to fit on their own."""
         self._rejected: set[str] = set()
         self._unreplayed = False
+        self._replay: Replay | None = None
         self._hopeless = list(self._try_alone())
 
     def _claim(self, name: str) -> Claim:
@@ -64,24 +65,30 @@ class Placeholders:
 
     # Counting
 
-    @cached_property
-    def _empty(self) -> Replay:
-        return Replay(self._now, list(self._now.pods))
+    def _drained(self) -> Replay:
+        """Return a core in which only the services run. It is reused, unless preemption may have changed it."""
+        if self._replay is None or (self._now.staying and self._rules.evicts()):
+            self._replay = Replay(self._now, [*self._now.running, *self._now.holders])
+        else:
+            self._replay.restart()
+        return self._replay
 
     def _try_alone(self) -> Iterator[Violation]:
-        """Yield the gangs that the core rejects, or does not start on the empty cluster."""
+        """Yield the gangs that the core rejects, or does not start beside nothing but the services."""
         fair = {queue.name for queue in self._now.cluster.queues if queue.sort_policy is SortPolicy.FAIR}
         for name, app in self._now.waiting.items():
             if name not in self._now.pods and (name in self._tight or (app.is_gang and app.queue in fair)):
-                replay = self._empty
-                replay.restart()
-                replay.arrive([name])
-                replay.run.decide()
+                replay = self._drained()
+                for wave in ([each for each in self._now.coming if each != name], [name]):
+                    replay.arrive(wave)
+                    replay.run.decide()
+                if self._now.services - {name} and self._rules.evicts():
+                    replay.wait()
                 if name in replay.run.ended:
                     self._rejected.add(name)
                     yield self._now.violation(f"YuniKorn rejects {name}", {name: replay.why(name)}, in_snapshot=True)
-                elif not replay.running():
-                    text = f"{name} does not start even on the empty cluster"
+                elif not replay.has_started(name):
+                    text = f"{name} does not start even after all other work has finished"
                     yield self._now.violation(text, {name: replay.why(name)}, replay.steps)
 
     @cached_property
@@ -111,7 +118,9 @@ class Placeholders:
             goals = [(suspects, self._soft(suspects), 1)]
         else:
             resumed = [claim for claim in suspects if claim.name in self._resumed]
-            goals = [([claim], [claim.name], 1) for claim in suspects if claim.name in self._tight]
+            # A service that starts may leave no room at all, so then a gang need not hold anything to be stuck.
+            exposed = self._claims.values() if self._now.coming else suspects
+            goals = [([claim], [claim.name], 1) for claim in exposed if claim.name in self._tight]
             goals.append((resumed, [claim.name for claim in resumed], 2))
         return [goal for goal in goals if len(goal[1]) >= goal[2]]
 
@@ -150,8 +159,10 @@ class Placeholders:
         try:
             if self._now.holders and (violation := self._first(question, [[]], budget)):
                 return [violation]
+            coming = (name for name in self._now.coming if name not in self._rejected)
+            services = [pod for name in coming for pod in search.pods_of(self._state, name)]
             for gangs in dict.fromkeys(each for claims in goals for each in self._competitors(claims)):
-                orders = search.greedy(self._state, gangs)
+                orders = (services + each for each in search.greedy(self._state, gangs))
                 if covered.isdisjoint(gangs) and (violation := self._first(question, orders, budget)):
                     found.append(violation)
                     covered.update(violation.reasons)
@@ -195,7 +206,7 @@ class Placeholders:
 
     def _explore(self, question: Question, budget: Budget) -> list[Violation]:
         now = self._now
-        if len({*now.left, *now.pods}) > MAX_EXPLORED_GANGS:
+        if len({*now.left, *now.running}) > MAX_EXPLORED_GANGS:
             raise Exhausted(TOO_LARGE)
         for _ in search.explore(self._state, budget):
             if violation := self._confirmed(question):
@@ -221,12 +232,9 @@ class Placeholders:
         if not gangs:
             return None
         finished = [move.gang for move in itertools.takewhile(lambda move: move.event is Event.FINISH, moves)]
-        if len(finished) == len(self._now.pods):
-            replay = self._empty
-            replay.restart()
-        else:
-            replay = Replay(self._now, finished)
-        is_stuck = replay.follow(moves[len(finished) :]) and replay.stays_stuck()
+        is_drained = len(finished) + len(self._now.staying) == len(self._now.pods)
+        replay = self._drained() if is_drained else Replay(self._now, finished)
+        is_stuck = replay.follow(moves[len(finished) :]) and replay.stays_stuck(gangs)
         violation = self._violation(question, replay, gangs, len(moves) == len(finished)) if is_stuck else None
         self._unreplayed |= violation is None
         return violation
@@ -240,7 +248,7 @@ class Placeholders:
         if question is Question.DEADLOCK:
             text = f"{listed(gangs)} {'are deadlocked' if already else 'can deadlock'}, each holding a part"
         else:
-            text = f"{listed(gangs)} can stay partly placed, even after all other work has finished"
+            text = f"{listed(gangs)} can wait forever, even after all other work has finished"
         return self._now.violation(text, {name: replay.why(name) for name in gangs}, replay.steps, in_snapshot=already)
 
     # Node reservations

@@ -27,6 +27,8 @@ def stuck_state(
     Return None if there is none. Otherwise return the pods held for each ask, or no gangs if the solver gave up.
     """
     cells = sum(len(room.eligible(shape.constraints)) for claim in claims for shape, _ in claim.asks)
+    if room.inventory.coming:  # the model has no services that start and stay
+        return {}
     if cells > MAX_CELLS or max(total(claim.size for claim in claims).values()) > _MAX_AMOUNT:
         return {}
     states = _StuckStates(room, claims)
@@ -89,7 +91,9 @@ class _StuckStates:
         for (shape, size), count in zip(claim.asks, self.counts[claim.name], strict=True):
             complete = self.model.new_bool_var("")
             self.model.add(count == size).only_enforce_if(complete)
-            quotas = [short for quota in claim.quotas for short in self._shortages(quota, quota.maximum, shape)]
+            quotas = [
+                short for each in claim.quotas for short in self._shortages(each, self._room.left_of(each), shape)
+            ]
             self.model.add_bool_or([~self.holds[claim.name], complete, self._no_node(shape), *quotas])
 
     def _new_no_node(self, shape: Shape) -> cp_model.IntVar:

@@ -43,7 +43,7 @@ class Replay:
 
     def restart(self) -> None:
         """Withdraw all gangs. If the core began empty, it is as new."""
-        for name in [*self.run.gangs, *self.run.ended]:
+        for name in sorted({*self.run.gangs, *self.run.ended}.difference(self._now.staying)):
             self.run.withdraw(name)
         self.run.steps.clear()
         self._steps = list(self._opening)
@@ -67,11 +67,12 @@ class Replay:
 
     def running(self) -> list[str]:
         """Return the work that can finish."""
-        return self._running + [
-            name
-            for name, gang in self.run.gangs.items()
-            if name not in self._now.waiting or gang.is_running or (gang.bound and not gang.application.is_gang)
-        ]
+        return self._running + [n for n in self.run.gangs if n not in self._now.services and self.has_started(n)]
+
+    def has_started(self, name: str) -> bool:
+        """Return whether a submitted gang has its minimum."""
+        gang = self.run.gangs[name]
+        return name not in self._now.waiting or gang.is_running or bool(gang.bound and not gang.application.is_gang)
 
     def follow(self, moves: Iterable[Move]) -> bool:
         """Make the moves, with the core's own choice of nodes. Return whether it allows them all."""
@@ -97,11 +98,16 @@ class Replay:
             partition.set_clock(time)
             self.run.decide()
 
-    def stays_stuck(self) -> bool:
-        """Return whether no gang gains or loses a pod before a placeholder timeout."""
-        before = {name: set(gang.bound) for name, gang in self.run.gangs.items()}
+    def stays_stuck(self, names: Iterable[str]) -> bool:
+        """Submit the gangs if needed. Return whether no gang gains or loses a pod before a placeholder timeout."""
+
+        def held() -> dict[str, list[tuple[str, str]]]:
+            return {n: sorted((p.task_group, p.node) for p in g.bound.values()) for n, g in self.run.gangs.items()}
+
+        self.arrive(names)
+        before = held()
         self.wait()
-        return not self.running() and before == {name: set(gang.bound) for name, gang in self.run.gangs.items()}
+        return not self.running() and before == held()
 
     def why(self, name: str) -> Reason:
         """Return how much a waiting gang holds, and what stops it."""

@@ -21,14 +21,14 @@ def play(state: Allocations, requests: Requests, budget: Budget) -> None:
     """Finish the snapshot's running work, make the requests, and then let every gang finish that can."""
     budget.spend()
     state.rewind(next((i for i, move in enumerate(state.moves) if move.event is not Event.FINISH), len(state.moves)))
-    for name in [name for name in state.pods if state.is_whole(name)]:
+    for name in [name for name in state.pods if state.can_finish(name)]:
         state.apply(Move(Event.FINISH, name))
     for name, group in requests:
         if move := state.request(name, group):
             state.apply(move)
-    while state.pods and not state.is_stuck():
+    while not state.is_stuck():
         for name in list(state.pods):
-            if state.is_whole(name):
+            if state.can_finish(name):
                 state.apply(Move(Event.FINISH, name))
             elif move := next(state.requests(name), None):
                 state.apply(move)
@@ -39,7 +39,7 @@ def greedy(state: Allocations, gangs: Sequence[str]) -> Iterator[Requests]:
     size = 2
     while True:
         for reverse in (False, True):
-            lines = [_pods(state, name, reverse)[:-1] for name in gangs[:size]]
+            lines = [pods_of(state, name, reverse)[:-1] for name in gangs[:size]]
             yield [pod for line in lines for pod in line]
             shares = ([(Fraction(i, len(line)), pod) for i, pod in enumerate(line)] for line in lines)
             yield [pod for _, pod in heapq.merge(*shares)]
@@ -48,7 +48,8 @@ def greedy(state: Allocations, gangs: Sequence[str]) -> Iterator[Requests]:
         size += size // 2
 
 
-def _pods(state: Allocations, name: str, reverse: bool) -> Requests:
+def pods_of(state: Allocations, name: str, reverse: bool = False) -> Requests:
+    """Return the requests for a gang's minimum, smallest pods first."""
     groups = state.apps[name].task_groups
     order = sorted(range(len(groups)), key=lambda index: sum(groups[index].pod_resource.values()), reverse=reverse)
     return [(name, index) for index in order for _ in range(groups[index].min_member)]

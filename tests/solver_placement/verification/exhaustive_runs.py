@@ -12,7 +12,7 @@ from collections.abc import Callable, Iterable, Iterator
 from dataclasses import replace
 from typing import Any, NamedTuple
 
-from small_clusters import bound_pod, with_units
+from small_clusters import bound_pod, services, with_units
 
 from reference.cluster import Application, Cluster, GangState, GangStatus, GangStyle, Node, Queue, RunningPod, TaskGroup
 from reference.cluster.status import remainder
@@ -45,7 +45,7 @@ def behind_reservations(cluster: Cluster) -> Iterator[str]:
             for delay in (0, 2001, 27_999):
                 run.partition.set_clock(run.partition.now + delay)
                 run.decide()
-            for name in sorted(started | {name for name, gang in run.gangs.items() if gang.is_running}):
+            for name in sorted((started | {n for n, gang in run.gangs.items() if gang.is_running}) - services(cluster)):
                 run.withdraw(name)
                 run.partition.remove_application(name)
         for name, gang in run.gangs.items():
@@ -125,10 +125,13 @@ class Interleavings:
         cells, ended = state
         pods, holders = [self.pod[cell] for cell in cells], {cell[0] for cell in cells}
         grows = {name: self.next_pods(gang, pods) for name, gang in self.gangs.items() if name not in ended}
-        leaving = {name for name in holders if whole(self.gangs[name], pods)}
+        complete = {name for name in holders if whole(self.gangs[name], pods)}
+        leaving = complete - services(self.cluster)
         if not leaving and not any(grows[name] for name in holders):
-            for name in holders:
-                own = [pod for pod in pods if pod.application == name]
+            if holders == complete and not all(grows[name] for name in grows.keys() - holders):
+                self.found.add(START)
+            for name in holders - complete:
+                own = [pod for pod in pods if pod.application in {name, *complete}]
                 self.found.add(DEADLOCK if self.next_pods(self.gangs[name], own) else START)
                 if self.gangs[name].style is GangStyle.SOFT:
                     self.found.add(MINIMUM)
@@ -203,20 +206,24 @@ class Sessions:
     def waits(self, job: Job) -> bool:
         return job.rest is not None and not whole(self.gangs[job.name], job.pods)
 
+    def can_end(self, job: Job) -> bool:
+        return not self.waits(job) and job.name not in services(self.cluster)
+
     def successors(self, state: tuple) -> Iterator[tuple]:
         jobs, coming = state
         yield from (((*jobs, job), coming - {job}) for job in coming)
-        yield from ((tuple(each for each in jobs if each is not job), coming) for job in jobs if not self.waits(job))
+        yield from ((tuple(each for each in jobs if each is not job), coming) for job in jobs if self.can_end(job))
         if not any(job.rest for job in jobs):
             return
         after = self.schedule(jobs, self.found)
         yield after, coming
         if over_maximum(self.cluster, [pod for job in after for pod in job.pods]):
             self.found.add(QUOTA)
-        if after and all(map(self.waits, after)):
+        if any(map(self.waits, after)) and not any(map(self.can_end, after)):
             self.found.add(START)
-            holders = [job for job in after if job.pods]
-            if holders[1:] and any(len(n.pods) > len(job.pods) for job in holders for n in self.schedule([job], set())):
+            holders, staying = [j for j in after if j.pods and self.waits(j)], [j for j in after if not self.waits(j)]
+            alone = (n for job in holders for n in self.schedule([*staying, job], set()) if n.name == job.name)
+            if holders[1:] and any(len(n.pods) > len(job.pods) for n, job in zip(alone, holders, strict=False)):
                 self.found.add(DEADLOCK)
 
     def schedule(self, jobs: Iterable[Job], found: set[str]) -> tuple[Job, ...]:

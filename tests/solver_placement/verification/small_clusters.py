@@ -33,7 +33,7 @@ from reference.cluster.settings import Settings
 from reference.cluster.settings.kubernetes import DisruptionGroup, DisruptionUnit, KubernetesSettings
 from reference.cluster.settings.volcano import STOCK_TIERS, PluginSettings, PodGroupStatus, VolcanoSettings
 from reference.cluster.settings.yunikorn import YuniKornSettings
-from reference.cluster.status import remainder
+from reference.cluster.status import Lifetime, remainder
 from reference.cluster.topology import TopologyConstraint
 
 GI = 2**30
@@ -63,6 +63,8 @@ def snapshot(system: str, pick: Pick) -> Cluster:
     progress = pick(["", "", "", "r", "r", "p", "pp", "rp"])
     for gang, kind in zip(gangs, progress.ljust(len(gangs)), strict=True):
         cluster = _with_gang(cluster, gang, kind, pick)
+    if pick([False] * 5 + [True]):
+        cluster = _with_service(cluster, gangs[0].name)
     return replace(cluster, settings=_settings(cluster, gangs, pick))
 
 
@@ -131,6 +133,16 @@ def _with_gang(cluster: Cluster, gang: Application, kind: str, pick: Pick) -> Cl
     )
 
 
+def _with_service(cluster: Cluster, name: str) -> Cluster:
+    pods = (replace(pod, lifetime=Lifetime.SERVICE) if pod.application == name else pod for pod in cluster.running)
+    statuses = (replace(each, lifetime=Lifetime.SERVICE) if each.name == name else each for each in cluster.statuses)
+    return replace(cluster, running=tuple(pods), statuses=tuple(statuses))
+
+
+def services(cluster: Cluster) -> set[str]:
+    return {each.name for each in cluster.statuses if each.lifetime is Lifetime.SERVICE}
+
+
 def bound_pod(gang: Application, group: TaskGroup, index: int, node: str) -> RunningPod:
     name = f"{gang.name}-{group.name}-{index}"
     pod = RunningPod(name, node, gang.queue, group.pod_resource, gang.name, group.name, gang.priority, group.neighbours)
@@ -139,7 +151,8 @@ def bound_pod(gang: Application, group: TaskGroup, index: int, node: str) -> Run
 
 def _settings(cluster: Cluster, gangs: Sequence[Application], pick: Pick) -> Settings:
     if cluster.system == "yunikorn":
-        return Settings(yunikorn=YuniKornSettings(preemption=pick([True, False])))
+        # The exhaustive search of placeholders has no preemption, which alone can remove a service.
+        return Settings(yunikorn=YuniKornSettings(preemption=pick([True, False]) and not services(cluster)))
     if cluster.system == "kubernetes":
         whole = [gang for gang in gangs if pick([False, False, True])]
         groups = tuple(DisruptionGroup(gang.name, tuple(each.name for each in gang.task_groups)) for gang in whole)
