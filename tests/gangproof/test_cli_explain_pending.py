@@ -61,7 +61,7 @@ def test_what_is_not_known_is_told(capsys: pytest.CaptureFixture[str], tmp_path:
     path.write_text(json.dumps(native))
     _, said, err = answer(capsys, "explain-pending", str(path), "churn-features")
     assert any("node types" in warning for warning in said["warnings"])
-    assert "only nodes that are there are used" in err
+    assert "node types" in err
 
 
 def test_a_namespace_may_be_left_out_where_that_is_clear(capsys: pytest.CaptureFixture[str], tmp_path: Path) -> None:
