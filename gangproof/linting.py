@@ -10,7 +10,6 @@ from fractions import Fraction
 
 from reference.cluster import (
     PODS,
-    VCORE,
     Application,
     Cluster,
     Constraints,
@@ -27,7 +26,7 @@ from reference.errors import InputWarning
 from reference.manifests import LoadResult, Place, PlaceOf, System, load
 from reference.parsing.files import small_files
 from reference.parsing.pipes import pipes_read_once
-from reference.schedulers.amounts import show
+from reference.schedulers.amounts import resource_name, show
 from reference.schedulers.domains import room_by_domain, together
 from reference.schedulers.ray.cluster_files import RayNodes, read_files
 
@@ -50,16 +49,16 @@ class Rule(enum.Enum):
 
 
 SOURCES: Mapping[Rule, str] = {
-    Rule.FAIR: "YuniKorn's gang scheduling design, FAIR: rejected at submission (Y6)",
-    Rule.QUOTA: "YuniKorn's gang scheduling design, total size: rejected at submission (Y5), at every level (Y11)",
-    Rule.STARVE: "YuniKorn's gang scheduling design, quota on a parent: may live lock (Y11)",
-    Rule.DIFFER: "Volcano's task-spec and predicate cache: one key for pods of one role (T4, T5)",
-    Rule.DOMAIN: "Kubernetes' PodGroup scheduling: a placement is one domain (K11), minCount in it",
-    Rule.NODE: "Kubernetes' NodeResourcesFit: all requests of a pod have to fit one node",
-    Rule.MINIMUM: "Ray's autoscaler: a worker group's minimum, and the maximum of all (R1)",
-    Rule.PLACEHOLDER: "YuniKorn's core, tryPlaceholderAllocate: a placeholder that is too small is released",
-    Rule.REJECTED: "The scheduler's admission checks, such as placement rules and ACLs",
-    Rule.OBJECT: "The references between the objects of the input",
+    Rule.FAIR: "YuniKorn rejects a gang that is submitted to a queue with the sort policy fair",
+    Rule.QUOTA: "A gang's minimum must fit the maximum of its queue and of every parent queue",
+    Rule.STARVE: "YuniKorn's gang scheduling design warns that a quota on a parent queue can cause a livelock",
+    Rule.DIFFER: "Volcano caches predicate failures for all pods with the same task-spec",
+    Rule.DOMAIN: "A gang with a required topology must have its minimum in one domain",
+    Rule.NODE: "All requests of a pod must fit on one node",
+    Rule.MINIMUM: "Ray's autoscaler must keep each group's min_workers within the cluster's max_workers",
+    Rule.PLACEHOLDER: "YuniKorn releases a placeholder that is smaller than its pod",
+    Rule.REJECTED: "A gang must pass the scheduler's admission checks, such as placement rules and ACLs",
+    Rule.OBJECT: "Objects must be valid, agree with each other and refer to objects that exist",
 }
 
 
@@ -107,11 +106,11 @@ def ray_findings(nodes: RayNodes) -> Iterator[Finding]:
     workers = {name: each.min_workers for name, each in nodes.node_types.items() if each.min_workers}
     most = nodes.max_num_nodes - 1
     if sum(workers.values()) > most:
-        told = " + ".join(f"{name} {count}" for name, count in workers.items())
+        shown = " + ".join(f"{name} {count}" for name, count in workers.items())
         yield Finding(
             Rule.MINIMUM,
             (nodes.source.location,),
-            f"min_workers add up to {sum(workers.values())} ({told}), but the cluster's max_workers is {most}",
+            f"min_workers add up to {sum(workers.values())} ({shown}), but the cluster's max_workers is {most}",
         )
 
 
@@ -182,11 +181,8 @@ class _Linter:
                 )
                 yield Finding(Rule.DIFFER, (self._place(of, name),), why)
 
-    def _label(self, resource: str) -> str:
-        return "cpu" if resource == VCORE and self._cluster.system not in ("", System.YUNIKORN.value) else resource
-
     def _amount(self, resource: str, amount: int) -> str:
-        return f"{show(resource, amount)} of {self._label(resource)}"
+        return f"{show(resource, amount)} {resource_name(resource, self._cluster.system)}"
 
     def _undersized(self) -> Iterator[Finding]:
         settings, gangs = self._cluster.settings.yunikorn, self._gangs
@@ -228,9 +224,9 @@ class _Linter:
             for resource, most in queue.maximum.items():
                 if (asked := _least_ask(app, resource)) > most:
                     places = (here, self._place(PlaceOf.QUEUE, queue.name))
-                    told = self._amount(resource, asked)
+                    shown = self._amount(resource, asked)
                     why = (
-                        f"gang {app.name!r} requests {told}, but the maximum of {queue.name} is {show(resource, most)}"
+                        f"gang {app.name!r} requests {shown}, but the maximum of {queue.name} is {show(resource, most)}"
                     )
                     yield Finding(Rule.QUOTA, places, why)
         if self._cluster.nodes:
@@ -250,8 +246,8 @@ class _Linter:
         for r, n in ask.items():
             if n > (most := max(size.amount(r) for size in sizes)):
                 return [f"{who} {self._amount(r, n)}, but no node has more than {show(r, most)}"]
-        told = ", ".join(self._amount(r, n) for r, n in ask.items())
-        return [f"{who} {told}, but no single node has all of it"]
+        shown = ", ".join(self._amount(r, n) for r, n in ask.items())
+        return [f"{who} {shown}, but no single node has all of it"]
 
     def _domains(self, app: Application) -> list[str]:
         """Groups that no domain holds, unless the gang can do without them; else the gang as a whole."""
@@ -261,7 +257,7 @@ class _Linter:
         }
         if _cheapest(app, {name: len(why) for name, why in lacking.items()}):
             return [why for each in lacking.values() for why in each]
-        # Pods that are no larger and no choosier than any of the gang's: what holds too few of them is too small.
+        # Pods that are no larger and no more constrained than any in the gang give an upper bound.
         groups = app.task_groups
         smallest = Resources({r: min(g.min_resource.amount(r) for g in groups) for r in app.placeholder_ask})
         same = groups[0].constraints if len({g.constraints for g in groups}) == 1 else None

@@ -24,7 +24,7 @@ def kubernetes_resources(field: Field | None) -> Resources:
     for name, quantity in field.members("a mapping of resources to quantities") if field else ():
         base = base_name(name)
         if base in amounts:
-            raise quantity.error("either cpu or vcore", "both cpu and vcore", of_key=True)
+            raise quantity.invalid("cpu and vcore are the same resource: set only one", of_key=True)
         amounts[base] = amount_of(quantity, name)
     return Resources(amounts)
 

@@ -81,6 +81,8 @@ class ClusterBuilder:
         self.namespace_weights: dict[str, int] = {}
         self.running: dict[str, RunningPod] = {}
         """The bound pods of the queues, by name. A queue system may add or amend entries."""
+        self.finished: set[tuple[str, str, str]] = set()
+        """The namespace, kind and name of each workload that has finished."""
         self._entries: dict[str, _Entry] = {}
 
     def add(
@@ -115,7 +117,8 @@ class ClusterBuilder:
         size = sum(part.size for part in parts)
         waiting = sum(max(part.size - placed[part.name], 0) for part in parts)
         left = None
-        if finished or (pods and not waiting and not any(pod.is_active for pod in pods)):
+        has_ended = bool(pods) and not any(pod.is_active for pod in pods) and (not waiting or pods[0].is_template)
+        if finished or (not pods and not size and self._is_left_over(source, minimum)) or has_ended:
             state, hold = GangState.FINISHED, None
         elif bound and not any(pod.is_waiting for pod in pods) and not waiting and len(bound) + succeeded >= least:
             state = GangState.RUNNING
@@ -216,6 +219,13 @@ class ClusterBuilder:
             system=self.system,
         )
 
+    def _is_left_over(self, group: Object | Pod, minimum: int | None) -> bool:
+        """Return whether a group without pods expects none."""
+        if minimum == 0 or not isinstance(group, Object):
+            return minimum == 0
+        is_deleted = group.metadata.get("deletionTimestamp") is not None
+        return is_deleted or any((group.namespace, *owner) in self.finished for owner in group.owners())
+
     def _age(self, entry: _Entry) -> tuple[bool, int, str, int]:
         name = entry.status.name if self.ties_by_name and entry.created is not None else ""
         return entry.created is None, entry.created or 0, name, entry.number
@@ -279,6 +289,9 @@ class ClusterBuilder:
                     objects[pod.workload.source.number] = pod.workload.source
                     found += [(pod.workload.source.field, each) for each in pod.workload.caveats]
         found += [(obj.field, each) for obj in objects.values() for each in object_caveats(obj)]
+        if not pods and isinstance(source, Object) and source.status.mapping().get("running"):
+            text = f"{source.kind} {source.full_name} reports running pods that are not in the input"
+            found.append((source.field, Caveat("status", text)))
         for role in dict.fromkeys(part.role for part in parts if part.role):
             own = [p for p in parts if p.role == role and any(pod.is_waiting and not pod.hold for pod in p.pods)]
             if len(own) > 1:
@@ -297,7 +310,10 @@ class ClusterBuilder:
                 except ManifestError as error:
                     if not is_stored(pod.source):
                         raise
-                    self.notices.skipped(pod.source, f"pod {pod.full_name}", error)
+                    self.shapes.drop_rules(pod)
+                    text = f"the placement rules of pod {pod.full_name} are ignored: {error.cause}"
+                    self.notices.caveat(pod.source, Caveat("unreadable object", text))
+                    yield self._running(pod, "", None, "")
 
     def _running(self, pod: Pod, queue: str, gang: Application | None, group: str) -> RunningPod:
         shape, status = self.shapes.of(pod), pod.source.get("status")
@@ -336,7 +352,7 @@ def short_of_pods(present: int, needed: int, what: str = "pods") -> Reason:
 def replicas(pod: Pod) -> list[Pod]:
     """Return the single pods that a template stands for."""
     if pod.count > MAX_REPLICAS:
-        raise pod.source.error(f"at most {MAX_REPLICAS:,} replicas", f"{pod.count:,} replicas")
+        raise pod.source.invalid(f"{pod.count:,} replicas exceed the limit of {MAX_REPLICAS:,}")
     return [pod] if pod.count == 1 else [replace(pod, name=f"{pod.name}-{i}", count=1) for i in range(pod.count)]
 
 

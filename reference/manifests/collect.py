@@ -18,12 +18,13 @@ from reference.manifests.objects import CORE, Object
 from reference.manifests.openb import Table
 from reference.manifests.pods import Pod, read_pod
 from reference.manifests.systems import QUEUE_SYSTEMS
+from reference.manifests.templates import at
 from reference.manifests.workloads import ADAPTERS, SUPPORTING_KINDS
 from reference.manifests.yunikorn.dump import Dump, read_dump_node
-from reference.manifests.yunikorn.queue_source import carried_config
-from reference.parsing.document import Field
+from reference.manifests.yunikorn.queue_source import KEY, carried_config
+from reference.parsing.document import Field, embedded_yaml
 
-_ANYTHING: Final = "a Kubernetes object (kind), queues.yaml (partitions) or a gangproof cluster (gangproof)"
+_ANYTHING: Final = "a Kubernetes object, YuniKorn's queues.yaml or a native cluster"
 _NESTED_LISTS: Final = 4
 _COMMON_KINDS: Final = (
     *((CORE, kind) for kind in ("Node", "Pod", "Namespace", "ConfigMap", "ResourceQuota")),
@@ -87,7 +88,7 @@ class Collection:
             first = self.node_fields[node.name]
             metadata = source.get("metadata")
             place = (metadata.get("name") if metadata else None) or source
-            raise place.error("each node once", f"the node {node.name!r} a second time (first at {first.location})")
+            raise place.invalid(f"node {node.name!r} is defined twice (first at {first.location})")
         self.nodes[node.name], self.node_fields[node.name] = node, source
 
     def add_document(self, root: Field, is_named: bool) -> None:
@@ -97,7 +98,9 @@ class Collection:
             self.documents.append(root)
         if isinstance(content, dict) and MARK in content and "kind" not in content:
             if self.native is not None:
-                raise root.error("one native cluster", f"a second one (first in {self.native[0].document.file})")
+                raise root.invalid(
+                    f"only one native cluster can be read, and {self.native[0].document.file} already has one"
+                )
             cluster, fields = read_native(root)
             self.native = (root, cluster)
             for node in cluster.nodes:
@@ -106,6 +109,8 @@ class Collection:
             pass
         elif isinstance(content, dict) and "partitions" in content and "kind" not in content:
             self.configs.append(root)
+        elif isinstance(content, dict) and content.keys() == {KEY}:  # the data of YuniKorn's ConfigMap
+            self.configs += embedded_yaml(root.need(KEY, "text"))
         elif isinstance(content, dict) and (content.get("kind") == SCHEDULER_CONFIGURATION or "tiers" in content):
             self.scheduler_configs.append(root)
         elif isinstance(content, dict) and "kind" in content:
@@ -132,7 +137,7 @@ class Collection:
             self.notices.caveat(root, Caveat("snapshot", f"the snapshot could not list {names}"))
 
     def _add_dump(self, root: Field) -> bool:
-        """Takes an answer of a running YuniKorn; False where it is none."""
+        """Add a response of YuniKorn's REST API. Return False if it is not one."""
         number, self.count = self.count, self.count + 1
         known = len(self.dump.nodes)
         if not self.dump.take(root, number):
@@ -149,13 +154,23 @@ class Collection:
         groups = self._groups.get(kind, [])
         if not group and groups:
             if len(groups) > 1 and "batch" not in groups:
-                raise field.error(f"an apiVersion: {kind} is a kind of several systems ({', '.join(groups)})", "none")
+                raise field.invalid(
+                    f"apiVersion is missing, and {kind} exists in several API groups: {', '.join(groups)}"
+                )
             group = "batch" if "batch" in groups else groups[0]
         if group not in groups:
             self._skip(field, f"{kind}.{group}" if groups else kind)
             return
+        if kind == "Pod" and not is_named and not any(at(field, "metadata", key) for key in ("name", "generateName")):
+            self.notices.caveat(
+                field, Caveat("pod template", "skipping a Pod without a name, such as Spark's templates")
+            )
+            return
         obj = Object(field, kind, group, number)
         first = self.index.add(obj)
+        if first is not obj and kind not in ("Node", "Pod") and is_stored(first.field) != is_stored(field):
+            self._apply(*sorted((obj, first), key=lambda each: is_stored(each.field)))
+            return
         # Dumps may overlap, as those of `kubectl get all` and `kubectl get pods` do.
         if (
             first is not obj
@@ -166,10 +181,25 @@ class Collection:
         if kind == "Node":
             self.add_node(read_node(field, self.notices), field)
         elif kind == "ConfigMap":
-            if carried_config(field) is not None:
-                self.config_maps.append(field)
+            self.config_maps += filter(carried_config, [field])
         elif first is not obj:
             self._repeated(obj, first, is_named)
+
+    def _apply(self, manifest: Object, live: Object) -> None:
+        """Resolve a manifest of an object that exists. A workload's pods are in the input, so it is not replaced."""
+        name, is_workload = f"{live.kind} {live.display_name}", (live.group, live.kind) in ADAPTERS
+        self.index.remove(live)
+        self.index.add(live if is_workload else manifest)
+        if is_workload:
+            text = f"{name} already exists in the cluster: its manifest is ignored; rename it to add a second one"
+            self.notices.caveat(manifest.field, Caveat("duplicate object", text))
+            return
+        self.notices.add(manifest.field, f"this manifest replaces the cluster's {name}")
+        if live.kind == "ConfigMap":
+            self.config_maps = [
+                each for each in self.config_maps if each is not live.field and each is not manifest.field
+            ]
+            self.config_maps += filter(carried_config, [manifest.field])
 
     def _skip(self, field: Field, kind: str) -> None:
         text = f"skipping unsupported kind {kind}"
@@ -181,12 +211,12 @@ class Collection:
 
     def _repeated(self, obj: Object, first: Object, is_named: bool) -> None:
         """A folder may hold several variants of one object, but a named file must not."""
-        name = obj.full_name if obj.kind == "Pod" or obj.metadata.get("namespace") else obj.name
         if is_named and obj.kind != "Namespace":
-            found = f"the {obj.kind} {name!r} a second time (first at {first.name_field().location})"
-            raise obj.name_field().error(f"each {obj.kind} once", found)
+            raise obj.name_field().invalid(
+                f"{obj.kind} {obj.display_name!r} is defined twice (first at {first.name_field().location})"
+            )
         if obj.field.value != first.field.value:
-            text = f"{obj.kind} {name} is defined more than once: the one at {first.field.location} is used"
+            text = f"{obj.kind} {obj.display_name} is defined more than once: the one at {first.field.location} is used"
             self.notices.caveat(obj.field, Caveat("duplicate object", text))
 
 
@@ -205,7 +235,7 @@ def _objects(
 ) -> Iterator[tuple[Field, str, str]]:
     """The objects in a list (``List``, ``PodList``), or the one object, with kind and API version."""
     meant = spellings.get(kind.strip(" .").lower(), kind)
-    if meant != kind:  # the API server refuses it; passed over, it would leave the answer a node or a pod short
+    if meant != kind:  # the API server refuses it; skipping it would lose a node or a pod
         raise (root.get("kind") or root).error(repr(meant))
     if not kind.endswith("List") or "items" not in root.mapping() or depth > _NESTED_LISTS:
         yield root, kind, version

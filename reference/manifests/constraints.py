@@ -49,10 +49,10 @@ def read_toleration(field: Field) -> Toleration:
         raise operator.error("Equal or Exists")
     name = key.string() if key else ""
     if not name and kind != "Exists":
-        raise field.error("a key, or the operator Exists, which tolerates every key", "a toleration without a key")
+        raise field.invalid("a toleration without a key must have the operator Exists")
     text = value.string() if value else ""
     if kind == "Exists" and value and text:
-        raise value.error("no value, since the operator is Exists")
+        raise value.error("no value with the operator Exists")
     return Toleration(
         key=name,
         exists=kind == "Exists",
@@ -93,7 +93,7 @@ def read_requirement(field: Field) -> Requirement:
     listed = field.get("values") or field
     match kind:
         case Operator.IN | Operator.NOT_IN if not values:
-            raise listed.error(f"at least one value for {kind.value}", "no values")
+            raise listed.invalid(f"the operator {kind.value} needs at least one value")
         case Operator.EXISTS | Operator.DOES_NOT_EXIST if values:
             raise listed.error(f"no values for {kind.value}")
         case Operator.GT | Operator.LT if len(values) != 1 or not _is_integer(values[0]):

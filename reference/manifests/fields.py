@@ -172,6 +172,7 @@ TABLE: Final[dict[tuple[str, str], Fields]] = {
     ("scheduling.x-k8s.io", "PodGroup"): Fields(
         "minMember", "scheduleTimeoutSeconds", {"minResources": "only the requests of the pods are checked"}
     ),
+    ("scheduling.x-k8s.io", "ElasticQuota"): Fields("min max", "", {}),
     ("kueue.x-k8s.io", "Workload"): Fields(
         "podSets queueName priority priorityClassName priorityClassRef priorityClassSource active",
         "maximumExecutionTimeSeconds",
@@ -186,6 +187,7 @@ TABLE: Final[dict[tuple[str, str], Fields]] = {
         "",
         {
             **dict.fromkeys(("admissionChecks", "admissionChecksStrategy"), "new Workloads are assumed to pass them"),
+            "concurrentAdmissionPolicy": "a Workload tries one flavor at a time",
             "admissionScope.admissionMode=UsageBasedAdmissionFairSharing": "Workloads are ordered by priority and age",
         },
     ),

@@ -7,7 +7,16 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
 from typing import Final
 
-from reference.cluster import Application, CompositeGroup, Reason, ReasonCode, TaskGroup, Topology, TopologyConstraint
+from reference.cluster import (
+    Application,
+    Caveat,
+    CompositeGroup,
+    Reason,
+    ReasonCode,
+    TaskGroup,
+    Topology,
+    TopologyConstraint,
+)
 from reference.cluster.status import required_pods
 from reference.manifests.notices import Notices
 from reference.manifests.pods import Pod
@@ -91,10 +100,15 @@ def startup_deadlock(pods: Sequence[Pod], minimum: int) -> Reason | None:
     """Return a reason if a new gang needs pods that its controller creates only after the gang has started."""
     if not pods or pods[0].workload is None or not all(pod.is_template for pod in pods):
         return None
+    if any(pod.workload is not pods[0].workload for pod in pods):
+        return None
     if any(each.completed and each.count for each in pods[0].workload.pod_sets):
         return None
     late = [each.name for each in pods[0].workload.pod_sets if each.starts_late]
     early = pod_count(pod for pod in pods if pod.role not in late)
+    if any(each.in_order for each in pods[0].workload.pod_sets) and 1 < minimum <= pod_count(pods):
+        text = f"it needs {minimum} pods to start, but podManagementPolicy OrderedReady creates one at a time"
+        return Reason(text, ReasonCode.SHORT_OF_PODS, needed=minimum, available=1, limit=1)
     if not 0 < early < minimum <= pod_count(pods):
         return None
     text = (
@@ -143,7 +157,7 @@ def levels_down_to(label: Field, topology: Topology | None, missing: str, notice
     alone, and ``missing`` says in the warning what is not there."""
     name = label.name("a node label")
     if topology is None:
-        notices.add(label, f"{missing}: a domain is a value of this label alone", f"no topology {name}")
+        notices.caveat(label, Caveat(f"Topology {name}", f"{missing}: each value of {name} counts as one domain"))
         return (name,)
     if name not in topology.levels:
         raise label.error(f"a level of the Topology {topology.name!r} ({', '.join(topology.levels)})")
@@ -158,7 +172,5 @@ def weight_of(stated: Iterable[Field | None]) -> int:
         if not re.fullmatch(r"[1-9][0-9]{0,9}", text) or int(text) > MAX_WEIGHT:
             raise weight.error(f"a whole number from 1 to {MAX_WEIGHT}")
         if text != weights[0].string():
-            raise weight.error(
-                f"one weight for the whole application (first {weights[0].value} at {weights[0].location})", text
-            )
+            raise weight.invalid(f"weight {text} conflicts with weight {weights[0].value} at {weights[0].location}")
     return int(weights[0].string()) if weights else 1

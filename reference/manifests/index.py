@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from reference.errors import InputError
 from reference.manifests.metadata import namespace_of, object_name
 from reference.manifests.notices import Notices
 from reference.manifests.objects import Object
@@ -21,6 +22,20 @@ class Index:
         metadata = obj.metadata
         key = namespace_of(metadata), object_name(metadata, obj.number)
         return self._objects.setdefault((obj.group, obj.kind), {}).setdefault(key, obj)
+
+    def remove(self, obj: Object) -> None:
+        """Remove an object that the index holds."""
+        del self._objects[obj.group, obj.kind][obj.namespace, obj.name]
+
+    def object_at(self, error: InputError) -> Object | None:
+        """Return the object that an error points into."""
+        in_file = (
+            obj for each in self._objects.values() for obj in each.values() if obj.field.document.file == error.file
+        )
+        around = [obj for obj in in_file if error.where.startswith(obj.field.where)]
+        # Paths repeat between JSON values in a row, and "document 1" is a prefix of "document 10".
+        before = [obj for obj in around if (obj.field.warning("").line or 0) <= (error.line or 0)]
+        return max(before, key=lambda obj: obj.number, default=None)
 
     def of(self, group: str, *kinds: str) -> list[Object]:
         """Return the objects of these kinds in an API group."""

@@ -72,9 +72,9 @@ def load(
                 collection, named, node_table, pod_table, gang_seed, shared_gpus
             )
         if require_nodes and not cluster.nodes:
-            raise ManifestError("no node", "at least one Node, such as kubectl get nodes -o yaml prints them", first)
+            raise ManifestError("the input has no nodes: add the output of `kubectl get nodes -o yaml`", "", first)
         if require_applications and not cluster.applications:
-            raise ManifestError("no waiting application", "at least one waiting pod or workload", first)
+            raise ManifestError("the input has no waiting pod or workload", "", first)
         _check(cluster, collection, first)
     except InputError as error:
         error.warnings = collection.notices.result()
@@ -96,7 +96,9 @@ def _system(name: System | str | None) -> System | None:
     try:
         return System(name) if name else None
     except ValueError:
-        raise ManifestError(repr(name), "one of " + ", ".join(each.value for each in System), where="system") from None
+        raise ManifestError(
+            f"unknown system {name!r}; use one of {', '.join(each.value for each in System)}", "", where="system"
+        ) from None
 
 
 def _native(collection: Collection, system: System | None) -> Cluster | None:
@@ -112,7 +114,7 @@ def _native(collection: Collection, system: System | None) -> Cluster | None:
     ]
     files = [each.document.file for each in others] + [table.file for table in collection.tables]
     if files:
-        raise root.error("it alone: it describes a whole cluster", f"a native cluster beside {files[0]}")
+        raise root.invalid(f"a native file describes a whole cluster and cannot be combined with {files[0]}")
     note_places(root, collection.notices)
     return replace(cluster, system=system.value) if system else cluster
 
@@ -132,7 +134,7 @@ def _assembled(
         return cluster
     queue = cluster.queues.find(DEFAULT_QUEUE)
     if queue is None or not queue.is_leaf:
-        raise ManifestError("pods without a queue", f"a leaf queue {DEFAULT_QUEUE} for them", pod_table.file)
+        raise ManifestError(f"the pod list needs a leaf queue named {DEFAULT_QUEUE}", "", pod_table.file)
     gangs = read_gangs(pod_table, DEFAULT_QUEUE, gang_seed, collection.notices, shared_gpus)
     later = (replace(gang, submitted=gang.submitted + len(cluster.statuses)) for gang in gangs)
     return replace(cluster, applications=(*cluster.applications, *later))
@@ -140,11 +142,11 @@ def _assembled(
 
 def _check(cluster: Cluster, collection: Collection, file: str) -> None:
     for problem in cluster.problems():
-        raise ManifestError(problem, "a cluster in which names are unique and references resolve", file)
+        raise ManifestError(f"inconsistent cluster: {problem}", "", file)
     used: dict[str, list[Resources]] = {}
     for pod in cluster.running:
         used.setdefault(pod.node, []).append(pod.resources)
     for node in cluster.nodes:
         if not node.counted(total([node.occupied, *used.get(node.name, [])])).fits_in(node.capacity):
-            text = f"the pods on node {node.name!r} ask for more than it has"
+            text = f"the pods on node {node.name!r} request more than its allocatable resources"
             collection.notices.add(collection.node_fields[node.name], text, "overcommitted")

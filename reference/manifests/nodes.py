@@ -6,7 +6,9 @@ from reference.cluster.node import Node, Taint
 from reference.cluster.resources import PODS, Resources
 from reference.manifests.amounts import kubernetes_resources
 from reference.manifests.constraints import read_effect
+from reference.manifests.metadata import is_stored
 from reference.manifests.notices import Notices
+from reference.manifests.templates import at
 from reference.parsing.document import Field
 
 
@@ -27,14 +29,17 @@ def read_node(field: Field, notices: Notices) -> Node:
 
 
 def _capacity(field: Field, notices: Notices) -> Resources:
+    if is_stored(field) and not any(at(field, "status", key) for key in ("allocatable", "capacity")):
+        notices.finding(field, "the node has not reported its capacity: no pod is placed on it", "no capacity")
+        return Resources({PODS: 0})
     status = field.need("status", "status.allocatable")
     amounts = status.get("allocatable")
     if amounts is None:
         amounts = status.need("capacity", "status.allocatable (or at least status.capacity)")
-        notices.add(status, "no allocatable: capacity is taken, which also counts what the system reserves", "capacity")
+        notices.add(status, "the node has no allocatable: using capacity, which includes system reserves", "capacity")
     capacity = kubernetes_resources(amounts)
     if PODS not in capacity:
-        notices.add(amounts, "no number of pods: it is taken as unlimited", "node pods")
+        notices.add(amounts, "the node does not limit pods: assuming any number fits", "node pods")
     return capacity
 
 

@@ -86,7 +86,7 @@ class Notices:
     def skipped(self, field: Field, what: str, error: InputError) -> str:
         """Report an object of a live cluster that cannot be read. Return the message."""
         text = f"{what} cannot be read and is not counted: {error.where}: {error.cause}"
-        self.finding(field, text, f"unreadable {error.expected}")
+        self.finding(field, text, f"unreadable {error.expected or error.found}")
         self.caveats[Caveat("unreadable object", text)] = None
         return text
 
@@ -107,6 +107,22 @@ class Notices:
     def add_general(self, text: str, file: str = "") -> None:
         """A warning about no field in particular."""
         self._entries.setdefault(f"{file}\0{text}", _Entry(InputWarning(text, file)))
+
+    def general_caveat(self, caveat: Caveat, file: str = "") -> None:
+        """Attach a caveat that is not about one field. It is also a warning."""
+        self.caveats[caveat] = None
+        self.add_general(caveat.text, file)
+
+    def save(self) -> Notices:
+        """Return a copy of everything that has been reported, for ``restore``."""
+        saved = Notices()
+        saved.restore(self)
+        return saved
+
+    def restore(self, saved: Notices) -> None:
+        """Forget what has been reported since ``save``."""
+        self.caveats, self._places = dict(saved.caveats), dict(saved._places)
+        self._entries = {key: replace(entry) for key, entry in saved._entries.items()}
 
     def result(self, *, findings_only: bool = False) -> tuple[InputWarning, ...]:
         """All of them, one line each."""

@@ -1,4 +1,4 @@
-"""Kubernetes objects other than nodes and pods: who they are, and which of their members nobody looks at."""
+"""A Kubernetes object and its metadata."""
 
 from __future__ import annotations
 
@@ -41,6 +41,11 @@ class Object:
     def full_name(self) -> str:
         """``namespace/name``."""
         return f"{self.namespace}/{self.name}"
+
+    @property
+    def display_name(self) -> str:
+        """Its name, with the namespace if it has one."""
+        return self.full_name if self.kind == "Pod" or self.metadata.get("namespace") else self.name
 
     @property
     def created(self) -> int | None:
@@ -90,26 +95,14 @@ def owners_of(metadata: Field) -> Iterator[tuple[str, str]]:
 
 
 def by_name(objects: Iterable[Object], namespaced: bool = True) -> dict[str, Object]:
-    """The objects by name, with their namespace where they have one. Raises ManifestError for one that comes twice."""
-    found: dict[str, Object] = {}
-    for each in objects:
-        name = each.full_name if namespaced else each.name
-        first = found.setdefault(name, each)
-        if first is not each:
-            raise each.name_field().error(
-                f"each {each.kind} once",
-                f"the {each.kind} {name!r} a second time (first at {first.name_field().location})",
-            )
-    return found
+    """Return objects by ``namespace/name``, or by name alone."""
+    return {each.full_name if namespaced else each.name: each for each in objects}
 
 
 def unread(field: Field | None, notices: Notices, what: str, *used: str) -> None:
-    """A warning that names the members of ``field`` that are not among ``used``: nothing here looks at them."""
-    if field is None:
-        return
-    rest = [key for key, _ in field.members() if key not in used]
-    if rest:
-        text = f"not looked at in {what}: {', '.join(sorted(rest))}"
+    """Warn about the members of ``field`` that are not among ``used``."""
+    if field is not None and (rest := [key for key, _ in field.members() if key not in used]):
+        text = f"ignoring these fields of {what}: {', '.join(sorted(rest))}"
         notices.add(field.child(rest[0], field.mapping()[rest[0]]), text, text, of_key=True)
 
 

@@ -76,12 +76,13 @@ def choose(tables: list[Table], preferred: str, notices: Notices) -> Table | Non
         matching = [t for t in candidates if preferred in t.file.rpartition("/")[2]]
         if len(matching) == 1:
             others = ", ".join(sorted(t.file.rpartition("/")[2] for t in candidates if t is not matching[0]))
-            notices.add_general(f"of several lists this one is taken, not {others}", matching[0].file)
+            notices.add_general(f"using this list and skipping {others}", matching[0].file)
             candidates = matching
     if len(candidates) > 1:
         kind = "node list" if candidates[0].is_nodes else "pod list"
-        found = f"several {kind}s ({', '.join(t.file for t in candidates)})"
-        raise ManifestError(found, f"one {kind}; name the file", candidates[0].file)
+        raise ManifestError(
+            f"there are several {kind}s: name one of {', '.join(t.file for t in candidates)}", "", candidates[0].file
+        )
     return candidates[0] if candidates else None
 
 
@@ -111,7 +112,7 @@ def read_gangs(table: Table, queue: str, seed: int, notices: Notices, shared_gpu
     for row in _rows(table):
         name = row.need("name", "a name").name("the pod's name")
         if name in names:
-            raise row.error("each pod once", f"the pod {name!r} a second time")
+            raise row.invalid(f"pod {name!r} is listed twice")
         names.add(name)
         pods, is_shared = _pod_class(row, shared_gpus)
         shared += is_shared
@@ -120,7 +121,7 @@ def read_gangs(table: Table, queue: str, seed: int, notices: Notices, shared_gpu
     text = f"openb has no gangs: {len(names)} pods are grouped into {len(gangs)} by seed {seed}"
     notices.add_general(text, table.file)
     if shared and not shared_gpus:
-        text = f"whole GPUs: each of the {shared} pods that share a GPU takes one for itself"
+        text = f"of the pods that request a fraction of a GPU ({shared}), each gets a whole GPU"
         notices.add_general(text, table.file)
     digits = len(str(len(gangs)))
     return [
@@ -154,13 +155,13 @@ def read_timed_pods(table: Table) -> list[TimedPod]:
     for row in _rows(table):
         name = row.need("name", "a name").name("the pod's name")
         if name in names:
-            raise row.error("each pod once", f"the pod {name!r} a second time")
+            raise row.invalid(f"pod {name!r} is listed twice")
         names.add(name)
         kind, _ = _pod_class(row, shared_gpus=True)
         created, deleted = _number(row, "creation_time"), _number(row, "deletion_time")
         scheduled = None if row.mapping().get("scheduled_time") == "" else _number(row, "scheduled_time", created)
         if deleted < max(created, scheduled or 0):
-            raise row.child("deletion_time", str(deleted)).error("a time that is not before the others")
+            raise row.child("deletion_time", str(deleted)).error("a time at or after creation and scheduling")
         pods.append(TimedPod(name, TaskGroup("pods", 1, kind.request, _constraints(kind)), created, scheduled, deleted))
     return pods
 
@@ -189,7 +190,7 @@ def _pod_class(row: Field, shared_gpus: bool) -> tuple[PodClass, bool]:
         raise row.child("gpu_milli", str(share)).error("thousandths of each GPU, 1 to 1000")
     is_shared = count > 0 and share < 1000
     if is_shared and count > 1 and shared_gpus:
-        raise row.child("gpu_milli", str(share)).error("1000, whole GPUs, where a pod takes more than one")
+        raise row.child("gpu_milli", str(share)).error("1000, because the pod has several GPUs")
     if count:
         request[GPU] = count * (share if shared_gpus else 1000)
     spec = row.optional("gpu_spec", Field.string, "")

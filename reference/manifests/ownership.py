@@ -14,7 +14,8 @@ from reference.manifests.index import Index
 from reference.manifests.metadata import is_stored
 from reference.manifests.objects import Object
 from reference.manifests.pods import Pod, PodState, template_pod
-from reference.manifests.workloads import ADAPTERS, Workload
+from reference.manifests.templates import text_at
+from reference.manifests.workloads import ADAPTERS, PodSet, Workload
 from reference.manifests.workloads.cron import RUN_KINDS
 from reference.parsing.document import Field, ManifestError
 
@@ -100,7 +101,11 @@ def _role(pod: Pod, workload: Workload) -> str:
         return workload.pod_sets[0].name
     marks = {**pod.annotations.raw, **pod.labels.raw}
     matching = [each for each in workload.pod_sets if _matches(each.selector, marks)]
-    return max(matching, key=lambda each: len(each.selector)).name if matching else ""
+
+    def rank(each: PodSet) -> tuple[bool, int]:
+        return text_at(each.template, "metadata", "name") == pod.name, len(each.selector)
+
+    return max(matching, key=rank).name if matching else ""
 
 
 def _matches(selector: Mapping[str, str], labels: Mapping[str, str]) -> bool:

@@ -17,18 +17,17 @@ if TYPE_CHECKING:
 DEFAULT_SCHEDULER: Final = "default-scheduler"
 # A queue system removes its own gates when it admits the pod.
 _QUEUE_GATES: Final = ("kueue.x-k8s.io/", "scheduling.volcano.sh/queue-allocation-gate")
-_SERVICES: Final = frozenset(
-    {
-        "DaemonSet",
-        "Deployment",
-        "LeaderWorkerSet",
-        "Node",
-        "RayService",
-        "ReplicaSet",
-        "ReplicationController",
-        "StatefulSet",
-    }
-)
+_SERVICES: Final = frozenset({
+    "DaemonSet", "Deployment", "LeaderWorkerSet", "Node", "RayService", "ReplicaSet", "ReplicationController",
+    "StatefulSet",
+})  # fmt: skip
+_SYSTEMS: Final = {
+    "volcano": "volcano",
+    "yunikorn": "yunikorn",
+    "kai-scheduler": "kai",
+    "scheduler-plugins-scheduler": "coscheduling",
+}
+"""Gang schedulers by their usual schedulerName."""
 
 
 class PodState(enum.Enum):
@@ -93,7 +92,7 @@ class Pod:
 
     @property
     def lifetime(self) -> Lifetime:
-        """Whether it ends by itself, judging by its owners and its restart policy."""
+        """Whether it ends by itself, according to its owners and its restart policy."""
         kinds = [kind for kind, _ in self.owners]
         if not _SERVICES.isdisjoint(kinds):
             return Lifetime.SERVICE
@@ -105,7 +104,13 @@ class Pod:
     @property
     def requested_system(self) -> str:
         """The system for which its workload's controller creates a gang, if that is fixed."""
-        return self.workload.gang.system if self.workload and self.workload.gang else ""
+        if self.workload is None or self.workload.gang is None:
+            return ""
+        system = self.workload.gang.system
+        # An existing pod shows what the operator has done, whatever the workload asks for.
+        if self.scheduler == DEFAULT_SCHEDULER and not self.is_template and system in ("volcano", "yunikorn", "kai"):
+            return ""
+        return system if _SYSTEMS.get(self.scheduler, system) == system else ""
 
     @property
     def message(self) -> str:
@@ -115,6 +120,12 @@ class Pod:
             if condition.mapping().get("type") == "PodScheduled":
                 return condition.optional("message", Field.string, "")
         return ""
+
+    @property
+    def nominated_node(self) -> str:
+        """The node that preemption has cleared for it, if any."""
+        status = self.source.get("status")
+        return status.optional("nominatedNodeName", Field.string, "") if status else ""
 
     def label(self, *keys: str) -> Field | None:
         """Return the first of these labels on its workload, or else on the pod."""

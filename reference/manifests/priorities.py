@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import Final
 
+from reference.cluster import Caveat
 from reference.manifests.notices import Notices
 from reference.manifests.objects import Object, by_name
 from reference.parsing.document import Field
@@ -56,8 +57,8 @@ class Priorities:
         if text in self._values:
             return self._values[text]
         if text:
-            found = f"the PriorityClass {text!r} is not given: priority {self._default} is taken"
-            self._notices.add(name, found, f"priority class {text}")
+            assumed = f"PriorityClass {text!r} is not in the input: assuming priority {self._default}"
+            self._notices.caveat(name, Caveat(f"PriorityClass {text}", assumed))
         return self._default
 
     @property

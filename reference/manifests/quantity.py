@@ -60,6 +60,11 @@ def kubernetes_amount(text: str, name: str) -> int:
     return parse_quantity(text, 1000 if base_name(name) == VCORE or is_gpu(name) else 1)
 
 
+def kubernetes_quantity(name: str, amount: int) -> tuple[str, str]:
+    """Return the Kubernetes name and quantity for an amount of ``Resources``."""
+    return "cpu" if name == VCORE else name, f"{amount}m" if name == VCORE or is_gpu(name) else str(amount)
+
+
 def parse_quantity(text: str, units: int = 1) -> int:
     """``text`` times ``units``, rounded up to an integer: ``parse_quantity("100m", 1000) == 100``."""
     example = "a quantity such as 500m, 1.5, 2Gi or 1e3"
@@ -111,7 +116,7 @@ def yunikorn_amount(text: str, name: str) -> int:
 
 def _in_64_bits(amount: int, text: str) -> int:
     if amount > INT64_MAX:
-        raise QuantityError(f"{text}, which does not fit in 64 bits", "a smaller quantity")
+        raise QuantityError(text, "a quantity that fits in 64 bits")
     return amount
 
 

@@ -38,8 +38,8 @@ class QueueSystem:
     """Returns a test of whether a pod asks for this scheduler."""
     read: Callable[[ClusterBuilder, Sequence[Pod]], None]
     """Reads queues, configuration and the gangs of the given pods."""
-    adopts: Callable[[Pod], bool] = lambda pod: False
-    """Whether it also takes a pod that asks for no gang scheduler."""
+    adopts: Callable[[Collection], Callable[[Pod], bool]] = lambda collection: lambda pod: False
+    """Returns a test of whether it also takes a pod that asks for no gang scheduler."""
     is_configured: Callable[[Collection], bool] = lambda collection: False
     """Whether the input has its configuration, other than as objects of ``kinds``."""
     waiting: Callable[[Collection], int] = lambda collection: 0

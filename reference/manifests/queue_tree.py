@@ -6,7 +6,7 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field, replace
 
 from reference.cluster.queue import Queue, QueueTree
-from reference.cluster.reasons import Reason, ReasonCode
+from reference.cluster.reasons import Caveat, Reason, ReasonCode
 from reference.cluster.resources import Resources
 from reference.manifests.notices import Notices, PlaceOf
 from reference.manifests.yunikorn.queues import ROOT
@@ -48,13 +48,19 @@ class NamedQueues:
         return Reason(f"queue {name} does not exist", ReasonCode.MISSING_QUEUE, queue=name)
 
 
+def assumed_queue(name: str, source: Field, notices: Notices) -> Declared:
+    """Return a queue without limits, for an input that has no Queue objects."""
+    notices.caveat(source, Caveat("Queue", f"the input has no Queue objects: assuming that {name!r} has no limits"))
+    return Declared(name, Queue(name), None, source)
+
+
 def segment(name: str) -> str:
     """A name as one step of a queue's path: dots, which names of objects may have, would be steps of their own."""
     return name.replace(".", "_")
 
 
 def plant(declared: Mapping[str, Declared], root: Queue, notices: Notices) -> NamedQueues:
-    """The tree of queues below ``root``: those without a parent stand at the top, brothers in order of their names.
+    """The tree of queues below ``root``: those without a parent stand at the top, siblings in order of their names.
 
     ``parent`` of a queue is a key of ``declared``, and so are the names in the answer. A queue whose parent is
     missing is a finding. Raises ManifestError for a cycle.
@@ -77,7 +83,7 @@ def plant(declared: Mapping[str, Declared], root: Queue, notices: Notices) -> Na
     def build(parent: str | None, above: str, depth: int) -> Iterator[Queue]:
         for key, each in sorted(children.get(parent, ()), key=lambda pair: pair[1].name):
             if depth > _MAX_DEPTH:
-                raise each.source.error(f"at most {_MAX_DEPTH} levels of queues", "a deeper one")
+                raise each.source.invalid(f"queues are nested more than {_MAX_DEPTH} levels deep")
             paths[key] = path = f"{above}.{segment(each.name)}"
             notices.place(PlaceOf.QUEUE, path, each.source)
             inner = tuple(build(key, path, depth + 1))
@@ -91,8 +97,7 @@ def plant(declared: Mapping[str, Declared], root: Queue, notices: Notices) -> Na
             seen.append(lost)
             lost = declared[lost].parent
         ring = declared[lost or seen[-1]]
-        found = f"the queue {ring.name!r} inside itself"
-        raise (ring.parent_field or ring.source).error("queues that lead to the root", found)
+        raise (ring.parent_field or ring.source).invalid(f"the parents of queue {ring.name!r} form a cycle")
     return NamedQueues(QueueTree(replace(root, name=ROOT, children=top, is_parent=True)), paths, orphans)
 
 

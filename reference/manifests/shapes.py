@@ -38,7 +38,8 @@ class Shape:
         """Return the same pod with another node selector and more tolerations added."""
         own = self.constraints
         selector = tuple(sorted({*own.node_selector, *constraints.node_selector}))
-        merged = replace(own, node_selector=selector, tolerations=own.tolerations + constraints.tolerations)
+        tolerations = tuple(dict.fromkeys(own.tolerations + constraints.tolerations))
+        merged = replace(own, node_selector=selector, tolerations=tolerations)
         return replace(self, constraints=merged)
 
 
@@ -64,6 +65,11 @@ class Shapes:
                 shape = replace(shape, constraints=replace(shape.constraints, affinity_terms=pinned))
             self._shapes[pod] = shape
         return self._shapes[pod]
+
+    def drop_rules(self, pod: Pod) -> None:
+        """Keep only the request of a pod whose other fields cannot be read."""
+        request = effective_request(pod.spec, pod.source.get("status"))
+        self._shapes[pod] = Shape(request, priority=self._priorities.of(pod.spec))
 
     def of_template(self, template: Field, namespace: str) -> Shape:
         """Return the shape of a PodTemplateSpec."""

@@ -30,9 +30,9 @@ def slice_part(part: Part, slices: Slices, notices: Notices, place: Field) -> tu
     """The slices as parts, and the composite of them, which keeps the name of the part and its own topology."""
     count = part.size // slices.size
     if count > MOST_SLICES:
-        raise place.error(f"at most {MOST_SLICES} slices", f"{count} slices")
+        raise place.invalid(f"{count:,} slices exceed the limit of {MOST_SLICES:,}")
     if part.least < slices.least * slices.size:
-        text = f"of {part.name!r}, {slices.least * slices.size} pods have to run, as whole slices"
+        text = f"the required slices raise the minimum of {part.name!r} to {slices.least * slices.size} pods"
         notices.add(place, text, "slices above minimum")
     least = max(slices.least, -(-part.least // slices.size))
     width = len(str(count - 1))

@@ -87,7 +87,9 @@ class _Reader:
             self._collection.tables.append(table)
         elif is_named:
             columns = f"{', '.join(NODE_COLUMNS)}; or {', '.join(POD_COLUMNS)}"
-            raise ManifestError("other columns", f"the columns of openb's node list or pod list: {columns}", file, 1)
+            raise ManifestError(
+                f"the table is not an openb node list or pod list, which have the columns {columns}", "", file, 1
+            )
         else:
             self._notices.add_general("skipping a table that is not an openb node list or pod list", file)
         return table is not None

@@ -12,13 +12,16 @@ from reference.manifests.gangs import pod_count
 from reference.manifests.kai.system import KAI
 from reference.manifests.kubernetes.system import KUBERNETES
 from reference.manifests.kueue.system import KUEUE
+from reference.manifests.metadata import is_stored
 from reference.manifests.objects import CORE
 from reference.manifests.ownership import link_workloads
 from reference.manifests.pods import Pod, PodState
 from reference.manifests.queue_system import QueueSystem, System, by_workload
+from reference.manifests.templates import text_at
 from reference.manifests.volcano.queues import namespace_weight
 from reference.manifests.volcano.system import VOLCANO
 from reference.manifests.yunikorn.system import YUNIKORN
+from reference.parsing.document import ManifestError
 
 if TYPE_CHECKING:
     from reference.manifests.collect import Collection
@@ -26,11 +29,36 @@ if TYPE_CHECKING:
 QUEUE_SYSTEMS: Final = (KUEUE, YUNIKORN, VOLCANO, KAI, KUBERNETES)
 """In the order in which they claim pods. Kueue admits a workload before any scheduler sees it."""
 
+_MAX_SKIPPED: Final = 30
+_ONE_NAMESPACE: Final = Caveat(
+    "missing pods",
+    "the input has real nodes but no system pods, so the nodes may have less room than it shows; "
+    "use `gangproof snapshot` or `kubectl get pods --all-namespaces`",
+)
 _Claims = Mapping[QueueSystem | None, Sequence[Pod]]
 
 
 def read_cluster(collection: Collection, system: System | None = None) -> Cluster:
-    """Read the snapshot for ``system``, or by default for the scheduler with waiting gangs. Raises ManifestError."""
+    """Read the snapshot for ``system``, or by default for the scheduler with waiting gangs. Raises ManifestError.
+
+    If an object of a live cluster causes an error, it becomes a finding and the cluster is read again without it.
+    """
+    for _ in range(_MAX_SKIPPED):
+        saved = collection.notices.save()
+        try:
+            return _read_cluster(collection, system)
+        except ManifestError as error:
+            culprit = collection.index.object_at(error)
+            # Without its configuration, the answer would be about another scheduler.
+            if culprit is None or not is_stored(culprit.field) or culprit.kind in ("ConfigMap", "Node"):
+                raise
+            collection.notices.restore(saved)
+            collection.index.remove(culprit)
+            collection.notices.skipped(culprit.field, f"{culprit.kind} {culprit.display_name}", error)
+    return _read_cluster(collection, system)
+
+
+def _read_cluster(collection: Collection, system: System | None) -> Cluster:
     pods, workloads = link_workloads(collection.index, _on_known_nodes(collection))
     # coscheduling is a plugin of kube-scheduler, and KubeRay's pods are placed by it
     named = next((each for each in QUEUE_SYSTEMS if each.system is system), KUBERNETES) if system else None
@@ -39,11 +67,12 @@ def read_cluster(collection: Collection, system: System | None = None) -> Cluste
     chosen = detected or YUNIKORN
     builder = ClusterBuilder(collection, pods)
     builder.system = detected.system.value if detected else ""
+    builder.finished = {(each.source.namespace, each.source.kind, each.name) for each in workloads if each.finished}
     # The fairness objective reads these under any scheduler.
     for quota in builder.index.of(CORE, "ResourceQuota"):
         if (weight := namespace_weight(quota.field, builder.notices)) is not None:
             builder.namespace_weights[quota.namespace] = max(builder.namespace_weights.get(quota.namespace, 1), weight)
-    own = {*claims[chosen], *filter(chosen.adopts, claims[None])}
+    own = {*claims[chosen], *filter(chosen.adopts(collection), claims[None])}
     if chosen is KUEUE:
         own.update(claims[KUBERNETES])
     chosen.read(builder, [pod for pod in pods if pod in own])
@@ -65,6 +94,13 @@ def _on_known_nodes(collection: Collection) -> list[Pod]:
             pod.state = PodState.LOST
             text = f"pod {pod.full_name} is bound to node {pod.node}, which is not in the input: it is not counted"
             collection.notices.finding(pod.spec.need("nodeName", "a node"), text, "unknown node")
+    # A node with a container runtime always runs system pods.
+    namespaces = {pod.namespace for pod in pods if pod.is_bound}
+    runtimes = (
+        text_at(each, "status", "nodeInfo", "containerRuntimeVersion") for each in collection.node_fields.values()
+    )
+    if any("://" in each for each in runtimes) and len(namespaces) < 2 and "kube-system" not in namespaces:
+        collection.notices.general_caveat(_ONE_NAMESPACE)
     return pods
 
 
@@ -85,7 +121,7 @@ def _choose(collection: Collection, claims: _Claims) -> QueueSystem | None:
     def rank(each: QueueSystem) -> tuple[int, ...]:
         waiting = len(by_workload(pod for pod in claims[each] if pod.is_waiting))
         installed = each.is_configured(collection) or any(collection.index.of(*kind) for kind in each.kinds)
-        adopts = (installed or each is KUBERNETES) and any(map(each.adopts, plain))
+        adopts = (installed or each is KUBERNETES) and any(map(each.adopts(collection), plain))
         return max(waiting, each.waiting(collection)), len(claims[each]), adopts, installed
 
     ranks = {each: rank(each) for each in QUEUE_SYSTEMS}
@@ -103,5 +139,4 @@ def _note_other(builder: ClusterBuilder, chosen: QueueSystem, other: QueueSystem
     if waiting or groups:
         text += f", and its waiting {'pods' if waiting else 'gangs'} ({waiting or groups}) are not placed"
     text += f" (see --system {name})"
-    builder.notices.add_general(text)
-    builder.notices.caveats[Caveat("other schedulers", text)] = None
+    builder.notices.general_caveat(Caveat("other schedulers", text))

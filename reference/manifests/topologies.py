@@ -19,7 +19,7 @@ def read_topologies(objects: Iterable[Object], notices: Notices) -> tuple[Topolo
         for level in each.spec.need("levels", "a list of levels").elements():
             label = level.need("nodeLabel", "a node label")
             if label.name("a node label") in levels:
-                raise label.error("each label once", f"{label.value!r} a second time")
+                raise label.invalid(f"label {label.value!r} is listed twice")
             levels.append(label.name())
         if not levels:
             raise each.spec.need("levels", "levels").error("at least one level")

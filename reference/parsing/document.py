@@ -1,8 +1,7 @@
-"""A value in a user's file together with its path, so that whatever is wrong with it can be said with file, line and
-field.
+"""A value in a user's file, with its path, so that an error can name the file, line and field.
 
-``Field`` is how the readers of this package look at files: they ask for a key or a type and either get it or raise a
-``ManifestError`` that names the place. ``null`` counts as absent, as it does for Kubernetes.
+Readers ask a ``Field`` for a key or a type, and get it or a ``ManifestError``. ``null`` counts as absent, as it does
+in Kubernetes.
 """
 
 from __future__ import annotations
@@ -18,7 +17,7 @@ from typing import Final, TypeVar
 from reference.errors import InputError, InputWarning, shorten
 from reference.parsing.json_text import JsonPositions, parse_json
 from reference.parsing.position import START, Path, Position, Spot, Step, SyntaxProblem, path_text
-from reference.parsing.yaml_text import parse_yaml, plain_value
+from reference.parsing.yaml_text import YAML_1_1_BOOLEANS, parse_yaml, plain_value
 
 T = TypeVar("T")
 E = TypeVar("E", bound=Enum)
@@ -172,12 +171,7 @@ class Field:
         """The member ``key`` of this mapping, which must be there."""
         found = self.get(key)
         if found is None:
-            missing = self.child(key, None)
-            if key not in self.mapping():  # point at the mapping that lacks it
-                at = self.document.nearest(self.path)
-                line, column = (at.line, at.column) if at else (None, None)
-                raise ManifestError("nothing", expected, self.document.file, line, column, missing.where)
-            raise missing.error(expected)
+            raise self.child(key, None).invalid(f"required field is missing (expected {expected})")
         return found
 
     def optional(self, key: str, read: Callable[[Field], T], default: T) -> T:
@@ -232,7 +226,7 @@ class Field:
         """This value, which must be text and not empty."""
         text = self.string(expected)
         if not text:
-            raise self.error(expected, "an empty text")
+            raise self.invalid(f"the value is empty (expected {expected})")
         return text
 
     def string_map(self) -> dict[str, str]:
@@ -244,6 +238,10 @@ class Field:
 
     def boolean(self) -> bool:
         """This value, which must be true or false."""
+        if isinstance(self.value, str) and self.value in YAML_1_1_BOOLEANS:
+            spot = self.document.spot(self.path)
+            if spot is not None and spot.text == self.value:  # unquoted
+                return YAML_1_1_BOOLEANS[self.value]
         if not isinstance(self.value, bool):
             raise self.error("true or false")
         return self.value
@@ -270,7 +268,7 @@ def only_keys(field: Field, *known: str) -> None:
     """Raise ManifestError if the mapping has a key that is not ``known``."""
     for key in field.mapping():
         if key not in known:
-            raise field.child(key, None).error(f"one of {', '.join(known)}", f"the unknown key {key!r}", of_key=True)
+            raise field.child(key, None).invalid(f"unknown key {key!r}; use one of {', '.join(known)}", of_key=True)
 
 
 def _joined(prefix: str, path: str) -> str:
@@ -377,11 +375,11 @@ def syntax_error(problem: SyntaxProblem, file: str) -> ManifestError:
 
 
 def _located(problem: SyntaxProblem, text: str) -> SyntaxProblem:
-    """The same problem with a position, where reading the text as YAML stumbles over it too."""
-    if problem.at is None and len(text) < 2**24:
+    """Find the position of a repeated key in JSON. The YAML parser reads JSON too, and it reports positions."""
+    if problem.key is not None and len(text) < 2**24:
         try:
             parse_yaml(text)
         except SyntaxProblem as same:
-            if same.found.split(" in one")[0] == problem.found.split(" in one")[0]:
-                return SyntaxProblem(problem.found, same.expected, same.at)
+            if same.key == problem.key:
+                return same
     return problem

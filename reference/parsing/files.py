@@ -52,17 +52,17 @@ def find_files(paths: Sequence[Path | str]) -> list[tuple[Path, bool]]:
             elif path.is_dir():
                 inside = sorted(_walk(path))
                 if not inside:
-                    raise ManifestError("no manifests", f"files named *{', *'.join(SUFFIXES[:4])}", str(path))
+                    raise ManifestError(f"the directory has no manifests (*{', *'.join(SUFFIXES[:4])})", "", str(path))
                 for each in inside:
                     found.setdefault(each.resolve(), (each, False))
             elif path.exists():
                 found[path.resolve()] = (path, True)
             else:
-                raise ManifestError("no such file or directory", "a file or a directory with manifests", str(path))
+                raise ManifestError("no such file or directory", "", str(path))
         except (OSError, ValueError) as error:
             raise _unreadable(path, error) from None
     if not found:
-        raise ManifestError("no files", "at least one file or directory")
+        raise ManifestError("no input: name at least one file or directory", "")
     return list(found.values())
 
 
@@ -102,7 +102,7 @@ def read_bytes(path: Path) -> bytes:
         raise _unreadable(path, error) from None
     data = _as_utf8(data, str(path))
     if not data or data.isspace():
-        raise EmptyFileError("empty standard input" if path == STDIN else "an empty file", "a manifest", str(path))
+        raise EmptyFileError(f"{'standard input' if path == STDIN else 'the file'} is empty", "", str(path))
     return data
 
 
@@ -132,7 +132,7 @@ def _drain(stream: IO[bytes] | gzip.GzipFile, limit: int, path: Path) -> bytes:
     content = io.BytesIO()
     while block := stream.read(2**20):
         if not content.tell() and b"\0" in block[:4096] and not block.startswith(_BINARY_STARTS):
-            raise ManifestError("binary data", "UTF-8 text, or UTF-16 with a byte order mark", str(path))
+            raise ManifestError("the file is binary; it must be UTF-8, or UTF-16 with a byte order mark", "", str(path))
         content.write(block)
         if content.tell() > limit:
             raise _too_large(path, limit)
@@ -156,7 +156,9 @@ def decode(data: bytes, file: str, first_line: int = 1) -> str:
         text = data.decode().removeprefix("\ufeff")
     except UnicodeDecodeError as error:
         line = first_line + data.count(b"\n", 0, error.start)
-        raise ManifestError(f"the byte {data[error.start]:#04x}", "UTF-8 text", file, line) from None
+        raise ManifestError(
+            f"invalid UTF-8 (byte {data[error.start]:#04x}): save the file as UTF-8", "", file, line
+        ) from None
     return text.replace("\r\n", "\n") if "\r" in text else text
 
 
@@ -170,9 +172,9 @@ def log_end(data: bytes, start: int, file: str) -> int:
 
 
 def _too_large(path: Path, limit: int) -> ManifestError:
-    return ManifestError("a larger file", f"at most {limit >> 20} MiB", str(path))
+    return ManifestError(f"the file is larger than {limit >> 20} MiB", "", str(path))
 
 
 def _unreadable(path: Path, error: Exception) -> ManifestError:
     reason = error.strerror if isinstance(error, OSError) and error.strerror else str(error)
-    return ManifestError(f"that it cannot be read ({reason})", "a readable file", str(path))
+    return ManifestError(f"the file cannot be read ({reason})", "", str(path))

@@ -38,7 +38,9 @@ def parse_json(text: str) -> object:
         try:
             json.dumps(value, ensure_ascii=False, default=str).encode("utf-8")
         except UnicodeEncodeError:
-            raise SyntaxProblem("half a surrogate pair (\\ud800-\\udfff)", "whole characters", None) from None
+            raise SyntaxProblem(
+                "invalid JSON: a string contains half a surrogate pair (\\ud800-\\udfff)", "", None
+            ) from None
     return value
 
 
@@ -50,21 +52,20 @@ def value_end(text: str, start: int) -> int:
 
 @contextlib.contextmanager
 def _as_syntax_problem() -> Iterator[None]:
-    expected = "well-formed JSON"
     try:
         yield
     except json.JSONDecodeError as error:
         at = Position(error.lineno, error.colno)
         problem = error.msg[:1].lower() + error.msg[1:]
-        raise SyntaxProblem(f"bad JSON ({problem})", expected, at, error.pos) from None
+        raise SyntaxProblem(f"invalid JSON: {problem}", "", at, error.pos) from None
     except _RepeatedKeyError as error:
-        raise SyntaxProblem(f"the key {error.key!r} twice in one object", "it once", None) from None
+        raise SyntaxProblem(f"the key {error.key!r} appears twice in one object", "", None, key=error.key) from None
     except _ConstantError as error:
-        raise SyntaxProblem(f"the number {error}", expected, None) from None
+        raise SyntaxProblem(f"invalid JSON: {error} is not a number", "", None) from None
     except RecursionError:
-        raise SyntaxProblem("values nested too deeply", "a manifest", None) from None
+        raise SyntaxProblem("values are nested too deeply", "", None) from None
     except (ValueError, ArithmeticError):  # Python refuses to convert integers of thousands of digits
-        raise SyntaxProblem("a number of thousands of digits", "a manifest", None) from None
+        raise SyntaxProblem("a number has too many digits", "", None) from None
 
 
 class JsonPositions:
@@ -128,7 +129,7 @@ def refuse_depth(value: object) -> None:
         if not below:
             return
         level = below
-    raise SyntaxProblem(f"more than {MAX_DEPTH} nested levels", "a manifest", None)
+    raise SyntaxProblem(f"values are nested more than {MAX_DEPTH} levels deep", "", None)
 
 
 def _unique(pairs: list[tuple[str, object]]) -> dict[str, object]:

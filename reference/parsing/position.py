@@ -91,14 +91,13 @@ NO_CHILDREN: Final[dict[Step, Spot]] = {}
 
 
 class SyntaxProblem(Exception):
-    """A text that is not the YAML or JSON that it should be."""
+    """Invalid YAML or JSON. ``found`` and ``expected`` are as in ``InputError``, and ``key`` is a repeated key."""
 
-    def __init__(self, found: str, expected: str, at: Position | None, offset: int | None = None) -> None:
+    def __init__(
+        self, found: str, expected: str, at: Position | None, offset: int | None = None, key: str | None = None
+    ) -> None:
         super().__init__(found, expected, at)
-        self.found = found
-        self.expected = expected
-        self.at = at
-        self.offset = offset
+        self.found, self.expected, self.at, self.offset, self.key = found, expected, at, offset, key
 
 
 def position_of(text: str, offset: int) -> Position:

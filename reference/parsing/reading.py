@@ -23,5 +23,5 @@ def read_documents(path: Path, data: bytes, progress: Progress | None = None) ->
     else:
         roots = yaml_documents(data, str(path), progress or Progress())
     if not roots:
-        raise EmptyFileError("an empty file", "a manifest", str(path))
+        raise EmptyFileError("the file is empty", "", str(path))
     return roots

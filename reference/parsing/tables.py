@@ -42,14 +42,14 @@ def rows(file: str, text: str, head: Header, wanted: Collection[str]) -> Iterato
     indices = {column: index for index, column in enumerate(head.columns) if column in wanted}
     for column in indices:
         if head.columns.count(column) > 1:
-            raise ManifestError(f"the column {column!r} twice", "each column once", file, head.line)
+            raise ManifestError(f"the column {column!r} appears twice", "", file, head.line)
     width = max(index for index, column in enumerate(head.columns, 1) if column)
     for line, cells in _records(file, text, head):
         if len(cells) < width or any(cells[len(head.columns) :]):
-            raise ManifestError(f"{len(cells)} values", f"{width} values, one for each column", file, line)
+            raise ManifestError(f"the row has {len(cells)} values, but the table has {width} columns", "", file, line)
         first = next(filter(None, cells))
         if first.lower() in _TOTALS:  # it would be read as one more node or job, as large as all others
-            raise ManifestError(f"the row {first!r}", "no row of totals: delete it, or rename it", file, line)
+            raise ManifestError(f"the row {first!r} looks like a row of totals: delete or rename it", "", file, line)
         yield row_field(file, line, {column: cells[index] for column, index in indices.items()})
 
 
@@ -77,4 +77,4 @@ def _records(file: str, text: str, head: Header) -> Iterator[tuple[int, list[str
             if any(cells):
                 yield head.line + reader.line_num, cells
     except csv.Error as error:
-        raise ManifestError(f"bad CSV ({error})", "well-formed CSV", file, head.line + reader.line_num) from None
+        raise ManifestError(f"invalid CSV: {error}", "", file, head.line + reader.line_num) from None

@@ -17,6 +17,7 @@ import yaml
 
 from reference.parsing.memory import collector_paused
 from reference.parsing.position import NO_CHILDREN, NO_KEYS, Position, Spot, SyntaxProblem, position_of
+from reference.parsing.pruning import CONTAINER_RUNTIME_FIELDS
 
 MAX_DEPTH: Final = 200
 MAX_GROWTH: Final = 10  # values after expanding aliases, per value written ...
@@ -30,7 +31,15 @@ _WORDS: Final[dict[str, bool | None]] = {
     **dict.fromkeys(("true", "True", "TRUE"), True),
     **dict.fromkeys(("false", "False", "FALSE"), False),
 }
+YAML_1_1_BOOLEANS: Final = {
+    spell(word): word in ("y", "yes", "on")
+    for word in ("y", "yes", "on", "n", "no", "off")
+    for spell in (str.lower, str.title, str.upper)
+}
+"""kubectl reads these as booleans. Here they are text, unless a reader asks for a boolean."""
 _BAD_TAG: Final = "the tag is not supported; quote a value that starts with !"
+_LAST_WINS: Final = frozenset({"image", *CONTAINER_RUNTIME_FIELDS})
+"""Keys that may be repeated, as kubectl allows. Elsewhere a repeated key could hide an object or a request."""
 _MERGE: Final = "<<"
 _TAG: Final = "tag:yaml.org,2002:"
 
@@ -76,10 +85,10 @@ def parse_yaml(text: str, *, first_line: int = 1, aliases: bool = True) -> list[
         mark = error.problem_mark or error.context_mark
         problem = " ".join(part for part in (error.problem, error.context) if part)
         at = Position(mark.line + first_line, mark.column + 1) if mark else None
-        raise SyntaxProblem(f"bad YAML ({problem})", "well-formed YAML", at) from None
+        raise SyntaxProblem(f"invalid YAML: {problem}", "", at) from None
     except yaml.reader.ReaderError as error:
         at = position_of(text, error.position).after(Position(first_line, 1))
-        raise SyntaxProblem(f"bad YAML ({error.reason})", "printable characters", at) from None
+        raise SyntaxProblem(f"invalid YAML: {error.reason}", "", at) from None
     return builder.documents
 
 
@@ -128,12 +137,12 @@ class _Builder:
         if event.tag not in (None, "!", _TAG + kind):
             raise SyntaxProblem(_BAD_TAG, "", spot.position)
         if len(self._stack) >= MAX_DEPTH:
-            raise SyntaxProblem(f"more than {MAX_DEPTH} nested levels", "a manifest", spot.position)
+            raise SyntaxProblem(f"values are nested more than {MAX_DEPTH} levels deep", "", spot.position)
         if event.anchor:
             self._anchors[event.anchor] = None  # an alias to it from inside would be endless
         frame = _Open(_Built(value, spot), event.anchor)
         if self._wants_key():
-            raise SyntaxProblem("a mapping or list as a key", "text as a key", spot.position)
+            raise SyntaxProblem("a mapping or list cannot be a key", "", spot.position)
         self._stack.append(frame)
 
     def _scalar(self, event: Any) -> None:
@@ -153,7 +162,9 @@ class _Builder:
             names = {type(None): "null", bool: "bool", int: "int", Decimal: "float"}
             if tag != _TAG + names.get(type(value), "str"):
                 raise SyntaxProblem(_BAD_TAG, "", spot.position)
-        if not isinstance(value, str) or (text == _MERGE and tag is None and event.implicit[0]):
+        if not isinstance(value, str) or (
+            (text == _MERGE or text in YAML_1_1_BOOLEANS) and tag is None and event.implicit[0]
+        ):
             spot.text = text  # a quoted "<<" is an ordinary key
         self._finish(_Built(value, spot), event.anchor)
 
@@ -183,11 +194,11 @@ class _Builder:
         if built is None:
             raise SyntaxProblem("the alias is inside its own anchor", "", at)
         if isinstance(built.value, (dict, list)) and self._wants_key():
-            raise SyntaxProblem("a mapping or list as a key", "text as a key", at)
+            raise SyntaxProblem("a mapping or list cannot be a key", "", at)
         self._written += 1
         self._expanded += built.size
         if self._expanded > FREE_VALUES + MAX_GROWTH * self._written:
-            raise SyntaxProblem("aliases that expand to far more than is written", "a manifest", at)
+            raise SyntaxProblem("the aliases expand to too much data", "", at)
         self._finish(built, None)
 
     def _finish(self, built: _Built, anchor: str | None) -> None:
@@ -211,9 +222,11 @@ class _Builder:
             assert key_spot is not None
             if key_spot.text == _MERGE:
                 frame.merges += _merge_sources(built)
-            elif key in container:
+            elif key in container and key not in _LAST_WINS and not _is_same_text(container[key], built.value):
                 first = parent.spot.keys[key].line
-                raise SyntaxProblem(f"the key {key!r} twice", f"it once (first in line {first})", key_spot.position)
+                raise SyntaxProblem(
+                    f"the key {key!r} appears twice (first in line {first})", "", key_spot.position, key=key
+                )
             else:
                 container[key] = built.value
                 parent.spot.children[key] = built.spot
@@ -221,12 +234,17 @@ class _Builder:
         parent.size += built.size
 
 
+def _is_same_text(first: object, second: object) -> bool:
+    """Helm charts often set a label twice."""
+    return isinstance(first, str) and first == second
+
+
 def _merge_sources(built: _Built) -> list[_Built]:
     values = built.value if isinstance(built.value, list) else [built.value]
     spots = list(built.spot.children.values()) if isinstance(built.value, list) else [built.spot]
     for value in values:
         if not isinstance(value, dict):
-            raise SyntaxProblem("a merge key << with something else", "a mapping to merge", built.spot.position)
+            raise SyntaxProblem("the merge key << needs a mapping or a list of mappings", "", built.spot.position)
     return [_Built(value, spot) for value, spot in zip(values, spots, strict=True)]
 
 

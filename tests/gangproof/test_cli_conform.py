@@ -97,7 +97,7 @@ def test_a_file_that_is_no_text(capsys: pytest.CaptureFixture[str], tmp_path: Pa
     assert run(["conform", "gang", str(log)]) == 2
     assert "not a text file in UTF-8" in capsys.readouterr().err
     assert run(["conform", "gang", str(tmp_path)]) == 2
-    assert "found no such file" in capsys.readouterr().err
+    assert "no such file" in capsys.readouterr().err
 
 
 def test_a_utf16_log_on_standard_input() -> None:

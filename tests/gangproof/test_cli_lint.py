@@ -119,7 +119,7 @@ def test_running_pods_take_from_what_is_left(capsys: pytest.CaptureFixture[str],
     given = cluster(gang("x", "root.p.a", 5), gang("y", "root.p.b", 3))
     given["running"] = [{"name": "p", "node": "n0", "queue": "root.p.b", "resources": {"vcore": 1000, "pods": 1}}]
     (found,) = lint(capsys, tmp_path, given)
-    assert "root.p has 7 of vcore left" in found["why"]
+    assert "root.p has 7 vcore left" in found["why"]
 
 
 def test_a_real_cluster(capsys: pytest.CaptureFixture[str]) -> None:
@@ -194,7 +194,7 @@ def test_the_terminal(capsys: pytest.CaptureFixture[str], tmp_path: Path) -> Non
 def test_what_cannot_be_read(capsys: pytest.CaptureFixture[str], tmp_path: Path) -> None:
     (tmp_path / "directory" / "x.yaml").mkdir(parents=True)
     assert run(["lint", str(tmp_path / "directory")]) == 2
-    assert "found no manifests" in capsys.readouterr().err
+    assert "no manifests" in capsys.readouterr().err
     (tmp_path / "link.yaml").symlink_to("nowhere")
     assert run(["lint", str(tmp_path)]) == 2
     assert "cannot be read" in capsys.readouterr().err

@@ -87,15 +87,18 @@ def test_an_edition_of_the_file_is_that_of_scenarios_without_one(
 @pytest.mark.parametrize(
     ("content", "told"),
     [
-        ("[", "toy.json:1:2: found bad JSON"),
+        ("[", "toy.json:1:2: invalid JSON"),
         ([], "toy.json:1:1: found an empty list, expected at least one scenario"),
         (3, "toy.json:1:1: found 3, expected a list of scenarios"),
-        ({"scenarios": [counting(2)]}, "toy.json:1:1: system: found nothing, expected one of "),
+        ({"scenarios": [counting(2)]}, "toy.json:1:1: system: required field is missing (expected one of "),
         ({"system": "cobalt", "scenarios": []}, "toy.json:2:12: system: found 'cobalt', expected one of "),
-        ({"system": "toy", "scenarios": [], "more": 1}, "more: found the unknown key 'more'"),
+        ({"system": "toy", "scenarios": [], "more": 1}, "more: unknown key 'more'"),
         ({"system": "toy", "scenarios": [counting(2), counting(2)]}, "scenarios[1].id: found '2', expected an id of"),
         ({"system": "toy", "scenarios": [counting(2, steps=[])]}, "scenarios[0].steps: found an empty list"),
-        ({"system": "toy", "scenarios": [counting(2, steps=[{}])]}, "scenarios[0].steps[0].op: found nothing"),
+        (
+            {"system": "toy", "scenarios": [counting(2, steps=[{}])]},
+            "scenarios[0].steps[0].op: required field is missing",
+        ),
         ({"system": "toy", "scenarios": [counting()]}, "scenarios[0].steps: found none, expected a step that says"),
         (
             {

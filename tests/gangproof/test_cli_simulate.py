@@ -169,13 +169,13 @@ def changed(path: str, value: object) -> str:
         ("t.json", changed("jobs.0.arrival_ms", 1.5), "jobs[0].arrival_ms: found 1.5"),
         ("t.json", changed("jobs.0.durations_ms.w", 0), "jobs[0].durations_ms.w: found 0"),
         ("t.json", changed("jobs.0.durations_ms.w", None), "how long task group 'w' has work"),
-        ("t.json", changed("jobs.0.durations_ms.x", 5), "the unknown key 'x'"),
+        ("t.json", changed("jobs.0.durations_ms.x", 5), "unknown key 'x'"),
         (
             "t.json",
             changed("jobs.0.application.queue", "root.x"),
             "jobs[0].application.queue: found job 'a': 'root.x' is not a leaf",
         ),
-        ("t.json", changed("jobs.0.colour", "red"), "the unknown key 'colour'"),
+        ("t.json", changed("jobs.0.colour", "red"), "unknown key 'colour'"),
         ("t.json", changed("nodes.0.add", {"name": "n9", "capacity": {}}), "either add (a node) or remove"),
         (
             "t.json",
@@ -199,7 +199,7 @@ def changed(path: str, value: object) -> str:
             changed("jobs.0.application.task_groups.0.size", 9),
             "trace: jobs[0].application: found task groups larger than their minimum",
         ),
-        ("t.csv", "name,arrival_ms,duration_ms,vcore\na,0,1\n", "t.csv:2: found 3 values, expected 4 values"),
+        ("t.csv", "name,arrival_ms,duration_ms,vcore\na,0,1\n", "t.csv:2: the row has 3 values"),
         ("t.csv", "name,arrival_ms,duration_ms,vcore\na,0,1.5,1\n", "t.csv:2:1: duration_ms: found '1.5'"),
         ("t.csv", "name,arrival_ms,duration_ms\na,0,1\na,0,1\n", "t.csv:3:1: name: found two jobs are named 'a'"),
         ("t.csv", "name,arrival_ms,duration_ms,queue\na,0,1,root.x\n", "t.csv:2:1: queue: found job 'a': 'root.x' is"),
@@ -227,7 +227,7 @@ def test_a_bad_trace_is_told_in_one_line(
     [
         ({"gangproof": "simulation/v2"}, "'simulation/v1'"),
         ({"failures": {"pod_mtbf_ms": 0}}, "failures.pod_mtbf_ms: found 0"),
-        ({"failures": {"often": 1}}, "the unknown key 'often'"),
+        ({"failures": {"often": 1}}, "unknown key 'often'"),
         ({"prices": {"node": 0.1234567}}, "prices.node: found 0.1234567"),
         ({"prices": {"node": -1}}, "prices.node: found -1"),
         ({"autoscaler": {}}, "node types"),

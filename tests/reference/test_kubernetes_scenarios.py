@@ -55,7 +55,7 @@ def test_a_difference_is_told_with_its_place() -> None:
         ({"op": "dance"}, r"steps\[0\].op: found 'dance', expected one of create_pod_group"),
         ({"op": "create_pods", "names": "p1"}, r"steps\[0\].names: found 'p1', expected a list of names"),
         ({"op": "create_pods", "names": ["p"], "requests": {"cpu": "much"}}, r"steps\[0\].requests.cpu: found"),
-        ({"op": "expect", "bound": []}, r"steps\[0\]: found the unknown key 'bound'|steps\[0\].bound: found"),
+        ({"op": "expect", "bound": []}, r"steps\[0\]: unknown key 'bound'|steps\[0\].bound: unknown"),
         ({"op": "create_pod_group", "name": "g", "minCount": 0}, r"steps\[0\].minCount: found 0, expected"),
         ({"op": "expect"}, r"steps\[0\]: found nothing, expected one of"),
         ({"op": "expect", "nodes": {"p9": None}}, r"steps\[0\].nodes.p9: found 'p9', expected a pod or a group"),

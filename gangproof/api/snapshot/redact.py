@@ -84,7 +84,7 @@ def _config_map(obj: dict[str, Any]) -> dict[str, Any] | None:
         if key.startswith("queues.yaml"):
             return is_yunikorn or key.endswith(".gz") or "partitions" in text
         if is_yunikorn:
-            return key.startswith(("service.", "admissionController."))
+            return key.startswith(("service.", "admissionController.")) or key.endswith((".yaml", ".yaml.gz"))
         return key.startswith("volcano-scheduler") or _CONFIGURATION.search(text) is not None
 
     parts = {

@@ -132,18 +132,18 @@ class KaiGangs:
             self.builder.notices.caveat(source, Caveat("preemptibility", text, gang.name))
 
     def _link(self, gang: _Gang, listed: list[Field]) -> None:
-        """The children of each subgroup, "" being the PodGroup itself; pods of no leaf are told."""
+        """The children of each subgroup, "" being the PodGroup itself. Report pods that are in no leaf."""
         names: set[str] = set()
         for each in listed:
             name = each.need("name", "the subgroup's name")
             if name.name() in names:
-                raise name.error("each subgroup once", f"{name.value!r} a second time")
+                raise name.invalid(f"subgroup {name.value!r} is defined twice")
             names.add(name.name())
         for each in listed:
             parent = each.get("parent")
             above = parent.string() if parent else ""
             if parent is not None and above and above not in names:
-                raise parent.error("the name of another subgroup", f"{above!r}, which is not given")
+                raise parent.invalid(f"subgroup {above!r} does not exist")
             gang.children.setdefault(above, []).append(each)
         reached: set[str] = set()
         waiting = [""]
@@ -153,12 +153,12 @@ class KaiGangs:
             waiting += below
         lost = next((each for each in listed if each.mapping()["name"] not in reached), None)
         if lost is not None:
-            raise lost.error("subgroups that lead to the PodGroup", f"{lost.mapping()['name']!r} inside itself")
+            raise lost.invalid(f"the parents of subgroup {lost.mapping()['name']!r} form a cycle")
         leaves = names - gang.children.keys()
         for leaf, pods in gang.members.items():
             if leaf not in leaves:
-                text = f"a pod outside of the leaves of its subgroups ({', '.join(sorted(leaves))}) is not placed"
-                self.builder.notices.add(pods[0].source, text, "no subgroup")
+                text = f"skipping a pod that names none of its PodGroup's subgroups ({', '.join(sorted(leaves))})"
+                self.builder.notices.caveat(pods[0].source, Caveat(SUB_GROUP, text, gang.source.full_name))
 
     def _top(self, gang: _Gang) -> bool:
         """All subgroups; where a few of the upper ones are enough, they are children of a composite."""
@@ -171,9 +171,9 @@ class KaiGangs:
         """The children of ``name`` that are ready, and how many of them have to be whole; None where too few are."""
         children = gang.children[name]
         if level > MOST_LEVELS:
-            raise children[0].error(f"at most {MOST_LEVELS} levels of subgroups", "a deeper one")
+            raise children[0].invalid(f"subgroups are nested more than {MOST_LEVELS} levels deep")
         stated, count = owner.get("minSubGroup"), len(children)
-        least = count if stated is None else stated.integer(1, count, f"1 to {count}, the subgroups below")
+        least = count if stated is None else stated.integer(1, count, f"1 to the number of subgroups ({count})")
         ready = tuple(own for child in children if (own := self._sub_group(gang, child, level)) is not None)
         return (ready, least) if len(ready) >= least else None
 
@@ -215,4 +215,4 @@ class KaiGangs:
     def _keys(self, level: Field, named: Field | None) -> tuple[str, ...]:
         """The levels down to ``level``; the label alone where the Topology is not given."""
         topology = next((each for each in self.builder.topologies if named and each.name == named.value), None)
-        return levels_down_to(level, topology, "its Topology is not given", self.builder.notices)
+        return levels_down_to(level, topology, "its Topology is not in the input", self.builder.notices)

@@ -19,7 +19,7 @@ from reference.manifests.notices import Notices
 from reference.manifests.objects import Object, by_name
 from reference.manifests.priorities import number
 from reference.manifests.quantity import INT64_MAX
-from reference.manifests.queue_tree import Declared, NamedQueues, plant
+from reference.manifests.queue_tree import Declared, NamedQueues, assumed_queue, plant
 from reference.manifests.templates import at
 from reference.manifests.yunikorn.queues import ROOT
 from reference.parsing.document import Field
@@ -36,9 +36,7 @@ def read_kai_queues(objects: Iterable[Object], named: Mapping[str, Field], notic
     object at all, each of them is taken as a queue without limits. Raises ManifestError."""
     declared = {name: _declared(each, notices) for name, each in by_name(objects, namespaced=False).items()}
     if not declared:
-        for name, place in named.items():
-            notices.add(place, f"no Queue is given: {name!r} is taken without limits", f"queue {name}")
-            declared[name] = Declared(name, Queue(name), None, place)
+        declared = {name: assumed_queue(name, place, notices) for name, place in named.items()}
     return plant(declared, Queue(ROOT), notices)
 
 
@@ -52,7 +50,7 @@ def _declared(each: Object, notices: Notices) -> Declared:
     resources = spec.get("resources")
     for kind, field in resources.members() if resources else ():
         if kind not in _UNITS:
-            raise field.error(f"one of {', '.join(sorted(_UNITS))}", repr(kind), of_key=True)
+            raise field.invalid(f"unknown resource {kind!r}; use one of {', '.join(sorted(_UNITS))}", of_key=True)
         name, unit = _UNITS[kind]
         if (most := _amount(field.get("limit"), unit)) is not None:
             maximum[name] = most
@@ -61,12 +59,12 @@ def _declared(each: Object, notices: Notices) -> Declared:
         weights[kind] = _weight(field.get("overQuotaWeight"), notices)
     if unset := [kind for kind in _UNITS if at(spec, "resources", kind, "limit") is None]:
         maximum |= {_UNITS[kind][0]: 0 for kind in unset}
-        text = f"queue {each.name} sets no limit for {', '.join(unset)}: KAI takes that as 0 (-1 is unlimited)"
+        text = f"queue {each.name} sets no limit for {', '.join(unset)}: KAI treats that as 0 (-1 is unlimited)"
         notices.add(spec, text, "unset limit")
     deserved = {name: min(amount, maximum.get(name, amount)) for name, amount in deserved.items()}
     weight = next((weights[kind] for kind in _UNITS if kind in weights), 1)
     if len(set(weights.values())) > 1 and resources is not None:
-        text = f"overQuotaWeight differs by resource: {weight} is taken for all"
+        text = f"overQuotaWeight differs by resource: using {weight} for all resources"
         notices.add(resources, text, "weights by resource")
     return Declared(
         each.name,
@@ -91,10 +89,7 @@ def _amount(field: Field | None, unit: int) -> int | None:
     expected = "a number, 0 or more, or -1 for no limit"
     if (type(value) is not int and not isinstance(value, Decimal)) or not 0 <= value * unit <= INT64_MAX:
         raise field.error(expected)
-    amount = Decimal(value) * unit
-    if amount != int(amount):
-        raise field.error(f"{expected}; of it {unit} make a whole" if unit > 1 else "a whole number")
-    return int(amount)
+    return int(Decimal(value) * unit)  # requests are whole base units, so a fraction of one admits nothing more
 
 
 def _weight(field: Field | None, notices: Notices) -> int:
@@ -104,5 +99,5 @@ def _weight(field: Field | None, notices: Notices) -> int:
     if (type(value) is not int and not isinstance(value, Decimal)) or not 0 <= value <= _LARGEST_WEIGHT:
         raise field.error("a weight, 0 or more")
     if value != int(value):
-        notices.add(field, f"the weight {value} is rounded down", "broken weight")
+        notices.add(field, f"rounding the weight {value} down", "broken weight")
     return int(value)

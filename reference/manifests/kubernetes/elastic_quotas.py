@@ -12,8 +12,9 @@ from typing import Final
 from reference.cluster.queue import Queue, QueueTree
 from reference.cluster.resources import total
 from reference.manifests.amounts import kubernetes_resources
+from reference.manifests.fields import object_caveats
 from reference.manifests.notices import Notices
-from reference.manifests.objects import Object, unread
+from reference.manifests.objects import Object
 from reference.manifests.queue_tree import segment
 from reference.manifests.yunikorn.queues import DEFAULT_QUEUE, ROOT
 
@@ -24,14 +25,14 @@ def read_quotas(objects: Iterable[Object], notices: Notices) -> tuple[QueueTree,
     """The tree, and the queue of each namespace that has a quota. Raises ManifestError."""
     queues: dict[str, Queue] = {}
     for each in objects:
-        unread(each.spec, notices, "an ElasticQuota", "min", "max")
+        for caveat in object_caveats(each):
+            notices.caveat(each.field, caveat)
         namespace = each.namespace
         if namespace in queues:
-            found = f"the namespace {namespace!r} has another one"
-            raise each.name_field().error("one ElasticQuota for each namespace", found)
+            raise each.name_field().invalid(f"namespace {namespace!r} already has an ElasticQuota")
         least, most = (kubernetes_resources(each.spec.get(key)) for key in ("min", "max"))
         if not least.fits_in_limit(most):
-            raise each.spec.need("min", "amounts").error("no more than max", "more than max")
+            raise each.spec.need("min", "amounts").invalid("min exceeds max")
         queues[namespace] = Queue(f"{PARENT}.{segment(namespace)}", most, deserved=least)
     ordered = tuple(queue for _, queue in sorted(queues.items()))
     together = Queue(PARENT, total(queue.deserved for queue in ordered), children=ordered, is_parent=True)

@@ -65,7 +65,7 @@ def read_gangs(
                     priority = builder.priorities.value(pod.spec)
                     header = Application(pod.full_name, queue(pod.namespace), (), priority=priority, is_gang=False)
                     builder.add_singly(pod, header)
-                    if node := _nominated(pod):
+                    if node := pod.nominated_node:
                         reader.waiting.append(WaitingPods(pod.full_name, (("pod", node),)))
     profile, names = read_profiles(builder, [*pods, *claimed])
     settings = KubernetesSettings(
@@ -146,9 +146,8 @@ class PodGroups:
                 elif group.pods or not any(other.startswith(name + "/") for other in self.groups):
                     parts = split_by_shape(group.name, group.members, 0, builder.shapes)
                     self._find_units(name, name, parts)
-                    self._add(
-                        name, group.source, group.spec, _Tree(parts, [], group.pods, hold), group.least, group.near
-                    )
+                    tree = _Tree(parts, [], group.pods, hold or startup_deadlock(group.pods, group.least))
+                    self._add(name, group.source, group.spec, tree, group.least, group.near)
         return rest
 
     def workload(self, pods: list[Pod]) -> None:
@@ -156,7 +155,7 @@ class PodGroups:
         workload, priorities = pods[0].workload, self.builder.priorities
         assert workload is not None
         request = workload.gang
-        is_gang = request is not None and (bool(request.system) or pods[0].scheduler not in ("", DEFAULT_SCHEDULER))
+        is_gang = bool(pods[0].requested_system or (request and pods[0].scheduler not in ("", DEFAULT_SCHEDULER)))
         parts, minimum = workload_parts(pods, self.builder.shapes)
         named = request.priority_class if request and is_gang else None
         header = Application(
@@ -208,7 +207,7 @@ class PodGroups:
     def _least(self, policy: Field, key: str) -> int:
         gang, basic = policy.get("gang"), "basic" in policy.mapping()
         if (gang is not None) == basic:
-            raise policy.error("one of basic and gang", "both" if basic else "neither")
+            raise policy.invalid("set exactly one of basic and gang")
         return 1 if gang is None else gang.need(key, "a whole number, 1 or more").integer(1, 2**31 - 1)
 
     def _near(self, constraints: Field | None) -> tuple[TopologyConstraint, ...]:
@@ -216,7 +215,7 @@ class PodGroups:
             return ()
         keys = constraints.list_of("topology")
         if len(keys) > 1:
-            raise keys[1].error("at most one topology key", f"{len(keys)}")
+            raise keys[1].invalid("only one topology key is allowed")
         return tuple(TopologyConstraint((each.need("key", "a node label").name("a node label"),)) for each in keys)
 
     def _group_of(self, pod: Pod) -> str | None:
@@ -258,7 +257,7 @@ class PodGroups:
             for _ in range(MOST_LEVELS):
                 above = parents.get(above, "")
             if above and name in self.composites:
-                raise stated.error(f"a tree of at most {MOST_LEVELS} levels", f"{name!r} deeper in, or inside itself")
+                raise stated.invalid(f"the parents of {name!r} form a cycle or more than {MOST_LEVELS} levels")
         return roots
 
     def _composite(self, name: str, hold: Reason | None) -> None:
@@ -330,7 +329,7 @@ class PodGroups:
     def _note_order(self, gang: str, parts: Sequence[Part]) -> None:
         pods = [(pod, part.name) for part in parts for pod in part.pods if pod.is_waiting and not pod.is_template]
         pods.sort(key=lambda each: (each[0].created or 0, each[0].number))
-        order = tuple((name, _nominated(pod)) for pod, name in pods)
+        order = tuple((name, pod.nominated_node) for pod, name in pods)
         if len(set(order)) > 1 or any(node for _, node in order):
             self.waiting.append(WaitingPods(gang, order))
 
@@ -375,11 +374,6 @@ class PodGroups:
 def _has_own_priority(group: Object) -> bool:
     """Return whether the group's API is one in which a group never takes its priority from its pods."""
     return group.group == GROUP and not group.field.optional("apiVersion", Field.string, "").endswith(_BEFORE_1_37)
-
-
-def _nominated(pod: Pod) -> str:
-    status = pod.source.get("status")
-    return status.optional("nominatedNodeName", Field.string, "") if status else ""
 
 
 def _missing(kind: str, name: str) -> Reason:

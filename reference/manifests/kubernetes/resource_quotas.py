@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 from typing import Final
 
-from reference.cluster import Caveat, Operator, Reason, ReasonCode, Requirement
+from reference.cluster import Application, Caveat, Operator, Reason, ReasonCode, Requirement
 from reference.manifests.amounts import amount_of
 from reference.manifests.builder import ClusterBuilder
 from reference.manifests.objects import CORE, Object
@@ -40,6 +40,24 @@ def within_quotas(builder: ClusterBuilder, pods: Sequence[Pod]) -> list[Pod]:
         for quota in matching:
             quota.charge(pod, count)
     return [each for pod in pods for each in split.get(pod, (pod,))]
+
+
+def note_placeholder_quota(builder: ClusterBuilder, gang: Application, pods: Sequence[Pod]) -> None:
+    """Add a caveat if a quota has room for the new pods of a YuniKorn gang, but not for its placeholders as well."""
+    for source in builder.index.in_namespace(CORE, "ResourceQuota", pods[0].namespace):
+        quota = _Quota(builder, source)
+        for pod in pods:
+            if pod.is_template and quota.covers(pod):
+                quota.charge(pod, pod.count)
+        for key, hard in quota.hard.items() if quota.covers(pods[0]) else ():
+            needed = gang.placeholder_ask.amount(base_name(_resource(key)))
+            if needed and quota.used[key] + needed > hard:
+                text = (
+                    f"ResourceQuota {quota.name} has no room in {key} for both the pods and their placeholders: "
+                    "if YuniKorn cannot create a placeholder, it schedules the pods one by one"
+                )
+                builder.notices.caveat(source.field, Caveat("ResourceQuota", text, gang.name))
+                break
 
 
 class _Quota:

@@ -66,4 +66,4 @@ def _read(builder: ClusterBuilder, pods: Sequence[Pod]) -> None:
         builder.system = System.RAY.value
 
 
-KUBERNETES: Final = QueueSystem(System.KUBERNETES, _KINDS, _claims, _read, adopts=lambda pod: True)
+KUBERNETES: Final = QueueSystem(System.KUBERNETES, _KINDS, _claims, _read, adopts=lambda collection: lambda pod: True)

@@ -82,7 +82,7 @@ def parse_bool(text: str) -> bool | None:
 def _tier(tier: Field, notices: Notices) -> tuple[PluginSettings, ...]:
     plugins = tuple(_plugin(each, notices) for each in tier.list_of("plugins"))
     if any(p.name == "drf" and p.hierarchy for p in plugins) and any(p.name == "proportion" for p in plugins):
-        raise tier.error("only one of them: Volcano refuses both", "proportion and drf with enableHierarchy in a tier")
+        raise tier.invalid("Volcano does not allow proportion in the same tier as drf with enableHierarchy")
     return plugins
 
 

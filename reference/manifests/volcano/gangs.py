@@ -19,7 +19,8 @@ from reference.cluster import (
 from reference.cluster.settings.volcano import PendingPod, PodGroupStatus, pod_index
 from reference.manifests.builder import ClusterBuilder, short_of_pods
 from reference.manifests.gangs import Part, pod_count, split_by_shape
-from reference.manifests.objects import CORE
+from reference.manifests.neighbours import read_label_selector
+from reference.manifests.objects import CORE, whole_number
 from reference.manifests.pods import Pod, PodState
 from reference.manifests.queue_tree import NamedQueues
 from reference.manifests.slices import Slices, slice_part
@@ -30,6 +31,9 @@ from reference.manifests.volcano.queues import DEFAULT
 from reference.parsing.document import Field
 
 _PREEMPTABLE: Final = "volcano.sh/preemptable"
+_PARTITIONS: Final = ("partitionPolicy", "partitionSize", "minPartitions")
+_SUB_GROUPS: Final = ("spec.subGroupPolicy", "subGroupSize", "minSubGroups")
+"""A policy that divides pods into equal slices, and its keys for their size and their minimum number."""
 _DELAYS_PODS: Final = ("batch.volcano.sh", "kubeflow.org")
 """The API groups whose controllers create pods only for an enqueued PodGroup. MPIJob's does not wait."""
 
@@ -69,16 +73,15 @@ class VolcanoGangs:
                 if len(roles) > 1 and any(pod.is_waiting for pod in own):
                     text = f"the pods of {role} differ, so only the policy volcano enforces all of its minTaskMember"
                     self._notices.caveat(group.place, Caveat("role minimum", text, group.name))
-            if (policy := group.partitions.get(role)) and len(found) == 1 and found[0].size > 1 and hold is None:
-                found, composite = slice_part(found[0], self._partition(policy, found[0].size), self._notices, policy)
-                composites.append(composite)
-            elif policy and len(found) > 1:
-                text = f"the partitionPolicy of {role} is not modelled because its pods differ"
-                self._notices.caveat(policy, Caveat("partitionPolicy", text, group.name))
+            if (policy := group.partitions.get(role)) and hold is None:
+                _check_partitions(policy, own)
+                found = self._sliced(policy, _PARTITIONS, found, composites, group)
             parts += found
-        for policy in group.sub_groups if parts else ():
-            parts, more = self._sub_groups(policy, parts, group.name)
-            composites += more
+        for policy in group.sub_groups if hold is None else ():
+            selector = read_label_selector(policy.get("labelSelector")) if policy.get("labelSelector") else ()
+            chosen = [p for p in parts if any(all(r.matches(pod.labels.raw) for r in selector) for pod in p.pods)]
+            rest = [part for part in parts if part not in chosen]
+            parts = [*rest, *self._sliced(policy, _SUB_GROUPS, chosen, composites, group)]
         header = Application(
             group.name,
             self._queues.resolve(group.queue),
@@ -94,7 +97,7 @@ class VolcanoGangs:
             parts,
             group.pods,
             minimum=group.minimum,
-            hold=hold,
+            hold=hold or group.hold,
             holds_quota=group.phase in ("Inqueue", "Running", "Unknown"),
             finished=group.phase == "Completed" and not any(p.is_active and not p.is_template for p in group.pods),
             message=group.message,
@@ -114,30 +117,35 @@ class VolcanoGangs:
             text = f"its namespace names queue {queue}, which applies only with the optional /podgroups/mutate webhook"
             self._notices.caveat(group.place, Caveat(QUEUE_NAME, text, gang))
 
-    def _partition(self, field: Field, size: int) -> Slices:
-        count = field.need("totalPartitions", "how many partitions").integer(1, 2**31 - 1)
-        each = field.need("partitionSize", "the pods of a partition").integer(1, 2**31 - 1)
-        if count * each != size:
-            found = f"{count} partitions of {each} for {size} replicas"
-            raise field.error("partitions that make up the replicas", found)
-        fewest = field.get("minPartitions")
-        least = count if fewest is None else fewest.integer(1, count, f"1 to {count}, the partitions")
-        return Slices(each, least, self._hypernodes.constraint(field.get("networkTopology"), self._notices))
-
-    def _sub_groups(self, policy: Field, parts: list[Part], gang: str) -> tuple[list[Part], list[CompositeGroup]]:
-        """Sub-groups of equal size: only where all pods are alike can they be told from each other here."""
-        size = policy.get("subGroupSize")
+    def _sliced(
+        self, policy: Field, keys: tuple[str, ...], parts: list[Part], composites: list[CompositeGroup], group: PodGroup
+    ) -> list[Part]:
+        """Divide the parts that a policy selects into slices, and add the group of those to ``composites``."""
+        subject, size, fewest = keys[0], whole_number(policy.get(keys[1]), 1, 1), whole_number(policy.get(keys[2]), 0)
+        pods = sum(part.size for part in parts)
+        if pods < fewest * size:
+            group.hold = group.hold or short_of_pods(pods, fewest * size, f"pods of {fewest} slices")
+            return parts
+        if len(parts) > 1 or pods % size:
+            text = f"{subject} is not applied: its pods differ, or their number is not a multiple of {keys[1]}"
+            self._notices.caveat(policy, Caveat(subject, text, group.name))
+            return parts
+        if pods <= 1:
+            return parts
         near = self._hypernodes.constraint(policy.get("networkTopology"), self._notices)
-        if size is None or len(parts) != 1 or parts[0].size % size.integer(1, 2**31 - 1):
-            text = "a subGroupPolicy is dropped: its sub-groups are not equal parts of pods that are all alike"
-            self._notices.caveat(policy, Caveat("spec.subGroupPolicy", text, gang))
-            return parts, []
-        each = size.integer(1, 2**31 - 1)
-        count = parts[0].size // each
-        fewest = policy.get("minSubGroups")
-        least = 1 if fewest is None else fewest.integer(1, count, f"1 to {count}, the sub-groups")
-        inner, composite = slice_part(parts[0], Slices(each, least, near), self._notices, policy)
-        return list(inner), [composite]
+        slices, composite = slice_part(parts[0], Slices(size, max(fewest, 1), near), self._notices, policy)
+        composites.append(composite)
+        return slices
+
+
+def _check_partitions(policy: Field, pods: Sequence[Pod]) -> None:
+    """Apply the validation of Volcano's webhook to a task without pods. In a running task, some may be missing."""
+    count = whole_number(policy.need("totalPartitions", "the number of partitions"), 1, 1)
+    size = whole_number(policy.need("partitionSize", "the number of pods in a partition"), 1, 1)
+    if all(pod.is_template for pod in pods) and count * size != pod_count(pods):
+        raise policy.invalid(f"{count} partitions of {size} pods do not add up to the {pod_count(pods)} replicas")
+    if (fewest := policy.get("minPartitions")) is not None:
+        fewest.integer(0, count, f"0 to totalPartitions ({count})")
 
 
 def _is_preemptable(pod: Pod) -> bool:
@@ -157,7 +165,7 @@ def _status(name: str, group: PodGroup, parts: Sequence[Part]) -> PodGroupStatus
         group.phase,
         tuple(sorted(group.role_minima.items())),
         tuple(sorted((part.name, _role(part, group)) for part in parts)),
-        tuple(PendingPod(part, pod_index(pod.name), pod.created or 0, _nominated(pod)) for part, pod in existing),
+        tuple(PendingPod(part, pod_index(pod.name), pod.created or 0, pod.nominated_node) for part, pod in existing),
         tuple(sorted({part for part, pod in waiting if not _is_preemptable(pod)})),
         is_delayed and all(pod.is_template for pod in group.pods),
         group.topology is not None,
@@ -172,8 +180,3 @@ def _role(part: Part, group: PodGroup) -> str:
 
 def _uid(pod: Pod) -> str:
     return pod.source.need("metadata", "metadata").optional("uid", Field.string, "") or pod.name
-
-
-def _nominated(pod: Pod) -> str:
-    status = pod.source.get("status")
-    return status.optional("nominatedNodeName", Field.string, "") if status else ""

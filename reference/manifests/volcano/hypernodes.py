@@ -13,12 +13,13 @@ from dataclasses import dataclass, replace
 from typing import Final
 
 from reference.cluster.node import Node
+from reference.cluster.reasons import Caveat
 from reference.cluster.settings.volcano import TIER_LABEL
 from reference.cluster.topology import Topology, TopologyConstraint
 from reference.manifests.constraints import read_requirement
 from reference.manifests.fields import object_caveats
 from reference.manifests.notices import Notices
-from reference.manifests.objects import Object, by_name
+from reference.manifests.objects import Object, by_name, whole_number
 from reference.parsing.document import Field
 
 GROUP: Final = "topology.volcano.sh"
@@ -57,47 +58,42 @@ class HyperNodes:
             text = "Volcano ignores networkTopology: the network-topology-aware plugin is not configured"
             notices.add(field, text, text)
             return ()
+        if not self.tiers:
+            text = "networkTopology is not applied: the input has no HyperNodes"
+            notices.caveat(field, Caveat("networkTopology", text))
+            return ()
         if tier is None and name is None:
             return self._without_tier(mode or field, required, notices)
         if tier is not None and name is not None:
-            raise name.error("highestTierAllowed or highestTierName", "both")
-        highest = 0 if tier is None else tier.integer(1, 2**31 - 1, "a tier, 1 or more")
+            raise name.invalid("set only one of highestTierAllowed and highestTierName")
+        highest = 0 if tier is None else whole_number(tier, 0)
         if name is not None:
             known = self.names or {}
             if name.string() not in known:
                 expected = f"the tierName of a HyperNode ({', '.join(sorted(known)) or 'there is none'})"
                 raise name.error(expected)
             highest = known[name.string()]
-        if self.tiers and highest > self.tiers[-1]:
+        if highest > self.tiers[-1]:
             # The whole cluster is the tier above the highest HyperNode, and lower tiers are still tried first.
             required = False
         below = [each for each in self.tiers if each <= highest]
         if not below:
-            place = tier or name or field
-            if not self.tiers:
-                notices.add(place, "no HyperNode is given: networkTopology is dropped", "no HyperNodes")
-                return ()
-            raise place.error(f"a tier that HyperNodes have ({', '.join(map(str, self.tiers))})")
+            raise (tier or field).invalid(f"no HyperNode has tier {highest} or lower; the lowest is {self.tiers[0]}")
         return (TopologyConstraint((f"{TIER_LABEL}{below[-1]}",), required),)
 
     def _without_tier(self, place: Field, required: bool, notices: Notices) -> tuple[TopologyConstraint, ...]:
         """Volcano takes a job as hard only if it names a tier, so that one that does not may go anywhere; a soft one
         is best near its other pods, in the lowest tier."""
         if required:
-            notices.add(
-                place, "networkTopology is hard without highestTierAllowed: Volcano restricts nothing", "no tier"
-            )
+            notices.add(place, "Volcano ignores a hard networkTopology without highestTierAllowed", "no tier")
             return ()
-        return (TopologyConstraint((f"{TIER_LABEL}{self.tiers[0]}",), False),) if self.tiers else ()
+        return (TopologyConstraint((f"{TIER_LABEL}{self.tiers[0]}",), False),)
 
 
 def read_hypernodes(objects: Iterable[Object], nodes: Mapping[str, Node], notices: Notices) -> HyperNodes:
     """The tree of HyperNodes over ``nodes``. Raises ManifestError where it is not one."""
     named = by_name(objects, namespaced=False)
-    tiers = {
-        name: each.spec.need("tier", "the tier").integer(1, 2**31 - 1, "a tier, 1 or more")
-        for name, each in named.items()
-    }
+    tiers = {name: whole_number(each.spec.need("tier", "a number"), 0) for name, each in named.items()}
     parent: dict[tuple[bool, str], str] = {}
     tier_names: dict[str, int] = {}
     for name, each in sorted(named.items()):
@@ -105,7 +101,9 @@ def read_hypernodes(objects: Iterable[Object], nodes: Mapping[str, Node], notice
             notices.caveat(each.field, caveat)
         label = each.spec.get("tierName")
         if label is not None and tier_names.setdefault(label.name(), tiers[name]) != tiers[name]:
-            raise label.error(f"one tier for {label.value!r}", f"tier {tiers[name]} beside {tier_names[label.name()]}")
+            raise label.invalid(
+                f"tierName {label.value!r} is used for both tier {tier_names[label.name()]} and tier {tiers[name]}"
+            )
         for member in each.spec.list_of("members"):
             kind = member.need("type", "Node or HyperNode").string()
             if kind not in ("Node", "HyperNode"):
@@ -113,12 +111,11 @@ def read_hypernodes(objects: Iterable[Object], nodes: Mapping[str, Node], notice
             for inner in _selected(member, nodes if kind == "Node" else named, kind, notices):
                 key = (kind == "Node", inner)
                 if kind == "HyperNode" and tiers[inner] >= tiers[name]:
-                    found = f"the HyperNode {inner!r} of tier {tiers[inner]} in {name!r} of tier {tiers[name]}"
-                    raise member.error("members of a lower tier", found)
-                if parent.setdefault(key, name) != name:
-                    raise member.error(
-                        "each member in one HyperNode", f"the {kind} {inner!r} in {parent[key]!r} and in {name!r}"
+                    raise member.invalid(
+                        f"member {inner!r} must have a lower tier than HyperNode {name!r} (tier {tiers[name]})"
                     )
+                if parent.setdefault(key, name) != name:
+                    raise member.invalid(f"{kind} {inner!r} is a member of both {parent[key]!r} and {name!r}")
     levels = tuple(sorted(set(tiers.values())))
     labels: dict[str, dict[str, str]] = {}
     for node in nodes:
@@ -139,7 +136,7 @@ def _selected(member: Field, among: Mapping[str, Node | Object], kind: str, noti
     if exact is not None:
         name = exact.need("name", "a name")
         if name.name() not in among:
-            notices.add(name, f"a member of a HyperNode, the {kind} {name.value!r}, is not given: passed over", kind)
+            notices.add(name, f"skipping the member {kind} {name.value!r}, which is not in the input", kind)
             return []
         return [name.name()]
     if pattern is not None:
@@ -162,7 +159,7 @@ def _selected(member: Field, among: Mapping[str, Node | Object], kind: str, noti
 def _matches(text: Field, name: str) -> bool:
     pattern = text.string()
     if len(pattern) > _MAX_PATTERN:
-        raise text.error(f"a pattern of at most {_MAX_PATTERN} characters", f"{len(pattern)} characters")
+        raise text.invalid(f"the pattern is longer than {_MAX_PATTERN} characters")
     try:
         return re.search(pattern, name) is not None
     except (re.error, OverflowError, RecursionError):

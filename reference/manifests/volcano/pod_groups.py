@@ -15,6 +15,7 @@ from reference.cluster import (
 from reference.manifests.amounts import kubernetes_resources
 from reference.manifests.builder import ClusterBuilder
 from reference.manifests.gangs import workload_parts
+from reference.manifests.metadata import is_stored
 from reference.manifests.objects import Object, whole_number
 from reference.manifests.pods import Pod
 from reference.manifests.queue_system import Groups, by_workload
@@ -84,8 +85,8 @@ def _stored(group: Object, pods: list[Pod], builder: ClusterBuilder) -> PodGroup
         group,
         workload.full_name if workload else group.full_name,
         pods,
-        whole_number(spec.get("minMember"), 1),
-        spec.optional("queue", Field.string, "") or group.annotations().raw.get(QUEUE_NAME) or DEFAULT,
+        whole_number(spec.get("minMember"), 0 if is_stored(group.field) else 1),  # Go omits a zero
+        spec.optional("queue", Field.string, "") or DEFAULT,
         builder.priorities.value(spec),
         {role: whole_number(count, 0) for role, count in minima.members()} if minima else {},
         spec.optional("minResources", _min_resources, None),
@@ -108,6 +109,12 @@ def _implied(name: str, pods: list[Pod], builder: ClusterBuilder) -> PodGroup:
     first, workload = pods[0], pods[0].workload
     request = workload.gang if workload else None
     queue = (request.queue if request else None) or first.annotation(QUEUE_NAME) or first.label(QUEUE_LABEL)
+    is_ordinary = request is None and (first.is_template or not first.owners)
+    if queue is not None and is_ordinary and QUEUE_NAME not in first.annotations:
+        text = f"{name} is in queue {DEFAULT}, not {queue.value}: Volcano reads only the pod's annotation {QUEUE_NAME}"
+        if queue.value != DEFAULT:
+            builder.notices.finding(queue, text)
+        queue = None
     group = PodGroup(workload.source if workload else first, name, pods, queue=(queue and queue.string()) or DEFAULT)
     if workload is None or request is None:
         if workload is not None and workload.source.group not in ("apps", "batch"):

@@ -14,7 +14,7 @@ from reference.manifests.metadata import is_stored
 from reference.manifests.notices import Notices
 from reference.manifests.objects import Object, by_name
 from reference.manifests.priorities import number
-from reference.manifests.queue_tree import Declared, NamedQueues, plant
+from reference.manifests.queue_tree import Declared, NamedQueues, assumed_queue, plant
 from reference.manifests.yunikorn.queues import ROOT
 from reference.parsing.document import Field, value_field
 
@@ -34,7 +34,7 @@ def namespace_weight(quota: Field, notices: Notices) -> int | None:
     text = str(weight.value)
     if text.isdecimal() and len(text) <= len(str(_LARGEST_WEIGHT)) and 1 <= int(text) <= _LARGEST_WEIGHT:
         return int(text)
-    notices.add(weight, f"a namespace weight that is no whole number from 1 to {_LARGEST_WEIGHT} counts as 1")
+    notices.add(weight, f"the namespace weight must be a whole number from 1 to {_LARGEST_WEIGHT}: using 1")
     return 1
 
 
@@ -56,8 +56,7 @@ def read_queues(
     anywhere = next(iter([*(each.source for each in declared.values()), *named.values()]), value_field({}))
     for name, gang in () if declared else named.items():
         if name not in (ROOT, DEFAULT):
-            notices.add(gang, f"no Queue is given: {name!r} is taken without limits", f"queue {name}")
-            declared[name] = Declared(name, Queue(name), None, gang)
+            declared[name] = assumed_queue(name, gang, notices)
     declared.setdefault(DEFAULT, Declared(DEFAULT, Queue(DEFAULT), None, anywhere))
     return plant(declared, root, notices)
 
@@ -124,5 +123,5 @@ def _declared(each: Object, notices: Notices) -> Declared:
     )
     if not settings.deserved.fits_in_limit(settings.maximum) and not is_stored(each.field):
         place = spec.need("deserved", "amounts")
-        raise place.error("no more than its capability", "more than the queue's capability")
+        raise place.invalid("deserved exceeds the queue's capability")
     return Declared(each.name, settings, None if above in ("", ROOT) else above, each.field, parent)

@@ -85,6 +85,9 @@ def _read(builder: ClusterBuilder, pods: Sequence[Pod]) -> None:
     network = hypernodes.read_hypernodes(index.of(hypernodes.GROUP, "HyperNode"), builder.nodes, notices)
     builder.nodes = {name: network.labelled(node) for name, node in builder.nodes.items()}
     builder.topologies = network.topology()
+    for node in index.of(CORE, "Node"):
+        if key := next((key for key in node.annotations() if key.startswith("volcano.sh/oversubscription-")), None):
+            notices.caveat(node.field, Caveat(key, f"the node annotation {key} is not modelled: it adds no capacity"))
     groups = pod_groups(builder, within_quotas(builder, pods))
     settings = _settings(builder, groups)
     if settings.is_configured and settings.plugin("network-topology-aware") is None:

@@ -8,7 +8,7 @@ from typing import Final
 from reference.manifests.index import Index
 from reference.manifests.metadata import texts
 from reference.manifests.objects import Object, whole_number
-from reference.manifests.templates import pod_template
+from reference.manifests.templates import pod_template, text_at
 from reference.manifests.workloads.base import PodSet, Workload
 
 _REVISION_LABELS: Final = {"Deployment": "pod-template-hash", "StatefulSet": "controller-revision-hash"}
@@ -20,5 +20,6 @@ def replicated(obj: Object, index: Index) -> Iterator[Workload]:
     selector = spec.get("selector")
     labels = texts(selector, "matchLabels").raw
     revision = {_REVISION_LABELS[obj.kind]: obj.name} if obj.kind in _REVISION_LABELS else {}
-    pods = PodSet("main", whole_number(spec.get("replicas"), 1), pod_template(spec, revision))
+    in_order = obj.kind == "StatefulSet" and text_at(spec, "podManagementPolicy") != "Parallel"
+    pods = PodSet("main", whole_number(spec.get("replicas"), 1), pod_template(spec, revision), in_order=in_order)
     yield Workload(obj, obj.name, (pods,), selector=labels, independent=obj.kind != "StatefulSet")

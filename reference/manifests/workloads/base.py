@@ -32,6 +32,8 @@ class PodSet:
     """Volcano's partitionPolicy."""
     starts_late: bool = False
     """Whether the controller creates these pods only after others run."""
+    in_order: bool = False
+    """Whether the controller creates each of these pods only after the previous one is ready."""
     elastic_minimum: int | None = None
     """The size to which it may scale down, if it states one."""
     completed: bool = False
@@ -95,7 +97,7 @@ def unique(pod_sets: Iterable[tuple[Field, PodSet]], what: str) -> tuple[PodSet,
     found: dict[str, PodSet] = {}
     for position, each in pod_sets:
         if found.setdefault(each.name, each) is not each:
-            raise position.error(f"each {what} once", f"the {what} {each.name!r} a second time")
+            raise position.invalid(f"{what} {each.name!r} is defined twice")
     return tuple(found.values())
 
 

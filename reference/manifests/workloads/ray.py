@@ -14,6 +14,7 @@ from reference.manifests.objects import Object, whole_number
 from reference.manifests.templates import (
     at,
     extended,
+    patched,
     pod_template,
     text_at,
     with_labels,
@@ -50,7 +51,10 @@ def cluster(obj: Object, index: Index) -> Iterator[Workload]:
 def service(obj: Object, index: Index) -> Iterator[Workload]:
     """Read the cluster of a RayService."""
     names = (text_at(obj.status, key, "rayClusterName") for key in ("activeServiceStatus", "pendingServiceStatus"))
-    workload = _workload(obj, obj.spec.need("rayClusterConfig", "a cluster"), next(filter(None, names), obj.name))
+    name = next(filter(None, names), "")
+    workload = _workload(
+        obj, _scaled(obj, obj.spec.need("rayClusterConfig", "a cluster"), name, index), name or obj.name
+    )
     yield replace(workload, suspended=workload.suspended or obj.spec.optional("suspend", Field.boolean, False))
 
 
@@ -70,9 +74,22 @@ def job(obj: Object, index: Index) -> Iterator[Workload]:
     if spec is None:
         workload = Workload(obj, obj.name, tuple(submitters))
     else:
-        workload = _workload(obj, spec, text_at(obj.status, "rayClusterName") or obj.name, submitters)
+        name = text_at(obj.status, "rayClusterName")
+        workload = _workload(obj, _scaled(obj, spec, name, index), name or obj.name, submitters)
     finished = text_at(obj.status, "jobDeploymentStatus") in ("Complete", "Failed", "ValidationFailed")
     yield replace(workload, suspended=obj.spec.optional("suspend", Field.boolean, False), finished=finished)
+
+
+def _scaled(obj: Object, spec: Field, name: str, index: Index) -> Field:
+    """Return a cluster's spec with its current replicas. The autoscaler edits the RayCluster, and not its owner."""
+    if not name or not spec.optional("enableInTreeAutoscaling", Field.boolean, False):
+        return spec
+    created = index.find("ray.io", "RayCluster", name, obj.namespace)
+    current = created.spec.list_of("workerGroupSpecs") if created else []
+    replicas = {text_at(each, "groupName"): whole_number(each.get("replicas"), 0) for each in current}
+    groups = spec.list_of("workerGroupSpecs")
+    scaled = [patched(each, replicas=replicas.get(text_at(each, "groupName"), 0)).value for each in groups]
+    return patched(spec, workerGroupSpecs=scaled)
 
 
 def _workload(obj: Object, spec: Field, name: str, submitters: Sequence[PodSet] = ()) -> Workload:

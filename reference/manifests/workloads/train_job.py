@@ -23,6 +23,7 @@ from reference.manifests.workloads.jobset import NAME, replicated_jobs
 from reference.parsing.document import Field
 
 GROUP: Final = "trainer.kubeflow.org"
+_JOB_SET: Final = ("jobset.x-k8s.io", "JobSet")
 
 
 def train_job(obj: Object, index: Index) -> Iterator[Workload]:
@@ -35,6 +36,12 @@ def train_job(obj: Object, index: Index) -> Iterator[Workload]:
     finished = any(map(obj.has_condition, ("Complete", "Failed")))
     suspended = obj.spec.optional("suspend", Field.boolean, False)
     workload = Workload(obj, obj.name, (), None, {NAME: obj.name}, suspended=suspended, finished=finished)
+    if (created := index.find(*_JOB_SET, obj.name, obj.namespace)) and (obj.kind, obj.name) in created.owners():
+        # The runtime may have been changed or deleted since.
+        workload = replace(workload, pod_sets=replicated_jobs(obj, created.field), embedded=(created,))
+    if runtime is None and workload.pod_sets:
+        yield workload
+        return
     if runtime is None:
         missing = Reason(f"{kind} {name} is not in the input", ReasonCode.MISSING_OBJECT, name=name)
         yield replace(workload, hold=None if finished else missing)
@@ -45,7 +52,9 @@ def train_job(obj: Object, index: Index) -> Iterator[Workload]:
         job_set = merged(job_set, section(patch, "trainingRuntimeSpec", "template").mapping())
     spec = section(job_set, "spec")
     jobs = [_overridden(each, obj, runtime).value for each in spec.list_of("replicatedJobs")]
-    pod_sets = replicated_jobs(obj, patched(job_set, spec=patched(spec, replicatedJobs=jobs).value))
+    pod_sets = workload.pod_sets or replicated_jobs(
+        obj, patched(job_set, spec=patched(spec, replicatedJobs=jobs).value)
+    )
     gang = None
     if (volcano := at(runtime.spec, "podGroupPolicy", "volcano")) is not None:
         queue = at(job_set, "metadata", "annotations", "scheduling.volcano.sh/queue-name")

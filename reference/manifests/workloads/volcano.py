@@ -9,6 +9,7 @@ from reference.cluster import Caveat, Resources
 from reference.manifests.index import Index
 from reference.manifests.metadata import is_stored
 from reference.manifests.objects import Object, whole_number
+from reference.manifests.pods import DEFAULT_SCHEDULER
 from reference.manifests.priorities import number
 from reference.manifests.templates import (
     at,
@@ -31,14 +32,21 @@ def job(obj: Object, index: Index) -> Iterator[Workload]:
             index.notices.add(task, "a task without replicas has no pods")
     stated, size = spec.get("minAvailable"), sum(each.count for each in pod_sets)
     if stated is not None and stated.value != 0:
-        minimum = stated.integer(1, max(size, 1), f"1 to {size}, the pods of all tasks")
+        minimum = stated.integer(1, max(size, 1), f"at most the total replicas ({size})")
     else:
         minimum = sum(
             whole_number(task.get("minAvailable"), each.count) for task, each in zip(tasks, pod_sets, strict=True)
         )
     resources = min_resources(pod_sets, minimum, index)
+    # The controller passes schedulerName on to the pods, and kube-scheduler binds them one by one.
+    is_plain = all(text_at(each.template, "spec", "schedulerName") == DEFAULT_SCHEDULER for each in pod_sets)
     gang = GangRequest(
-        "volcano", minimum, spec.get("queue"), spec.get("priorityClassName"), resources, spec.get("networkTopology")
+        "" if is_plain else "volcano",
+        minimum,
+        spec.get("queue"),
+        spec.get("priorityClassName"),
+        resources,
+        spec.get("networkTopology"),
     )
     finished = text_at(obj.status, "state", "phase") in _ENDED
     on_host = any(section(each.template, "spec").mapping().get("hostNetwork") for each in pod_sets)
@@ -68,7 +76,7 @@ def _task(obj: Object, task: Field, position: int) -> PodSet:
     name, count = text_at(task, "name") or f"default{position}", whole_number(task.get("replicas"), 0)
     minimum = None
     if (stated := task.get("minAvailable")) is not None:
-        minimum = stated.integer(0, count, f"0 to {count}, the replicas")
+        minimum = stated.integer(0, count, f"at most the replicas ({count})")
     elif partitions := whole_number(at(task, "partitionPolicy", "minPartitions"), 0):
         minimum = min(partitions * whole_number(at(task, "partitionPolicy", "partitionSize"), 1), count)
     role = {"volcano.sh/task-spec": name}

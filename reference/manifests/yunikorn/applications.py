@@ -9,15 +9,20 @@ from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from functools import reduce
 
-from reference.cluster import Application, Caveat, Constraints, Operator, Reason, TaskGroup, User
+from reference.cluster import NOBODY, Application, Caveat, Constraints, GangState, Operator, Reason, TaskGroup, User
 from reference.cluster.settings.yunikorn import UndersizedGroup
+from reference.manifests.admission import admitted, rejection
 from reference.manifests.amounts import largest
 from reference.manifests.builder import ClusterBuilder, replicas
 from reference.manifests.constraints import NODE_NAME
 from reference.manifests.gangs import Part, pod_count, split_by_shape, workload_parts
+from reference.manifests.kubernetes.resource_quotas import note_placeholder_quota
 from reference.manifests.metadata import is_stored
+from reference.manifests.objects import CORE
 from reference.manifests.pods import Pod, PodState
+from reference.manifests.quantity import kubernetes_quantity
 from reference.manifests.queue_system import without_created
+from reference.manifests.requests import effective_request
 from reference.manifests.shapes import Shape
 from reference.manifests.yunikorn.labels import (
     ALLOW_PREEMPTION,
@@ -31,16 +36,18 @@ from reference.manifests.yunikorn.labels import (
 from reference.manifests.yunikorn.namespaces import Namespace, read_namespace
 from reference.manifests.yunikorn.placement import PlacementManager, Submission
 from reference.manifests.yunikorn.task_groups import read_policy, read_task_groups
-from reference.manifests.yunikorn.users import user_of
+from reference.manifests.yunikorn.users import USER_LABEL, user_of
+from reference.parsing.document import Field, ManifestError
 
 
 class ApplicationReader:
-    """Adds applications to a builder. ``options`` are the boolean keys of YuniKorn's ConfigMaps."""
+    """Adds applications to a builder. ``options`` are the settings in YuniKorn's ConfigMaps."""
 
-    def __init__(self, builder: ClusterBuilder, queues: PlacementManager, options: Mapping[str, bool]) -> None:
+    def __init__(self, builder: ClusterBuilder, queues: PlacementManager, options: Mapping[str, str]) -> None:
         self._builder, self._notices, self._queues = builder, builder.notices, queues
-        self._has_gangs = not options.get("service.disableGangScheduling")
-        self._unique_ids = options.get("admissionController.filtering.generateUniqueAppId", False)
+        enabled = {key for key, text in options.items() if text.lower() in ("1", "t", "true")}
+        self._has_gangs = "service.disableGangScheduling" not in enabled
+        self._unique_ids = "admissionController.filtering.generateUniqueAppId" in enabled
         self._namespaces: dict[str, Namespace] = {}
         self._definitions: dict[tuple[str, str], tuple[TaskGroup, ...]] = {}
         self._narrower: dict[tuple[Constraints, Constraints], bool] = {}
@@ -99,16 +106,48 @@ class ApplicationReader:
             text = f"YuniKorn ignores the task groups of {name}: its first pod, {first.full_name}, has none"
             self._notices.finding(origin.annotations[TASK_GROUPS], text)
             return None
+        has_limits = self._builder.index.in_namespace(CORE, "LimitRange", origin.namespace)
+        if has_limits and not any(is_placeholder(pod) or pod.is_bound for pod in pods):
+            for group in self._groups(origin):
+                if refusal := rejection(self._placeholder(origin, group), origin.namespace, self._builder.index):
+                    text = f"YuniKorn schedules {name} without a gang: it cannot create the placeholders ({refusal})"
+                    self._notices.finding(origin.annotations[TASK_GROUPS], text)
+                    return None
         for other in defining:
             if self._groups(other) != self._groups(origin):
                 text = f"the pods of {name} define different task groups: YuniKorn uses those of {origin.full_name}"
                 self._notices.finding(other.annotations[TASK_GROUPS], text)
         return origin
 
+    def _placeholder(self, origin: Pod, group: TaskGroup) -> Field:
+        """Return the spec of a new placeholder pod, with the defaults of its namespace's LimitRanges."""
+        amounts = dict(kubernetes_quantity(name, amount) for name, amount in group.min_resource.items())
+        container = {"name": "pause", "resources": {"requests": amounts, "limits": amounts}}
+        pod = replace(origin.annotations[TASK_GROUPS], value={"spec": {"containers": [container]}})
+        return admitted(pod, origin.namespace, self._builder.index).need("spec", "a spec")
+
+    def _as_admitted(self, origin: Pod, group: TaskGroup, pods: list[Pod]) -> TaskGroup:
+        """Return a task group with what admission plugins add to its placeholders, as they do to any pod."""
+        existing = next(filter(is_placeholder, pods), None)
+        if existing is not None:
+            shape, stated = self._builder.shapes.of(existing), Shape(group.min_resource, group.constraints)
+            request = largest(group.min_resource, shape.request)
+            return replace(group, min_resource=request, constraints=stated.at(shape.constraints).constraints)
+        if self._builder.index.in_namespace(CORE, "LimitRange", origin.namespace):
+            return replace(group, min_resource=effective_request(self._placeholder(origin, group)))
+        return group
+
     def _groups(self, pod: Pod) -> tuple[TaskGroup, ...]:
         key = pod.namespace, pod.annotations.raw[TASK_GROUPS]
         if key not in self._definitions:
-            self._definitions[key] = read_task_groups(pod.annotations[TASK_GROUPS], pod.namespace, self._notices)
+            try:
+                self._definitions[key] = read_task_groups(pod.annotations[TASK_GROUPS], pod.namespace, self._notices)
+            except ManifestError as error:
+                if not is_stored(pod.source):
+                    raise
+                text = f"YuniKorn schedules {pod.full_name} without a gang: its task groups are invalid ({error.cause})"
+                self._notices.finding(pod.annotations[TASK_GROUPS], text)
+                self._definitions[key] = ()
         return self._definitions[key]
 
     def _queue(self, name: str, pods: list[Pod], user: User) -> str | Reason:
@@ -122,13 +161,20 @@ class ApplicationReader:
         if first.namespace not in self._namespaces:
             self._namespaces[first.namespace] = read_namespace(first.namespace, self._builder.index)
         namespace = self._namespaces[first.namespace]
-        queue = self._queues.place(Submission(asked, user, namespace))
+        is_user_known = not first.is_template or user != NOBODY
+        queue = self._queues.place(Submission(asked, user, namespace, is_user_known))
         if isinstance(queue, Reason):
             if not any(pod.is_bound for pod in pods):
                 return queue
             recovery = self._queues.recovery_queue()
             self._notices.finding(label or first.source, f"application {name} is counted in {recovery}: {queue}")
             return recovery
+        if not is_user_known and self._queues.depends_on_user(queue):
+            text = (
+                f"the submitter of {name} is unknown: ACLs are not checked, and rules and limits are those of user "
+                f"{NOBODY.name}; set the label {USER_LABEL} to check another user"
+            )
+            self._notices.caveat(first.source, Caveat(USER_LABEL, text))
         if label and not f".{queue}".endswith(f".{asked.lower()}"):
             text = f"application {name} asks for queue {asked}, but the placement rules put it in {queue}"
             self._notices.add(label, text, "placed elsewhere")
@@ -174,12 +220,15 @@ class ApplicationReader:
             priority=builder.priorities.value(origin.spec),
             is_gang=runs or not started,
         )
-        if TASK_GROUPS in origin.annotations:
+        if TASK_GROUPS in origin.annotations and self._groups(origin):
             members: dict[str, list[Pod]] = {}
             for pod in active:
                 if not pod.is_terminating:
                     members.setdefault(task_group_name(pod), []).append(pod)
-            parts = [self._part(header, group, members.pop(group.name, []), started) for group in self._groups(origin)]
+            parts = []
+            for group in self._groups(origin):
+                own = members.pop(group.name, [])
+                parts.append(self._part(header, self._as_admitted(origin, group, own), own, started))
             others = [pod for own in members.values() for pod in own if pod.is_waiting and not is_placeholder(pod)]
             for pod in filter(task_group_name, others):
                 text = f"{header.name} does not define the task group {task_group_name(pod)!r}: it has no placeholders"
@@ -187,7 +236,9 @@ class ApplicationReader:
             parts += split_by_shape("(no task group)", others, 0, builder.shapes)
         else:
             parts, _ = workload_parts(pods, builder.shapes)
-        builder.add(pods[0], header, parts, active, finished=all(pod.is_terminating for pod in active))
+        status = builder.add(pods[0], header, parts, active, finished=all(pod.is_terminating for pod in active))
+        if status.state is GangState.WAITING and status.hold is None and not any(map(is_placeholder, pods)):
+            note_placeholder_quota(builder, status.definition, active)
 
     def _part(self, gang: Application, group: TaskGroup, pods: list[Pod], started: bool) -> Part:
         """A bound placeholder stands for the pod that will replace it, unless it is too small for that pod."""

@@ -127,7 +127,7 @@ def read_dump_queues(dump: Dump, notices: Notices | None = None, given: QueueCon
     first, *others = dump.queues
     for other in others:
         if other.document is first.document or other.mapping().get("partition") != first.mapping().get("partition"):
-            raise other.error("one partition", f"a second queue tree (first at {first.location})")
+            raise other.invalid(f"only one partition can be read, and its queues are at {first.location}")
     limits = {queue.name: queue.limits for queue in given.tree} if given else {}
     for partition in dump.config.list_of("Partitions")[:1] if dump.config else ():
         limits = dict(_limits(partition, "", notices))
@@ -137,7 +137,7 @@ def read_dump_queues(dump: Dump, notices: Notices | None = None, given: QueueCon
     properties: dict[str, QueueProperties] = {}
     root = _queue(first, "", notices, limits, properties)
     if root.name != ROOT:
-        raise first.need("queuename", "a name").error(f"the queue {ROOT!r}, with all below it")
+        raise first.need("queuename", "a name").error(f"{ROOT!r}: the dump must have the whole queue tree")
     config = replace(given, tree=QueueTree(root)) if given else QueueConfig(QueueTree(root))
     settings, order = replace(config.settings, queues=tuple(properties.items())), config.node_sort_policy
     for partition in dump.partitions[:1]:
@@ -174,7 +174,7 @@ def _queue(
     properties: dict[str, QueueProperties],
 ) -> Queue:
     if above.count(".") + 1 >= MAX_DEPTH:
-        raise each.error(f"at most {MAX_DEPTH} levels of queues", "a deeper one")
+        raise each.invalid(f"queues are nested more than {MAX_DEPTH} levels deep")
     name = each.need("queuename", "the queue's full name")
     text = name.name()
     if above and (not text.startswith(above + ".") or "." in text[len(above) + 1 :]):

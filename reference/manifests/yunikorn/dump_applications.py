@@ -61,8 +61,7 @@ class DumpReader:
             if first is identifier:
                 self._application(each, name, number)
             elif first.document is identifier.document:
-                found = f"the application {name!r} a second time (first at {first.location})"
-                raise identifier.error("each application once", found)
+                raise identifier.invalid(f"application {name!r} is listed twice (first at {first.location})")
 
     def _application(self, each: Field, name: str, number: int) -> None:
         queue, hold = each.need("queueName", "the application's queue").name().lower(), None
@@ -128,8 +127,8 @@ class DumpReader:
         for data in each.list_of("placeholderData"):
             name = data.need("taskGroupName", "the name of a task group")
             if name.name() in groups:
-                raise name.error("each task group once", f"the task group {name.value!r} a second time")
-            count = data.need("count", "how many placeholders").integer(1, 2**31 - 1, "a whole number, 1 or more")
+                raise name.invalid(f"task group {name.value!r} is listed twice")
+            count = data.need("count", "the number of placeholders").integer(1, 2**31 - 1, "a whole number, 1 or more")
             stated = TaskGroup(name.name(), count, _request(amounts(data.get("minResource"))))
             own = [pod for pod in pods if pod.task_group == stated.name]
             groups[stated.name] = self._group(gang.name, stated, own, started)

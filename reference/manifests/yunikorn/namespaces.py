@@ -40,7 +40,7 @@ def read_namespace(name: str, index: Index) -> Namespace:
         try:
             found = _resources(annotations, key)
         except ManifestError as error:
-            text = f"YuniKorn ignores the {key} of {name}: found {error.found}, expected {error.expected}"
+            text = f"YuniKorn ignores the {key} of {name}: {error.cause}"
             index.notices.finding(annotations.first(DOMAIN + key) or obj.field, text)
             found = NOTHING
         amounts.append(NOTHING if found.is_zero() else found)

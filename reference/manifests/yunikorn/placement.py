@@ -10,8 +10,9 @@ from dataclasses import dataclass, replace
 from typing import Final
 
 from reference.cluster import Queue, QueueTree, Reason, ReasonCode, User
+from reference.cluster.queue import WILDCARD
 from reference.manifests.yunikorn.namespaces import Namespace
-from reference.manifests.yunikorn.placement_rules import PlacementRule, RuleKind
+from reference.manifests.yunikorn.placement_rules import EVERYONE, PlacementRule, Principals, RuleKind
 from reference.manifests.yunikorn.queue_parts import QUEUE_NAME, ChildTemplate, queue_properties, sort_policy
 from reference.manifests.yunikorn.queues import DEFAULT_QUEUE, MAX_DEPTH, ROOT, QueueConfig
 
@@ -25,6 +26,8 @@ class Submission:
     queue: str
     user: User
     namespace: Namespace
+    is_user_known: bool = True
+    """False for a workload that has not been submitted: the admission controller adds the user then."""
 
 
 class _RuleError(Exception):
@@ -79,13 +82,28 @@ class PlacementManager:
             elif name in self._queues and not self._queues[name].is_leaf:
                 text = f"queue {name} is a parent: only leaf queues run applications"
                 refusals.append(Reason(text, ReasonCode.MISSING_QUEUE, queue=name))
-            elif acls and not any(user in acl for level in _path(name) for acl in acls.get(level, ())):
+            elif acls and not self._may_submit(submission, name):
                 text = f"rejected: no ACL lets user {user.name} submit to queue {name}"
                 refusals.append(Reason(text, ReasonCode.REJECTED, queue=name, user=user.name))
             else:
                 return name
         text = f"no placement rule gives it a queue, and {DEFAULT_QUEUE} does not exist"
         return refusals[0] if refusals else Reason(text, ReasonCode.MISSING_QUEUE, queue=DEFAULT_QUEUE)
+
+    def depends_on_user(self, queue: str) -> bool:
+        """Return whether another user could get another queue, be rejected, or have other limits in ``queue``."""
+        acls = self._acls(queue)
+        limits = (limit for level in _path(queue) for limit in self._queues[level].limits)
+        has_named_limits = any(limit.groups or limit.users != (WILDCARD,) for limit in limits)
+        return bool(acls and EVERYONE not in acls) or has_named_limits or any(map(_reads_user, self._config.rules))
+
+    def _acls(self, queue: str) -> list[Principals]:
+        return [acl for level in _path(queue) for acl in self._config.acls.get(level, ())]
+
+    def _may_submit(self, submission: Submission, queue: str) -> bool:
+        if submission.is_user_known:
+            return any(submission.user in acl for acl in self._acls(queue))
+        return any(any((*acl.users, *acl.groups)) for acl in self._acls(queue))
 
     def _candidates(self, submission: Submission) -> Iterator[str | Reason]:
         for rule in self._config.rules or (PlacementRule(RuleKind.PROVIDED),):
@@ -137,6 +155,10 @@ class PlacementManager:
         self._queues[name] = Queue(name, template.maximum, template.guaranteed, policy, template.applications or None)
         self.properties[name] = queue_properties(template.properties)
         self.dynamic.add(name)
+
+
+def _reads_user(rule: PlacementRule | None) -> bool:
+    return rule is not None and (rule.kind is RuleKind.USER or rule.filter != EVERYONE or _reads_user(rule.parent))
 
 
 def _path(name: str) -> list[str]:

@@ -53,7 +53,7 @@ def queue_resources(field: Field | None, notices: Notices) -> Resources:
         except QuantityError as error:
             raise quantity.error(error.expected, error.problem) from None
         if name == "cpu":
-            notices.add(quantity, "'cpu' limits nothing: YuniKorn counts processors as 'vcore'; dropped", of_key=True)
+            notices.add(quantity, "YuniKorn ignores 'cpu' here: use 'vcore'", of_key=True)
         else:
             amounts[name] = amount
     return Resources(amounts)

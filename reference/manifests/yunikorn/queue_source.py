@@ -8,12 +8,15 @@ from __future__ import annotations
 
 import base64
 import binascii
+import itertools
 import zlib
 from typing import Final
 
 from reference.manifests.index import Index
+from reference.manifests.metadata import is_stored
 from reference.manifests.notices import Notices
 from reference.manifests.objects import CORE
+from reference.manifests.templates import section
 from reference.manifests.yunikorn.queues import QueueConfig, default_queues, read_queue_config
 from reference.parsing.document import Field, embedded_yaml
 from reference.parsing.files import decode
@@ -21,15 +24,18 @@ from reference.parsing.files import decode
 KEY: Final = "queues.yaml"
 CONFIG_MAP: Final = "yunikorn-configs"
 _MAX_BYTES: Final = 2**24
-_PARTS: Final = (("data", KEY), ("data", KEY + ".gz"), ("binaryData", KEY), ("binaryData", KEY + ".gz"))
 
 
 def carried_config(config_map: Field) -> Field | None:
     """The member of a ConfigMap that holds queues.yaml, or None."""
-    for part, key in _PARTS:
+    group = section(config_map, "data").mapping().get("service.policyGroup")
+    name = f"{group}.yaml" if group else KEY
+    for part, key in itertools.product(("data", "binaryData"), (name, f"{name}.gz")):
         data = config_map.get(part)
-        if data is not None and data.get(key) is not None:
-            return data.get(key)
+        if data is not None and (host := data.get(key)) is not None and host.string().strip():
+            # In a live cluster, other programs may have a file of that name too.
+            is_ours = part != "data" or key != KEY or "partitions" in host.string() or not is_stored(config_map)
+            return host if is_ours else None
     return None
 
 
@@ -38,28 +44,31 @@ def find_queues(configs: list[Field], config_maps: list[Field], notices: Notices
 
     Raises ManifestError where there are several.
     """
+    if configs and config_maps and all(map(is_stored, config_maps)):
+        notices.add(configs[0], "this file replaces the cluster's queues.yaml")
+        config_maps = []
     if len(config_maps) > 1:
         names = [m.need("metadata", "metadata with a name").need("name", "a name").string() for m in config_maps]
         if names.count(CONFIG_MAP) == 1:
             config_maps = [config_maps[names.index(CONFIG_MAP)]]
-            notices.add(config_maps[0], f"of several ConfigMaps with queues.yaml, {CONFIG_MAP} is taken")
+            notices.add(config_maps[0], f"several ConfigMaps have a queues.yaml: using {CONFIG_MAP}")
     sources = configs + config_maps
     if not sources:
         notices.add_general("no queues.yaml: assuming YuniKorn's default, a queue without limits for each namespace")
         return default_queues()
     if len(sources) > 1:
         files = f"{sources[0].document.file} and {sources[1].document.file}"
-        raise sources[1].error("one queues.yaml", f"a second queue configuration ({files})")
+        raise sources[1].invalid(f"the input has two queue configurations, {files}: pass only one")
     return read_queue_config(configs[0] if configs else _unpacked(config_maps[0]), notices)
 
 
-def shim_options(index: Index) -> dict[str, bool]:
-    """Return whether each key of YuniKorn's ConfigMaps is true."""
-    options: dict[str, bool] = {}
+def shim_options(index: Index) -> dict[str, str]:
+    """Return the settings in YuniKorn's ConfigMaps."""
+    options: dict[str, str] = {}
     for name in ("yunikorn-defaults", CONFIG_MAP):
         for each in index.of(CORE, "ConfigMap"):
             if each.name == name and (data := each.field.get("data")):
-                options |= {key: str(value).lower() in ("1", "t", "true") for key, value in data.mapping().items()}
+                options |= {key: str(value) for key, value in data.mapping().items()}
     return options
 
 
@@ -72,7 +81,7 @@ def _unpacked(config_map: Field) -> Field:
         text = decode(_gunzip(host, data) if str(host.path[-1]).endswith(".gz") else data, host.document.file)
     documents = embedded_yaml(host, text)
     if len(documents) != 1:
-        raise host.error("one YAML document", f"{len(documents)} YAML documents")
+        raise host.invalid(f"queues.yaml must be one YAML document, but has {len(documents)} YAML documents")
     return documents[0]
 
 
@@ -80,7 +89,7 @@ def _base64(host: Field, text: str) -> bytes:
     try:
         return base64.b64decode("".join(text.split()), validate=True)
     except (binascii.Error, ValueError) as error:
-        raise host.error("base64", f"text that is not base64 ({error})") from None
+        raise host.invalid(f"the value is not base64 ({error})") from None
 
 
 def _gunzip(host: Field, packed: bytes) -> bytes:
@@ -88,7 +97,7 @@ def _gunzip(host: Field, packed: bytes) -> bytes:
         decoder = zlib.decompressobj(wbits=31)
         data = decoder.decompress(packed, _MAX_BYTES)
     except zlib.error as error:
-        raise host.error("gzip data in base64", f"data that is not gzip ({error})") from None
+        raise host.invalid(f"the value is not gzip data ({error})") from None
     if not decoder.eof:
-        raise host.error(f"a whole gzip file of at most {_MAX_BYTES >> 20} MiB", "one that is cut off or larger")
+        raise host.invalid(f"the gzip data is cut off or expands to more than {_MAX_BYTES >> 20} MiB")
     return data

@@ -101,7 +101,7 @@ def read_queue_config(config: Field, notices: Notices) -> QueueConfig:
     _check_applications(root)
     limits = read_limits(partition.get("limits"), notices, queue_applications=root.max_applications)
     if limits and root.limits and list(limits) != list(root.limits):
-        raise root.place("limits").error("the limits of the partition, or none", "other limits on the root queue")
+        raise root.place("limits").invalid("the limits of the root queue differ from those of the partition")
     root.limits = root.limits or limits
     _check_limits(root, {})
     rules = tuple(read_rule(rule, notices) for rule in partition.list_of("placementrules"))
@@ -136,11 +136,10 @@ def _default_partition(partitions: Field, notices: Notices) -> Field:
         name = partition.get("name")
         text = (name.string() if name else "").lower() or _DEFAULT_PARTITION
         if text in by_name:
-            raise (name or partition).error("each partition once", f"the partition {text!r} a second time")
+            raise (name or partition).invalid(f"partition {text!r} is defined twice")
         by_name[text] = partition
     if _DEFAULT_PARTITION not in by_name:
-        found = f"the partitions {', '.join(map(repr, by_name))}" if by_name else "no partition"
-        raise partitions.error("a partition named 'default', the one Kubernetes uses", found)
+        raise partitions.invalid("no partition is named 'default', which is the one that Kubernetes uses")
     for other, partition in by_name.items():
         if other != _DEFAULT_PARTITION:
             notices.add(partition, f"skipping partition {other!r}: Kubernetes uses 'default'")
@@ -156,17 +155,19 @@ def _root(partition: Field, notices: Notices) -> _Declared:
         resources = root.source.get("resources")
         for kind in ("guaranteed", "max"):
             if resources and resources.get(kind):
-                raise resources.error("no resources on the root queue: its limit is the cluster", f"{kind} resources")
+                raise resources.invalid(
+                    f"the root queue cannot have {kind} resources: its limit is the size of the cluster"
+                )
         return root
     if any(queue.name == ROOT for queue in top):
-        notices.add(declared, "a root queue is put above all of these: the queue named root becomes root.root")
+        notices.add(declared, "YuniKorn adds a root queue above these, so the queue named root becomes root.root")
     _refuse_repeats(top)
     return _Declared(declared, ROOT, is_parent=True, children=top)
 
 
 def _declare(queue: Field, notices: Notices, depth: int) -> _Declared:
     if depth > MAX_DEPTH:
-        raise queue.error(f"at most {MAX_DEPTH} levels of queues", "a deeper one")
+        raise queue.invalid(f"queues are nested more than {MAX_DEPTH} levels deep")
     only_keys(
         queue, "name", "parent", "resources", "maxapplications", "properties", "adminacl", "submitacl", "childtemplate",
         "queues", "limits",
@@ -174,7 +175,7 @@ def _declare(queue: Field, notices: Notices, depth: int) -> _Declared:
     name = queue.need("name", "the queue's name")
     text = name.scalar("the queue's name")
     if "." in text:
-        raise name.error("one name without dots, listed below its parent queue", f"the path {text!r}")
+        raise name.invalid(f"queue name {text!r} contains a dot: list the queue below its parent instead")
     if not QUEUE_NAME.fullmatch(text):
         raise name.error("1 to 64 letters, digits and any of - _ : # / @")
     result = _Declared(
@@ -201,31 +202,29 @@ def _refuse_repeats(queues: list[_Declared]) -> None:
     seen: set[str] = set()
     for queue in queues:
         if queue.name in seen:
-            found = f"the queue {queue.name!r} a second time"
-            raise queue.place("name").error("each queue once below its parent", found)
+            raise queue.place("name").invalid(f"queue {queue.name!r} is defined twice under one parent")
         seen.add(queue.name)
 
 
 def _check_resources(queue: _Declared, limit: Resources) -> Resources:
     """The rules on guaranteed and max, with ``limit`` the max of the queues above; returns what is guaranteed below."""
     if not queue.guaranteed.fits_in_limit(queue.maximum):
-        raise queue.place("resources", "guaranteed").error(
-            f"no more than the queue's max of {_show(queue.maximum)}", f"guaranteed {_show(queue.guaranteed)}"
+        raise queue.place("resources", "guaranteed").invalid(
+            f"guaranteed {_show(queue.guaranteed)} exceeds the queue's max {_show(queue.maximum)}"
         )
     if not queue.maximum.fits_in_limit(limit):
-        raise queue.place("resources", "max").error(
-            f"no more than the max of the queues above, {_show(limit)}", f"max {_show(queue.maximum)}"
+        raise queue.place("resources", "max").invalid(
+            f"max {_show(queue.maximum)} exceeds the max of the parent queues, {_show(limit)}"
         )
     limit = limit.min_limit(queue.maximum)
     promised = total([_check_resources(child, limit) for child in queue.children])
     if not promised.fits_in_limit(queue.guaranteed):
-        raise queue.place("resources", "guaranteed").error(
-            f"at least what its children are guaranteed together, {_show(promised)}",
-            f"guaranteed {_show(queue.guaranteed)}",
+        raise queue.place("resources", "guaranteed").invalid(
+            f"the children's guarantees add up to {_show(promised)}, more than guaranteed {_show(queue.guaranteed)}",
         )
     if not promised.fits_in_limit(limit):
-        raise queue.place("resources", "max").error(
-            f"at least what its children are guaranteed together, {_show(promised)}", f"max {_show(limit)}"
+        raise queue.place("resources", "max").invalid(
+            f"the children's guarantees add up to {_show(promised)}, more than max {_show(limit)}"
         )
     return promised if queue.guaranteed.is_zero() else queue.guaranteed
 
@@ -234,9 +233,7 @@ def _check_applications(queue: _Declared) -> None:
     for child in queue.children:
         if queue.max_applications and not 0 < child.max_applications <= queue.max_applications:
             place = child.place("maxapplications")
-            found = str(child.max_applications) if place is not child.source else "no maxapplications"
-            expected = f"1 to {queue.max_applications}, since the parent queue sets maxapplications"
-            raise place.error(expected, found)
+            raise place.invalid(f"maxapplications must be 1 to {queue.max_applications}, the value of the parent queue")
         _check_applications(child)
 
 
@@ -259,7 +256,7 @@ def _build(
     maximum = queue.maximum
     notices.place(PlaceOf.QUEUE, name, queue.source)
     if maximum and maximum.is_zero():
-        notices.add(queue.place("resources", "max"), "a max of only zeros is no limit: YuniKorn ignores it")
+        notices.add(queue.place("resources", "max"), "YuniKorn ignores a max in which every amount is 0")
         maximum = NOTHING
     return Queue(
         name=name,

@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import replace
-from typing import Final
+from typing import TYPE_CHECKING, Final
 
 from reference.cluster import Caveat
 from reference.cluster.settings.yunikorn import DEFAULT_PROPERTIES
@@ -12,6 +12,7 @@ from reference.manifests.builder import ClusterBuilder
 from reference.manifests.kubernetes.resource_quotas import within_quotas
 from reference.manifests.pods import Pod
 from reference.manifests.queue_system import QueueSystem, System
+from reference.manifests.yunikorn.admission import AdmissionController
 from reference.manifests.yunikorn.applications import ApplicationReader
 from reference.manifests.yunikorn.dump import read_dump_queues
 from reference.manifests.yunikorn.dump_applications import DumpReader
@@ -20,11 +21,25 @@ from reference.manifests.yunikorn.placement import PlacementManager
 from reference.manifests.yunikorn.queue_source import find_queues, shim_options
 from reference.manifests.yunikorn.queues import QueueConfig
 
+if TYPE_CHECKING:
+    from reference.manifests.collect import Collection
 
-def _claims(pod: Pod) -> bool:
-    if pod.scheduler or pod.requested_system:
-        return "yunikorn" in (pod.scheduler, pod.requested_system)
-    return bool(application_id(pod) or queue_label(pod) or TASK_GROUPS in pod.annotations)
+
+def _claims(collection: Collection) -> Callable[[Pod], bool]:
+    is_handed_over = AdmissionController(collection.index).takes
+
+    def claims(pod: Pod) -> bool:
+        if "yunikorn" in (pod.scheduler, pod.requested_system):
+            return True
+        is_marked = is_handed_over(pod) and (application_id(pod) or queue_label(pod) or TASK_GROUPS in pod.annotations)
+        return bool(is_marked) and not pod.requested_system
+
+    return claims
+
+
+def _adopts(collection: Collection) -> Callable[[Pod], bool]:
+    is_handed_over = AdmissionController(collection.index).takes
+    return lambda pod: pod.is_waiting and is_handed_over(pod)
 
 
 def _configuration(builder: ClusterBuilder, pods: Sequence[Pod]) -> QueueConfig:
@@ -60,10 +75,9 @@ def _read(builder: ClusterBuilder, pods: Sequence[Pod]) -> None:
 YUNIKORN: Final = QueueSystem(
     System.YUNIKORN,
     (),
-    lambda collection: _claims,
+    _claims,
     _read,
-    # The admission controller hands new pods to YuniKorn.
-    adopts=lambda pod: pod.is_waiting and not pod.scheduler and pod.namespace != "kube-system",
+    _adopts,
     is_configured=lambda c: bool(c.configs or c.config_maps or c.dump),
     waiting=lambda c: sum(bool(each.list_of("requests")) for _, each in c.dump.applications),
 )

@@ -38,11 +38,11 @@ def read_task_groups(annotation: Field, namespace: str, notices: Notices) -> tup
     for element in embedded_json(annotation).elements("a list of task groups"):
         group = _read_group(element, namespace, notices)
         if any(group.name == other.name for other in groups):
-            raise element.error("each task group once", f"the task group {group.name!r} a second time")
+            raise element.invalid(f"task group {group.name!r} is defined twice")
         for name, amount in group.pod_resource.items():
             sums[name] = sums.get(name, 0) + amount * group.min_member
             if sums[name] > INT64_MAX:
-                raise element.error("a sum that fits in 64 bits", f"{name} that adds up to {sums[name]}")
+                raise element.invalid(f"the total {name} of the task groups does not fit in 64 bits")
         groups.append(group)
     return tuple(groups)
 
@@ -51,12 +51,12 @@ def _read_group(element: Field, namespace: str, notices: Notices) -> TaskGroup:
     members = _members(element, notices)
     name, count, resources = members.get("name"), members.get("minMember"), members.get("minResource")
     if name is None:
-        raise element.error("a task group with a name", "no name")
+        raise element.invalid("the task group has no name")
     text = name.name("the task group's name")
     if count is None:
-        raise element.error("a minMember of 1 or more", "no minMember")
+        raise element.invalid("the task group has no minMember")
     if resources is None:
-        raise element.error("a minResource such as {cpu: 1, memory: 2Gi}", "no minResource")
+        raise element.invalid("the task group has no minResource")
     if "annotations" in members:
         members["annotations"].string_map()
     own = members.get("labels")
@@ -77,7 +77,7 @@ def _members(element: Field, notices: Notices) -> dict[str, Field]:
         if name is None:
             notices.add(member, f"YuniKorn ignores the unknown key {key!r} in a task group", key, of_key=True)
         elif name in found:
-            raise member.error(f"{name} once", f"{name} in two spellings", of_key=True)
+            raise member.invalid(f"{name} is set twice, in two spellings", of_key=True)
         else:
             found[name] = member
     return found
@@ -88,12 +88,12 @@ def _min_resource(resources: Field, notices: Notices) -> Resources:
     for name, quantity in resources.members("a mapping of resources to quantities"):
         base = base_name(name)
         if name == PODS:
-            raise quantity.error("no pods: one for each member is counted anyway", "pods", of_key=True)
+            raise quantity.invalid("minResource cannot contain pods: each member counts as one", of_key=True)
         if base in amounts:
-            raise quantity.error("either cpu or vcore", "both cpu and vcore", of_key=True)
+            raise quantity.invalid("cpu and vcore are the same resource: set only one", of_key=True)
         if name == VCORE:
             amounts[base] = _milli_cores(quantity)
-            text = f"YuniKorn takes 'vcore' here as thousandths of a core: {amounts[base]}m; 'cpu' takes cores"
+            text = f"YuniKorn reads 'vcore' here as millicores ({amounts[base]}m): use 'cpu' for cores"
             notices.add(quantity, text, "vcore in a task group", of_key=True)
         else:
             amounts[base] = amount_of(quantity, name)
@@ -117,13 +117,13 @@ def read_policy(annotation: Field | None, notices: Notices) -> tuple[GangStyle, 
             if value in ("Soft", "Hard"):
                 style = GangStyle(value)
             else:
-                text = f"the gangSchedulingStyle {value!r} is neither Soft nor Hard: Soft is taken"
+                text = f"the gangSchedulingStyle {value!r} is neither Soft nor Hard: using Soft"
                 notices.add(annotation, text, "style")
         elif key == "placeholderTimeoutInSeconds":
             if re.fullmatch(r"[+]?0*[1-9][0-9]{0,11}", value):
                 timeout = int(value)
             elif not re.fullmatch(r"[+-]?0+", value):
-                text = f"the timeout {value!r} is not a number of seconds: {DEFAULT_TIMEOUT_SECONDS} is taken"
+                text = f"the timeout {value!r} is not a number of seconds: using {DEFAULT_TIMEOUT_SECONDS}"
                 notices.add(annotation, text, "timeout")
         elif part:
             text = f"YuniKorn ignores the unknown parameter {part!r}"

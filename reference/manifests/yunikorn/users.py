@@ -41,7 +41,7 @@ def user_of(pod: Pod, notices: Notices) -> User:
         name = (members["user"].string() if "user" in members else "") or NOBODY.name
         groups = tuple(each.string() for each in members["groups"].elements()) if "groups" in members else ()
     except ManifestError as error:
-        text = f"found {error.found}, expected {error.expected}: the user is {NOBODY.name}, as for YuniKorn"
+        text = f"YuniKorn ignores the invalid user.info and uses the user {NOBODY.name}: {error.cause}"
         notices.add(info, text, "user.info")
         return NOBODY
     return User(name, groups or (name,))
@@ -59,17 +59,17 @@ def read_limits(
             for each in limit.list_of(kind):
                 _check_member(each, each.string(), kind, pattern, seen[kind])
         if not limit.list_of("users") and not limit.list_of("groups"):
-            raise limit.error("at least one user or group", "a limit for nobody")
+            raise limit.invalid("a limit needs at least one user or group")
         if seen["groups"] == {WILDCARD}:
-            raise limit.error("a named group beside the wildcard", "only the wildcard group")
+            raise limit.invalid("a limit for the wildcard group needs a limit for a named group before it")
         resources, applications = limit.get("maxresources"), limit.get("maxapplications")
         amounts = queue_resources(resources, notices)
         if resources and amounts and amounts.is_zero():
-            raise resources.error("an amount above 0", "only zeros")
+            raise resources.invalid("maxresources needs an amount above 0")
         if amounts.is_zero() and count_of(applications) == 0:
-            raise limit.error("maxresources or maxapplications above 0", "a limit of nothing")
+            raise limit.invalid("a limit needs maxresources or maxapplications above 0")
         if resources and not amounts.fits_in_limit(queue_max):
-            raise resources.error("no more than the queue's max", "a limit above the queue's max")
+            raise resources.invalid("maxresources exceeds the queue's max")
         if applications and queue_applications and count_of(applications) > queue_applications:
             raise applications.error(f"at most {queue_applications}, the queue's maxapplications")
         users, groups = (tuple(each.string() for each in limit.list_of(kind)) for kind in ("users", "groups"))
@@ -79,11 +79,11 @@ def read_limits(
 
 def _check_member(field: Field, name: str, kind: str, pattern: re.Pattern[str], seen: set[str]) -> None:
     if name != WILDCARD and not pattern.fullmatch(name):
-        raise field.error(f"a name of {kind} or *")
+        raise field.error(f"a valid {kind[:-1]} name or *")
     if name in seen:
-        raise field.error("each name once", f"{name!r} a second time")
+        raise field.invalid(f"{name!r} is listed twice")
     if WILDCARD in seen:
-        raise field.error("the wildcard last", f"{name!r} after the wildcard *")
+        raise field.invalid(f"{name!r} follows the wildcard *, which must be last")
     seen.add(name)
 
 
@@ -93,12 +93,13 @@ def check_nesting(limits: Stated, above: Inherited) -> Inherited:
     for limit, place in limits.items():
         for kind, name in (*(("user", n) for n in limit.users), *(("group", n) for n in limit.groups)):
             outer = above.get((kind, name)) or above.get((kind, WILDCARD), Limit())
-            source = f"what a queue above allows {kind} {name!r}"
+            source = f"the limit of {kind} {name!r} in a parent queue"
             if not limit.resources.fits_in_limit(outer.resources):
-                raise (place.get("maxresources") or place).error(f"no more than {source}", "a larger limit")
+                raise (place.get("maxresources") or place).invalid(f"maxresources exceeds {source}")
             if outer.applications and not 0 < limit.applications <= outer.applications:
-                found = str(limit.applications or "no maxapplications")
-                raise (place.get("maxapplications") or place).error(f"1 to {outer.applications}, {source}", found)
+                raise (place.get("maxapplications") or place).invalid(
+                    f"maxapplications must be 1 to {outer.applications}, {source}"
+                )
             own = above.get((kind, name), Limit())
             below[kind, name] = replace(limit, resources=limit.resources.min_limit(own.resources))
     return below

@@ -83,7 +83,7 @@ def test_review_of_the_example(tmp_path: Path, capsys: pytest.CaptureFixture[str
     assert tags.loads == []  # self-contained
     assert all(step["text"] in html for step in parsed["checks"][0]["violations"][0]["steps"])
     (finding,) = parsed["findings"]
-    assert "20 of vcore left" in finding["why"]  # the tightest resource, not the one with the largest numbers
+    assert "20 vcore left" in finding["why"]  # the tightest resource, not the one with the largest numbers
     assert all(text in html for text in (finding["rule"], *finding["where"]))
     assert "raise max vcore of queue root.spark from 20 to 24" in html
     assert ">8 / 20<" in html  # of the quota, under greedy

@@ -63,7 +63,7 @@ def test_each_form_is_recognised_also_with_sorted_keys(tmp_path: Path) -> None:
     ("text", "expected"),
     [
         ("[]", "found no application"),
-        ("{}", "dump 1: applicationID: found nothing, expected a name"),
+        ("{}", "dump 1: applicationID: required field is missing"),
         (
             EXAMPLE.replace("Accepted", "Starting"),
             r"stateLog\[0\]: applicationState: found 'Starting', expected one of",

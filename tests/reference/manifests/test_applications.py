@@ -110,7 +110,7 @@ def test_task_groups_of_a_later_pod_are_ignored(load_objects: Load) -> None:
 
 
 def test_two_pods_of_one_name(refuse: Refuse) -> None:
-    assert "the Pod 'default/job-0' a second time" in str(refuse(node(), gang(), gang()))
+    assert "'default/job-0' is " in str(refuse(node(), gang(), gang()))
 
 
 def test_weight(load_objects: Load, refuse: Refuse) -> None:
@@ -119,7 +119,7 @@ def test_weight(load_objects: Load, refuse: Refuse) -> None:
     for text in ("0", "-1", "1.5", "many", "9" * 12):
         assert key in refuse(node(), gang(annotations={key: text})).where
     other = pod("job-1", "job", annotations={key: "8"})
-    assert "one weight for the whole application" in str(refuse(node(), gang(annotations={key: "7"}), other))
+    assert "conflicts with weight" in str(refuse(node(), gang(annotations={key: "7"}), other))
 
 
 @pytest.mark.parametrize(
@@ -245,7 +245,7 @@ def test_pods_beyond_the_gang_are_optional(load_objects: Load) -> None:
 
 def test_an_overcommitted_node_is_remarked(load_objects: Load) -> None:
     result = load_objects(node(cpu="1"), gang(), pod("a", "web", node="n1"), pod("b", queue=None, node="n1"))
-    assert "the pods on node 'n1' ask for more than it has" in texts(result)
+    assert "the pods on node 'n1' request more than" in texts(result)
 
 
 def container(cpu: str, **more: Any) -> dict[str, Any]:
@@ -304,7 +304,7 @@ def test_a_bad_pod_is_refused(change: dict[str, Any], where: str, refuse: Refuse
 
 
 def test_no_application(refuse: Refuse, load_objects: Load) -> None:
-    assert "found no waiting application" in str(refuse(node(), require_applications=True))
+    assert "no waiting pod" in str(refuse(node(), require_applications=True))
     assert load_objects(node(), require_applications=False).cluster.applications == ()
 
 

@@ -98,23 +98,23 @@ BOMB = "a0: &a0 [x, x, x, x, x, x, x, x, x]\n" + "".join(
 )
 
 BAD_YAML = [
-    ("a: 1\na: 2\n", 2, 1, "the key 'a' twice"),
-    ("a: 1\nb:\n  c: 1\n  'c': 2\n", 4, 3, "the key 'c' twice"),
-    ("a: [1, 2\nb: 3\n", 2, 2, "bad YAML"),
-    ("a: b: c\n", 1, 5, "bad YAML"),
-    ("a:\n\t- x\n", 2, 1, "bad YAML"),
+    ("a: 1\na: 2\n", 2, 1, "the key 'a' appears twice"),
+    ("a: 1\nb:\n  c: 1\n  'c': 2\n", 4, 3, "the key 'c' appears twice"),
+    ("a: [1, 2\nb: 3\n", 2, 2, "invalid YAML"),
+    ("a: b: c\n", 1, 5, "invalid YAML"),
+    ("a:\n\t- x\n", 2, 1, "invalid YAML"),
     ("a: *b\n", 1, 4, "the alias has no anchor"),
     ("a: &a [*a]\n", 1, 8, "inside its own anchor"),
     ("a: !!python/object/apply:os.system [ls]\n", 1, 4, "the tag"),
     ("a: !!int x\n", 1, 4, "the tag"),
-    ("? [a]\n: 1\n", 1, 3, "a mapping or list as a key"),
-    ("a: &x [1]\n*x : 2\n", 2, 1, "a mapping or list as a key"),
-    ("a: {<<: 1}\n", 1, 9, "a merge key"),
-    ("a: {<<: x}\n", 1, 9, "a merge key"),
-    ("a: {<<: [x]}\n", 1, 9, "a merge key"),
-    ("a: \x01\n", 1, 4, "bad YAML"),
-    ("[" * 300, 1, 201, "nested levels"),
-    (BOMB, None, None, "aliases that expand"),
+    ("? [a]\n: 1\n", 1, 3, "cannot be a key"),
+    ("a: &x [1]\n*x : 2\n", 2, 1, "cannot be a key"),
+    ("a: {<<: 1}\n", 1, 9, "merge key"),
+    ("a: {<<: x}\n", 1, 9, "merge key"),
+    ("a: {<<: [x]}\n", 1, 9, "merge key"),
+    ("a: \x01\n", 1, 4, "invalid YAML"),
+    ("[" * 300, 1, 201, "levels deep"),
+    (BOMB, None, None, "aliases expand"),
 ]
 
 
@@ -130,13 +130,13 @@ def test_bad_yaml_is_one_message_with_its_place(text: str, line: int | None, col
 
 
 BAD_JSON = [
-    ('{"a": }', 1, 7, "bad JSON (expecting value)"),
-    ('{"a": 1}\n{}', 2, 1, "bad JSON (extra data)"),
-    ('{"a": 1,\n "a": 2}', 2, 2, "the key 'a' twice"),
-    ('{"a": NaN}', None, None, "the number NaN"),
+    ('{"a": }', 1, 7, "invalid JSON: expecting value"),
+    ('{"a": 1}\n{}', 2, 1, "invalid JSON: extra data"),
+    ('{"a": 1,\n "a": 2}', 2, 2, "the key 'a' appears twice"),
+    ('{"a": NaN}', None, None, "NaN is not"),
     ("[" * 100_000, None, None, "nested too deeply"),
-    ("[" * 300 + "]" * 300, 1, 201, "nested levels"),
-    ("9" * 5000, None, None, "thousands of digits"),
+    ("[" * 300 + "]" * 300, 1, 201, "levels deep"),
+    ("9" * 5000, None, None, "too many digits"),
     ('{"a": "\\ud800"}', None, None, "surrogate"),
 ]
 

@@ -77,10 +77,10 @@ def test_commands_read_standard_input(command: str, text: str, monkeypatch: pyte
 
 def test_streams_are_bounded(write: Write, monkeypatch: pytest.MonkeyPatch) -> None:
     give(monkeypatch, bytes(100))
-    with pytest.raises(ManifestError, match="binary data"):
+    with pytest.raises(ManifestError, match="is binary"):
         load("-")
     monkeypatch.setattr(files, "_FREE_BYTES", 0)
-    with pytest.raises(ManifestError, match="a larger file"):
+    with pytest.raises(ManifestError, match="is larger than"):
         load(write("bomb.yaml.gz", gzip.compress(b"#" * 2**22)))
 
 

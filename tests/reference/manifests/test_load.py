@@ -138,27 +138,27 @@ def test_lists_in_lists(write: Write) -> None:
 
 
 BAD_FILES: list[tuple[str, str | bytes, str]] = [
-    ("x.yaml", "", "found an empty file"),
-    ("x.json", "  \n", "found an empty file"),
-    ("x.yaml", "# nothing\n---\n", "found an empty file"),
-    ("x.yaml", b"a: \xff\n", "x.yaml:1: found the byte 0xff"),
+    ("x.yaml", "", "is empty"),
+    ("x.json", "  \n", "is empty"),
+    ("x.yaml", "# nothing\n---\n", "is empty"),
+    ("x.yaml", b"a: \xff\n", "x.yaml:1: invalid UTF-8"),
     ("x.yaml", b"\xff\xfea", "x.yaml:1: invalid UTF-16"),
-    ("x.yaml", "a: 1\nb: [\n", "x.yaml:3:1: found bad YAML"),
-    ("x.json", '{"kind": "List",\n "items": [}', "x.json:2:12: found bad JSON"),
+    ("x.yaml", "a: 1\nb: [\n", "x.yaml:3:1: invalid YAML"),
+    ("x.json", '{"kind": "List",\n "items": [}', "x.json:2:12: invalid JSON"),
     ("x.yaml", "- 1\n", "x.yaml:1:1: found a list, expected a Kubernetes object"),
     ("x.yaml", "hello\n", "found a value (not shown), expected a Kubernetes object"),
     ("x.json", "3", "found 3, expected a Kubernetes object"),
-    ("x.json", "null", "found nothing, expected a Kubernetes object"),
+    ("x.json", "null", "missing (expected a Kubernetes object"),
     ("x.yaml", "a: 1\n", "found a mapping, expected a Kubernetes object"),
     ("x.yaml", "kind: 3\n", "x.yaml:1:7: kind: found 3"),
-    ("x.yaml", "kind:\n", "kind: found nothing"),
+    ("x.yaml", "kind:\n", "kind: required field is missing"),
     ("x.yaml", "kind: List\nitems: {}\n", "x.yaml:2:8: items: found an empty mapping, expected a list"),
-    ("x.yaml", "kind: List\nitems:\n- null\n", "items[0]: found nothing"),
-    ("x.yaml", "kind: List\nitems:\n- metadata: {}\n", "x.yaml:3:3: items[0].kind: found nothing"),
+    ("x.yaml", "kind: List\nitems:\n- null\n", "items[0]: required field is missing"),
+    ("x.yaml", "kind: List\nitems:\n- metadata: {}\n", "x.yaml:3:3: items[0].kind: required field is missing"),
     ("x.yaml", "kind: NodeList\nitems:\n- 3\n", "items[0]: found 3"),
     ("x.yaml.gz", b"not gzip", "cannot be read"),
     ("x.yaml.gz", gzip.compress(b"kind: List\n" * 99, mtime=0)[:30], "cannot be read"),
-    ("x.yaml", "kind: Node\n---\nkind: Node\nmetadata: {}\n", "x.yaml:1:1: document 1: metadata: found nothing"),
+    ("x.yaml", "kind: Node\n---\nkind: Node\nmetadata: {}\n", "x.yaml:1:1: document 1: metadata: required"),
 ]  # fmt: skip
 
 
@@ -176,9 +176,9 @@ def test_missing_files_and_empty_directories(tmp_path: Path) -> None:
         load(tmp_path / "none.yaml")
     with pytest.raises(ManifestError, match="no manifests"):
         load(tmp_path)
-    with pytest.raises(ManifestError, match="found no files"):
+    with pytest.raises(ManifestError, match="no input"):
         load([])
-    with pytest.raises(ManifestError, match=r"a\\x00b: found no such file"):
+    with pytest.raises(ManifestError, match=r"a\\x00b: no such file"):
         load("a\0b")
     with pytest.raises(ManifestError, match="cannot be read"):
         load("x" * 5000)
@@ -196,7 +196,7 @@ def test_what_is_no_manifest_is_passed_over_in_a_directory(write: Write, tmp_pat
 def test_a_file_above_the_limit_is_refused(write: Write) -> None:
     path = write("big.yaml", "")
     os.truncate(path, 9 * 2**30)
-    with pytest.raises(ManifestError, match="at most 8192 MiB"):
+    with pytest.raises(ManifestError, match="8192 MiB"):
         load(path)
 
 

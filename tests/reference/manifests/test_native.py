@@ -233,13 +233,13 @@ def at(value: Any, *path: str | int) -> Any:
 
 BAD: list[tuple[tuple[str | int, ...], Any, str]] = [
     (("gangproof",), "cluster/v9", "expected 'cluster/v1'"),
-    (("extra",), 1, "the unknown key 'extra'"),
+    (("extra",), 1, "unknown key 'extra'"),
     (("nodes", 0, "capacity", "vcore"), -1, "found -1"),
     (("nodes", 0, "capacity", "vcore"), 1.5, "found 1.5"),
-    (("nodes", 0, "capacity", "vcore"), None, "found nothing"),
+    (("nodes", 0, "capacity", "vcore"), None, "required field is missing"),
     (("nodes", 0, "capacity", "vcore"), 2**63, "found 9223372036854775808"),
     (("nodes", 0, "capacity"), None, "expected a mapping of resources"),
-    (("nodes", 0, "colour"), "red", "the unknown key 'colour'"),
+    (("nodes", 0, "colour"), "red", "unknown key 'colour'"),
     (("nodes", 0, "taints"), [{"key": "a", "effect": "Never"}], "expected one of NoSchedule"),
     (("queues",), None, "the root queue"),
     (("queues", "children", 0, "name"), "other.q", "such as 'root.x'"),
@@ -252,7 +252,7 @@ BAD: list[tuple[tuple[str | int, ...], Any, str]] = [
     (("applications", 0, "task_groups", 0, "min_member"), 0, "a whole number, 1 or more"),
     (("applications", 0, "task_groups", 0, "constraints", "tolerations"), [{}], "true or false"),
     (("applications", 0, "task_groups", 0, "constraints", "affinity_terms"), [[{"operator": "In"}]],
-     "key: found nothing"),
+     "key: required field is missing"),
     (("running", 0, "node"), "other", "runs on unknown node 'other'"),
     (("running", 0, "priority"), "high", "a whole number"),
     (("nodes", 0, "node_type"), "big", "of unknown node type 'big'"),
@@ -268,7 +268,7 @@ BAD: list[tuple[tuple[str | int, ...], Any, str]] = [
     (("queues", "reserved"), {"vcore": "1"}, "a whole number in the resource's base unit"),
     (("applications", 0, "min_members"), 3, "min_members 3 of 2 pods"),
     (("applications", 0, "min_members"), 0, "min_members 0 of 2 pods"),
-    (("applications", 0, "topology"), [{}], "keys: found nothing"),
+    (("applications", 0, "topology"), [{}], "keys: required field is missing"),
     (("applications", 0, "topology"), [{"keys": ["a"], "required": "yes"}], "true or false"),
     (("applications", 0, "composites"), [{"name": "c", "children": [], "min_children": 1}], "1 of 0 children"),
     (("applications", 0, "composites"), [{"name": "c", "children": ["g"], "min_children": 2}], "2 of 1 children"),
@@ -297,7 +297,7 @@ def test_deep_queues_are_refused(native: dict[str, Any], write: Callable[..., Pa
     for depth in range(58, 0, -1):
         inner = {"name": "root" + ".a" * depth, "children": [inner]}
     native["queues"]["children"] = [inner]
-    with pytest.raises(ManifestError, match="levels of queues"):
+    with pytest.raises(ManifestError, match="levels deep"):
         load(write("c.json", native))
 
 
@@ -324,15 +324,15 @@ def test_defaults_may_be_left_out(write: Callable[..., Path]) -> None:
 
 def test_a_native_file_stands_alone(native: dict[str, Any], write: Callable[..., Path]) -> None:
     first = write("c.json", native)
-    with pytest.raises(ManifestError, match="a native cluster beside"):
+    with pytest.raises(ManifestError, match="cannot be combined"):
         load([first, write("k.json", gang())])
-    with pytest.raises(ManifestError, match="a native cluster beside"):
+    with pytest.raises(ManifestError, match="cannot be combined"):
         load([first, write("n.json", node("other"))])
-    with pytest.raises(ManifestError, match="a second one"):
+    with pytest.raises(ManifestError, match="only one native"):
         load([first, write("d.json", native)])
 
 
 def test_two_native_nodes_of_one_name(native: dict[str, Any], write: Callable[..., Path]) -> None:
     native["nodes"] *= 2
-    with pytest.raises(ManifestError, match="the node 'n' a second time"):
+    with pytest.raises(ManifestError, match="'n' is "):
         load(write("c.json", native))

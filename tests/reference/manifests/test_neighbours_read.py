@@ -128,14 +128,18 @@ def test_a_task_group_of_yunikorn(read: Read, tmp_path: Path) -> None:
 @pytest.mark.parametrize(
     ("members", "where", "says"),
     [
-        ({"topologySpreadConstraints": [{"topologyKey": "zone"}]}, "[0].maxSkew", "found nothing, expected a whole"),
-        ({"topologySpreadConstraints": [{"maxSkew": 1}]}, "[0].topologyKey", "found nothing, expected a node label"),
+        ({"topologySpreadConstraints": [{"topologyKey": "zone"}]}, "[0].maxSkew", "missing (expected a whole"),
+        ({"topologySpreadConstraints": [{"maxSkew": 1}]}, "[0].topologyKey", "missing (expected a node label"),
         ({"topologySpreadConstraints": [{"topologyKey": "z", "maxSkew": 0}]}, "[0].maxSkew", "found 0, expected"),
-        ({"affinity": {"podAffinity": {REQUIRED: [{}]}}}, f"podAffinity.{REQUIRED}[0].topologyKey", "found nothing"),
+        (
+            {"affinity": {"podAffinity": {REQUIRED: [{}]}}},
+            f"podAffinity.{REQUIRED}[0].topologyKey",
+            "required field is missing",
+        ),
         (
             {"affinity": affinity("podAntiAffinity", labelSelector={"matchExpressions": [{"key": "a"}]})},
             f"podAntiAffinity.{REQUIRED}[0].labelSelector.matchExpressions[0].operator",
-            "found nothing",
+            "required field is missing",
         ),
     ],
 )

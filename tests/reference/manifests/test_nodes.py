@@ -53,14 +53,14 @@ def test_capacity_stands_in_for_allocatable(load_objects: Callable[..., LoadResu
 def test_a_node_without_a_number_of_pods_is_remarked(load_objects: Callable[..., LoadResult]) -> None:
     result = load_objects(node(pods=None), node("n2", pods=None), gang())
     assert "pods" not in result.cluster.nodes[0].capacity
-    [remark] = [w for w in result.warnings if "number of pods" in w.text]
+    [remark] = [w for w in result.warnings if "does not limit pods" in w.text]
     assert remark.text.endswith("(and 1 more like this)")
 
 
 REFUSED: list[tuple[dict[str, Any], str, str]] = [
-    ({"kind": "Node"}, "items[0].metadata", "found nothing"),
+    ({"kind": "Node"}, "items[0].metadata", "required field is missing"),
     ({"kind": "Node", "metadata": {}}, "items[0].metadata.name", "expected the object's name"),
-    ({"kind": "Node", "metadata": {"name": ""}}, "items[0].metadata.name", "found an empty text"),
+    ({"kind": "Node", "metadata": {"name": ""}}, "items[0].metadata.name", "the value is empty"),
     ({"kind": "Node", "metadata": {"name": 3}}, "items[0].metadata.name", "found 3"),
     ({"kind": "Node", "metadata": {"name": "n", "labels": 3}, "status": {"allocatable": {}}}, "labels", "found 3"),
     (
@@ -74,9 +74,9 @@ REFUSED: list[tuple[dict[str, Any], str, str]] = [
     (node(cpu="8 cores"), "allocatable.cpu", "found '8 cores'"),
     (node(memory=True), "allocatable.memory", "found true"),
     (node(memory=[1]), "allocatable.memory", "found a list"),
-    (node(vcore="1"), "allocatable.vcore", "both cpu and vcore"),
+    (node(vcore="1"), "allocatable.vcore", "cpu and vcore"),
     ({**node(), "spec": {"taints": {}}}, "spec.taints", "found an empty mapping"),
-    ({**node(), "spec": {"taints": [{"effect": "NoSchedule"}]}}, "spec.taints[0].key", "found nothing"),
+    ({**node(), "spec": {"taints": [{"effect": "NoSchedule"}]}}, "spec.taints[0].key", "required field is missing"),
     ({**node(), "spec": {"taints": [{"key": "a", "effect": "Never"}]}}, "taints[0].effect", "found 'Never'"),
     ({**node(), "spec": {"unschedulable": "yes"}}, "spec.unschedulable", "found 'yes'"),
     ({**node(), "spec": [1]}, "spec", "found a list"),
@@ -94,8 +94,8 @@ def test_a_bad_node_is_refused(
 
 
 def test_two_nodes_of_one_name(refuse: Callable[..., ManifestError]) -> None:
-    assert "the node 'n1' a second time (first at " in str(refuse(node(), node("n2"), node(), gang()))
+    assert "'n1' is " in str(refuse(node(), node("n2"), node(), gang()))
 
 
 def test_no_node(refuse: Callable[..., ManifestError]) -> None:
-    assert "found no node" in str(refuse(gang()))
+    assert "no nodes" in str(refuse(gang()))

@@ -56,7 +56,7 @@ def test_nodes_and_pods(write: Write, tmp_path: Path) -> None:
         assert app.weight in range(3 * gpus, 5 * gpus + 1)
     said = " ".join(w.text for w in result.warnings)
     assert "4 pods are grouped into 4 by seed 1" in said
-    assert "each of the 1 pods that share a GPU takes one for itself" in said
+    assert "each gets a whole GPU" in said
 
 
 def test_shared_gpus_are_handed_out_by_device(write: Write, tmp_path: Path) -> None:
@@ -67,7 +67,7 @@ def test_shared_gpus_are_handed_out_by_device(write: Write, tmp_path: Path) -> N
     assert [a.task_groups[0].min_resource.amount("gpu") for a in result.cluster.applications] == [1000, 8000, 460, 0]
     assert "GPU" not in " ".join(w.text for w in result.warnings)
     write("pods.csv", PODS.replace("8,1000,V100M32", "8,500,V100M32"))
-    with pytest.raises(ManifestError, match="whole GPUs, where a pod takes more than one"):
+    with pytest.raises(ManifestError, match="several GPUs"):
         load(tmp_path, shared_gpus=True)
 
 
@@ -104,7 +104,7 @@ def test_a_directory_of_alternatives(write: Write, tmp_path: Path) -> None:
     result = load(tmp_path)
     assert [Path(s).name for s in result.sources] == ["openb_node_list_gpu_node.csv", "openb_pod_list_default.csv"]
     assert result.cluster.nodes[2].labels == {"gpu-model": "T4"}
-    assert len([w for w in result.warnings if "of several lists this one is taken" in w.text]) == 2
+    assert len([w for w in result.warnings if "using this list" in w.text]) == 2
     named = load([tmp_path, tmp_path / "openb_pod_list_gpuspec33.csv.gz"])
     assert sum(a.members for a in named.cluster.applications) == 9
 
@@ -125,23 +125,23 @@ def test_with_queues(write: Write, tmp_path: Path) -> None:
     write("queues.yaml", "partitions: [{queues: [{name: default, resources: {max: {gpu: 3}}}]}]")
     assert load(tmp_path).cluster.queues.effective_maximum("root.default") == Resources({"gpu": 3000})
     write("queues.yaml", "partitions: [{queues: [{name: other}]}]")
-    with pytest.raises(ManifestError, match=r"a leaf queue root\.default"):
+    with pytest.raises(ManifestError, match=r"leaf queue named root\.default"):
         load(tmp_path)
 
 
 BAD = [
     ("nodes.csv", NODES.replace("64000", "64x"), 2, "cpu_milli: found '64x'"),
     ("nodes.csv", NODES.replace("262144,2", "-1,2"), 2, "memory_mib: found '-1'"),
-    ("nodes.csv", NODES + "n,1,2\n", 5, "found 3 values, expected 5 values"),
-    ("nodes.csv", NODES + "openb-node-0000,1,1,0,\n", 5, "'openb-node-0000' a second time"),
-    ("nodes.csv", NODES.replace("openb-node-0001", ""), 3, "sn: found an empty text"),
-    ("nodes.csv", NODES.replace("model", "model,model", 1), 1, "the column 'model' twice"),
-    ("nodes.csv", NODES + '"\n', 5, "bad CSV"),
+    ("nodes.csv", NODES + "n,1,2\n", 5, "has 3 values"),
+    ("nodes.csv", NODES + "openb-node-0000,1,1,0,\n", 5, "'openb-node-0000' is"),
+    ("nodes.csv", NODES.replace("openb-node-0001", ""), 3, "sn: the value is empty"),
+    ("nodes.csv", NODES.replace("model", "model,model", 1), 1, "the column 'model' appears twice"),
+    ("nodes.csv", NODES + '"\n', 5, "invalid CSV"),
     ("pods.csv", PODS.replace("460", "1460"), 3, "gpu_milli: found '1460'"),
     ("pods.csv", PODS.replace("1,1000,", "1,0,"), 2, "gpu_milli: found '0'"),
-    ("pods.csv", PODS.replace("p1,", "p0,"), 3, "the pod 'p0' a second time"),
+    ("pods.csv", PODS.replace("p1,", "p0,"), 3, "'p0' is "),
     ("pods.csv", PODS.replace(",20,", ",,"), 3, "creation_time: found ''"),
-    ("other.csv", "a,b\n1,2\n", 1, "found other columns"),
+    ("other.csv", "a,b\n1,2\n", 1, "not an openb"),
 ]
 
 
@@ -170,7 +170,7 @@ def test_the_real_trace(large_data: Path) -> None:
     assert len(cluster.nodes) == 1213
     assert sum(n.capacity["gpu"] for n in cluster.nodes) == 6212 * 1000
     assert sum(a.members for a in cluster.applications) == 8152
-    assert any("the 3078 pods that share a GPU takes" in w.text for w in result.warnings)
+    assert any("(3078)" in w.text for w in result.warnings)
     lists = [
         large_data / "openb" / name for name in ("openb_node_list_all_node.csv", "openb_pod_list_gpuspec33.csv.gz")
     ]

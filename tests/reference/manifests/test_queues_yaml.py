@@ -116,7 +116,7 @@ def test_no_queues_yaml(load_objects: Load) -> None:
 def test_a_max_of_zeros_is_no_limit(load_objects: Load) -> None:
     result = read(load_objects, root("[{name: a, resources: {max: {vcore: 0, memory: 0}}}]"))
     assert result.cluster.queues.root.children[0].maximum == NOTHING
-    assert any("only zeros" in w.text for w in result.warnings)
+    assert any("every amount is 0" in w.text for w in result.warnings)
 
 
 def test_one_zero_beside_another_limit_stays(load_objects: Load) -> None:
@@ -160,22 +160,22 @@ def test_acl_of_everyone_passes_without_remark(load_objects: Load) -> None:
 
 
 REFUSED = [
-    ("x: 1\npartitions: []", "x", "the unknown key 'x'"),
+    ("x: 1\npartitions: []", "x", "unknown key 'x'"),
     ("partitions: {}", "partitions", "found an empty mapping"),
-    ("partitions: []", "partitions", "found no partition"),
-    ("partitions: [{name: other, queues: []}]", "partitions", "found the partitions 'other'"),
-    ("partitions: [{queues: []}, {name: Default, queues: []}]", "partitions[1].name", "'default' a second time"),
+    ("partitions: []", "partitions", "no partition is named"),
+    ("partitions: [{name: other, queues: []}]", "partitions", "no partition is named"),
+    ("partitions: [{queues: []}, {name: Default, queues: []}]", "partitions[1].name", "'default' is"),
     ("partitions: [{name: default}]", "partitions[0].queues", "expected a list of queues"),
-    (partition("[{name: root, resources: {max: {vcore: 1}}}]"), "queues[0].resources", "no resources on the root"),
+    (partition("[{name: root, resources: {max: {vcore: 1}}}]"), "queues[0].resources", "root queue cannot have"),
     (root("[{}]"), "queues[0].name", "expected the queue's name"),
-    (root("[null]"), "queues[0].queues[0]", "found nothing"),
-    (root("[{name: a.b}]"), "queues[0].name", "the path 'a.b'"),
+    (root("[null]"), "queues[0].queues[0]", "required field is missing"),
+    (root("[{name: a.b}]"), "queues[0].name", "'a.b' contains a dot"),
     (root("[{name: 'a b'}]"), "queues[0].name", "1 to 64 letters"),
     (root(f"[{{name: {'a' * 65}}}]"), "queues[0].name", "1 to 64 letters"),
-    (root("[{name: a}, {name: A}]"), "queues[1].name", "the queue 'a' a second time"),
-    (root("[{name: a, prent: true}]"), "queues[0].prent", "the unknown key 'prent'"),
+    (root("[{name: a}, {name: A}]"), "queues[1].name", "'a' is "),
+    (root("[{name: a, prent: true}]"), "queues[0].prent", "unknown key 'prent'"),
     (root("[{name: a, parent: maybe}]"), "queues[0].parent", "expected true or false"),
-    (root("[{name: a, resources: {maximum: {}}}]"), "resources.maximum", "the unknown key 'maximum'"),
+    (root("[{name: a, resources: {maximum: {}}}]"), "resources.maximum", "unknown key 'maximum'"),
     (root("[{name: a, resources: {max: {vcore: 1.5}}}]"), "max.vcore", "found '1.5'"),
     (root("[{name: a, resources: {max: {memory: -1}}}]"), "max.memory", "the negative quantity -1"),
     (root("[{name: a, resources: {max: {memory: 10Q}}}]"), "max.memory", "unknown suffix 'Q'"),
@@ -186,7 +186,7 @@ REFUSED = [
     (
         root("[{name: a, resources: {max: {vcore: 1}}, queues: [{name: b, resources: {max: {vcore: 2}}}]}]"),
         "queues[0].queues[0].resources.max",
-        "no more than the max of the queues above, {vcore: 1000}",
+        "exceeds the max of the parent queues, {vcore: 1000}",
     ),
     (
         root(
@@ -194,7 +194,7 @@ REFUSED = [
             "[{name: c, resources: {max: {vcore: 2}}}]}]}]"
         ),
         "queues[0].queues[0].queues[0].resources.max",
-        "no more than the max of the queues above",
+        "exceeds the max of the parent queues",
     ),
     (
         root(
@@ -202,7 +202,7 @@ REFUSED = [
             "{name: c, resources: {guaranteed: {vcore: 2}}}]}]"
         ),
         "queues[0].resources.guaranteed",
-        "at least what its children are guaranteed together, {vcore: 4000}",
+        "guarantees add up to {vcore: 4000}",
     ),
     (
         root(
@@ -210,42 +210,42 @@ REFUSED = [
             "{name: c, resources: {guaranteed: {vcore: 2}}}]}]"
         ),
         "queues[0].resources.max",
-        "at least what its children are guaranteed together",
+        "guarantees add up to ",
     ),
     (root("[{name: a, maxapplications: -1}]"), "maxapplications", "found -1"),
     (root("[{name: a, maxapplications: many}]"), "maxapplications", "found 'many'"),
-    (root("[{name: a, maxapplications: 2, queues: [{name: b}]}]"), "queues[0]", "no maxapplications"),
+    (root("[{name: a, maxapplications: 2, queues: [{name: b}]}]"), "queues[0]", "must be 1 to 2"),
     (
         root("[{name: a, maxapplications: 2, queues: [{name: b, maxapplications: 3}]}]"),
         "queues[0].maxapplications",
-        "expected 1 to 2",
+        "must be 1 to 2",
     ),
     (root("[{name: a, properties: [x]}]"), "properties", "found a list"),
     (root("[{name: a, submitacl: 'a b c'}]"), "submitacl", "a single space"),
-    (root("[{name: a, limits: [{limit: x, maxapplications: 1}]}]"), "limits[0]", "a limit for nobody"),
-    (root("[{name: a, limits: [{users: [ann]}]}]"), "limits[0]", "a limit of nothing"),
-    (root("[{name: a, limits: [{users: [ann], maxresources: {vcore: 0}}]}]"), "maxresources", "only zeros"),
-    (root("[{name: a, limits: [{users: ['*', ann], maxapplications: 1}]}]"), "users[1]", "after the wildcard"),
-    (root("[{name: a, limits: [{users: [ann, ann], maxapplications: 1}]}]"), "users[1]", "a second time"),
-    (root("[{name: a, limits: [{users: ['a b'], maxapplications: 1}]}]"), "users[0]", "a name of users"),
-    (root("[{name: a, limits: [{groups: ['*'], maxapplications: 1}]}]"), "limits[0]", "only the wildcard group"),
+    (root("[{name: a, limits: [{limit: x, maxapplications: 1}]}]"), "limits[0]", "at least one user"),
+    (root("[{name: a, limits: [{users: [ann]}]}]"), "limits[0]", "maxresources or maxapplications"),
+    (root("[{name: a, limits: [{users: [ann], maxresources: {vcore: 0}}]}]"), "maxresources", "above 0"),
+    (root("[{name: a, limits: [{users: ['*', ann], maxapplications: 1}]}]"), "users[1]", "follows the wildcard"),
+    (root("[{name: a, limits: [{users: [ann, ann], maxapplications: 1}]}]"), "users[1]", "twice"),
+    (root("[{name: a, limits: [{users: ['a b'], maxapplications: 1}]}]"), "users[0]", "user name"),
+    (root("[{name: a, limits: [{groups: ['*'], maxapplications: 1}]}]"), "limits[0]", "wildcard group"),
     (
         root("[{name: a, resources: {max: {vcore: 1}}, limits: [{users: [ann], maxresources: {vcore: 2}}]}]"),
         "limits[0].maxresources",
-        "above the queue's max",
+        "exceeds the queue's max",
     ),
     (
         root("[{name: a, maxapplications: 1, limits: [{users: [ann], maxapplications: 2}]}]"),
         "limits[0].maxapplications",
         "at most 1",
     ),
-    (root("[{name: a, childtemplate: {max: 1}}]"), "childtemplate.max", "the unknown key"),
+    (root("[{name: a, childtemplate: {max: 1}}]"), "childtemplate.max", "unknown key"),
     (partition("[]", "  placementrules: [{name: 'a-b'}]\n"), "placementrules[0].name", "found 'a-b'"),
     (partition("[]", "  placementrules: [{name: user, filter: {type: some}}]\n"), "filter.type", "allow or deny"),
     (partition("[]", "  nodesortpolicy: {type: best}\n"), "nodesortpolicy.type", "fair or binpacking"),
     (partition("[]", "  nodesortpolicy: {resourceweights: {vcore: -1}}\n"), "resourceweights.vcore", "found -1"),
-    (partition("[]", "  preemption: {on: true}\n"), "preemption.on", "the unknown key"),
-    ("partitions: [{queues: " + "[{name: a, queues: " * 60 + "[]" + "}]" * 60 + "}]", "queues[0]", "levels of queues"),
+    (partition("[]", "  preemption: {on: true}\n"), "preemption.on", "unknown key"),
+    ("partitions: [{queues: " + "[{name: a, queues: " * 60 + "[]" + "}]" * 60 + "}]", "queues[0]", "levels deep"),
 ]  # fmt: skip
 
 
@@ -285,8 +285,8 @@ def test_queues_inside_a_config_map(parts: dict[str, dict[str, str]], load_objec
     ("parts", "says"),
     [
         ({"data": {"queues.yaml": 3}}, "found 3"),
-        ({"data": {"queues.yaml": ""}}, "0 YAML documents"),
-        ({"data": {"queues.yaml": "a: ["}}, "bad YAML"),
+        ({"data": {"queues.yaml": "# none"}}, "0 YAML documents"),
+        ({"data": {"queues.yaml": "a: ["}}, "invalid YAML"),
         ({"data": {"queues.yaml": "a: 1\n---\nb: 1"}}, "2 YAML documents"),
         ({"data": {"queues.yaml.gz": "%%%"}}, "not base64"),
         ({"data": {"queues.yaml.gz": "YWJj"}}, "not gzip"),
@@ -302,12 +302,12 @@ def test_the_configs_win_over_the_defaults(load_objects: Load) -> None:
     defaults = config_map("yunikorn-defaults", data={"queues.yaml": root("[{name: b}]")})
     result = load_objects(node(), defaults, config_map(data={"queues.yaml": QUEUES}), require_applications=False)
     assert result.cluster.queues.find("root.a")
-    assert any("yunikorn-configs is taken" in w.text for w in result.warnings)
+    assert any("using yunikorn-configs" in w.text for w in result.warnings)
 
 
 def test_two_configurations_are_refused(refuse: Refuse) -> None:
     error = refuse(node(), config_map(data={"queues.yaml": QUEUES}), queues=QUEUES)
-    assert "a second queue configuration" in str(error)
+    assert "two queue configurations" in str(error)
 
 
 def test_other_config_maps_are_passed_over(load_objects: Load) -> None:

@@ -104,7 +104,7 @@ def test_an_alias_may_refer_to_another_item() -> None:
 def test_a_large_file_reports_the_error_of_its_piece(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(yaml_stream, "MAX_WHOLE_BYTES", 200)
     items = b"items:\n" + b"- a: 1\n" * 50
-    with pytest.raises(ManifestError, match=r"f:53:3: .*'a' twice.*line 52"):
+    with pytest.raises(ManifestError, match=r"f:53:3: .*'a' appears twice.*line 52"):
         yaml_stream.yaml_documents(items + b"- a: 1\n  a: 2\n", "f", Progress())
     with pytest.raises(ManifestError, match="without aliases"):
         yaml_stream.yaml_documents(items + b"- &a 1\n- *a\n", "f", Progress())

@@ -114,16 +114,16 @@ def test_vcore_in_a_group_is_thousandths(load_objects: Load) -> None:
     # the shim passes any name but cpu through Value(): a vcore of 2 reaches the core as two thousandths
     result = load_objects(node(), gang(task_groups=groups(group(resource={"vcore": "2"})), request={"cpu": "2m"}))
     assert result.cluster.applications[0].task_groups[0].min_resource == Resources({"vcore": 2})
-    assert any("thousandths" in w.text for w in result.warnings)
+    assert any("millicores" in w.text for w in result.warnings)
 
 
 REFUSED = [
-    ("not json", "", "bad JSON (expecting value) at line 1, column 1 of this text"),
+    ("not json", "", "invalid JSON: expecting value at line 1, column 1 of this text"),
     ("{}", "", "expected a list of task groups"),
-    ("[null]", "[0]", "found nothing"),
+    ("[null]", "[0]", "required field is missing"),
     ("[[]]", "[0]", "expected a task group"),
     (groups({"minMember": 1, "minResource": {}}), "[0]", "no name"),
-    (groups(group(name="")), "[0].name", "an empty text"),
+    (groups(group(name="")), "[0].name", "the value is empty"),
     (groups(group(name=3)), "[0].name", "found 3"),
     (groups({"name": "w", "minResource": {}}), "[0]", "no minMember"),
     (groups(group(members=0)), "[0].minMember", "found 0, expected a whole number, 1 or more"),
@@ -136,14 +136,14 @@ REFUSED = [
     ('[{"name": "w", "minMember": 1, "minResource": null}]', "[0]", "no minResource"),
     (groups(group(resource=[])), "[0].minResource", "found an empty list"),
     (groups(group(resource={"cpu": "-1"})), "[0].minResource.cpu", "the negative quantity -1"),
-    (groups(group(resource={"cpu": "1", "vcore": "1"})), "[0].minResource.vcore", "both cpu and vcore"),
-    (groups(group(resource={"pods": "1"})), "[0].minResource.pods", "found pods"),
+    (groups(group(resource={"cpu": "1", "vcore": "1"})), "[0].minResource.vcore", "cpu and vcore"),
+    (groups(group(resource={"pods": "1"})), "[0].minResource.pods", "cannot contain pods"),
     (groups(group(resource={"cpu": "x"})), "[0].minResource.cpu", "found 'x'"),
-    (groups(group(members=2**30, resource={"memory": "10Gi"})), "[0]", "fits in 64 bits"),
-    (groups(group("a", 1, {"memory": "4E"}), group("b", 2, {"memory": "4E"})), "[1]", "fits in 64 bits"),
-    (groups(group(), group()), "[1]", "the task group 'workers' a second time"),
+    (groups(group(members=2**30, resource={"memory": "10Gi"})), "[0]", "in 64 bits"),
+    (groups(group("a", 1, {"memory": "4E"}), group("b", 2, {"memory": "4E"})), "[1]", "in 64 bits"),
+    (groups(group(), group()), "[1]", "'workers' is "),
     ('[{"name": "w", "Name": "v"}]', "[0].Name", "two spellings"),
-    ('[{"name": "w", "name": "v"}]', "", "the key 'name' twice"),
+    ('[{"name": "w", "name": "v"}]', "", "the key 'name' appears twice"),
     (groups(group(nodeSelector=["a"])), "[0].nodeSelector", "found a list"),
     (groups(group(nodeSelector={"a": True})), "[0].nodeSelector.a", "found true"),
     (groups(group(tolerations=[{"operator": "In"}])), "[0].tolerations[0].operator", "Equal or Exists"),

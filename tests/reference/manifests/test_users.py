@@ -39,13 +39,13 @@ def test_limits_are_read_and_written(load_objects: Load, write: Callable[..., Pa
 @pytest.mark.parametrize(
     ("text", "where", "says"),
     [
-        (queues(TWO, "{users: [ann], maxapplications: 2}"), "limits", "other limits on the root queue"),
-        (queues(TWO, leaf="{users: [ann], maxapplications: 3}"), "maxapplications", "found 3, expected 1 to 2"),
-        (queues(TWO, leaf="{users: [ann], maxresources: {vcore: 1}}"), "limits[0]", "no maxapplications"),
+        (queues(TWO, "{users: [ann], maxapplications: 2}"), "limits", "limits of the root queue differ"),
+        (queues(TWO, leaf="{users: [ann], maxapplications: 3}"), "maxapplications", "must be 1 to 2"),
+        (queues(TWO, leaf="{users: [ann], maxresources: {vcore: 1}}"), "limits[0]", "must be 1 to 2"),
         (
             queues("", "{groups: [ml], maxresources: {vcore: 1}}", "{groups: [ml], maxresources: {vcore: 2}}"),
             "maxresources",
-            "a queue above allows group 'ml'",
+            "the limit of group 'ml'",
         ),
     ],
 )

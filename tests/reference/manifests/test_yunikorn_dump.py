@@ -97,7 +97,7 @@ def test_answers_and_dump_are_read_alike(tmp_path: Path) -> None:
     ("path", "value", "says"),
     [
         (("queues",), [], "YuniKorn's queues are missing"),
-        (("queues",), [QUEUES, QUEUES], "queues[1]: found a second queue tree"),
+        (("queues",), [QUEUES, QUEUES], "queues[1]: only one partition"),
         (("queues",), 1, "queues: found 1, expected an object, or a list of objects"),
         (
             ("queues", 0, "queuename"),
@@ -105,10 +105,10 @@ def test_answers_and_dump_are_read_alike(tmp_path: Path) -> None:
             "children[0].queuename: found 'root.batch', expected a name below",
         ),
         (("queues", 0, "children", 0, "maxResource", "vcore"), "9", "maxResource.vcore: found '9', expected a whole"),
-        (("applications", 1, "applicationID"), "gang", "found the application 'gang' a second time"),
+        (("applications", 1, "applicationID"), "gang", "'gang' is "),
         (("applications", 0, "placeholderData", 0, "count"), 0, "found 0, expected a whole number, 1 or more"),
-        (("nodes", 0, "nodesInfo", 1, "nodeID"), "n1", "found the node 'n1' a second time"),
-        (("nodes", 0, "nodesInfo", 1, "capacity"), None, "found nothing, expected the node's capacity"),
+        (("nodes", 0, "nodesInfo", 1, "nodeID"), "n1", "'n1' is "),
+        (("nodes", 0, "nodesInfo", 1, "capacity"), None, "missing (expected the node's capacity"),
     ],
 )
 def test_refused_with_its_place(path: tuple[Any, ...], value: Any, says: str, tmp_path: Path) -> None:

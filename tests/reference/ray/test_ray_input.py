@@ -26,10 +26,13 @@ def problem(**more: Any) -> dict[str, Any]:
 @pytest.mark.parametrize(
     ("given", "told"),
     [
-        ({}, "node_types: found nothing"),
-        (problem(instance=[]), "the unknown key 'instance', expected one of node_types, instances,"),
-        ({"node_types": {"A": {"max": 1}}}, "node_types.A.resources: found nothing"),
-        ({"node_types": {"A": {"resources": {}}}}, "node_types.A.max: found nothing, expected the maximum number"),
+        ({}, "node_types: required field is missing"),
+        (problem(instance=[]), "unknown key 'instance'; use one of node_types, instances,"),
+        ({"node_types": {"A": {"max": 1}}}, "node_types.A.resources: required field is missing"),
+        (
+            {"node_types": {"A": {"resources": {}}}},
+            "node_types.A.max: required field is missing (expected the maximum number",
+        ),
         ({"node_types": {"A": {**A, "min": 4}}}, "min: found 4, expected a whole number, at most max (3)"),
         ({"node_types": {"A": {**A, "max": 1.5}}}, "max: found 1.5"),
         ({"node_types": {"A": {**A, "resources": {"CPU": -1}}}}, "resources.CPU: found -1, expected a number from 0"),
@@ -40,7 +43,7 @@ def problem(**more: Any) -> dict[str, Any]:
         (problem(cloud_resource_availabilities={"A": 2}), "availabilities.A: found 2, expected a number from 0 to 1"),
         (problem(instances=[{"type": "A", "status": "RUNNING"}]), "status: found 'RUNNING', expected one of UNKNOWN"),
         (problem(instances=[{"type": "B"}]), "type: found 'B', expected one of node_types"),
-        (problem(instances=[{"type": "B"}], disable_launch_config_check=False), "total: found nothing"),
+        (problem(instances=[{"type": "B"}], disable_launch_config_check=False), "total: required field is missing"),
         (
             problem(instances=[{"type": "B", "total": {"CPU": 1}, "head": True}], disable_launch_config_check=False),
             "type: found 'B', expected one of node_types",

@@ -22,7 +22,7 @@
   - {apiVersion: batch.volcano.sh/v1alpha1, kind: Job, metadata: {name: j, namespace: ns}, spec: {queue: q,
       tasks: [{replicas: 2, template: *one}], ttlSecondsAfterFinished: 5}}
   gangs: {ns/j: "root.q; default0 2 x 1000"}
-  warns: ["no Queue is given: 'q' is taken without limits"]
+  warns: ["assuming that 'q' has no limits"]
 - id: volcano job with partitions
   objects:
   - &spines {kind: List, items: [
@@ -81,7 +81,7 @@
   - {apiVersion: batch.volcano.sh/v1alpha1, kind: Job, metadata: {name: s, namespace: ns}, spec: {minAvailable: 2,
       networkTopology: {mode: soft}, tasks: [{name: w, replicas: 2, template: {spec: *small}}]}}
   gangs: {ns/h: "root.default; w 2 x 1000", ns/s: "root.default; w 2 x 1000; near? tier-1"}
-  warns: ["networkTopology is hard without highestTierAllowed: Volcano restricts nothing"]
+  warns: ["without highestTierAllowed"]
 - id: kueue cohort with limits
   objects:
   - &flavor {apiVersion: kueue.x-k8s.io/v1beta2, kind: ResourceFlavor, metadata: {name: f}, spec: {
@@ -117,8 +117,8 @@
   gangs: {ns/j: "root.a_b; main 1/3 x 1000 near? rack"}
   queues: {root: "weight 1", root.a_b: "max 6000 0; deserved 6000; weight 500"}
   warns: ["the ResourceFlavor 'f' is not given",
-    "queue root.a_b has no quota of nvidia.com/gpu: nothing may use it",
-    "no Topology of the flavor is given: a domain is a value of this label alone"]
+    "queue root.a_b has no quota of nvidia.com/gpu",
+    "counts as one domain"]
 - id: kueue slices and pod sets that go together
   objects:
   - *flavor
@@ -227,7 +227,7 @@
   - {apiVersion: kueue.x-k8s.io/v1beta2, kind: LocalQueue, metadata: {name: lq, namespace: ns}, spec: {clusterQueue: a}}
   gangs: {ns/r: "root.a; headgroup 1 x 1000, a 2 x 1000", ns/s: "root.unmanaged; headgroup 1 x 1000"}
   queues: {root: "", root.a: "max 0 9; deserved 9", root.unmanaged: ""}
-  warns: ["queue root.a has no quota of vcore: nothing may use it", "gangs that no queue manages are in root.unmanaged"]
+  warns: ["queue root.a has no quota of cpu", "gangs that no queue manages are in root.unmanaged"]
 - id: ray cluster whose pods run, in a queue of volcano
   objects:
   - {apiVersion: ray.io/v1, kind: RayCluster, metadata: {name: r, namespace: ns, labels: {volcano.sh/queue-name: q}},
@@ -255,7 +255,7 @@
       {type: Node, selector: {exactMatch: {name: n2}}}, {type: Node, selector: {exactMatch: {name: gone}}}]}}
   gangs: {}
   labels: {n1: "tier-1=a tier-2=a", n2: "disk=ssd tier-2=b"}
-  warns: ["a member of a HyperNode, the Node 'gone', is not given: passed over"]
+  warns: ["skipping the member Node 'gone'"]
 - id: elastic quotas of namespaces
   objects:
   - {apiVersion: scheduling.x-k8s.io/v1alpha1, kind: ElasticQuota, metadata: {name: q, namespace: ns}, spec: {
@@ -288,7 +288,7 @@
   - {kind: Pod, metadata: {name: k2, namespace: ns, annotations: {pod-group-name: g}}, spec: *kai}
   gangs: {ns/g: "root.dept.team_a; g 2/3 x 1000; priority 125"}
   queues: {root: "", root.dept: "", root.dept.team_a: "max 8000 2000000 1500; deserved 2000 1000000 500; weight 2; priority 90"}
-  warns: ["overQuotaWeight differs by resource: 2 is taken for all",
+  warns: ["overQuotaWeight differs by resource: using 2",
     "preemptMinRuntime is not modelled", "reclaimMinRuntime is not modelled", "a gang that is not preemptible"]
 - id: KAI subgroups in a tree, each near itself
   objects:
@@ -308,7 +308,7 @@
   - {kind: Pod, metadata: {name: k3, namespace: ns, annotations: {pod-group-name: g},
       labels: {kai.scheduler/subgroup-name: prefill}}, spec: *kai}
   gangs: {ns/g: "root.q; leader 1 x 1000, workers 1/2 x 1000, prefill 1 x 1000; near? zone; decode = 2 of leader workers near zone rack"}
-  warns: ["no Queue is given: 'q' is taken without limits"]
+  warns: ["assuming that 'q' has no limits"]
 - id: KAI gang that runs, and one with too few pods in a subgroup
   objects:
   - {apiVersion: scheduling.run.ai/v2, kind: Queue, metadata: {name: q}, spec: {}}
@@ -325,7 +325,7 @@
   gangs: {}
   running: {ns/k0: "n1 root.q ns/g g"}
   on_hold: {ns/h: short_of_pods}
-  warns: ["a pod outside of the leaves of its subgroups (a)"]
+  warns: ["subgroups (a)"]
 - id: KAI subgroups of which one is enough
   objects:
   - {apiVersion: scheduling.run.ai/v2, kind: Queue, metadata: {name: q}, spec: {}}

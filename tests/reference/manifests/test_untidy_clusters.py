@@ -1,0 +1,196 @@
+"""Defaults of API servers, admission controllers and stale objects. Expected values are model-labelled from source."""
+
+import json
+
+import pytest
+from objects import YUNIKORN, group, groups, node
+from test_live_states import APP, SPEC, TEMPLATE, stored
+
+from reference.cluster import GangState, ReasonCode
+from reference.cluster.status import required_pods
+from reference.manifests import ManifestError, load
+
+VOLCANO = "scheduling.volcano.sh/v1beta1"
+QUEUE_NAME = "scheduling.volcano.sh/queue-name"
+ACL = "partitions: [{name: default, queues: [{name: root, queues: [{name: default, submitacl: '%s'}]}]}]"
+GANG = {YUNIKORN + "task-groups": groups(group("w", 2, {"cpu": "1"})), YUNIKORN + "task-group-name": "w"}
+
+
+def manifest(version, kind, name="w", annotations=None, **parts):
+    return {"apiVersion": version, "kind": kind, "metadata": {"name": name, "annotations": annotations}, **parts}
+
+
+def template(annotations=None, labels=None, **spec):
+    return {"metadata": {"annotations": annotations, "labels": labels}, "spec": SPEC | spec}
+
+
+def job(*args, **spec):
+    return manifest("batch/v1", "Job", spec={"parallelism": 2, "template": template(*args, **spec)})
+
+
+def volcano_job(task=None, **spec):
+    tasks = [{"name": "t", "replicas": 4, **TEMPLATE, **(task or {})}]
+    return manifest("batch.volcano.sh/v1alpha1", "Job", spec={"tasks": tasks, **spec})
+
+
+def live_pod(name, annotations=None, labels=None, **spec):
+    pod = stored("v1", "Pod", name, labels=labels or {}, spec=SPEC | spec, status={})
+    pod["metadata"]["annotations"] = annotations
+    return pod
+
+
+def subjects(result):
+    return {each.subject for each in result.cluster.caveats}
+
+
+@pytest.mark.parametrize(("fewest", "minimum"), [(None, 2), (0, 2), (2, 4)])
+def test_min_partitions_is_zero_by_default(fewest, minimum, load_objects):
+    policy = {"totalPartitions": 2, "partitionSize": 2, "minPartitions": fewest}
+    [gang] = load_objects(node(), volcano_job({"partitionPolicy": policy}, minAvailable=2)).cluster.applications
+    assert required_pods(gang) == minimum
+
+
+def test_a_sub_group_policy_applies_to_the_pods_that_it_selects(load_objects):
+    policy = {"subGroupSize": 2, "minSubGroups": 0, "labelSelector": {"matchLabels": {"role": "w"}}}
+    pod_group = stored(VOLCANO, "PodGroup", "g", spec={"minMember": 5, "subGroupPolicy": [policy]})
+    pods = [
+        live_pod(f"p{i}", {"scheduling.k8s.io/group-name": "g", "volcano.sh/task-spec": role}, {"role": role})
+        for i, role in enumerate("mwwww")
+    ]
+    [gang] = load_objects(node(), pod_group, *pods).cluster.applications
+    assert ([each.most for each in gang.task_groups], required_pods(gang)) == ([1, 2, 2], 5)
+
+
+def test_a_pod_group_that_expects_no_pods_does_not_wait(load_objects):
+    [status] = load_objects(node(), stored(VOLCANO, "PodGroup", "g", spec={"queue": "default"})).cluster.statuses
+    assert status.state is GangState.FINISHED
+
+
+@pytest.mark.parametrize(("policy", "holds"), [(None, [ReasonCode.SHORT_OF_PODS]), ("Parallel", [])])
+def test_a_stateful_set_that_starts_in_order_cannot_be_a_gang(policy, holds, load_objects):
+    spec = {**APP, "replicas": 3, "podManagementPolicy": policy, "template": template(schedulerName="volcano")}
+    stateful = manifest("apps/v1", "StatefulSet", "w", {"scheduling.volcano.sh/group-min-member": "3"}, spec=spec)
+    assert [each.code for each in load_objects(node(), stateful).cluster.on_hold().values()] == holds
+
+
+@pytest.mark.parametrize(("on_pods", "queue"), [(True, "root.q"), (False, "root.default")])
+def test_volcano_takes_the_queue_of_a_deployment_from_its_pods(on_pods, queue, load_objects):
+    spec = {**APP, "template": template({QUEUE_NAME: "q"} if on_pods else None, schedulerName="volcano")}
+    deployment = manifest("apps/v1", "Deployment", "w", {QUEUE_NAME: "q"}, spec=spec)
+    result = load_objects(node(), manifest(VOLCANO, "Queue", "q"), deployment)
+    assert (result.cluster.applications[0].queue, bool(result.findings)) == (queue, not on_pods)
+
+
+def test_a_volcano_job_for_the_default_scheduler_is_no_gang(load_objects):
+    [gang] = load_objects(node(), volcano_job(schedulerName="default-scheduler")).cluster.applications
+    assert not gang.is_gang
+
+
+@pytest.mark.parametrize(
+    "bad",
+    [
+        stored(VOLCANO, "Queue", "q", spec={"parent": "q"}),
+        stored("topology.volcano.sh/v1alpha1", "HyperNode", "h", spec={"tier": 1, "members": [{"type": "Rack"}]}),
+        stored("policy/v1", "PodDisruptionBudget", "b", spec={"selector": {}, "minAvailable": "some"}),
+        stored("scheduling.k8s.io/v1", "PriorityClass", "c"),
+        stored("v1", "Node", "new", status={}),
+    ],
+    ids=lambda each: each["kind"],
+)
+def test_one_bad_live_object_is_a_finding(bad, load_objects):
+    result = load_objects(node(), stored(VOLCANO, "Queue", "default"), bad, volcano_job())
+    assert [each.where.partition(".")[0] for each in result.findings] == ["items[2]"]
+    assert [each.name for each in result.cluster.applications] == ["default/w"]
+
+
+def test_a_bound_pod_with_an_unknown_rule_still_takes_room(load_objects):
+    result = load_objects(node(), live_pod("p", nodeName="n1", tolerations=[{"key": "k", "operator": "Gt"}]))
+    assert result.cluster.nodes[0].occupied["vcore"] == 1000
+    assert "unreadable object" in subjects(result)
+
+
+@pytest.mark.parametrize(("namespace", "is_partial"), [("ml", True), ("kube-system", False)])
+def test_real_nodes_without_system_pods_are_a_caveat(namespace, is_partial, load_objects):
+    real, pod = node(), live_pod("p", nodeName="n1")
+    real["status"]["nodeInfo"] = {"containerRuntimeVersion": "containerd://2"}
+    pod["metadata"]["namespace"] = namespace
+    assert ("missing pods" in subjects(load_objects(real, pod))) == is_partial
+
+
+@pytest.mark.parametrize("order", [1, -1])
+def test_a_manifest_replaces_a_live_queue(order, load_objects):
+    live = stored(VOLCANO, "Queue", "q", spec={"capability": {"cpu": 1}})
+    edited = manifest(VOLCANO, "Queue", "q", spec={"capability": {"cpu": 5}})
+    assert load_objects(node(), *[live, edited][::order]).cluster.queues.find("root.q").maximum["vcore"] == 5000
+
+
+def test_a_queues_yaml_replaces_the_live_one(load_objects):
+    live = stored("v1", "ConfigMap", "yunikorn-configs", data={"queues.yaml": ACL % "*"})
+    edited = json.dumps({"queues.yaml": (ACL % "*").replace("{name: default, sub", "{name: new, sub")})
+    assert load_objects(node(), live, queues=edited).cluster.queues.find("root.new")
+
+
+def test_yunikorn_takes_an_exported_template(load_objects):
+    assert load_objects(node(), job(GANG, schedulerName="default-scheduler")).cluster.system == "yunikorn"
+
+
+@pytest.mark.parametrize(
+    ("option", "value", "system"),
+    [("process", "^spark$", "kubernetes"), ("process", "^a$, ^def", "yunikorn"), ("bypass", "^def", "kubernetes")],
+)
+def test_the_admission_controller_filters_namespaces(option, value, system, load_objects):
+    data = {"queues.yaml": ACL % "*", f"admissionController.filtering.{option}Namespaces": value}
+    assert (
+        load_objects(node(), manifest("v1", "ConfigMap", "yunikorn-configs", data=data), job()).cluster.system == system
+    )
+
+
+def test_the_policy_group_names_the_queue_file(load_objects):
+    data = {"service.policyGroup": "prod", "prod.yaml": (ACL % "*").replace("{name: default, sub", "{name: p, sub")}
+    assert load_objects(node(), manifest("v1", "ConfigMap", "yunikorn-configs", data=data)).cluster.queues.find(
+        "root.p"
+    )
+
+
+@pytest.mark.parametrize(("user", "is_rejected"), [(None, False), ("bob", True), ("ann", False)])
+def test_acls_do_not_reject_an_unknown_submitter(user, is_rejected, load_objects):
+    result = load_objects(node(), job(GANG, {YUNIKORN + "username": user}), queues=ACL % "ann")
+    assert (bool(result.cluster.on_hold()), YUNIKORN + "username" in subjects(result)) == (is_rejected, user is None)
+
+
+def test_placeholders_keep_what_admission_has_added(load_objects):
+    flag, toleration = {f"internal.{YUNIKORN}placeholder": "true"}, {"key": "gpu", "operator": "Exists"}
+    common = {"labels": {"applicationId": "a"}, "schedulerName": "yunikorn"}
+    pods = live_pod("p", GANG, **common), live_pod("ph", GANG | flag, tolerations=[toleration], **common)
+    [gang] = load_objects(node(), *pods).cluster.applications
+    assert [each.key for each in gang.task_groups[0].constraints.tolerations] == ["gpu"]
+
+
+def test_limit_ranges_and_quotas_apply_to_placeholders(load_objects):
+    def with_limit(**rule):
+        limit = manifest("v1", "LimitRange", spec={"limits": [{"type": "Container", **rule}]})
+        return load_objects(node(), limit, job(GANG, containers=[{"resources": {"limits": {"cpu": "500m"}}}])).cluster
+
+    assert with_limit(default={"memory": "4Gi"}).applications[0].placeholder_ask["memory"] == 8 * 2**30
+    assert [each.is_gang for each in with_limit(max={"cpu": "500m"}).applications] == [False, False]
+    for cpu, has_room in ((4, True), (3, False)):
+        quota = manifest("v1", "ResourceQuota", spec={"hard": {"requests.cpu": cpu}})
+        assert ("ResourceQuota" not in subjects(load_objects(node(), quota, job(GANG)))) == has_room
+
+
+def test_pods_with_invalid_task_groups_are_charged_to_their_queue(load_objects):
+    invalid = {YUNIKORN + "task-groups": groups(group(members="2"))}
+    result = load_objects(node(), live_pod("p", invalid, {"applicationId": "a"}, nodeName="n1"))
+    assert ([each.queue for each in result.cluster.running], len(result.findings)) == (["root.default"], 1)
+
+
+JOB = """{kind: Job, metadata: {name: j, labels: {app: a, app: a}}, spec: {suspend: %s, template: {spec: {containers: [
+  {image: a, image: b, resources: {requests: {cpu: 1%s}}}]}}}}"""
+
+
+def test_yaml_is_read_as_kubectl_reads_it(write):
+    for word, holds in (("yes", 1), ("Off", 0)):
+        assert len(load(write("a.yaml", JOB % (word, "")), require_nodes=False).cluster.on_hold()) == holds
+    for parts in (("'yes'", ""), ("no", ", cpu: 2")):
+        with pytest.raises(ManifestError):
+            load(write("a.yaml", JOB % parts), require_nodes=False)
