@@ -13,14 +13,15 @@ import gc
 import importlib
 import io
 import os
+import re
 import signal
 import sys
 import traceback
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 import click
 
-from gangproof.errors import UserError
+from gangproof.errors import UsageError, UserError
 from reference.parsing.pipes import pipes_read_once
 
 BAD_INPUT = 2
@@ -96,6 +97,22 @@ class _Lazy(click.Group):
         assert isinstance(command, click.Command)
         command.epilog = _verbatim("Example", [f"{cmd_name} {each}" for each in _COMMANDS[cmd_name].examples])
         return command
+
+    def invoke(self, ctx: click.Context) -> Any:
+        try:
+            return super().invoke(ctx)
+        except UsageError as error:
+            name = ctx.invoked_subcommand or ""
+            if (command := self.get_command(ctx, name)) is None:
+                raise
+            flags = {
+                p.name: p.opts[-1] if p.opts[0] == "-o" else p.opts[0]
+                for p in command.params
+                if isinstance(p, click.Option)
+            }
+            flags |= {"spec": "SPEC"}
+            message = re.sub(r"`(\w+)`", lambda found: flags.get(found[1], found[0]), str(error))
+            raise click.UsageError(message, click.Context(command, ctx, name)) from None
 
     def format_commands(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
         width = max(map(len, _COMMANDS))

@@ -5,6 +5,10 @@ class UserError(Exception):
     """Bad input: a file, spec or argument that cannot be used. Commands print the message and exit with status 2."""
 
 
+class FileError(UserError):
+    """A file or directory cannot be read or written."""
+
+
 class UsageError(UserError, ValueError):
     """An argument is out of range, or conflicts with another.
 
@@ -12,4 +16,4 @@ class UsageError(UserError, ValueError):
     """
 
 
-__all__ = ["UsageError", "UserError"]
+__all__ = ["FileError", "UsageError", "UserError"]

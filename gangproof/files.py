@@ -1,4 +1,4 @@
-"""Files that commands write: refused before the work where that can be known, and written whole or not at all."""
+"""Output files: checked before the work starts, and written whole or not at all."""
 
 from __future__ import annotations
 
@@ -8,22 +8,31 @@ import shutil
 from collections.abc import Iterable, Sequence
 from pathlib import Path
 
-import click
-
-from model.errors import FileError
+from gangproof.errors import FileError
 
 
 def check_file(file: Path, taken: Sequence[Path]) -> None:
-    """A click error where ``file`` cannot be written, as far as can be told before, or is one of ``taken``."""
+    """Raise FileError if ``file`` evidently cannot be written, or is one of ``taken``."""
     try:
-        if file.is_dir() or not file.parent.is_dir():
-            raise click.FileError(str(file), "is a directory" if file.is_dir() else "its directory does not exist")
+        if file.is_dir():
+            raise FileError(f"{file}: cannot be written: it is a directory")
+        if not file.parent.is_dir():
+            raise FileError(f"{file}: cannot be written: the directory {file.parent} does not exist")
         if any(other.exists() and file.exists() and file.samefile(other) for other in taken):
-            raise click.BadParameter(f"{file} would be overwritten: it is another file of this command")
+            raise FileError(f"{file} would be overwritten, but this command also uses it")
     except OSError as error:
-        raise click.FileError(str(file), error.strerror) from None
+        raise FileError(f"{file}: cannot be written: {error.strerror}") from None
     if os.path.realpath(file) in map(os.path.realpath, taken):
-        raise click.BadParameter(f"{file} is to be written twice")
+        raise FileError(f"{file} would be written twice")
+
+
+def make_directory(directory: Path) -> bool:
+    """Create a directory if needed, and return whether it has entries. Raises FileError."""
+    try:
+        directory.mkdir(parents=True, exist_ok=True)
+        return any(directory.iterdir())
+    except OSError as error:
+        raise FileError(f"{directory}: cannot be written: {error.strerror}") from None
 
 
 def write_text(file: Path, text: str | Iterable[str]) -> None:

@@ -6,10 +6,9 @@ None of it is a violation. It tells how much a green answer says, and where a sp
 
 from __future__ import annotations
 
-from collections.abc import Mapping
 from dataclasses import dataclass
-from typing import Any
 
+from model.json_types import BlockedJson, CoverageJson, ValuesJson
 from model.trace import Trace
 
 Arguments = tuple[tuple[str, str], ...]
@@ -118,7 +117,7 @@ class Unseen:
         """The variables of which some value of the range is never taken."""
         return tuple(each.variable for each in self.values if each.never)
 
-    def to_json(self) -> dict[str, Any]:
+    def to_json(self) -> CoverageJson:
         """The ``coverage`` object of ``gangproof check --json``."""
         return {
             "blocked": [_blocked(each) for each in self.blocked],
@@ -131,7 +130,7 @@ class Unseen:
         }
 
 
-def values_json(taken: Taken) -> Mapping[str, Any]:
+def values_json(taken: Taken) -> ValuesJson:
     """One entry of ``coverage.values``."""
     return {
         "variable": taken.variable,
@@ -142,7 +141,7 @@ def values_json(taken: Taken) -> Mapping[str, Any]:
     }
 
 
-def _blocked(blocked: Blocked) -> dict[str, Any]:
+def _blocked(blocked: Blocked) -> BlockedJson:
     return {
         "action": blocked.action,
         "instances": blocked.instances,

@@ -5,11 +5,7 @@ Light to import: the command line asks for it.
 
 from __future__ import annotations
 
-from gangproof.errors import UserError
-
-
-class FileError(UserError):
-    """A file or directory that cannot be used; the message says which and why."""
+from gangproof.errors import FileError, UserError
 
 
 class QueryError(UserError):

@@ -7,6 +7,7 @@ from collections.abc import Collection, Mapping
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any
 
+from model.json_types import AnySizeJson, ClaimJson, ProofJson
 from model.language.properties import NO_FAULT
 from model.lowering.ground import Node
 from model.trace import NamedState
@@ -74,7 +75,7 @@ class Claimed:
         """Comparisons in all that is added to the claim to make it inductive: lemmas, and properties that help."""
         return sum(lemma.atoms for lemma in self.lemmas) + self.helping
 
-    def to_json(self) -> dict[str, Any]:
+    def to_json(self) -> ClaimJson:
         """As ``gangproof prove`` answers."""
         v, blocked = self.verdict, self.blocked
         return {
@@ -113,7 +114,7 @@ class AnySize:
     changes: int
     explored: Mapping[str, int]
 
-    def to_json(self) -> dict[str, Any]:
+    def to_json(self) -> AnySizeJson:
         """As ``gangproof prove --any-size`` answers."""
         return {
             "sorts": {sort: list(names) for sort, names in self.sorts.items()},
@@ -166,7 +167,7 @@ class Proof:
         property_named(self.spec, self.properties, name)
         return next(each for each in self.claimed if each.verdict.name == name)
 
-    def to_json(self) -> dict[str, Any]:
+    def to_json(self) -> ProofJson:
         """The JSON of ``gangproof prove``."""
         return {
             "spec": self.spec,

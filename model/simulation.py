@@ -7,6 +7,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from model.coverage import Taken, values_json
+from model.json_types import WalksJson
 from model.verdict import Outcome, PropertyVerdict, properties_json, property_named, trace_json
 
 
@@ -61,7 +62,7 @@ class Simulation:
         """The answer for one property. KeyError if there is none of that name."""
         return property_named(self.spec, self.properties, name)
 
-    def to_json(self, shown: str | None = None) -> dict[str, Any]:
+    def to_json(self, shown: str | None = None) -> WalksJson:
         """The JSON of ``gangproof simulate``; ``trace`` is of ``trace_property``: ``shown`` or the first violated."""
         told, seen = self.first_violation if shown is None else self[shown], self.seen
         return {

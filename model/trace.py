@@ -8,6 +8,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import Any, TypeAlias
 
+from model.json_types import StepJson
 from model.language import Machine
 from model.language.data.shown import in_json
 from model.language.types import BOOL, INT, domain_type
@@ -109,14 +110,14 @@ class Trace:
             for before, after in itertools.pairwise(states)
         ]
 
-    def to_json(self) -> list[dict[str, Any]]:
+    def to_json(self) -> list[StepJson]:
         """One object per state: step, action, arguments, changed, state; the first has no action. Sets and channels are
         lists, messages are objects."""
-        rows: list[dict[str, Any]] = [
+        rows: list[StepJson] = [
             {"step": 0, "action": None, "arguments": {}, "changed": {}, "state": _json(self.initial)}
         ]
         for number, (step, changed) in enumerate(zip(self.steps, self.changes(), strict=True), 1):
-            row = {
+            row: StepJson = {
                 "step": number,
                 "action": step.action,
                 "arguments": dict(step.arguments),

@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 from dataclasses import dataclass
-from typing import Any
+
+from model.json_types import VacuityJson
 
 
 @dataclass(frozen=True, slots=True)
@@ -36,7 +37,7 @@ class Vacuity:
     budget: str | None
     seconds: float
 
-    def to_json(self) -> dict[str, Any]:
+    def to_json(self) -> VacuityJson:
         """The ``vacuity`` object of ``gangproof check --json``."""
         return {
             "mutants": self.mutants,

@@ -8,6 +8,7 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from model.coverage import Unseen
+from model.json_types import PropertyJson, TraceJson, VerdictJson
 from model.trace import Trace
 from model.vacuity import Vacuity
 
@@ -56,7 +57,7 @@ def property_named(spec: str, properties: Sequence[PropertyVerdict], name: str) 
     raise KeyError(f"{spec} has no property {name!r}; it has {', '.join(p.name for p in properties)}")
 
 
-def properties_json(properties: Sequence[PropertyVerdict]) -> list[dict[str, Any]]:
+def properties_json(properties: Sequence[PropertyVerdict]) -> list[PropertyJson]:
     """Name, kind, verdict, reason and length of the trace of each."""
     return [
         {
@@ -77,7 +78,7 @@ def typed(value: object) -> str:
     return ",".join(map(str, value)) if isinstance(value, list) else str(value)
 
 
-def trace_json(told: PropertyVerdict | None) -> dict[str, Any]:
+def trace_json(told: PropertyVerdict | None) -> TraceJson:
     """``trace_property`` and its ``trace``: null and empty where there is none."""
     if told is None or told.trace is None:
         return {"trace_property": None, "trace": []}
@@ -174,7 +175,7 @@ class Verdict:
         """The answer for one property. KeyError if there is none of that name."""
         return property_named(self.spec, self.properties, name)
 
-    def to_json(self, shown: str | None = None) -> dict[str, Any]:
+    def to_json(self, shown: str | None = None) -> VerdictJson:
         """What ``gangproof check`` answers in JSON, but for its checkpoint.
 
         ``trace`` is that of the property ``shown``, else the shortest counterexample; empty if there is none.

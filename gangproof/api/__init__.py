@@ -1,1 +1,1 @@
-"""The logic behind the commands, as typed functions."""
+"""One typed function for each command. `gangproof` exports them; none prints a result or handles signals."""

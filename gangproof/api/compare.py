@@ -3,15 +3,23 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
+from pathlib import Path
 
+from gangproof.api.arguments import StrPath, fields_of, names_of, with_checked_limits
+from gangproof.api.inputs import Input, check_policy, reading
+from gangproof.api.place import objectives_of
+from gangproof.files import make_directory
+from gangproof.plots import write_plots
 from gangproof.systems import default_policy, run_scheduler
 from reference.cluster import Caveat, Cluster, Placement
 from reference.cluster.features import Feature, reduce_with_caveats
 from reference.cluster.flavor_quota import needs_flavors
-from reference.framework import PolicyRun, get_policy
+from reference.framework import PolicyRun, get_policy, policy_names
 from reference.framework.policy import with_gangs_on_hold
-from solver_placement.comparison.compare import Comparison, compare
+from solver_placement.comparison.compaction import compaction as fewest_nodes
+from solver_placement.comparison.compare import Comparison
+from solver_placement.comparison.compare import compare as compare_with_optimum
 from solver_placement.comparison.witness import Policy
 from solver_placement.comparison.yardstick import decisive, fair_objectives
 from solver_placement.reservations import reservation_caveats
@@ -67,8 +75,50 @@ def compare_policies(
         return place
 
     runners = {name: runner(name) for name in names}
-    found = compare(cluster, runners, time_limit, objectives=chosen, witness=not quick)
+    found = compare_with_optimum(cluster, runners, time_limit, objectives=chosen, witness=not quick)
     best = replace(found.solution, placement=with_gangs_on_hold(cluster, found.solution.placement))
     caveats += [caveat for run in runs.values() for caveat in run.caveats]
     caveats += reservation_caveats(cluster, {name for run in runs.values() for name in run.placement.released})
     return Compared(cluster, replace(found, solution=best), chosen, tuple(dict.fromkeys(caveats)), runs, runners)
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class ComparisonReport(Compared):
+    """``comparison`` has the result of each policy, the optimum, and the smallest input on which they differ."""
+
+    snapshot: Cluster = field(repr=False)
+    """The whole input."""
+    compaction: Mapping[str, tuple[int, ...]]
+    """By policy, the fewest nodes that suffice in each trial."""
+    warnings: tuple[str, ...]
+
+
+@with_checked_limits
+def compare(
+    cluster: Input,
+    policies: Sequence[str] = (),
+    *,
+    options: Mapping[str, object] | None = None,
+    objectives: Sequence[str] = (),
+    time_limit: float = 60.0,
+    plots: StrPath | None = None,
+    compaction: int | None = None,
+    system: str | None = None,
+    gang_seed: int = 1,
+) -> ComparisonReport:
+    """Compare policies, by default the cluster's own scheduler, with the optimum. ``all`` names every policy."""
+    for name in (asked := names_of(policies)):
+        check_policy(name, "all")
+    names = [name for each in asked for name in (policy_names() if each == "all" else [each])]
+    chosen = objectives_of(objectives)
+    if plots is not None:
+        make_directory(Path(plots))
+    with reading(cluster, system, gang_seed) as loaded:
+        found = compare_policies(loaded.cluster, names, options, objectives=chosen, time_limit=time_limit)
+    nodes = {
+        name: fewest_nodes(found.cluster, run, trials=compaction) for name, run in found.policies.items() if compaction
+    }
+    if plots is not None:
+        write_plots(Path(plots), found.cluster, found.comparison)
+    warnings = loaded.warnings_with(found.caveats)
+    return ComparisonReport(**fields_of(found), snapshot=loaded.cluster, compaction=nodes, warnings=warnings)

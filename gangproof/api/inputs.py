@@ -2,8 +2,26 @@
 
 from __future__ import annotations
 
+import os
 import re
-from collections.abc import Sequence
+from collections.abc import Iterable, Iterator, Sequence
+from contextlib import contextmanager
+from dataclasses import dataclass
+from typing import TypeAlias
+
+import reference.manifests
+from gangproof.api.arguments import StrPath, check_choice
+from gangproof.errors import UsageError
+from gangproof.systems import SYSTEMS
+from reference.cluster import Caveat, Cluster
+from reference.errors import InputError
+from reference.framework import policy_names
+from reference.manifests import LoadResult
+from reference.parsing.pipes import pipes_read_once
+
+Input: TypeAlias = Cluster | LoadResult | StrPath | Sequence[StrPath]
+RAY = "ray"
+"""The policy of Ray's autoscaler, which reads node types and demand instead of a cluster."""
 
 _RAY_KEY = re.compile(
     r'^available_node_types:|"(node_types|node_?[sS]tates|gangs|requests|instances|constraints)"\s*:', re.MULTILINE
@@ -18,3 +36,61 @@ def is_ray_input(paths: Sequence[str]) -> bool:
 
     texts = (data.decode(errors="replace") for data in small_files(paths))
     return any(not _OTHER_KEY.search(text) and (_RAY_KEY.search(text) or is_status(text)) for text in texts)
+
+
+def load(*paths: StrPath, system: str | None = None, gang_seed: int = 1, shared_gpus: bool = False) -> LoadResult:
+    """Read files, directories or ``-`` (standard input) into a ``cluster``, with ``warnings``."""
+    check_system(system)
+    return reference.manifests.load(paths_of(paths), gang_seed=gang_seed, shared_gpus=shared_gpus, system=system)
+
+
+@dataclass(frozen=True, slots=True)
+class Loaded:
+    """A cluster, and the warnings from reading it."""
+
+    cluster: Cluster
+    warnings: tuple[str, ...]
+
+    def warnings_with(self, caveats: Iterable[Caveat]) -> tuple[str, ...]:
+        """Return the warnings, and the caveats that an engine added to those of the input."""
+        known = set(self.cluster.caveats)
+        return (*self.warnings, *dict.fromkeys(each.text for each in caveats if each not in known))
+
+
+@contextmanager
+def reading(source: Input, system: str | None, gang_seed: int = 1, shared_gpus: bool = False) -> Iterator[Loaded]:
+    """Load ``source`` unless it is loaded. An InputError in the block gets the warnings, which may explain it."""
+    if not isinstance(source, Cluster | LoadResult):
+        with pipes_read_once():
+            source = load(*paths_of(source), system=system, gang_seed=gang_seed, shared_gpus=shared_gpus)
+    elif system is not None or gang_seed != 1 or shared_gpus:
+        raise UsageError("`system`, `gang_seed` and `shared_gpus` apply to files; pass them to load()")
+    cluster, warnings = (source, ()) if isinstance(source, Cluster) else (source.cluster, source.warnings)
+    try:
+        yield Loaded(cluster, tuple(map(str, warnings)))
+    except InputError as error:
+        error.warnings = error.warnings or warnings
+        raise
+
+
+def paths_of(source: Input) -> list[str]:
+    """Return one or more paths as strings."""
+    if isinstance(source, Cluster | LoadResult):
+        raise UsageError("this needs the paths of the input files, not a loaded cluster")
+    paths = [os.fspath(each) for each in ([source] if isinstance(source, str | os.PathLike) else source)]
+    if not paths:
+        raise UsageError("no input; give at least one file or directory")
+    return paths
+
+
+def check_system(system: str | None) -> None:
+    """Raise UsageError for an unknown system."""
+    if system is not None:
+        check_choice("system", system, SYSTEMS)
+
+
+def check_policy(name: str | None, *more: str) -> None:
+    """Raise InputError unless ``name`` is None, a registered policy, or one of ``more``."""
+    known = list(dict.fromkeys((*policy_names(), *more)))
+    if name is not None and name not in known:
+        raise InputError(f"unknown policy {name!r}; choose one of {', '.join(known)}", "")

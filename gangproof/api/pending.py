@@ -6,11 +6,16 @@ import time
 from collections.abc import Mapping
 from dataclasses import dataclass, replace
 
+from gangproof.api.arguments import with_checked_limits
+from gangproof.api.inputs import RAY, Input, check_policy, is_ray_input, paths_of, reading
+from gangproof.errors import UsageError
 from gangproof.systems import run_scheduler
 from reference.cluster import Caveat, Cluster, Placement
 from reference.cluster.features import reduce_with_caveats
 from reference.errors import InputError, sample
-from reference.schedulers.ray import SchedulingRequest, schedule
+from reference.manifests import LoadResult
+from reference.parsing.pipes import pipes_read_once
+from reference.schedulers.ray import SchedulingRequest, load_files, schedule
 from solver_placement.classes.sizes import check_sizes
 from solver_placement.explain import (
     KNOWS,
@@ -21,9 +26,11 @@ from solver_placement.explain import (
     Outlook,
     Status,
     diagnose,
-    explain_pending,
     settled,
     waiting_gang,
+)
+from solver_placement.explain import (
+    explain_pending as explain_fit,
 )
 from solver_placement.explain.ray_demand import diagnose_ray
 
@@ -41,12 +48,47 @@ class PendingReport:
     """The nodes that Ray's autoscaler launches, by type."""
     message: str = ""
     """The real scheduler's last message about a gang that the policy admits."""
+    warnings: tuple[str, ...] = ()
 
     @property
     def is_decided(self) -> bool:
         """Whether no part of the answer is unknown."""
         is_open = any(each.outlook is Outlook.UNKNOWN for each in self.pending)
         return not is_open and (self.explanation is None or self.explanation.in_time)
+
+
+@with_checked_limits
+@pipes_read_once()
+def explain_pending(
+    cluster: Input,
+    gang: str | None = None,
+    *,
+    policy: str | None = None,
+    options: Mapping[str, object] | None = None,
+    alone: bool = False,
+    time_limit: float = 10.0,
+    system: str | None = None,
+    gang_seed: int = 1,
+) -> PendingReport:
+    """Explain why a gang is pending, whether waiting will help, and which changes make it fit.
+
+    Without ``gang``, give the cause for every pending gang. Files for Ray's autoscaler are detected.
+    """
+    check_policy(policy, RAY)
+    if alone and (gang is None or policy or options):
+        raise UsageError("`alone` needs a gang, and cannot be combined with `policy` or `options`")
+    may_be_ray = policy is None and system in (None, RAY) and not isinstance(cluster, Cluster | LoadResult)
+    if policy == RAY or (may_be_ray and is_ray_input(paths_of(cluster))):
+        if options or alone:
+            raise UsageError("Ray's autoscaler does not support `options` or `alone`")
+        request, warnings = load_files(paths_of(cluster))
+        return replace(why_infeasible(request, gang), warnings=tuple(map(str, warnings)))
+    with reading(cluster, system, gang_seed) as loaded:
+        if alone and gang is not None:
+            report = fit_alone(loaded.cluster, gang, time_limit)
+        else:
+            report = why_pending(loaded.cluster, gang, policy, options, time_limit)
+    return replace(report, warnings=loaded.warnings_with(report.caveats))
 
 
 def why_pending(
@@ -91,7 +133,7 @@ def why_pending(
 def fit_alone(cluster: Cluster, gang: str, time_limit: float = 10.0) -> PendingReport:
     """Decide whether the gang fits beside the running pods, without any scheduler. Raises InputError."""
     reduced, dropped = reduce_with_caveats(cluster, KNOWS, "explain-pending")
-    found = explain_pending(reduced, gang, time_limit=time_limit)
+    found = explain_fit(reduced, gang, time_limit=time_limit)
     caveats = tuple(each for each in (*cluster.caveats, *dropped) if each.gang in ("", found.gang))
     return PendingReport(None, (), explanation=found, caveats=caveats)
 

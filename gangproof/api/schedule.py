@@ -3,30 +3,102 @@
 from __future__ import annotations
 
 import time
-from collections.abc import Mapping
-from dataclasses import dataclass
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field
+from typing import TYPE_CHECKING, overload
 
+from gangproof.api.arguments import StrPath
+from gangproof.api.inputs import RAY, Input, check_policy, paths_of, reading
+from gangproof.api.usage import Usage, usage
+from gangproof.errors import UsageError
 from gangproof.systems import run_scheduler
 from reference.cluster import Cluster
+from reference.manifests import LoadResult
 from reference.schedulers.result import ScheduleResult
 from reference.validate import Violation, validate
+
+if TYPE_CHECKING:
+    from reference.schedulers.ray import SchedulingReply
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Scheduled(ScheduleResult):
-    """A scheduler's answer. ``cluster`` is the input without the rules that the policy does not support."""
+    """A scheduler's ``placement``. ``refusals`` are the rules that it breaks: none, unless gangproof has a bug."""
 
-    cluster: Cluster
+    cluster: Cluster = field(repr=False)
+    """The input without the rules that the policy does not support."""
+    snapshot: Cluster = field(repr=False)
+    """The whole input."""
     refusals: tuple[Violation, ...]
     seconds: float
+    warnings: tuple[str, ...]
+
+    @property
+    def usage(self) -> list[Usage]:
+        """The resources of each namespace in each queue."""
+        return usage(self.snapshot, self.placement)
 
 
-def schedule(cluster: Cluster, policy: str | None = None, options: Mapping[str, object] | None = None) -> Scheduled:
-    """Run ``policy``, by default the cluster's own scheduler. Raises InputError for an unknown policy or option."""
-    started = time.monotonic()
-    run = run_scheduler(cluster, policy, options)
-    seconds = time.monotonic() - started
-    refusals = tuple(validate(run.cluster, run.placement))
+@dataclass(frozen=True, slots=True)
+class Autoscaled:
+    """One decision of Ray's autoscaler."""
+
+    reply: SchedulingReply
+    seconds: float
+    warnings: tuple[str, ...]
+
+
+@overload
+def schedule(
+    cluster: Cluster | LoadResult, policy: str | None = None, *, options: Mapping[str, object] | None = None
+) -> Scheduled: ...
+@overload
+def schedule(
+    cluster: StrPath | Sequence[StrPath],
+    policy: str | None = None,
+    *,
+    options: Mapping[str, object] | None = None,
+    system: str | None = None,
+    gang_seed: int = 1,
+) -> Scheduled | Autoscaled: ...
+def schedule(
+    cluster: Input,
+    policy: str | None = None,
+    *,
+    options: Mapping[str, object] | None = None,
+    system: str | None = None,
+    gang_seed: int = 1,
+) -> Scheduled | Autoscaled:
+    """Predict which gangs start, where they run, and which pods are evicted. The default policy is the cluster's own.
+
+    The policy ``ray`` takes files with node types and demand, and returns `Autoscaled`.
+    """
+    check_policy(policy, RAY)
+    if policy == RAY and not isinstance(cluster, Cluster | LoadResult):
+        if options:
+            raise UsageError(f"`options` {next(iter(options))}: the policy ray has no options")
+        return _autoscale(paths_of(cluster))
+    with reading(cluster, system, gang_seed) as loaded:
+        started = time.monotonic()
+        run = run_scheduler(loaded.cluster, policy, options)
+        seconds = time.monotonic() - started
     return Scheduled(
-        run.policy, run.placement, run.log, run.caveats, cluster=run.cluster, refusals=refusals, seconds=seconds
+        run.policy,
+        run.placement,
+        run.log,
+        run.caveats,
+        cluster=run.cluster,
+        snapshot=loaded.cluster,
+        refusals=tuple(validate(run.cluster, run.placement)),
+        seconds=seconds,
+        warnings=loaded.warnings_with(run.caveats),
     )
+
+
+def _autoscale(paths: Sequence[str]) -> Autoscaled:
+    from reference.schedulers import ray
+
+    request, warnings = ray.load_files(paths)
+    started = time.monotonic()
+    reply = ray.schedule(request)
+    return Autoscaled(reply, time.monotonic() - started, tuple(map(str, warnings)))

@@ -3,20 +3,25 @@
 from __future__ import annotations
 
 import shlex
-from dataclasses import replace
 from pathlib import Path
+from typing import TYPE_CHECKING, Any
 
 import click
 
+import gangproof
 from gangproof.ci.options import Reports, with_reports
 from gangproof.ci.suites import of_check
-from gangproof.commands.terminal import Bar, Interrupts, print_json
+from gangproof.commands.options import Seconds
+from gangproof.commands.terminal import Bar, Interrupts, print_answer, warn
+from gangproof.files import check_file, write_text
 from gangproof.render.text import paragraph
-from gangproof.sizes import Seconds
+
+if TYPE_CHECKING:
+    from model.language import Machine
+    from model.verdict import Verdict
 
 _FILE = click.Path(dir_okay=False, path_type=Path)
-# Options that a run goes on without.
-_OF_ONE_RUN = ("resume", "checkpoint", "max_states", "max_memory", "time_limit")
+_OMITTED_ON_RESUME = ("resume", "checkpoint", "max_states", "max_memory", "time_limit")
 
 
 @click.command("check")
@@ -51,22 +56,12 @@ _OF_ONE_RUN = ("resume", "checkpoint", "max_states", "max_memory", "time_limit")
 def command(
     spec: str,
     parameters: tuple[str, ...],
-    max_states: int | None,
-    max_memory: str | None,
-    time_limit: float | None,
-    stop_at_first: bool,
-    symmetry: bool,
-    vacuity: bool,
-    strict: bool,
     shown: str | None,
     form: str | None,
     trace_file: Path | None,
-    checkpoint: Path | None,
-    checkpoint_every: float | None,
-    resume: Path | None,
-    spill: Path | None,
     as_json: bool,
     reports: Reports,
+    **options: Any,
 ) -> int:
     """Check the properties of SPEC in every reachable state.
 
@@ -78,98 +73,77 @@ def command(
 
     Exit status: 0 holds, 1 violated, 2 bad input, 3 unknown (a limit was reached), 4 vacuous.
     """
-    from gangproof.files import check_file
-    from gangproof.names import known_property
-    from gangproof.render.trace import write_trace
+    from gangproof.api.specs import Instance, check_properties
     from gangproof.render.verdict import headline, verdict_text
-    from gangproof.sizes import bytes_of
-    from model.explore import INTERRUPTED, Saving, explore
-    from model.explore.search.checkpoint import check_target
+    from model.explore import INTERRUPTED, Saving
     from model.verdict import Outcome
-    from specs._support.loading import spec_builder
 
     only_trace = form is not None and trace_file is None
     if as_json and only_trace:
         raise click.UsageError("--json already includes the trace; to use --trace-format, add --trace FILE")
+    checkpoint, resume = options["checkpoint"], options["resume"]
     if trace_file is not None:
-        files = [checkpoint, resume, Path(spec.rpartition(":")[0] or spec)]
-        check_file(trace_file, [each for each in files if each is not None])
-    if symmetry and vacuity:
-        raise click.UsageError("--vacuity cannot be combined with --symmetry")
-    build = spec_builder(spec, parameters)
-    machine = build()
-    if shown is not None:
-        known_property(machine, shown)
-    memory = None if max_memory is None else bytes_of(max_memory)
-    if checkpoint_every is not None and checkpoint is None and resume is None:
-        raise click.BadParameter("--checkpoint-every needs --checkpoint")
-    target = checkpoint or resume or Path(f"{machine.name}.checkpoint")
-    if checkpoint is not None:
-        check_target(checkpoint)
-    asked = checkpoint is not None or checkpoint_every is not None
-    own = checkpoint is None and resume is None
-    saving = Saving(target, required=asked, own_name=own, every=checkpoint_every, always=asked, warn=_warn)
+        check_file(trace_file, [*filter(None, (checkpoint, resume)), Path(spec.rpartition(":")[0] or spec)])
+    instance = Instance.parse(spec, parameters)
+    machine = instance.machine
+    check_properties(machine, [shown])
+    target = resume or Path(f"{machine.name}.checkpoint")
     with Bar() as bar, Interrupts() as interrupts:
-        verdict = explore(
-            machine,
-            max_states=max_states,
-            max_memory=memory,
-            time_limit=time_limit,
-            stop_at_first=stop_at_first,
-            symmetry=symmetry,
+        verdict = gangproof.check(
+            instance,
+            **options,
+            saving=Saving(target, required=False, own_name=resume is None, always=False, warn=_warn),
             progress=bar.update,
-            coverage=True,
+            mutant_progress=lambda tried, left: bar.show(f"{tried:,} mutants tried  {left:,} properties left"),
+            warn=_warn,
             stop=interrupts.stop,
-            saving=saving,
-            resume=resume,
-            spill=spill,
         )
-        # Where all was decided before it was asked to stop, what was not tried is still told.
-        if vacuity and not (interrupts.asked and verdict.outcome is Outcome.UNKNOWN):
-            from model.explore.vacuity import vacuity as what_mutants_break
-            from model.explore.vacuity import with_vacuity
-
-            found = what_mutants_break(
-                build,
-                verdict,
-                time_limit=time_limit,
-                stop=interrupts.stop,
-                max_memory=memory,
-                progress=lambda tried, left: bar.show(f"{tried:,} mutants tried  {left:,} properties not broken yet"),
-            )
-            verdict = with_vacuity(verdict, found)
-    verdict = replace(verdict, strict=strict)
-    kept = None if saving.written is None else str(saving.path)
     if only_trace:
-        write_trace(machine, verdict, shown, form or "table", None)
+        _write_trace(machine, verdict, shown, form or "table", None)
         click.echo(paragraph(headline(verdict), indent="  "), err=True)
     elif as_json:
-        print_json({**verdict.to_json(shown), "checkpoint": kept})
+        print_answer(verdict, shown)
     else:
         click.echo(verdict_text(machine, verdict, shown))
     if trace_file is not None:
-        write_trace(machine, verdict, shown, form or "table", trace_file)
-    reports.write(lambda: of_check([spec, *parameters], machine, verdict))
+        _write_trace(machine, verdict, shown, form or "table", trace_file)
+    reports.write(lambda: of_check(instance.words, machine, verdict))
     unfinished = not verdict.coverage.complete or any(p.outcome is Outcome.UNKNOWN for p in verdict.properties)
-    if saving.written is not None and unfinished:
-        click.echo(
-            f"checkpoint of {saving.written:,} bytes: {saving.path}\nto resume: {_command(saving.path)}", err=True
-        )
+    if (saved := verdict.checkpoint) and unfinished:
+        click.echo(f"checkpoint of {saved.stat().st_size:,} bytes: {saved}\nto resume: {_resume(saved)}", err=True)
     elif verdict.coverage.budget == INTERRUPTED or (checkpoint is not None and not verdict.coverage.complete):
         click.echo("there is no checkpoint of this run", err=True)
     return verdict.outcome.exit_status
 
 
 def _warn(text: str) -> None:
-    click.echo(f"warning: {text}", err=True)
+    warn([text])
 
 
-def _command(checkpoint: Path) -> str:
-    """The command that goes on from ``checkpoint``: this one, without the options that belong to one run."""
+def _write_trace(machine: Machine, verdict: Verdict, shown: str | None, form: str, file: Path | None) -> None:
+    from gangproof.render.trace import trace_text
+
+    of = verdict[shown] if shown else verdict.first_violation
+    if of is None or of.trace is None:
+        click.echo(f"no trace was written; {f'{of.name}: {of.how}' if of else 'nothing is violated'}", err=True)
+        return
+    text = trace_text(machine, of.trace, form, f"{machine.name}, {of.name}: {of.how}")
+    if file is None:
+        click.echo(text, nl=False)
+    else:
+        write_text(file, text)
+
+
+def _resume(checkpoint: Path) -> str:
+    """Return this command with ``--resume``, and without its limits."""
     context = click.get_current_context()
     words = ["gangproof", "check", context.params["spec"], *context.params["parameters"]]
     for option in context.command.params:
         value = context.params.get(option.name or "")
-        if isinstance(option, click.Option) and option.name not in _OF_ONE_RUN and value not in (None, False, ()):
+        if (
+            isinstance(option, click.Option)
+            and option.name not in _OMITTED_ON_RESUME
+            and value not in (None, False, ())
+        ):
             words += [option.opts[0]] if option.is_flag else [option.opts[0], str(value)]
     return shlex.join([*words, "--resume", str(checkpoint)])

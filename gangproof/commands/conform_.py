@@ -2,21 +2,17 @@
 
 from __future__ import annotations
 
-from pathlib import Path
-from typing import TYPE_CHECKING
+from typing import Any
 
 import click
 
+import gangproof
+from gangproof.api.conform import FORMATS
 from gangproof.ci.options import Reports, with_reports
 from gangproof.ci.suites import of_conformance
-from gangproof.commands.terminal import Bar, print_json
-from gangproof.sizes import Seconds
-from specs._support.logs import FORMATS, Format, read, read_or_audit
+from gangproof.commands.options import Seconds
+from gangproof.commands.terminal import Bar, print_answer
 
-if TYPE_CHECKING:
-    from model.conform import Conformance
-
-_FORMATS = {**FORMATS, "simulation": Format("yunikorn", "gangproof.simulated_logs")}
 _STATUS = {"conforms": 0, "diverges": 1, "unknown": 3, "vacuous": 4}
 
 
@@ -25,8 +21,7 @@ _STATUS = {"conforms": 0, "diverges": 1, "unknown": 3, "vacuous": 4}
 @click.argument("more", nargs=-1, required=True, metavar="[NAME=VALUE]... LOG")
 @click.option(
     "--format",
-    "form",
-    type=click.Choice(("auto", "jsonl", *_FORMATS)),
+    type=click.Choice(FORMATS),
     default="auto",
     show_default=True,
     help="Format of LOG; auto detects it.",
@@ -42,16 +37,7 @@ _STATUS = {"conforms": 0, "diverges": 1, "unknown": 3, "vacuous": 4}
 @click.option("--run", "show_run", is_flag=True, help="Show a run that explains the log.")
 @click.option("--json", "as_json", is_flag=True, help="Print JSON.")
 @with_reports
-def command(
-    spec: str,
-    more: tuple[str, ...],
-    form: str,
-    max_candidates: int,
-    time_limit: float | None,
-    show_run: bool,
-    as_json: bool,
-    reports: Reports,
-) -> int:
+def command(spec: str, more: tuple[str, ...], show_run: bool, as_json: bool, reports: Reports, **options: Any) -> int:
     """Validate LOG against SPEC, and report the first divergence.
 
     SPEC is a name from `gangproof list`, or FILE.py:FUNCTION. LOG is a log of a real system, or JSON lines of actions
@@ -66,49 +52,20 @@ def command(
     Exit status: 0 conforms, 1 diverges or violates a property, 2 bad input, 3 unknown (a limit was reached), 4 vacuous
     (no record could have been rejected).
     """
+    from gangproof.api.specs import Instance
     from gangproof.render.conformance import conformance_text
-    from model.conform import Ending, Limits, Log, conform
-    from model.errors import FileError
-    from specs._support.loading import load_spec
 
-    *parameters, file = more
-    if not (file == "-" or Path(file).is_file() or Path(file).is_fifo()):
-        raise FileError(f"{file}: expected a log as the last argument, found no such file")
-    machine = load_spec(spec, parameters)
-    log = (read if parameters else read_or_audit)(machine, Path(file), form, _FORMATS)
+    *parameters, log = more
+    instance = Instance.parse(spec, parameters)
     with Bar() as bar:
 
-        def tell(matched: int, records: int, candidates: int) -> None:
+        def progress(matched: int, records: int, candidates: int) -> None:
             bar.show(f"{matched:,} of {records:,} records  {candidates:,} candidates")
 
-        try:
-            found = conform(machine, log, Limits(max_candidates, time_limit), tell) if isinstance(log, Log) else log
-        except FileError as error:
-            raise FileError(f"{file}: {error}") from None
+        result = gangproof.conform(instance, log, **options, progress=progress)
     if as_json:
-        print_json(_json(machine.name, dict(machine.parameters) if isinstance(log, Log) else {}, found))
+        print_answer(result)
     else:
-        click.echo(conformance_text(machine, found, show_run=show_run))
-    reports.write(lambda: of_conformance(" ".join([spec, *parameters]), file, machine, found))
-    if found.ending is Ending.CONFORMS and found.broken:
-        return 1
-    return _STATUS[found.ending.value]
-
-
-def _json(spec: str, parameters: dict[str, object], found: Conformance) -> dict[str, object]:
-    return {
-        "spec": spec,
-        "parameters": parameters,
-        "verdict": found.ending.value,
-        "matched": found.matched,
-        "records": found.records,
-        "candidates": found.candidates,
-        "most_candidates": found.most,
-        "names": dict(found.names),
-        "first_divergence": None if found.divergence is None else found.divergence.to_json(),
-        "broken": [{"property": b.property, "where": b.where, "record": b.record} for b in found.broken],
-        "states": [dict(state) for state in found.samples],
-        "run": [] if found.run is None else found.run.to_json(),
-        "budget": found.budget,
-        "not_checked": list(found.not_checked),
-    }
+        click.echo(conformance_text(instance.machine, result, show_run=show_run))
+    reports.write(lambda: of_conformance(" ".join(instance.words), log, instance.machine, result))
+    return _STATUS[result.ending.value] or int(bool(result.broken))

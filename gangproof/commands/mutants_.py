@@ -2,19 +2,20 @@
 
 from __future__ import annotations
 
-import os
+from typing import Any
 
 import click
 
+import gangproof
 from gangproof.ci.options import Reports, with_reports
 from gangproof.ci.suites import of_mutants
-from gangproof.commands.terminal import Bar, print_json
-from gangproof.sizes import Seconds
+from gangproof.commands.options import Seconds
+from gangproof.commands.terminal import Bar, print_answer
 
 
 @click.command("mutants")
 @click.argument("spec", required=False)
-@click.option("--mutant", "only", metavar="NAME", help="Run only the mutants of this name, and show their traces.")
+@click.option("--mutant", metavar="NAME", help="Run only the mutants of this name, and show their traces.")
 @click.option("--reports", "reported", is_flag=True, help="Run only the mutants that reproduce reported bugs.")
 @click.option("--list", "only_list", is_flag=True, help="List the mutants without running them.")
 @click.option("--workers", type=click.IntRange(1, 256), help="Number of processes.  [default: one per core]")
@@ -23,16 +24,7 @@ from gangproof.sizes import Seconds
 )
 @click.option("--json", "as_json", is_flag=True, help="Print JSON.")
 @with_reports
-def command(
-    spec: str | None,
-    only: str | None,
-    reported: bool,
-    only_list: bool,
-    workers: int | None,
-    time_limit: float | None,
-    as_json: bool,
-    reports: Reports,
-) -> int:
+def command(spec: str | None, only_list: bool, as_json: bool, reports: Reports, **options: Any) -> int:
     """Check that the properties of SPEC, or of every bundled spec, catch injected faults.
 
     SPEC is a name from `gangproof list`, or FILE.py:FUNCTION. A file lists its own mutants in MUTANTS.
@@ -43,40 +35,24 @@ def command(
     Exit status: 0 all are caught, 1 a mutant survives, 2 bad input, 3 unknown (a time limit was reached).
     """
     from gangproof.render.mutants import listed_text, trial_text, trials_text
-    from specs._support.own_mutants import load_mutants
-    from specs._support.trials import Fate, run_trials
-    from specs.registry import SHIPPED
+    from specs._support.trials import Fate
 
-    names = [spec] if spec is not None else list(SHIPPED)
-    pairs = [(s, m) for s in names for m in load_mutants(s) if (not reported or m.report) and only in (None, m.name)]
-    if not pairs:
-        where = spec or "any shipped spec"
-        there = [m.name for s in names for m in load_mutants(s) if m.report or not reported]
-        known = f"; it has {', '.join(there)}" if spec else ""
-        raise click.BadParameter(
-            f"no mutant {only!r} of {where}{known}" if only else f"{where} has no mutant of a reported bug"
-        )
     if only_list:
         if reports:
             raise click.UsageError("--list cannot be combined with --junit or --sarif")
         if as_json:
             raise click.UsageError("--list cannot be combined with --json; use `gangproof list --json`")
-        click.echo(listed_text(pairs))
+        found = gangproof.list_mutants(spec, mutant=options["mutant"], reported=options["reported"])
+        click.echo(listed_text([(name, mutant) for (name, _), mutant in found.items()]))
         return 0
-    order = {(s, m.name): i for i, (s, m) in enumerate(pairs)}
-    trials = []
     with Bar() as bar:
-        chosen = [(s, m.name) for s, m in pairs]
-        for trial in run_trials(chosen, workers=workers or os.cpu_count() or 1, time_limit=time_limit):
-            trials.append(trial)
-            bar.show(f"{len(trials):,} of {len(pairs):,} mutants")
-    told = {(s, m.name): m for s, m in pairs}
-    trials.sort(key=lambda t: order[t.spec, t.name])
+        result = gangproof.mutants(spec, **options, progress=lambda done, of: bar.show(f"{done:,} of {of:,} mutants"))
     if as_json:
-        print_json({"mutants": [t.to_json(trace=only is not None) for t in trials]})
+        print_answer(result)
+    elif result.selected:
+        click.echo("\n\n".join(trial_text(result.mutants[each.spec, each.name], each) for each in result.trials))
     else:
-        texts = [trial_text(told[t.spec, t.name], t) for t in trials] if only else [trials_text(trials)]
-        click.echo("\n\n".join(texts))
-    reports.write(lambda: of_mutants(spec or "", told, trials))
-    fates = {t.fate for t in trials}
+        click.echo(trials_text(result.trials))
+    reports.write(lambda: of_mutants(spec or "", result.mutants, result.trials))
+    fates = {each.fate for each in result.trials}
     return 1 if Fate.SURVIVES in fates else 3 if Fate.UNKNOWN in fates else 0

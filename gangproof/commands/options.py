@@ -1,16 +1,15 @@
-"""INPUT of the commands that work on a cluster: a directory or files, and how to read them."""
+"""The arguments and options that several commands share."""
 
 from __future__ import annotations
 
+import math
 import re
-from collections.abc import Callable, Iterable
+from collections.abc import Callable
 from typing import Any, TypeVar
 
 import click
 
-from gangproof.commands.terminal import warn
 from gangproof.systems import SYSTEMS
-from reference.cluster import Caveat, Cluster
 
 F = TypeVar("F", bound=Callable[..., Any])
 
@@ -38,7 +37,7 @@ def _options(_context: click.Context, _parameter: click.Parameter, given: tuple[
     for text in given:
         name, equals, value = text.partition("=")
         if not equals or name in ("cluster", "cls"):  # these are the names of positional arguments
-            raise click.BadParameter(f"--option is NAME=VALUE with the name of an option, found {text!r}")
+            raise click.BadParameter(f"{text!r} is not NAME=VALUE with the name of an option")
         options[name] = (
             int(value) if re.fullmatch("[0-9]{1,18}", value) else {"true": True, "false": False}.get(value, value)
         )
@@ -55,44 +54,24 @@ policy_options = click.option(
 )
 
 
-def _objectives(_context: click.Context, _parameter: click.Parameter, text: str) -> tuple[str, ...]:
-    if not text:
-        return ()
-    from solver_placement import OBJECTIVES
-
-    names = tuple(dict.fromkeys(name.strip() for name in text.split(",")))
-    for name in names:
-        if name not in OBJECTIVES:
-            raise click.BadParameter(f"--objective is some of {', '.join(OBJECTIVES)}, found {name!r}")
-    return names
-
-
 objective_option = click.option(
     "--objective",
     "objectives",
     default="",
     metavar="NAMES",
-    callback=_objectives,
     help="Comma-separated objectives, most important first: admission, priority, guaranteed, fairness, topology, "
     "members, cost, moves, fragmentation, nodes.",
 )
 
 
-def read_snapshot(
-    paths: tuple[str, ...], gang_seed: int, system: str | None, shared_gpus: bool = False
-) -> tuple[Cluster, list[str]]:
-    """Load the cluster, and print and return the warnings."""
-    from reference.manifests import load
+class Seconds(click.FloatRange):
+    """A positive, finite number of seconds: ``nan`` and ``inf`` would be no limit at all."""
 
-    result = load(paths, gang_seed=gang_seed, shared_gpus=shared_gpus, system=system)
-    warnings = [str(each) for each in result.warnings]
-    warn(warnings)
-    return result.cluster, warnings
+    def __init__(self) -> None:
+        super().__init__(min=0, min_open=True)
 
-
-def new_warnings(cluster: Cluster, caveats: Iterable[Caveat]) -> list[str]:
-    """Print and return the caveats that an engine added to those of the input."""
-    known = set(cluster.caveats)
-    warnings = list(dict.fromkeys(each.text for each in caveats if each not in known))
-    warn(warnings)
-    return warnings
+    def convert(self, value: Any, param: click.Parameter | None, ctx: click.Context | None) -> float:
+        seconds = float(super().convert(value, param, ctx))
+        if not math.isfinite(seconds):
+            self.fail(f"{value!r} is not a number of seconds.", param, ctx)
+        return seconds

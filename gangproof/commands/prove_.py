@@ -4,21 +4,24 @@ from __future__ import annotations
 
 import signal
 from pathlib import Path
+from typing import Any
 
 import click
-from click.core import ParameterSource
 
+import gangproof
 from gangproof.ci.options import Reports, with_reports
 from gangproof.ci.suites import of_proof
-from gangproof.commands.terminal import Bar, Interrupts, print_json, warn
-from gangproof.sizes import Seconds
+from gangproof.commands.options import Seconds
+from gangproof.commands.terminal import Bar, Interrupts, print_answer, warn
 from model.limits import LENGTH, LONGEST_K, MOST_ATOMS, MOST_K, SAMPLES
 
 
 @click.command("prove")
 @click.argument("spec")
 @click.argument("parameters", nargs=-1, metavar="[NAME=VALUE]...")
-@click.option("--property", "only", metavar="NAME", multiple=True, help="Prove only this property; may be repeated.")
+@click.option(
+    "--property", "properties", metavar="NAME", multiple=True, help="Prove only this property; may be repeated."
+)
 @click.option(
     "--method",
     type=click.Choice(["induction", "spacer"]),
@@ -37,9 +40,7 @@ from model.limits import LENGTH, LONGEST_K, MOST_ATOMS, MOST_K, SAMPLES
 @click.option(
     "--max-k",
     type=click.IntRange(1, LONGEST_K),
-    default=MOST_K,
-    show_default=True,
-    help="Maximum accepted induction depth.",
+    help=f"Maximum accepted induction depth.  [default: {MOST_K}]",
 )
 @click.option(
     "--max-atoms",
@@ -59,9 +60,7 @@ from model.limits import LENGTH, LONGEST_K, MOST_ATOMS, MOST_K, SAMPLES
 @click.option(
     "--samples",
     type=click.IntRange(1, 10**7),
-    default=SAMPLES,
-    show_default=True,
-    help="Maximum number of states to infer lemmas from.",
+    help=f"Maximum number of states to infer lemmas from.  [default: {SAMPLES}; fewer with --any-size]",
 )
 @click.option(
     "--any-size",
@@ -77,23 +76,7 @@ from model.limits import LENGTH, LONGEST_K, MOST_ATOMS, MOST_K, SAMPLES
 )
 @click.option("--json", "as_json", is_flag=True, help="Print JSON.")
 @with_reports
-def command(
-    spec: str,
-    parameters: tuple[str, ...],
-    only: tuple[str, ...],
-    method: str,
-    most_k: int,
-    max_k: int,
-    max_atoms: int,
-    length: int,
-    strengthen: bool,
-    samples: int,
-    any_size: bool,
-    time_limit: float | None,
-    certificate: Path | None,
-    as_json: bool,
-    reports: Reports,
-) -> int:
+def command(spec: str, parameters: tuple[str, ...], as_json: bool, reports: Reports, **options: Any) -> int:
     """Prove the safety properties of SPEC for runs of any length.
 
     SPEC is a name from `gangproof list`, or FILE.py:FUNCTION.
@@ -114,113 +97,25 @@ def command(
 
     Exit status: 0 holds, 1 violated, 2 bad input, 3 unknown, 4 vacuous.
     """
-    from gangproof.names import known_property
+    from gangproof.api.specs import Instance
+    from gangproof.render.any_size import any_size_text
     from gangproof.render.proof import assumed, proof_text
-    from model.proof import Method
-    from model.prove import prove
-    from model.prove.needs import Limits
-    from specs._support.loading import load_spec
 
-    if any_size:
-        return _any_size(spec, parameters, only, samples, time_limit, as_json, reports)
-    if ParameterSource.COMMANDLINE is click.get_current_context().get_parameter_source("max_k"):
-        most_k = max(most_k, max_k)
-    machine = load_spec(spec, parameters)
-    for name in only:
-        known_property(machine, name)
-    if certificate is not None:
-        from model.prove.certificate.making import may_be_written, write_certificate
-
-        may_be_written(certificate)
-    # SIGTERM ends it as usual: the solver hears of Ctrl-C only.
+    instance = Instance.parse(spec, parameters)
+    # SIGTERM ends the process as usual, because the solver only reacts to Ctrl-C.
     with Bar() as bar, Interrupts(signal.SIGINT) as interrupts:
-        proof = prove(
-            machine,
-            properties=only,
-            most_k=most_k,
-            length=length,
-            strengthen=strengthen,
-            samples=samples,
-            time_limit=time_limit,
-            progress=bar.show,
-            method=Method.SPACER if method == "spacer" else Method.INDUCTION,
-            stop=interrupts.stop,
-            limits=Limits(max_k, max_atoms),
-        )
+        proof = gangproof.prove(instance, **options, progress=bar.show, stop=interrupts.stop)
+    family = proof.family
+    machine, words = (family.machine, [*instance.words, "--any-size"]) if family else (instance.machine, instance.words)
     if as_json:
-        print_json({**proof.to_json(), "slice": None})
+        print_answer(proof)
     else:
-        click.echo(proof_text(machine, proof))
-    if only and proof.outcome.exit_status == 0:
-        warn(assumed(only))
-    reports.write(lambda: of_proof([spec, *parameters], machine, proof))
-    if certificate is not None:
-        written = write_certificate(machine, proof, certificate)
-        if written is None:
-            warn([f"nothing is proved by induction, so {certificate} is not written"])
-        else:
-            click.echo(
-                f"certificate of {len(written.claims)} of {len(proof.claimed)} properties: {certificate}", err=True
-            )
-    return proof.outcome.exit_status
-
-
-def _any_size(
-    spec: str,
-    parameters: tuple[str, ...],
-    only: tuple[str, ...],
-    samples: int,
-    time_limit: float | None,
-    as_json: bool,
-    reports: Reports,
-) -> int:
-    from gangproof.names import known_property
-    from gangproof.render.any_size import any_size_text, slice_json, without_slice
-    from gangproof.render.proof import assumed
-    from model.prove.any_size import SAMPLES as SAMPLES_OF_EACH
-    from model.prove.any_size import prove_any_size
-    from model.prove.solving import INTERRUPTED, Deadline, OutOfTime
-    from specs._support.families import load_family
-
-    def given(name: str) -> bool:
-        return click.get_current_context().get_parameter_source(name) is ParameterSource.COMMANDLINE
-
-    for name in ("most_k", "max_k", "max_atoms", "length", "strengthen", "method", "certificate"):
-        if given(name):
-            option = {"most_k": "--k"}.get(name, f"--{name.replace('_', '-')}")
-            if name == "certificate":
-                raise click.UsageError(
-                    "--certificate cannot be combined with --any-size: a certificate covers one size"
-                )
-            raise click.UsageError(f"{option} cannot be combined with --any-size, which uses one induction step")
-    family = load_family(spec, parameters)
-    for name in only:
-        known_property(family.machine, name)
-    ended = False
-    with Bar() as bar, Interrupts(signal.SIGINT) as interrupts:
-        deadline, report, why = Deadline(time_limit, lambda: ended or interrupts.stop()), None, None
-        try:
-            report = family.compare(bar.update, deadline)
-        except OutOfTime as out:
-            why = str(out)
-            ended = why == INTERRUPTED  # which z3 may have been told alone
-        proof = prove_any_size(
-            family.build,
-            family.parameters,
-            properties=only,
-            samples=samples if given("samples") else SAMPLES_OF_EACH,
-            progress=bar.show,
-            deadline=deadline,
-        )
-    if why is not None:
-        proof = without_slice(proof, f"refinement was not checked: {why}")
-    elif report is not None and not report.is_slice:
-        proof = without_slice(proof)
-    if as_json:
-        print_json({**proof.to_json(), "slice": slice_json(family, report)})
-    else:
-        click.echo(any_size_text(family, report, proof))
-    if only and proof.outcome.exit_status == 0:
-        warn(assumed(only))
-    reports.write(lambda: of_proof([spec, *parameters, "--any-size"], family.machine, proof))
+        click.echo(any_size_text(family, proof.refinement, proof) if family else proof_text(machine, proof))
+    if options["properties"] and proof.outcome.exit_status == 0:
+        warn(assumed(options["properties"]))
+    reports.write(lambda: of_proof(words, machine, proof))
+    if (file := options["certificate"]) and proof.certified:
+        click.echo(f"certificate of {proof.certified} of {len(proof.claimed)} properties: {file}", err=True)
+    elif file:
+        warn([f"nothing is proved by induction, so {file} is not written"])
     return proof.outcome.exit_status

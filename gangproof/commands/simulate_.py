@@ -2,15 +2,18 @@
 
 from __future__ import annotations
 
+from typing import Any
+
 import click
 from click.core import ParameterSource
 
-from gangproof.commands.options import policy_options, system_option
-from gangproof.commands.terminal import Bar, print_json
-from gangproof.sizes import Seconds
+import gangproof
+from gangproof.commands.options import Seconds, policy_options, system_option
+from gangproof.commands.terminal import Bar, print_answer, warn
+from gangproof.errors import UsageError
 
 _OF_WALKS = ("walks", "steps", "time_limit", "shown")
-_OF_TRACES = ("trace", "order", "strict", "settings", "steps_per_second", "log", "system", "options")
+_OF_CLUSTERS = ("trace", "order", "strict", "settings", "steps_per_second", "log", "system", "options")
 
 
 @click.command("simulate")
@@ -41,24 +44,7 @@ _OF_TRACES = ("trace", "order", "strict", "settings", "steps_per_second", "log",
 @click.option("--json", "as_json", is_flag=True, help="Print JSON.")
 @click.pass_context
 def command(
-    ctx: click.Context,
-    target: str,
-    more: tuple[str, ...],
-    seed: int,
-    walks: int,
-    steps: int,
-    time_limit: float | None,
-    shown: str | None,
-    policy: str | None,
-    options: dict[str, object],
-    system: str | None,
-    trace: str | None,
-    order: str,
-    strict: bool,
-    settings: str | None,
-    steps_per_second: int,
-    log: str | None,
-    as_json: bool,
+    ctx: click.Context, /, target: str, more: tuple[str, ...], policy: str | None, as_json: bool, **options: Any
 ) -> int:
     """Simulate jobs on a cluster (with --policy), or random runs of a spec.
 
@@ -71,47 +57,38 @@ def command(
 
     Exit status: 0 answered (with --policy), 1 violated, 2 bad input, 3 unknown (no violation was found).
     """
-    foreign = _OF_TRACES if policy is None else _OF_WALKS
-    given = [name for name in foreign if ctx.get_parameter_source(name) is ParameterSource.COMMANDLINE]
-    if given:
-        option = next(each.opts[0] for each in ctx.command.params if each.name == given[0])
-        raise click.UsageError(f"{option} goes {'with' if policy is None else 'without'} --policy", ctx)
-    if policy is not None:
-        from gangproof.render.cluster_simulation import run_trace
+    for name in _OF_CLUSTERS if policy is None else _OF_WALKS:
+        del options[name]
+        if ctx.get_parameter_source(name) is ParameterSource.COMMANDLINE:
+            problem = "needs" if policy is None else "cannot be combined with"
+            raise UsageError(f"`{name}` {problem} `policy`")
+    if policy is None:
+        return _walk(target, more, as_json, **options)
+    from gangproof.render.cluster_simulation import cluster_simulation_text
 
-        return run_trace(
-            (target, *more),
-            policy=policy,
-            options=options,
-            system=system,
-            trace=trace,
-            order=order,
-            strict=strict,
-            seed=seed,
-            settings_path=settings,
-            steps_per_second=steps_per_second,
-            log=log,
-            as_json=as_json,
-        )
-    from gangproof.names import known_property
-    from gangproof.render.simulation import simulation_text
-    from model.explore import simulate
-    from specs._support.loading import load_spec
-
-    machine = load_spec(target, more)
-    if shown is not None:
-        known_property(machine, shown)
-    with Bar() as bar:
-        answer = simulate(
-            machine,
-            walks=walks,
-            steps=steps,
-            seed=seed,
-            time_limit=time_limit,
-            progress=lambda done, taken: bar.show(f"{done:,} of {walks:,} walks  {taken:,} steps"),
-        )
+    result = gangproof.simulate_cluster((target, *more), policy, **options)
+    warn(result.warnings)
     if as_json:
-        print_json(answer.to_json(shown))
+        print_answer(result)
     else:
-        click.echo(simulation_text(machine, answer, shown))
-    return answer.outcome.exit_status
+        click.echo(cluster_simulation_text(result))
+    return 0
+
+
+def _walk(spec: str, parameters: tuple[str, ...], as_json: bool, shown: str | None, **options: Any) -> int:
+    from gangproof.api.specs import Instance, check_properties
+    from gangproof.render.simulation import simulation_text
+
+    instance = Instance.parse(spec, parameters)
+    check_properties(instance.machine, [shown])
+    with Bar() as bar:
+
+        def progress(walks: int, steps: int) -> None:
+            bar.show(f"{walks:,} of {options['walks']:,} walks  {steps:,} steps")
+
+        result = gangproof.simulate(instance, **options, progress=progress)
+    if as_json:
+        print_answer(result, shown)
+    else:
+        click.echo(simulation_text(instance.machine, result, shown))
+    return result.outcome.exit_status

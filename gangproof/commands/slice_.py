@@ -2,18 +2,10 @@
 
 from __future__ import annotations
 
-import textwrap
-from typing import TYPE_CHECKING
-
 import click
 
-from gangproof.commands.terminal import Bar, print_json
-from gangproof.render.text import WIDTH, table
-
-if TYPE_CHECKING:
-    from model.language import Machine
-    from specs._support.slices import Slice
-    from specs._support.slices.check import SliceReport
+import gangproof
+from gangproof.commands.terminal import Bar, print_answer
 
 
 @click.command("slice")
@@ -38,52 +30,13 @@ def command(spec: str, parameters: tuple[str, ...], max_states: int, as_json: bo
 
     Exit status: 0 refines, 1 a step does not refine, 2 bad input.
     """
-    from specs._support.loading import load_sliced
-    from specs._support.slices.check import compare
+    from gangproof.api.specs import Instance
+    from gangproof.render.refinement import refinement_text
 
-    slice_, full, small = load_sliced(spec, parameters)
     with Bar() as bar:
-        report = compare(slice_, full, small, max_states=max_states, progress=bar.update)
+        result = gangproof.check_slice(Instance.parse(spec, parameters), max_states=max_states, progress=bar.update)
     if as_json:
-        print_json(
-            {
-                "spec": full.name,
-                "parameters": dict(full.parameters),
-                "slice": small.name,
-                "slice_parameters": dict(small.parameters),
-                "verdict": "slice" if report.is_slice else "no slice",
-                **report.to_json(),
-                "follows": {name: list(others) for name, others in slice_.follows.items()},
-                "removed": dict(slice_.removed),
-            }
-        )
+        print_answer(result)
     else:
-        click.echo(_text(slice_, full, small, report))
-    return 0 if report.is_slice else 1
-
-
-def _text(slice_: Slice, full: Machine, small: Machine, report: SliceReport) -> str:
-    scope = " ".join(f"{name}={value}" for name, value in small.parameters.items())
-    if report.first_bad is not None:
-        return f"{_filled(f'NO SLICE of {full.name}: {small.name} {scope}')}\n\n{report.first_bad.text}"
-    claims = [p.name for p in full.properties if p.name in slice_.follows]
-    names = [*(v.name for v in full.variables), *(a.name for a in full.actions)]
-    counts = (
-        f"All {report.steps:,} steps compared; {report.stutters:,} change nothing that the slice sees. "
-        f"{report.states:,} states, {report.slice_states:,} for the slice."
-    )
-    lines = [
-        _filled(f"A SLICE of {full.name}: {small.name} {scope}"),
-        _filled(counts),
-        "",
-        table(("action", "in the slice"), [(name, ", ".join(seen)) for name, seen in report.seen_as.items()], WIDTH),
-        "",
-        table(("property", "follows in the slice from"), [(n, ", ".join(slice_.follows[n])) for n in claims], WIDTH),
-        "",
-        table(("left out", "because"), [(n, slice_.removed[n]) for n in names if n in slice_.removed], WIDTH),
-    ]
-    return "\n".join(lines)
-
-
-def _filled(text: str) -> str:
-    return textwrap.fill(text, WIDTH, subsequent_indent="  ")
+        click.echo(refinement_text(result))
+    return 0 if result.is_slice else 1

@@ -5,11 +5,12 @@ from __future__ import annotations
 import shlex
 import sys
 from pathlib import Path
+from typing import Any
 
 import click
 
+import gangproof
 from gangproof.commands.terminal import warn
-from gangproof.files import check_file, write_text
 from gangproof.render.text import paragraph, table
 
 
@@ -32,7 +33,7 @@ from gangproof.render.text import paragraph, table
     metavar="SECONDS",
     help="Limit each kubectl call.",
 )
-def command(output: Path, context: str | None, kubeconfig: Path | None, timeout: int) -> None:
+def command(output: Path, **options: Any) -> int:
     """Collect nodes, pods, workloads, queues and scheduler configuration with kubectl, read-only.
 
     Environment values, arguments and unrelated annotations are removed. Secrets are never requested. A resource that
@@ -40,22 +41,16 @@ def command(output: Path, context: str | None, kubeconfig: Path | None, timeout:
 
     Exit status: 0 written, 2 the cluster is unreachable or its nodes or pods cannot be listed.
     """
-    from gangproof.api.snapshot import take_snapshot
-
     to_stdout = output == Path("-")
-    if output.suffix.lower() in (".gz", ".csv"):
-        raise click.BadParameter("a snapshot is plain JSON; to compress it, use `-o - | gzip`", param_hint="--output")
-    if not to_stdout:
-        check_file(output, [kubeconfig] if kubeconfig else [])
-    snapshot = take_snapshot(context, kubeconfig=kubeconfig, timeout=timeout)
+    snapshot = gangproof.snapshot(None if to_stdout else output, **options)
     if denied := [each.resource for each in snapshot.missing if each.reason == "Forbidden"]:
         warn([paragraph(f"RBAC denied listing {', '.join(denied)}", 71, "  ")])
     warn([f"cannot list {each.resource}: {each.message}" for each in snapshot.missing if each.resource not in denied])
     if to_stdout:
         sys.stdout.buffer.writelines(line.encode() for line in snapshot.lines())
-        return
-    write_text(output, snapshot.lines())
+        return 0
     counts = {resource: len(listed) for resource, listed in snapshot.objects.items() if listed}
     click.echo(table(["resource", "objects"], list(counts.items())))
     click.echo(f"\nWrote {sum(counts.values())} objects. Names and labels are not anonymized.")
     click.echo(f"Next: gangproof review {shlex.quote(str(output))} -o report.html")
+    return 0

@@ -3,13 +3,15 @@
 from __future__ import annotations
 
 from pathlib import Path
+from typing import Any
 
 import click
 
+import gangproof
 from gangproof.ci.options import Reports, with_reports
-from gangproof.commands.terminal import Bar, print_json
-from gangproof.files import check_file, write_text
-from gangproof.sizes import Seconds, bytes_of
+from gangproof.ci.suites import of_sweep
+from gangproof.commands.options import Seconds
+from gangproof.commands.terminal import Bar, print_answer
 
 _FILE = click.Path(dir_okay=False, path_type=Path)
 
@@ -32,26 +34,11 @@ _FILE = click.Path(dir_okay=False, path_type=Path)
 )
 @click.option("--max-memory", metavar="SIZE", help="Stop each check with UNKNOWN at this memory use, such as 4G.")
 @click.option("--time-limit", type=Seconds(), help="Stop each check with UNKNOWN after this many seconds.")
-@click.option("--csv", "csv_file", type=_FILE, help="Write the table, with every property, to FILE.")
-@click.option("--plot", "plot_file", type=_FILE, help="Plot verdicts and state counts to FILE as SVG.")
+@click.option("--csv", type=_FILE, help="Write the table, with every property, to FILE.")
+@click.option("--plot", type=_FILE, help="Plot verdicts and state counts to FILE as SVG.")
 @click.option("--json", "as_json", is_flag=True, help="Print JSON.")
 @with_reports
-def command(
-    spec: str,
-    grid: tuple[str, ...],
-    backend: str,
-    address: str | None,
-    workers: int | None,
-    results: Path | None,
-    symmetry: bool,
-    max_states: int | None,
-    max_memory: str | None,
-    time_limit: float | None,
-    csv_file: Path | None,
-    plot_file: Path | None,
-    as_json: bool,
-    reports: Reports,
-) -> int:
+def command(spec: str, grid: tuple[str, ...], as_json: bool, reports: Reports, **options: Any) -> int:
     """Check SPEC with every combination of parameter values.
 
     SPEC is a name from `gangproof list`, or FILE.py:FUNCTION.
@@ -63,41 +50,16 @@ def command(
     Exit status, of the worst combination: 1 violated, 2 bad input or invalid parameters, 3 unknown, 4 vacuous, 0 all
     hold.
     """
-    from gangproof.ci.suites import of_sweep
-    from gangproof.render.sweep import sweep_csv, sweep_text
-    from gangproof.sweeps.plot import plot
+    from gangproof.render.sweep import sweep_text
     from gangproof.sweeps.points import EXIT_STATUS
-    from gangproof.sweeps.run import sweep
 
-    if workers is not None and address is not None:
-        raise click.UsageError("--workers is for local processes: the cluster at --address has its own")
-    if plot_file is not None and plot_file.suffix.lower() != ".svg":
-        raise click.BadParameter(f"--plot: found {plot_file}, expected a name that ends in .svg")
-    taken = [Path(spec.rpartition(":")[0] or spec)]
-    for file in filter(None, (results, csv_file, plot_file)):
-        check_file(file, taken)
-        taken.append(file)
     with Bar() as bar:
-        found = sweep(
-            spec,
-            grid,
-            backend=backend,
-            workers=workers,
-            address=address,
-            results=results,
-            progress=lambda done, points: bar.show(f"{done:,} of {points:,} points"),
-            symmetry=symmetry,
-            max_states=max_states,
-            max_memory=None if max_memory is None else bytes_of(max_memory),
-            time_limit=time_limit,
+        result = gangproof.sweep(
+            spec, grid, **options, progress=lambda done, of: bar.show(f"{done:,} of {of:,} points")
         )
     if as_json:
-        print_json(found.to_json())
+        print_answer(result)
     else:
-        click.echo(sweep_text(found, symmetry))
-    if csv_file is not None:
-        write_text(csv_file, sweep_csv(found))
-    if plot_file is not None:
-        write_text(plot_file, plot(spec, found.grid, found.points))
-    reports.write(lambda: of_sweep(found, symmetry))
-    return EXIT_STATUS[found.worst.verdict]
+        click.echo(sweep_text(result, options["symmetry"]))
+    reports.write(lambda: of_sweep(result, options["symmetry"]))
+    return EXIT_STATUS[result.worst.verdict]

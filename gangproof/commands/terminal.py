@@ -13,6 +13,8 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
+from gangproof.render.answers import to_json
+
 if TYPE_CHECKING:
     from model.explore import Progress
 
@@ -88,8 +90,9 @@ class Interrupts:
         self._before = {}
 
 
-def print_json(answer: Any) -> None:
-    """``answer`` on stdout; keys keep their order. Where stdout is not UTF-8, all but ASCII is escaped."""
+def print_answer(result: object, shown: str | None = None) -> None:
+    """Print the JSON of a result. If standard output is not UTF-8, escape everything but ASCII."""
+    answer = to_json(result, property=shown)
     utf8 = codecs.lookup(sys.stdout.encoding or "utf-8").name == "utf-8"
     click.echo(json.dumps(answer, indent=2, ensure_ascii=not utf8))
 

@@ -6,11 +6,11 @@ from pathlib import Path
 
 import click
 
+import gangproof
 from gangproof.ci.options import Reports, with_reports
 from gangproof.ci.suites import of_certificate
-from gangproof.commands.terminal import print_json, warn
-from gangproof.render.text import paragraph
-from gangproof.sizes import Seconds
+from gangproof.commands.options import Seconds
+from gangproof.commands.terminal import print_answer, warn
 
 
 @click.command("verify-certificate")
@@ -33,39 +33,18 @@ def command(
 
     Exit status: 0 verified, 1 refused, 2 bad input, 3 unknown.
     """
+    from gangproof.api.specs import Instance
+    from gangproof.render.certificate import certificate_text
     from gangproof.render.proof import assumed
-    from model.prove.certificate.check import Answer, check_certificate
-    from model.prove.certificate.read import read_certificate
-    from specs._support.loading import load_spec
-    from specs.registry import SHIPPED
+    from model.prove.certificate.check import Answer
 
-    certified = read_certificate(file)
-    if spec is None:
-        if certified.spec not in SHIPPED:
-            raise click.UsageError(
-                f"{file} certifies {certified.spec}, which is not bundled: pass its location as SPEC"
-            )
-        spec, parameters = certified.spec, certified.parameters
-    checked = check_certificate(certified, load_spec(spec, parameters), time_limit)
-    if checked.answer is Answer.VERIFIED:
-        warn(assumed(certified.claims))
-    reports.write(lambda: of_certificate(str(file), checked.answer.value, checked.problem))
+    instance = None if spec is None else Instance.parse(spec, parameters)
+    result = gangproof.verify_certificate(file, instance, time_limit=time_limit)
+    if result.answer is Answer.VERIFIED:
+        warn(assumed(result.certified.claims))
+    reports.write(lambda: of_certificate(str(file), result.answer.value, result.problem))
     if as_json:
-        print_json(checked.to_json())
-        return checked.answer.exit_status
-    claims = "1 claim" if len(certified.claims) == 1 else f"{len(certified.claims)} claims"
-    what = f"{claims} of {' '.join([certified.spec, *certified.parameters])}"
-    match checked.answer:
-        case Answer.VERIFIED:
-            lemmas = f" with {checked.lemmas} lemma{'s' * (checked.lemmas != 1)}" if checked.lemmas else ""
-            told = f"{what}: inductive at k = {certified.k}{lemmas}."
-            told += f" {checked.solver} says unsat to all {checked.checks} checks"
-        case Answer.REFUSED:
-            told = f"no certificate of {what}: {checked.problem}"
-        case Answer.UNKNOWN:
-            told = f"{what}: {checked.problem}"
-    click.echo(paragraph(f"{checked.answer.value.upper()}: {told} ({checked.seconds:.2f} s).", indent="  "))
-    if checked.answer is Answer.VERIFIED:
-        click.echo()
-        click.echo(paragraph(f"Holds in runs of any length: {', '.join(certified.claims)}.", indent="  "))
-    return checked.answer.exit_status
+        print_answer(result)
+    else:
+        click.echo(certificate_text(result))
+    return result.answer.exit_status

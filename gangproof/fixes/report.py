@@ -7,7 +7,7 @@ import re
 import shlex
 from collections.abc import Iterator
 from pathlib import Path
-from typing import Any, Final
+from typing import Final, TypedDict
 
 from gangproof.files import write_text
 from gangproof.fixes.search import Fix, Fixes, Problem
@@ -44,7 +44,26 @@ def fixes_text(fixes: Fixes) -> str:
     return "\n".join(paragraph(line, indent="  ") for line in lines)
 
 
-def fixes_json(fixes: Fixes) -> list[dict[str, Any]]:
+class FixJson(TypedDict):
+    """A verified fix. name is the stem of its files, and verdicts are those that it changes."""
+
+    name: str
+    changes: list[str]
+    gains: list[str]
+    loses: list[str]
+    verdicts: dict[str, str]
+
+
+class ProblemJson(TypedDict):
+    """A violated check or a blocked gang, with its fixes. complete is false if the search ran out of time."""
+
+    check: str | None
+    gangs: list[str]
+    complete: bool
+    alternatives: list[FixJson]
+
+
+def fixes_json(fixes: Fixes) -> list[ProblemJson]:
     """Return one entry for each problem. ``name`` is the stem of a fix's files."""
     return [
         {

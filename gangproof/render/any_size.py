@@ -3,46 +3,17 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from dataclasses import replace
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
 from gangproof.render.proof import blocked_text, lemmas_text
 from gangproof.render.text import WIDTH, paragraph, table
 from gangproof.render.verdict import also_violated, trace_text
-from model.proof import AnySize, Claimed, Proof
+from model.proof import AnySize, Proof
 from model.verdict import Outcome, typed
 
 if TYPE_CHECKING:
     from specs._support.families import SpecFamily
     from specs._support.slices.check import SliceReport
-
-
-def without_slice(proof: Proof, why: str = "the spec does not refine the slice") -> Proof:
-    """``proof`` of a machine that is no slice, or not known to be one: nothing is shown of the spec by what holds of
-    it, and ``why`` is told."""
-    return replace(proof, claimed=tuple(_nothing_shown(c, f"holds of the slice, and {why}") for c in proof.claimed))
-
-
-def _nothing_shown(claimed: Claimed, why: str) -> Claimed:
-    if claimed.verdict.outcome is not Outcome.HOLDS:
-        return claimed
-    return Claimed(replace(claimed.verdict, outcome=Outcome.UNKNOWN, how=why), seconds=claimed.seconds)
-
-
-def slice_json(family: SpecFamily, report: SliceReport | None) -> dict[str, Any] | None:
-    """Which spec the proof is about where it goes through a slice, and what was compared: the spec at ``parameters``,
-    and no others. Counts and ``is_slice`` are null where time ran out before that. Null where it goes through none."""
-    if family.slice_ is None or family.full is None:
-        return None
-    return {
-        "of": family.full.name,
-        "parameters": dict(family.full.parameters),
-        "is_slice": None if report is None else report.is_slice,
-        "states": None if report is None else report.states,
-        "steps": None if report is None else report.steps,
-        "stutters": None if report is None else report.stutters,
-        "removed": dict(family.slice_.removed),
-    }
 
 
 def any_size_text(family: SpecFamily, report: SliceReport | None, proof: Proof) -> str:
@@ -144,6 +115,3 @@ def _rests_on(proof: Proof) -> Iterator[str]:
         f" {states}.{given}",
         indent="  ",
     )
-
-
-__all__ = ["any_size_text", "slice_json", "without_slice"]

@@ -68,7 +68,7 @@ def _divergence(machine: Machine, d: Divergence) -> str:
     text = "\n".join(lines)
     if d.nearest is not None and not d.seen:
         call, state = d.nearest
-        told = explanation_text(machine, None, None, explain_call(machine, call, state), "in one of these states")
+        told = explanation_text(None, None, explain_call(machine, call, state), "in one of these states")
         text += f"\n\n{told}"
     return text
 

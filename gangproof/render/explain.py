@@ -7,14 +7,11 @@ import textwrap
 from gangproof.render.text import WIDTH, paragraph
 from model.explain.guards import Enabling, Part
 from model.explain.reach import Reached
-from model.language import Machine
 from model.trace import show, summary
 from model.verdict import Outcome
 
 
-def explanation_text(
-    machine: Machine, condition: str | None, reached: Reached | None, enabling: Enabling | None, place: str
-) -> str:
+def explanation_text(condition: str | None, reached: Reached | None, enabling: Enabling | None, place: str) -> str:
     """The run to the state that was asked for, if one was; then the guard of the action, conjunct by conjunct."""
     parts: list[str] = []
     if reached is not None:

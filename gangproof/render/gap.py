@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from decimal import Decimal
-from typing import Any
+from typing import TypedDict
 
 from gangproof.render.text import percent
 from reference.cluster import VCORE, Resources
@@ -27,7 +27,15 @@ def gap_text(result: PolicyResult) -> str:
     return f"{text} It leaves {_listed(own)} idle; the best placement leaves {_listed(best)}." if own else text
 
 
-def gap_json(result: PolicyResult) -> dict[str, Any]:
+class GapJson(TypedDict, total=False):
+    """The objective that a gap refers to, and the idle resources."""
+
+    gap_phase: str | None
+    idle: dict[str, int]
+    idle_gap: dict[str, int]
+
+
+def gap_json(result: PolicyResult) -> GapJson:
     """Return the phase that the gap refers to, and the idle amounts in thousandths."""
     own, best = (_idle(each) for each in (result.idle, result.optimal_idle))
     phase = result.standing.open_phase

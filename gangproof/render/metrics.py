@@ -1,35 +1,14 @@
-"""The metrics of placements, for programs and for people."""
+"""The metrics of placements as text."""
 
 from __future__ import annotations
 
 from collections.abc import Mapping
 from fractions import Fraction
-from typing import Any
 
-from gangproof.render.placement_json import fraction_json
 from gangproof.render.text import paragraph, percent, table
 from reference.cluster import PODS
 from reference.placement_metrics import PlacementMetrics
 from solver_placement.comparison.compare import Comparison
-
-
-def metrics_json(metrics: PlacementMetrics) -> dict[str, Any]:
-    """Fractions as numbers; what is not known is null."""
-
-    def number(value: Fraction | None) -> float | None:
-        return None if value is None else fraction_json(value)
-
-    return {
-        "admission": fraction_json(metrics.admission),
-        "weighted_admission": number(metrics.weighted_admission),
-        "allocation": {name: fraction_json(share) for name, share in metrics.allocation.items()},
-        "fragmentation": number(metrics.fragmentation),
-        "idle_gpu": metrics.idle_gpu,
-        "dominant_shares": {name: fraction_json(share) for name, share in metrics.dominant_shares.items()},
-        "jain": number(metrics.jain),
-        "nodes_used": metrics.nodes_used,
-        "cost": metrics.cost,
-    }
 
 
 def metrics_text(comparison: Comparison) -> str:

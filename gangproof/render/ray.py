@@ -1,35 +1,18 @@
-"""``gangproof schedule --policy ray``: one decision of Ray's autoscaler, as JSON or as text."""
+"""One decision of Ray's autoscaler as text."""
 
 from __future__ import annotations
 
-import time
 from collections import Counter
 from collections.abc import Iterable
 
-import click
-
-from gangproof.commands.terminal import print_json, warn
 from gangproof.render.placement import cut
 from gangproof.render.text import paragraph
-from reference.schedulers.ray import NodeStatus, SchedulingReply, Source, load_files, reply_json, schedule
+from reference.schedulers.ray import NodeStatus, SchedulingReply, Source
 from reference.schedulers.ray.request import Counted, ResourceRequest
 
 
-def decide(paths: tuple[str, ...], as_json: bool) -> None:
-    """Reads the files, decides, prints. Raises InputError."""
-    request, told = load_files(paths)
-    warnings = [str(each) for each in told]
-    warn(warnings)
-    started = time.monotonic()
-    reply = schedule(request)
-    seconds = time.monotonic() - started
-    if as_json:
-        print_json({"policy": "ray", **reply_json(reply), "seconds": round(seconds, 3), "warnings": warnings})
-    else:
-        click.echo(_text(reply, seconds))
-
-
-def _text(reply: SchedulingReply, seconds: float) -> str:
+def ray_text(reply: SchedulingReply, seconds: float) -> str:
+    """Return the nodes to launch and to terminate, and the infeasible demand."""
     launched = sum(reply.to_launch.values())
     head = f"ray: {launched} to launch, {len(reply.to_terminate)} to terminate ({seconds:.2f} s)"
     rows = [

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections import Counter
 from dataclasses import dataclass, field
 from functools import cached_property
-from typing import Any, Final
+from typing import Final
 
 from model.trace import Step, Trace, Value
 from model.verdict import Coverage, Outcome, PropertyVerdict, Verdict
@@ -63,38 +63,6 @@ class Check:
     def claim(self, name: str) -> str:
         """Return the statement of the property ``name``, or "" if this check is about another."""
         return self.result.question.claim if name == self.result.question.value else ""
-
-    def to_json(self) -> dict[str, Any]:
-        """Return an item of ``checks`` in ``schemas/review.json``."""
-        result = self.result
-        return {
-            "title": self.title,
-            "question": result.question.value,
-            "summary": result.summary,
-            "by_design": result.by_design,
-            "gangs": list(result.gangs),
-            "queues": list(result.queues),
-            "resources": list(result.resources),
-            "violations": [
-                {
-                    "summary": each.summary,
-                    "in_snapshot": each.in_snapshot,
-                    "gangs": [
-                        {"gang": gang, "reason": str(why), "code": why.code.value, "details": dict(why.details)}
-                        for gang, why in each.reasons.items()
-                    ],
-                    "steps": [
-                        {"event": s.event.value, "gangs": list(s.gangs), "nodes": list(s.nodes), "text": s.text}
-                        for s in each.steps
-                    ],
-                }
-                for each in result.violations
-            ],
-            "caveats": [{"subject": each.subject, "text": each.text, "gang": each.gang} for each in result.caveats],
-            "mapping": [],
-            "dropped": list(dict.fromkeys(each.text for each in result.caveats)),
-            **self.verdict.to_json(),
-        }
 
 
 def trace_of(cluster: Cluster, violation: Violation) -> Trace:

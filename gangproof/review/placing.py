@@ -6,10 +6,9 @@ from collections import Counter
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from fractions import Fraction
-from typing import Any
 
 from gangproof.api.compare import compare_policies
-from gangproof.render.gap import gap_json, gap_text
+from gangproof.render.gap import GapJson, gap_json, gap_text
 from reference.cluster import Caveat, Cluster, Placement
 from reference.errors import InputError
 from reference.framework import PolicyRun, policy_names
@@ -54,7 +53,7 @@ class Placed:
         """The gap in words, with the idle GPUs and CPUs. Empty for Ray's autoscaler."""
         return gap_text(self.result) if self.result else ""
 
-    def idle_json(self) -> dict[str, Any]:
+    def idle_json(self) -> GapJson:
         """Return the JSON members that explain the gap."""
         return gap_json(self.result) if self.result else {}
 

@@ -1,15 +1,11 @@
-"""A review in short: its verdict table, for the page and the terminal; and its JSON."""
+"""A review in short: its verdict table, for the page and the terminal."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
-from dataclasses import asdict, dataclass
-from typing import Any
+from dataclasses import dataclass
 
-from gangproof.fixes.report import fixes_json
-from gangproof.linting import SOURCES
 from gangproof.render.placement import caveats_text, snapshot_text
-from gangproof.render.placement_json import fraction_json, placement_json, snapshot_json
 from gangproof.render.text import paragraph, percent, table
 from gangproof.review.build import Review
 from gangproof.review.difference import Changes
@@ -111,53 +107,3 @@ def changes_text(changed: Changes) -> str:
 def _some(lines: list[str]) -> list[str]:
     rest = [f"... and {len(lines) - LINES} more; --json has them all"] if len(lines) > LINES else []
     return [paragraph(line, indent="  ") for line in lines[:LINES]] + rest
-
-
-def review_json(review: Review) -> dict[str, Any]:
-    """As ``schemas/review.json`` says."""
-    subject, placed, best = review.subject, review.placed, review.placed.solution
-    return {
-        "title": subject.title,
-        "system": subject.system.value,
-        "checks": [check.to_json() for check in review.checks],
-        "fixes": fixes_json(review.fixes) if review.fixes else [],
-        "not_checked": [{"question": each.question.value, "reason": each.summary} for each in review.not_checked],
-        "advisories": [{**asdict(each), "exposed": list(each.exposed)} for each in review.advisories],
-        "greedy": {
-            "policy": placed.policy,
-            "objective": placed.weight,
-            "launched": dict(placed.launched),
-            **placement_json(placed.greedy),
-        },
-        "optimal": {
-            "objective": best.objective.weight,
-            "bound": best.bound,
-            "gap": fraction_json(best.gap),
-            "status": best.status.value,
-            "method": best.method,
-            "launched": dict(best.launched),
-            **placement_json(best.placement),
-        },
-        "gap": fraction_json(placed.gap),
-        **placed.idle_json(),
-        "findings": [
-            {"rule": f.rule.value, "where": list(f.where), "why": f.why, "source": SOURCES[f.rule]}
-            for f in subject.findings
-        ],
-        "dropped": list(placed.dropped),
-        "refusals": list(placed.refusals),
-        "cautions": list(review.cautions),
-        "warnings": list(subject.warnings),
-        "outlooks": [
-            {"gang": found.gang, "outlook": found.outlook.value, "advice": found.advice, "message": found.message}
-            for each in review.waiting
-            if (found := each.diagnosis)
-        ],
-        **snapshot_json(placed.cluster, placed.greedy, review.caveats),
-    }
-
-
-def changes_json(changed: Changes) -> dict[str, Any]:
-    """The review of AFTER, with that of BEFORE in ``before`` and what differs in ``changes``."""
-    found = [asdict(each) for each in (*changed.effects, *changed.settings)]
-    return {**review_json(changed.after), "before": review_json(changed.before), "changes": found}

@@ -5,8 +5,8 @@ from __future__ import annotations
 import enum
 from collections.abc import Mapping
 from dataclasses import dataclass
-from typing import Any
 
+from model.json_types import DivergenceJson
 from model.trace import NamedState, Trace
 
 
@@ -51,7 +51,7 @@ class Divergence:
     run: Trace | None
     states: int
 
-    def to_json(self) -> dict[str, Any]:
+    def to_json(self) -> DivergenceJson:
         """The same as JSON, without the run."""
         return {
             "number": self.number,

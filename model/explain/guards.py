@@ -5,11 +5,12 @@ from __future__ import annotations
 import itertools
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
-from typing import Any, Final
+from typing import Final
 
 from model.errors import QueryError
 from model.explain.calls import read_call
 from model.explain.wording import Wording
+from model.json_types import EnablingJson, PartJson
 from model.language import Const, Expr, Guard, Ite, Machine, Op, Quantified, Read, Symbol
 from model.language.walking import operands, walk
 from model.semantics import Environment, Fault, Instance, Semantics, State
@@ -31,7 +32,7 @@ class Part:
     left_out: int = 0
     compared: str | None = None
 
-    def to_json(self) -> dict[str, Any]:
+    def to_json(self) -> PartJson:
         """The same as JSON, nested."""
         return {
             "text": self.text,
@@ -71,7 +72,7 @@ class Enabling:
         """Whether all conjuncts hold."""
         return all(c.holds for c in self.conjuncts)
 
-    def to_json(self) -> dict[str, Any]:
+    def to_json(self) -> EnablingJson:
         """The same as JSON."""
         return {
             "call": self.call,

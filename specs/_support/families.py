@@ -43,14 +43,14 @@ class SpecFamily:
         return compare(self.slice_, self.full, self.machine, progress=progress, deadline=deadline)
 
 
-def load_family(spec: str, assignments: Sequence[str] = ()) -> SpecFamily:
+def load_family(spec: str | Callable[..., Machine], assignments: Sequence[str] = ()) -> SpecFamily:
     """The family of ``spec``, or of its slice if it has one, around parameters given as ``name=value`` texts.
     SpecLoadError and SpecError say what is wrong."""
-    if spec in SLICED:
+    if isinstance(spec, str) and spec in SLICED:
         slice_, full, small = load_sliced(spec, assignments)
         given = slice_.parameters(parse_assignments(parameters_of(slice_.full), assignments))
         return SpecFamily(_builder(slice_.small), dict(slice_.scale(given)), small, slice_, full)
-    function = find_function(spec)
+    function = find_function(spec) if isinstance(spec, str) else spec
     try:
         given = parse_assignments(parameters_of(function), assignments)
     except ParameterError as error:

@@ -15,9 +15,9 @@ import time
 from collections.abc import Iterator, Sequence
 from concurrent.futures import ProcessPoolExecutor, as_completed
 from dataclasses import dataclass
-from typing import Any
 
 from model.explore import explore
+from model.json_types import TrialJson
 from model.language import PropertyKind
 from model.verdict import Outcome, PropertyVerdict, Verdict
 from specs._support.own_mutants import load_mutants
@@ -60,10 +60,9 @@ class Trial:
         """Length of the shortest trace; none where the property has none, as what is never reached."""
         return None if self.told.trace is None else len(self.told.trace)
 
-    def to_json(self, *, trace: bool = False) -> dict[str, Any]:
+    def to_json(self, *, trace: bool = False) -> TrialJson:
         """An entry of ``gangproof mutants --json``; with its ``trace`` as well, empty where there is none."""
-        run = {"trace": [] if self.told.trace is None else self.told.trace.to_json()} if trace else {}
-        return {
+        entry: TrialJson = {
             "spec": self.spec,
             "name": self.name,
             "report": self.report or None,
@@ -78,8 +77,10 @@ class Trial:
             "trace_length": self.steps,
             "distinct_states": self.states,
             "seconds": round(self.seconds, 3),
-            **run,
         }
+        if trace:
+            entry["trace"] = [] if self.told.trace is None else self.told.trace.to_json()
+        return entry
 
 
 def tried(spec: str, mutant: Mutant, base: Verdict, time_limit: float | None = None, threads: int = 1) -> Trial:

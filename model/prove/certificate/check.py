@@ -15,8 +15,9 @@ from collections.abc import Iterator, Sequence
 from contextlib import contextmanager, suppress
 from dataclasses import dataclass
 from pathlib import Path
-from typing import Any, Final
+from typing import Final
 
+from model.json_types import CertificateJson
 from model.language import Machine
 from model.lowering.lower import Program, lower
 from model.proof import assumptions
@@ -56,7 +57,7 @@ class Checked:
     solver: str | None
     seconds: float
 
-    def to_json(self) -> dict[str, Any]:
+    def to_json(self) -> CertificateJson:
         """The JSON of ``gangproof verify-certificate``."""
         return {
             "file": str(self.certified.path),

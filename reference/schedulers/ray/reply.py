@@ -7,7 +7,7 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterable
 from dataclasses import dataclass
-from typing import Any
+from typing import Any, TypedDict
 
 from reference.schedulers.ray.arithmetic import DOUBLES, Amount, Arithmetic
 from reference.schedulers.ray.node import NodeStatus, SchedulingNode, Source
@@ -38,7 +38,43 @@ class SchedulingReply:
         return tuple(node for node in self.nodes if node.cause is not None)
 
 
-def reply_json(reply: SchedulingReply) -> dict[str, Any]:
+class TerminationJson(TypedDict):
+    """A node to terminate."""
+
+    id: str
+    type: str
+    cause: str
+
+
+class InfeasibleJson(TypedDict):
+    """Requests that no node can take."""
+
+    resources: dict[str, float]
+    count: int
+
+
+class NodeJson(TypedDict):
+    """A node, and the bundles that were placed on it."""
+
+    type: str
+    status: str
+    id: str | None
+    demand: list[dict[str, float]]
+    constraint: list[dict[str, float]]
+
+
+class ReplyJson(TypedDict):
+    """The JSON of a reply."""
+
+    to_launch: dict[str, int]
+    to_terminate: list[TerminationJson]
+    infeasible_requests: list[InfeasibleJson]
+    infeasible_gangs: list[str]
+    infeasible_constraints: int
+    placement: list[NodeJson]
+
+
+def reply_json(reply: SchedulingReply) -> ReplyJson:
     """``to_launch``, ``to_terminate``, what is infeasible and ``placement``: which node each request was put on."""
     merged: Counter[Any] = Counter()
     for request, count in reply.infeasible_requests:

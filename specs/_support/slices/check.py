@@ -14,6 +14,7 @@ from model.errors import GraphTooLarge
 from model.explore.search.limits import Progress
 from model.explore.traces.steps import Steps
 from model.export.graph import whole_search
+from model.json_types import BadStepJson, RefinementJson
 from model.language import Machine
 from model.language.walking import in_text
 from model.prove.solving import Deadline
@@ -59,7 +60,7 @@ class BadStep:
             ]
         )
 
-    def to_json(self) -> dict[str, Any]:
+    def to_json(self) -> BadStepJson:
         """The step: null as ``call`` for an initial state."""
         return {
             "call": self.call or None,
@@ -99,7 +100,7 @@ class SliceReport:
         """Whether every step was one of the slice."""
         return self.first_bad is None
 
-    def to_json(self) -> dict[str, Any]:
+    def to_json(self) -> RefinementJson:
         """The counts, what actions were, and the first bad step, null if there is none."""
         return {
             "states": self.states,

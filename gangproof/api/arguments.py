@@ -1,0 +1,74 @@
+"""Validates and converts the arguments that several functions share."""
+
+from __future__ import annotations
+
+import functools
+import os
+import re
+from collections.abc import Callable, Collection, Iterable, Mapping
+from dataclasses import fields
+from typing import Any, Final, ParamSpec, TypeAlias, TypeVar
+
+from gangproof.errors import UsageError
+
+P = ParamSpec("P")
+R = TypeVar("R")
+StrPath: TypeAlias = str | os.PathLike[str]
+
+_SECONDS: Final = ("time_limit", "check_time_limit", "checkpoint_every", "timeout")
+_MINIMA: Final = {
+    **dict.fromkeys(("length", "max_atoms", "step", "steps"), 0),
+    **dict.fromkeys(("compaction", "max_candidates", "max_k", "max_states", "most_k", "samples"), 1),
+    **dict.fromkeys(("steps_per_second", "threads", "walks", "workers"), 1),
+}
+_UNITS: Final = {"": 1, "K": 1 << 10, "M": 1 << 20, "G": 1 << 30, "T": 1 << 40}
+
+
+def check_limits(**arguments: object) -> None:
+    """Raise UsageError if a time limit or a count is out of range. None means the default."""
+    for name, value in arguments.items():
+        if value is None:
+            continue
+        if name in _SECONDS and not (isinstance(value, int | float) and value >= 0):  # also rejects nan
+            raise UsageError(f"`{name}` must be a number of seconds, not {value!r}")
+        if name in _MINIMA and not (hasattr(value, "__index__") and value.__index__() >= _MINIMA[name]):
+            raise UsageError(f"`{name}` must be an integer of at least {_MINIMA[name]}, not {value!r}")
+
+
+def with_checked_limits(function: Callable[P, R]) -> Callable[P, R]:
+    """Apply `check_limits` to the keyword arguments of each call."""
+
+    @functools.wraps(function)
+    def call(*arguments: P.args, **keywords: P.kwargs) -> R:
+        check_limits(**keywords)
+        return function(*arguments, **keywords)
+
+    return call
+
+
+def check_choice(name: str, value: str, choices: Collection[str]) -> None:
+    """Raise UsageError unless ``value`` is one of ``choices``."""
+    if value not in choices:
+        raise UsageError(f"`{name}` must be one of {', '.join(choices)}, not {value!r}")
+
+
+def names_of(names: str | Iterable[str]) -> tuple[str, ...]:
+    """Return distinct names. A string is a comma-separated list."""
+    if isinstance(names, str):
+        names = [each.strip() for each in names.split(",")] if names else []
+    return tuple(dict.fromkeys(names))
+
+
+def bytes_of(size: int | str | None) -> int | None:
+    """Convert ``512M`` or ``4G`` to bytes, in powers of 1024."""
+    if size is None:
+        return None
+    match = re.fullmatch(r"\s*(\d{1,30})\s*([KMGT]?)(?:i?B)?\s*", str(size), re.IGNORECASE)
+    if match is None or int(match[1]) == 0:
+        raise UsageError(f"`max_memory` must be a positive size such as 512M or 4G, not {size!r}")
+    return int(match[1]) * _UNITS[match[2].upper()]
+
+
+def fields_of(result: Any) -> Mapping[str, Any]:
+    """Return the fields of an engine's dataclass, to construct a subclass from."""
+    return {each.name: getattr(result, each.name) for each in fields(result)}

@@ -1,0 +1,119 @@
+"""Checks a spec in every reachable state, or along random walks."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from dataclasses import dataclass, replace
+from pathlib import Path
+
+import model.explore
+from gangproof.api.arguments import StrPath, bytes_of, fields_of
+from gangproof.api.specs import Spec, instance_for, machine, takes_parameters
+from gangproof.errors import UsageError
+from model.explore import Progress, Saving
+from model.explore.search.checkpoint import check_target
+from model.simulation import Simulation
+from model.verdict import Outcome, Verdict
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Checked(Verdict):
+    """A verdict for each property. ``result[name]`` is that of one, with its trace."""
+
+    checkpoint: Path | None = None
+    """The checkpoint that this run wrote."""
+
+
+@takes_parameters
+def check(
+    spec: Spec,
+    /,
+    *,
+    max_states: int | None = None,
+    max_memory: int | str | None = None,
+    time_limit: float | None = None,
+    stop_at_first: bool = False,
+    symmetry: bool = False,
+    vacuity: bool = False,
+    strict: bool = False,
+    checkpoint: StrPath | None = None,
+    checkpoint_every: float | None = None,
+    resume: StrPath | None = None,
+    spill: StrPath | None = None,
+    threads: int | None = None,
+    coverage: bool = True,
+    saving: Saving | None = None,
+    progress: Callable[[Progress], None] | None = None,
+    mutant_progress: Callable[[int, int], None] | None = None,
+    warn: Callable[[str], None] | None = None,
+    stop: Callable[[], bool] | None = None,
+    **parameters: object,
+) -> Checked:
+    """Check the properties of a spec in every reachable state.
+
+    ``coverage`` also reports unused values and blocked actions. ``saving`` applies if no checkpoint is asked for, and
+    ``warn`` receives failures to write one.
+    """
+    if symmetry and vacuity:
+        raise UsageError("`vacuity` cannot be combined with `symmetry`")
+    rebuilt = instance_for(spec, "`vacuity`") if vacuity else None
+    built, memory = machine(spec, **parameters), bytes_of(max_memory)
+    if checkpoint is not None or checkpoint_every is not None:
+        if (target := checkpoint or resume) is None:
+            raise UsageError("`checkpoint_every` needs `checkpoint`")
+        check_target(Path(target))
+        saving = Saving(Path(target), every=checkpoint_every, warn=warn)
+    verdict = model.explore.explore(
+        built,
+        max_states=max_states,
+        max_memory=memory,
+        time_limit=time_limit,
+        stop_at_first=stop_at_first,
+        threads=threads,
+        symmetry=symmetry,
+        progress=progress,
+        coverage=coverage,
+        stop=stop,
+        saving=saving,
+        resume=None if resume is None else Path(resume),
+        spill=None if spill is None else Path(spill),
+    )
+    # If the search had finished before the stop, the verdict must still list the mutants as untried.
+    if rebuilt and not (stop and stop() and verdict.outcome is Outcome.UNKNOWN):
+        from model.explore.vacuity import vacuity as try_mutants
+        from model.explore.vacuity import with_vacuity
+
+        found = try_mutants(
+            rebuilt.build,
+            verdict,
+            time_limit=time_limit,
+            stop=stop,
+            max_memory=memory,
+            threads=threads,
+            progress=mutant_progress,
+        )
+        verdict = with_vacuity(verdict, found)
+    written = saving.path if saving and saving.written is not None else None
+    return Checked(**fields_of(replace(verdict, strict=strict)), checkpoint=written)
+
+
+@takes_parameters
+def simulate(
+    spec: Spec,
+    /,
+    *,
+    walks: int = 1_000,
+    steps: int = 100,
+    seed: int = 0,
+    time_limit: float | None = None,
+    threads: int | None = None,
+    progress: Callable[[int, int], None] | None = None,
+    **parameters: object,
+) -> Simulation:
+    """Look for violations along random walks. Walks never prove a property. For clusters, see `simulate_cluster`."""
+    built = machine(spec, **parameters)
+    if steps < 1 or seed < 0:
+        raise UsageError("`steps` must be positive, and `seed` must not be negative")
+    return model.explore.simulate(
+        built, walks=walks, steps=steps, seed=seed, time_limit=time_limit, threads=threads, progress=progress
+    )

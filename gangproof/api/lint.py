@@ -1,0 +1,13 @@
+"""Finds known mistakes in manifests and queue configurations."""
+
+from __future__ import annotations
+
+from gangproof import linting
+from gangproof.api.arguments import StrPath
+from gangproof.api.inputs import check_system, paths_of
+
+
+def lint(*paths: StrPath, system: str | None = None) -> linting.Linted:
+    """Find gangs that cannot be admitted or that can deadlock."""
+    check_system(system)
+    return linting.lint(paths_of(paths), system)

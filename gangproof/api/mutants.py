@@ -1,0 +1,64 @@
+"""Checks that the properties of a spec catch injected faults."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Callable, Mapping
+from dataclasses import dataclass, field
+
+from gangproof.api.arguments import with_checked_limits
+from gangproof.errors import UsageError
+from specs._support.own_mutants import load_mutants
+from specs._support.trials import Trial, run_trials
+from specs.mutant import Mutant
+from specs.registry import SHIPPED
+
+
+@dataclass(frozen=True, slots=True)
+class MutantReport:
+    """One trial for each mutant, whose ``fate`` is caught, survives or unknown."""
+
+    trials: tuple[Trial, ...]
+    mutants: Mapping[tuple[str, str], Mutant] = field(repr=False)
+    """By spec and name."""
+    selected: str | None = None
+    """The name that was asked for."""
+
+
+def list_mutants(
+    spec: str | None = None, *, mutant: str | None = None, reported: bool = False
+) -> dict[tuple[str, str], Mutant]:
+    """Return the mutants that `mutants` would run, by spec and name."""
+    found = [(name, each) for name in (SHIPPED if spec is None else [spec]) for each in load_mutants(name)]
+    found = [(name, each) for name, each in found if each.report or not reported]
+    chosen = {(name, each.name): each for name, each in found if mutant in (None, each.name)}
+    if not chosen and mutant is None:
+        raise UsageError(f"{spec} has no mutant of a reported bug")
+    if not chosen and spec is None:
+        raise UsageError(f"no bundled spec has a mutant {mutant!r}")
+    if not chosen:
+        raise UsageError(f"{spec} has no mutant {mutant!r}; it has {', '.join(m.name for _, m in found) or 'none'}")
+    return chosen
+
+
+@with_checked_limits
+def mutants(
+    spec: str | None = None,
+    *,
+    mutant: str | None = None,
+    reported: bool = False,
+    workers: int | None = None,
+    time_limit: float | None = None,
+    progress: Callable[[int, int], None] | None = None,
+) -> MutantReport:
+    """Check that the properties of a spec, by default of every bundled one, catch its mutants.
+
+    ``reported`` is ``--reports``.
+    """
+    chosen = list_mutants(spec, mutant=mutant, reported=reported)
+    trials = {}
+    for trial in run_trials(list(chosen), workers=workers or os.cpu_count() or 1, time_limit=time_limit):
+        trials[trial.spec, trial.name] = trial
+        if progress:
+            progress(len(trials), len(chosen))
+    return MutantReport(tuple(trials[key] for key in chosen), chosen, mutant)

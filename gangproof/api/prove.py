@@ -1,0 +1,161 @@
+"""Proves the safety properties of a spec, and verifies certificates."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Collection
+from dataclasses import dataclass, field, replace
+from pathlib import Path
+
+import model.prove
+from gangproof.api.arguments import StrPath, check_choice, check_limits, fields_of, names_of
+from gangproof.api.specs import Instance, Spec, check_properties, instance_for, machine, takes_parameters
+from gangproof.errors import UsageError
+from model.limits import LENGTH, MOST_ATOMS, MOST_K, SAMPLES
+from model.proof import Claimed, Method, Proof
+from model.prove.certificate.check import Checked, check_certificate
+from model.prove.certificate.read import read_certificate
+from model.prove.needs import Limits
+from model.prove.solving import INTERRUPTED, Deadline, OutOfTime
+from model.verdict import Outcome
+from specs._support.families import SpecFamily, load_family
+from specs._support.loading import load_spec
+from specs._support.slices.check import SliceReport
+from specs.registry import SHIPPED
+
+_METHODS = {"induction": Method.INDUCTION, "spacer": Method.SPACER}
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Proved(Proof):
+    """A verdict for each safety property, with its lemmas or its counterexample."""
+
+    certified: int = 0
+    """The number of properties in the certificate. If it is 0, none was written."""
+    family: SpecFamily | None = field(default=None, repr=False)
+    """With ``any_size``, the spec at all sizes, or its slice."""
+    refinement: SliceReport | None = None
+    """The check that the spec refines this slice, if it finished."""
+
+
+@takes_parameters
+def prove(
+    spec: Spec,
+    /,
+    *,
+    properties: Collection[str] = (),
+    method: Method | str = "induction",
+    most_k: int = MOST_K,
+    max_k: int | None = None,
+    max_atoms: int = MOST_ATOMS,
+    length: int = LENGTH,
+    strengthen: bool = True,
+    samples: int | None = None,
+    any_size: bool = False,
+    time_limit: float | None = None,
+    certificate: StrPath | None = None,
+    limits: Limits | None = None,
+    progress: Callable[[str], None] | None = None,
+    stop: Callable[[], bool] | None = None,
+    **parameters: object,
+) -> Proved:
+    """Prove the safety properties of a spec for runs of any length.
+
+    ``most_k`` is ``--k``. ``limits`` replaces ``max_k`` and ``max_atoms``.
+    """
+    if isinstance(method, str):
+        check_choice("method", method, _METHODS)
+        method = _METHODS[method]
+    if any_size:
+        if certificate is not None:
+            raise UsageError("`certificate` cannot be combined with `any_size`: a certificate covers one size")
+        changed = {
+            "most_k": most_k != MOST_K,
+            "max_k": max_k is not None or limits is not None,
+            "max_atoms": max_atoms != MOST_ATOMS,
+            "length": length != LENGTH,
+            "strengthen": not strengthen,
+            "method": method is not Method.INDUCTION,
+        }
+        if name := next(filter(changed.get, changed), None):
+            raise UsageError(f"`{name}` cannot be combined with `any_size`, which uses one induction step")
+        return _any_size(instance_for(spec, "`any_size`"), names_of(properties), samples, time_limit, progress, stop)
+    built = machine(spec, **parameters)
+    check_properties(built, names := names_of(properties))
+    if certificate is not None:
+        from model.prove.certificate.making import may_be_written, write_certificate
+
+        may_be_written(Path(certificate))
+    proof = model.prove.prove(
+        built,
+        properties=names,
+        most_k=max(most_k, max_k or 0),
+        length=length,
+        strengthen=strengthen,
+        samples=samples or SAMPLES,
+        time_limit=time_limit,
+        progress=progress,
+        method=method,
+        stop=stop,
+        limits=limits or Limits(max_k or MOST_K, max_atoms),
+    )
+    written = None if certificate is None else write_certificate(built, proof, Path(certificate))
+    return Proved(**fields_of(proof), certified=len(written.claims) if written else 0)
+
+
+def _any_size(
+    instance: Instance,
+    properties: Collection[str],
+    samples: int | None,
+    time_limit: float | None,
+    progress: Callable[[str], None] | None,
+    stop: Callable[[], bool] | None,
+) -> Proved:
+    from model.prove.any_size import SAMPLES as SAMPLES_PER_SIZE
+    from model.prove.any_size import prove_any_size
+
+    family = load_family(instance.spec, instance.assignments)
+    check_properties(family.machine, properties)
+    is_interrupted = False
+    deadline, report, unchecked = Deadline(time_limit, lambda: is_interrupted or bool(stop and stop())), None, None
+    try:
+        report = family.compare(progress and (lambda now: progress(f"refinement: {now.states:,} states")), deadline)
+    except OutOfTime as out:
+        unchecked = str(out)
+        is_interrupted = unchecked == INTERRUPTED  # z3 may have received the signal instead of us
+    proof = prove_any_size(
+        family.build,
+        family.parameters,
+        properties=properties,
+        samples=samples or SAMPLES_PER_SIZE,
+        progress=progress,
+        deadline=deadline,
+    )
+    if unchecked is not None:
+        proof = without_slice(proof, f"refinement was not checked: {unchecked}")
+    elif report is not None and not report.is_slice:
+        proof = without_slice(proof)
+    return Proved(**fields_of(proof), family=family, refinement=report)
+
+
+def without_slice(proof: Proof, why: str = "the spec does not refine the slice") -> Proof:
+    """Turn HOLDS into UNKNOWN, because a proof about the slice does not carry over to the spec."""
+
+    def unknown(each: Claimed) -> Claimed:
+        verdict = replace(each.verdict, outcome=Outcome.UNKNOWN, how=f"holds for the slice, but {why}")
+        return Claimed(verdict, seconds=each.seconds) if each.verdict.outcome is Outcome.HOLDS else each
+
+    return replace(proof, claimed=tuple(map(unknown, proof.claimed)))
+
+
+def verify_certificate(file: StrPath, spec: Spec | None = None, /, *, time_limit: float | None = None) -> Checked:
+    """Verify a certificate with a second solver, cvc5.
+
+    By default ``spec`` is the bundled spec and the parameters that the certificate names. To give other parameters,
+    pass ``machine(spec, ...)``.
+    """
+    check_limits(time_limit=time_limit)
+    certified = read_certificate(Path(file))
+    if spec is None and certified.spec not in SHIPPED:
+        raise UsageError(f"{file} certifies {certified.spec}, which is not bundled; give its location as `spec`")
+    built = load_spec(certified.spec, certified.parameters) if spec is None else machine(spec)
+    return check_certificate(certified, built, time_limit)

@@ -1,0 +1,60 @@
+"""Checks that a recorded trace is a run of a spec."""
+
+from __future__ import annotations
+
+import json
+import sys
+from collections.abc import Mapping
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Any
+
+from gangproof.api.arguments import StrPath, fields_of
+from gangproof.api.specs import Spec, header, machine, takes_parameters
+from model.errors import FileError, QueryError
+from model.explain.guards import Enabling, explain_call
+from model.export.itf import trace_of_itf
+from model.language import Machine
+from model.replay import Replayed, replay_itf
+from model.semantics import Semantics
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Replay(Replayed):
+    """``problem`` is None for a valid run. Otherwise ``step`` is the first invalid step, and ``trace`` leads to it."""
+
+    spec: str
+    parameters: Mapping[str, Any]
+    disabled: Enabling | None
+    """The guard of that step's action, if the action is disabled."""
+
+
+@takes_parameters
+def replay(spec: Spec, trace: StrPath | Mapping[str, Any], /, **parameters: object) -> Replay:
+    """Check that a trace in the Informal Trace Format, as a file or as parsed JSON, is a run of the spec."""
+    built = machine(spec, **parameters)
+    itf = trace if isinstance(trace, Mapping) else _read(Path(trace))
+    found = replay_itf(built, itf)
+    return Replay(**fields_of(found), **header(built), disabled=_disabled(built, itf, found))
+
+
+def _read(file: Path) -> Any:
+    try:
+        return json.loads(sys.stdin.buffer.read() if file == Path("-") else file.read_bytes())
+    except OSError as error:
+        raise FileError(f"{file}: {error.strerror}") from None
+    except RecursionError:
+        raise FileError(f"{file}: not a trace: its JSON is nested too deeply") from None
+    except ValueError as error:
+        raise FileError(f"{file}: invalid JSON: {error}") from None
+
+
+def _disabled(built: Machine, itf: Mapping[str, Any], found: Replayed) -> Enabling | None:
+    if found.trace is None or found.step != len(found.trace) + 1:
+        return None
+    states, _ = Semantics(built).run_of(found.trace)
+    try:
+        enabling = explain_call(built, trace_of_itf(itf).steps[len(found.trace)].call, states[-1])
+    except (IndexError, QueryError, TypeError, ValueError):  # the trace names no action, or none of this spec
+        return None
+    return None if enabling.enabled else enabling

@@ -1,0 +1,84 @@
+"""Reviews a cluster, or a change to it."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, replace
+from pathlib import Path
+
+from gangproof.api.arguments import StrPath, with_checked_limits
+from gangproof.api.inputs import check_system, paths_of
+from gangproof.api.place import objectives_of
+from gangproof.errors import FileError, UsageError
+from gangproof.files import check_file, make_directory, write_text
+from gangproof.fixes.report import write_fixes
+from gangproof.review import Budget, Changes, Review, changes, render, with_fixes
+from gangproof.review.build import build
+from gangproof.review.subject import read, read_one_or_two
+from reference.manifests import System
+from reference.parsing.files import SUFFIXES
+from reference.parsing.pipes import pipes_read_once
+
+
+@dataclass(frozen=True, slots=True)
+class Reviewed:
+    """The ``review`` of the input. For two inputs it is that of AFTER, and ``changes`` has the differences."""
+
+    review: Review
+    changes: Changes | None = None
+
+    @property
+    def reviews(self) -> tuple[Review, ...]:
+        """The review of each input."""
+        return (self.changes.before, self.review) if self.changes else (self.review,)
+
+    def _repr_html_(self) -> str:
+        return (self.changes or self.review)._repr_html_()
+
+
+@with_checked_limits
+@pipes_read_once()
+def review_cluster(
+    *paths: StrPath,
+    output: StrPath | None = None,
+    fixes: StrPath | None = None,
+    policy: str | None = None,
+    options: Mapping[str, object] | None = None,
+    objectives: Sequence[str] = (),
+    common: Sequence[StrPath] = (),
+    require_pair: bool = False,
+    time_limit: float = 60.0,
+    check_time_limit: float = 30.0,
+    system: str | None = None,
+    gang_seed: int = 1,
+) -> Reviewed:
+    """Verify a cluster, compare its scheduler with the optimum, and lint it. The page is written only with ``output``.
+
+    Two paths that are each a whole input are compared as BEFORE and AFTER; ``require_pair`` rejects anything else.
+    """
+    check_system(system)
+    inputs, shared, chosen = paths_of(paths), paths_of(common) if common else [], objectives_of(objectives)
+    if output is not None:
+        check_file(Path(output), [Path(path) for path in (*inputs, *shared)])
+        if Path(output).name.lower().endswith(SUFFIXES):  # as in `review -o *.yaml`, where the page's name is missing
+            raise UsageError(f"`output` {output} is named like an input; use a name such as report.html")
+    if fixes is not None and make_directory(Path(fixes)):
+        raise FileError(f"{fixes}: the directory is not empty, and old patches could be mistaken for new ones")
+    whose = System(system) if system else None
+    if shared:
+        subjects = [replace(read([path, *shared], whose, gang_seed), title=path) for path in inputs]
+    else:
+        subjects = read_one_or_two(inputs, whose, gang_seed)
+    if (shared or require_pair) and len(subjects) != 2:
+        name = "common" if shared else "require_pair"
+        raise UsageError(f"`{name}` needs two whole inputs, BEFORE and AFTER, not {len(subjects)}")
+    budget = Budget(check_seconds=check_time_limit, place_seconds=time_limit)
+    *before, review = (build(each, policy, budget, options=options, objectives=chosen) for each in subjects)
+    if fixes is not None or (output is not None and not before):
+        review = with_fixes(review, time_limit=time_limit, quick=fixes is None)
+    if fixes is not None and review.fixes is not None:
+        write_fixes(review.fixes, Path(fixes))
+    changed = changes(before[0], review) if len(before) == 1 else None
+    if output is not None:
+        write_text(Path(output), render(review, changed))
+    return Reviewed(review, changed)

@@ -1,0 +1,142 @@
+"""Finds specs and gives them parameters."""
+
+from __future__ import annotations
+
+import functools
+import inspect
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from dataclasses import dataclass
+from typing import Any, ParamSpec, TypeAlias, TypeVar
+
+from gangproof.api.arguments import check_limits
+from gangproof.errors import UsageError
+from gangproof.sweeps.grid import value_text
+from model.language import Machine
+from model.language.properties import BUILT_IN
+from specs._support.editions import EDITION, editions
+from specs._support.loading import build_spec, find_function, load_spec, spec_builder
+from specs._support.parameters import Parameter, parameters_of
+from specs.registry import SHIPPED, mutants
+
+P = ParamSpec("P")
+R = TypeVar("R")
+
+
+@dataclass(frozen=True)
+class Instance:
+    """A spec with values for its parameters. Unlike a machine, it can be built again: with mutations, or larger."""
+
+    spec: str | Callable[..., Machine]
+    assignments: tuple[str, ...]
+    """The parameters as ``NAME=VALUE``."""
+    build: Callable[[], Machine]
+
+    @classmethod
+    def parse(cls, spec: str, assignments: Sequence[str]) -> Instance:
+        """Read ``SPEC [NAME=VALUE]...`` from a command line."""
+        return cls(spec, tuple(assignments), spec_builder(spec, assignments))
+
+    @functools.cached_property
+    def machine(self) -> Machine:
+        """The machine, built once."""
+        return self.build()
+
+    @property
+    def words(self) -> list[str]:
+        """The spec and its parameters as on a command line."""
+        return [self.spec if isinstance(self.spec, str) else self.spec.__name__, *self.assignments]
+
+
+Spec: TypeAlias = str | Callable[..., Machine] | Machine | Instance
+
+
+class UnknownPropertyError(UsageError, KeyError):
+    """The spec has no property of this name."""
+
+    __str__ = UsageError.__str__
+
+
+def machine(spec: Spec, /, **parameters: object) -> Machine:
+    """Build the machine of a spec. A parameter may be given as on the command line: ``policy="fair"``."""
+    if not isinstance(spec, Machine | Instance):
+        return build_spec(spec, parameters)
+    if parameters:
+        raise TypeError(f"unexpected keyword {', '.join(parameters)}: a machine already has its parameters")
+    return spec if isinstance(spec, Machine) else spec.machine
+
+
+def takes_parameters(function: Callable[P, R]) -> Callable[P, R]:
+    """Bind the spec's parameters before the call, and validate the options. A keyword that is both goes to the spec."""
+    options = {name for name, each in inspect.signature(function).parameters.items() if each.kind is each.KEYWORD_ONLY}
+
+    @functools.wraps(function)
+    def call(*arguments: P.args, **keywords: P.kwargs) -> R:
+        given: list[Any] = list(arguments)
+        if given and not isinstance(spec := given[0], Machine | Instance):
+            source = find_function(spec) if isinstance(spec, str) else spec
+            own = inspect.signature(source).parameters
+            values = {name: keywords.pop(name) for name in list(keywords) if name in own or name not in options}
+            texts = tuple(f"{name}={value_text(value)}" for name, value in values.items())
+            given[0] = Instance(spec, texts, functools.partial(build_spec, spec if spec in SHIPPED else source, values))
+        check_limits(**keywords)
+        untyped: Callable[..., R] = function
+        return untyped(*given, **keywords)
+
+    return call
+
+
+def instance_for(spec: Spec, purpose: str) -> Instance:
+    """Return the instance that `takes_parameters` made. Raise UsageError for a machine."""
+    if not isinstance(spec, Instance):
+        raise UsageError(f"{purpose} needs a spec's name or function, not a machine")
+    return spec
+
+
+def check_properties(built: Machine, names: Iterable[str | None]) -> None:
+    """Raise UnknownPropertyError for a name that is neither declared nor built in."""
+    known = [*(each.name for each in built.properties), *BUILT_IN]
+    for name in names:
+        if name is not None and name not in known:
+            raise UnknownPropertyError(f"{built.name} has no property {name!r}; it has {', '.join(known)}")
+
+
+def header(built: Machine) -> Mapping[str, Any]:
+    """Return the ``spec`` and ``parameters`` fields of a result."""
+    return {"spec": built.name, "parameters": dict(built.parameters)}
+
+
+@dataclass(frozen=True, slots=True)
+class SpecInfo:
+    """A bundled spec. The actions and properties are those of all its editions."""
+
+    name: str
+    doc: str
+    parameters: tuple[Parameter, ...]
+    actions: tuple[str, ...]
+    properties: tuple[str, ...]
+    mutants: tuple[str, ...]
+
+
+@dataclass(frozen=True, slots=True)
+class Catalogue:
+    """The bundled specs."""
+
+    specs: tuple[SpecInfo, ...]
+
+
+def list_specs() -> Catalogue:
+    """List the bundled specs with their parameters, actions, properties and mutants."""
+    return Catalogue(tuple(map(_info, SHIPPED)))
+
+
+def _info(name: str) -> SpecInfo:
+    function = find_function(name)
+    machines = [load_spec(name, [f"{EDITION}={each}"]) for each in editions(function)] or [load_spec(name)]
+    return SpecInfo(
+        name,
+        (function.__doc__ or "").strip().splitlines()[0],
+        tuple(parameters_of(function)),
+        tuple(dict.fromkeys(action.name for each in machines for action in each.actions)),
+        tuple(dict.fromkeys(claim.name for each in machines for claim in each.properties)),
+        tuple(each.name for each in mutants(name)),
+    )

@@ -1,0 +1,65 @@
+"""Checks a spec over a grid of parameters."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping, Sequence
+from pathlib import Path
+
+from gangproof.api.arguments import StrPath, bytes_of, check_choice, with_checked_limits
+from gangproof.errors import UsageError
+from gangproof.files import check_file, write_text
+from gangproof.render.sweep import sweep_csv
+from gangproof.sweeps import run
+from gangproof.sweeps.grid import assignments_of
+from gangproof.sweeps.plot import plot as draw
+
+
+@with_checked_limits
+def sweep(
+    spec: str,
+    grid: Mapping[str, object] | Sequence[str],
+    /,
+    *,
+    backend: str = "loky",
+    address: str | None = None,
+    workers: int | None = None,
+    results: StrPath | None = None,
+    symmetry: bool = False,
+    max_states: int | None = None,
+    max_memory: int | str | None = None,
+    time_limit: float | None = None,
+    csv: StrPath | None = None,
+    plot: StrPath | None = None,
+    progress: Callable[[int, int], None] = lambda done, points: None,
+) -> run.Sweep:
+    """Check a spec with every combination of parameter values.
+
+    ``grid`` is like ``{"apps": range(1, 4), "quota": [2, 4]}`` or ``["apps=1..3", "quota=2,4"]``.
+    """
+    check_choice("backend", backend, ("loky", "ray", "dask"))
+    if workers is not None and address is not None:
+        raise UsageError("`workers` counts local processes, and cannot be combined with `address`")
+    if plot is not None and Path(plot).suffix.lower() != ".svg":
+        raise UsageError(f"`plot` must end in .svg, not {plot}")
+    taken = [Path(spec.rpartition(":")[0] or spec)]
+    for file in (Path(each) for each in (results, csv, plot) if each):
+        check_file(file, taken)
+        taken.append(file)
+    found = run.sweep(
+        spec,
+        assignments_of(grid) if isinstance(grid, Mapping) else grid,
+        backend=backend,
+        workers=workers,
+        address=address,
+        results=None if results is None else Path(results),
+        progress=progress,
+        symmetry=symmetry,
+        max_states=max_states,
+        max_memory=bytes_of(max_memory),
+        time_limit=time_limit,
+    )
+    if csv is not None:
+        write_text(Path(csv), sweep_csv(found))
+    if plot is not None:
+        write_text(Path(plot), draw(spec, found.grid, found.points))
+    return found

@@ -1,0 +1,52 @@
+"""The JSON of each command.
+
+A writer's return type is a TypedDict, which mypy checks and `schemas` turns into the published JSON Schema.
+"""
+
+from __future__ import annotations
+
+import pkgutil
+from collections.abc import Callable
+from typing import Any, Final
+
+from gangproof.render.answers.plain import plain
+
+WRITERS: Final = {
+    # By result type: the schema, and the writer in this package. Names keep the other commands' engines unloaded.
+    "gangproof.api.check.Checked": ("check", "specs:check_answer"),
+    "gangproof.api.compare.ComparisonReport": ("compare", "solver:compare_answer"),
+    "gangproof.api.conform.Conformed": ("conform", "specs:conform_answer"),
+    "gangproof.api.explain.Explained": ("explain", "specs:explain_answer"),
+    "gangproof.api.mutants.MutantReport": ("mutants", "specs:mutants_answer"),
+    "gangproof.api.pending.PendingReport": ("explain-pending", "solver:pending_answer"),
+    "gangproof.api.place.Placed": ("place", "solver:place_answer"),
+    "gangproof.api.prove.Proved": ("prove", "specs:prove_answer"),
+    "gangproof.api.replay.Replay": ("replay", "specs:replay_answer"),
+    "gangproof.api.review.Reviewed": ("review", "review:review_answer"),
+    "gangproof.api.scenario.ScenarioReport": ("scenario", "schedulers:scenario_answer"),
+    "gangproof.api.schedule.Autoscaled": ("schedule_ray", "schedulers:ray_answer"),
+    "gangproof.api.schedule.Scheduled": ("schedule", "schedulers:schedule_answer"),
+    "gangproof.api.simulate.Simulated": ("simulate_cluster", "simulation:simulation_answer"),
+    "gangproof.api.slice.Refinement": ("slice", "specs:slice_answer"),
+    "gangproof.api.specs.Catalogue": ("list", "specs:list_answer"),
+    "gangproof.linting.Linted": ("lint", "lint:lint_answer"),
+    "gangproof.sweeps.run.Sweep": ("sweep", "specs:sweep_answer"),
+    "model.prove.certificate.check.Checked": ("verify-certificate", "specs:certificate_answer"),
+    "model.simulation.Simulation": ("simulate", "specs:walks_answer"),
+}
+
+
+def writer(location: str) -> Callable[..., object]:
+    """Import a writer of `WRITERS`."""
+    found: Callable[..., object] = pkgutil.resolve_name(f"{__name__}.{location}")
+    return found
+
+
+def to_json(result: object, *, property: str | None = None) -> dict[str, Any]:
+    """Return what the command prints with ``--json``. ``property`` selects the trace of `check` and `simulate`."""
+    name = f"{type(result).__module__}.{type(result).__qualname__}"
+    if name not in WRITERS:
+        raise TypeError(f"{name} is not the result of a command with --json")
+    write = writer(WRITERS[name][1])
+    answer: dict[str, Any] = plain(write(result) if property is None else write(result, property))
+    return answer

@@ -1,0 +1,347 @@
+"""The JSON of the commands that work on a spec."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from typing import TYPE_CHECKING, Any, Literal, TypedDict
+
+from gangproof.sweeps.points import Point
+from model.json_types import (
+    CertificateJson,
+    DivergenceJson,
+    EnablingJson,
+    ProofJson,
+    RefinementJson,
+    SpecJson,
+    StateJson,
+    StepJson,
+    TrialJson,
+    VerdictJson,
+    WalksJson,
+)
+from model.verdict import Outcome
+from specs._support.parameters import Parameter, shown
+
+if TYPE_CHECKING:
+    from gangproof.api.check import Checked
+    from gangproof.api.conform import Conformed
+    from gangproof.api.explain import Explained
+    from gangproof.api.mutants import MutantReport
+    from gangproof.api.prove import Proved
+    from gangproof.api.replay import Replay
+    from gangproof.api.slice import Refinement
+    from gangproof.api.specs import Catalogue
+    from gangproof.sweeps.run import Sweep
+    from model.explain.reach import Reached
+    from model.prove.certificate import check as certificate
+    from model.simulation import Simulation
+    from model.trace import Trace
+
+
+def _steps(trace: Trace | None) -> list[StepJson]:
+    return [] if trace is None else trace.to_json()
+
+
+class CheckAnswer(VerdictJson):
+    """transitions counts the enabled steps of all states, and depth is the distance to the farthest state.
+
+    trace is the shortest counterexample; a lasso repeats the steps after loop_start. checkpoint is the file that this
+    run wrote for --resume.
+    """
+
+    checkpoint: str | None
+
+
+def check_answer(result: Checked, shown: str | None = None) -> CheckAnswer:
+    """Write the answer of ``check``."""
+    return {**result.to_json(shown), "checkpoint": None if result.checkpoint is None else str(result.checkpoint)}
+
+
+def walks_answer(result: Simulation, shown: str | None = None) -> WalksJson:
+    """Write the answer of ``simulate SPEC``."""
+    return result.to_json(shown)
+
+
+class TraceAnswer(TypedDict):
+    """One trace. A lasso repeats the steps after loop_start."""
+
+    spec: str
+    about: str
+    loop_start: int | None
+    trace: list[StepJson]
+
+
+def trace_answer(spec: str, about: str, trace: Trace) -> TraceAnswer:
+    """Write a trace for ``--trace-format json``."""
+    return {"spec": spec, "about": about, "loop_start": trace.loop_start, "trace": trace.to_json()}
+
+
+class SliceUseJson(TypedDict):
+    """The spec whose slice was proved. Refinement was checked at parameters only; counts are null after a timeout."""
+
+    of: str
+    parameters: Mapping[str, Any]
+    is_slice: bool | None
+    states: int | None
+    steps: int | None
+    stutters: int | None
+    removed: Mapping[str, str]
+
+
+class ProveAnswer(ProofJson):
+    """The properties that hold in runs of any length.
+
+    left_out are those that only check decides. assumes are built-in properties that were not proved. All runs of up to
+    length steps were searched; -1 means none.
+    """
+
+    slice: SliceUseJson | None
+
+
+def prove_answer(result: Proved) -> ProveAnswer:
+    """Write the answer of ``prove``."""
+    family, report = result.family, result.refinement
+    if family is None or family.slice_ is None or family.full is None:
+        return {**result.to_json(), "slice": None}
+    used: SliceUseJson = {
+        "of": family.full.name,
+        "parameters": family.full.parameters,
+        "is_slice": None if report is None else report.is_slice,
+        "states": None if report is None else report.states,
+        "steps": None if report is None else report.steps,
+        "stutters": None if report is None else report.stutters,
+        "removed": family.slice_.removed,
+    }
+    return {**result.to_json(), "slice": used}
+
+
+def certificate_answer(result: certificate.Checked) -> CertificateJson:
+    """Write the answer of ``verify-certificate``."""
+    return result.to_json()
+
+
+class SliceAnswer(SpecJson, RefinementJson):
+    """Whether each step of the spec is a step of its slice, or a stutter.
+
+    seen_as maps the spec's actions to the slice's, and follows its properties to those that imply them. removed says
+    why each variable or action is left out.
+    """
+
+    slice: str
+    slice_parameters: Mapping[str, Any]
+    verdict: Literal["slice", "no slice"]
+    follows: Mapping[str, Sequence[str]]
+    removed: Mapping[str, str]
+
+
+def slice_answer(result: Refinement) -> SliceAnswer:
+    """Write the answer of ``slice``."""
+    return {
+        "spec": result.full.name,
+        "parameters": result.full.parameters,
+        "slice": result.small.name,
+        "slice_parameters": result.small.parameters,
+        "verdict": "slice" if result.is_slice else "no slice",
+        **result.to_json(),
+        "follows": result.definition.follows,
+        "removed": result.definition.removed,
+    }
+
+
+class ReachedJson(TypedDict):
+    """The search for a state that satisfies condition."""
+
+    condition: str
+    verdict: Literal["reached", "unreachable", "unknown"]
+    how: str
+    states: int
+    trace_note: str | None
+    trace: list[StepJson]
+
+
+class ActionJson(EnablingJson):
+    """Whether an action is enabled in the state that place describes."""
+
+    place: str
+
+
+class ExplainAnswer(SpecJson):
+    """state answers --state and action answers --action. action is also null if no such state was found."""
+
+    state: ReachedJson | None
+    action: ActionJson | None
+
+
+def explain_answer(result: Explained) -> ExplainAnswer:
+    """Write the answer of ``explain``."""
+    return {
+        "spec": result.spec,
+        "parameters": result.parameters,
+        "state": None if result.reached is None else _reached(result.condition or "", result.reached),
+        "action": None if result.enabling is None else {"place": result.place, **result.enabling.to_json()},
+    }
+
+
+def _reached(condition: str, reached: Reached) -> ReachedJson:
+    outcome = reached.outcome
+    return {
+        "condition": condition,
+        "verdict": "reached"
+        if outcome is Outcome.HOLDS
+        else "unknown"
+        if outcome is Outcome.UNKNOWN
+        else "unreachable",
+        "how": reached.how,
+        "states": reached.states,
+        "trace_note": reached.note,
+        "trace": _steps(reached.trace),
+    }
+
+
+class ReplayAnswer(SpecJson):
+    """Whether a trace is a run of the spec. trace is its valid prefix; first_wrong_step is 0 for the initial state."""
+
+    verdict: Literal["run", "no run"]
+    steps: int
+    first_wrong_step: int | None
+    problem: str | None
+    trace: list[StepJson]
+
+
+def replay_answer(result: Replay) -> ReplayAnswer:
+    """Write the answer of ``replay``."""
+    return {
+        "spec": result.spec,
+        "parameters": result.parameters,
+        "verdict": "run" if result.problem is None else "no run",
+        "steps": result.steps,
+        "first_wrong_step": result.step,
+        "problem": result.problem,
+        "trace": _steps(result.trace),
+    }
+
+
+class LogViolationJson(TypedDict):
+    """A property that every run that explains the log has violated by this record."""
+
+    property: str
+    where: str
+    record: str
+
+
+class ConformAnswer(SpecJson):
+    """Whether a log is a run of the spec.
+
+    run explains the first matched records. After them the spec may be in candidates states, and states lists some.
+    """
+
+    verdict: Literal["conforms", "diverges", "unknown", "vacuous"]
+    matched: int
+    records: int
+    candidates: int
+    most_candidates: int
+    names: Mapping[str, str]
+    first_divergence: DivergenceJson | None
+    broken: list[LogViolationJson]
+    states: Sequence[StateJson]
+    run: list[StepJson]
+    budget: str | None
+    not_checked: Sequence[str]
+
+
+def conform_answer(result: Conformed) -> ConformAnswer:
+    """Write the answer of ``conform``."""
+    return {
+        "spec": result.spec,
+        "parameters": result.parameters,
+        "verdict": result.ending.value,
+        "matched": result.matched,
+        "records": result.records,
+        "candidates": result.candidates,
+        "most_candidates": result.most,
+        "names": result.names,
+        "first_divergence": None if result.divergence is None else result.divergence.to_json(),
+        "broken": [{"property": each.property, "where": each.where, "record": each.record} for each in result.broken],
+        "states": result.samples,
+        "run": _steps(result.run),
+        "budget": result.budget,
+        "not_checked": result.not_checked,
+    }
+
+
+class MutantsAnswer(TypedDict):
+    """Each mutant, and the property that catches it."""
+
+    mutants: list[TrialJson]
+
+
+def mutants_answer(result: MutantReport) -> MutantsAnswer:
+    """Write the answer of ``mutants``."""
+    return {"mutants": [each.to_json(trace=result.selected is not None) for each in result.trials]}
+
+
+class SweepAnswer(TypedDict):
+    """The points in the order of the grid. verdict is the worst one; reused points were read from --results."""
+
+    spec: str
+    verdict: str
+    reused: int
+    points: Sequence[Point]
+
+
+def sweep_answer(result: Sweep) -> SweepAnswer:
+    """Write the answer of ``sweep``."""
+    return {"spec": result.spec, "verdict": result.worst.verdict, "reused": result.reused, "points": result.points}
+
+
+class _ByEdition(TypedDict, total=False):
+    by_edition: dict[str, Any]
+
+
+class ParameterJson(_ByEdition):
+    """A parameter. by_edition has its defaults if editions differ."""
+
+    name: str
+    kind: str
+    default: Any
+
+
+class SpecInfoJson(TypedDict):
+    """A bundled spec."""
+
+    name: str
+    doc: str
+    parameters: list[ParameterJson]
+    actions: Sequence[str]
+    properties: Sequence[str]
+    mutants: Sequence[str]
+
+
+class ListAnswer(TypedDict):
+    """The bundled specs."""
+
+    specs: list[SpecInfoJson]
+
+
+def list_answer(result: Catalogue) -> ListAnswer:
+    """Write the answer of ``list``."""
+    return {
+        "specs": [
+            {
+                "name": each.name,
+                "doc": each.doc,
+                "parameters": list(map(_parameter, each.parameters)),
+                "actions": each.actions,
+                "properties": each.properties,
+                "mutants": each.mutants,
+            }
+            for each in result.specs
+        ]
+    }
+
+
+def _parameter(parameter: Parameter) -> ParameterJson:
+    entry: ParameterJson = {"name": parameter.name, "kind": parameter.kind, "default": shown(parameter.default)}
+    if parameter.by_edition:
+        entry["by_edition"] = {edition: shown(value) for edition, value in parameter.by_edition.items()}
+    return entry

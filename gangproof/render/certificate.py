@@ -1,0 +1,22 @@
+"""The verification of a certificate as text."""
+
+from __future__ import annotations
+
+from gangproof.render.text import paragraph
+from model.prove.certificate.check import Answer, Checked
+
+
+def certificate_text(checked: Checked) -> str:
+    """Return the verdict, and the properties that the certificate proves."""
+    certified = checked.certified
+    claims = "1 claim" if len(certified.claims) == 1 else f"{len(certified.claims)} claims"
+    subject = f"{claims} of {' '.join([certified.spec, *certified.parameters])}"
+    if checked.answer is Answer.VERIFIED:
+        lemmas = f" with {checked.lemmas} lemma{'s' * (checked.lemmas != 1)}" if checked.lemmas else ""
+        detail = f"inductive at k = {certified.k}{lemmas}. {checked.solver} says unsat to all {checked.checks} checks"
+    else:
+        detail = str(checked.problem)
+    head = paragraph(f"{checked.answer.value.upper()}: {subject}: {detail} ({checked.seconds:.2f} s).", indent="  ")
+    if checked.answer is not Answer.VERIFIED:
+        return head
+    return head + "\n\n" + paragraph(f"Holds in runs of any length: {', '.join(certified.claims)}.", indent="  ")

@@ -1,0 +1,57 @@
+"""A comparison of policies with the optimum as text."""
+
+from __future__ import annotations
+
+from gangproof.api.compare import ComparisonReport
+from gangproof.render.amounts import show_limit
+from gangproof.render.gap import gap_text
+from gangproof.render.metrics import compaction_text, metrics_text
+from gangproof.render.text import paragraph, percent, table
+from gangproof.render.witness import free, members, reasons
+
+
+def comparison_text(result: ComparisonReport) -> str:
+    """Return a row for each policy, the gaps, the metrics and the witness."""
+    cluster, comparison, enough = result.cluster, result.comparison, result.compaction
+    gangs, solution = len(cluster.applications) + len(cluster.on_hold()), comparison.solution
+    rows: list[tuple[object, ...]] = [
+        (
+            p.name,
+            p.objective.weight,
+            f"{p.admitted_gangs} of {gangs}",
+            p.objective.nodes,
+            percent(p.gap),
+            f"{p.seconds:.2f}",
+        )
+        for p in comparison.policies
+    ]
+    rows.append(
+        (
+            f"optimal ({solution.status.value})",
+            solution.objective.weight,
+            f"{len(solution.placement.admitted)} of {gangs}",
+            solution.objective.nodes,
+            percent(solution.gap),
+            f"{solution.seconds:.2f}",
+        )
+    )
+    parts = [table(["policy", "weight", "gangs", "nodes", "gap", "seconds"], rows)]
+    parts.append("\n".join(paragraph(gap_text(each)) for each in comparison.policies))
+    if any(each.placement.evictions for each in comparison.policies):
+        parts.append(paragraph("Each policy is measured against the best placement with the same evictions."))
+    if len(comparison.policies) > 1 or enough:
+        parts.append(metrics_text(comparison))
+    parts += [compaction_text(enough)] if enough else []
+    witness = comparison.witness
+    if witness is None:
+        parts.append(paragraph(f"No witness: {comparison.witness_note}."))
+        return "\n\n".join(parts)
+    parts.append(paragraph(witness.sentence))
+    parts += [paragraph(f"{reason}.") for reason in reasons(witness)]
+    gang_rows = [(a.name, members(a)) for a in witness.cluster.applications]
+    node_rows = [(n.name, free(witness.cluster, n)) for n in witness.cluster.nodes]
+    queue_rows = [(q.name, show_limit(q.maximum)) for q in witness.cluster.queues if q.maximum]
+    parts += [table(["gang", "members"], gang_rows), table(["node", "free"], node_rows)]
+    if queue_rows:
+        parts.append(table(["queue", "maximum"], queue_rows))
+    return "\n\n".join(parts)

@@ -1,0 +1,17 @@
+"""The findings of lint as text."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from gangproof.linting import Finding
+from gangproof.render.text import paragraph
+
+
+def findings_text(findings: Sequence[Finding]) -> str:
+    """Return the number of findings, and each with its places."""
+    lines = [{0: "nothing found", 1: "1 finding"}.get(len(findings), f"{len(findings)} findings")]
+    for each in findings:
+        lines += ["", f"{each.where[0]}: {each.rule.value}", paragraph(f"  {each.why}", indent="  ")]
+        lines += [f"  see {other}" for other in dict.fromkeys(each.where[1:])]
+    return "\n".join(lines)

@@ -1,0 +1,37 @@
+"""A refinement check as text."""
+
+from __future__ import annotations
+
+import textwrap
+
+from gangproof.api.slice import Refinement
+from gangproof.render.text import WIDTH, table
+
+
+def refinement_text(report: Refinement) -> str:
+    """Return the verdict, and how actions and properties map to the slice."""
+    slice_, full, small = report.definition, report.full, report.small
+    scope = " ".join(f"{name}={value}" for name, value in small.parameters.items())
+    if report.first_bad is not None:
+        return f"{_filled(f'NO SLICE of {full.name}: {small.name} {scope}')}\n\n{report.first_bad.text}"
+    claims = [p.name for p in full.properties if p.name in slice_.follows]
+    names = [*(v.name for v in full.variables), *(a.name for a in full.actions)]
+    counts = (
+        f"All {report.steps:,} steps compared; {report.stutters:,} change nothing that the slice sees. "
+        f"{report.states:,} states, {report.slice_states:,} for the slice."
+    )
+    lines = [
+        _filled(f"A SLICE of {full.name}: {small.name} {scope}"),
+        _filled(counts),
+        "",
+        table(("action", "in the slice"), [(name, ", ".join(seen)) for name, seen in report.seen_as.items()], WIDTH),
+        "",
+        table(("property", "follows in the slice from"), [(n, ", ".join(slice_.follows[n])) for n in claims], WIDTH),
+        "",
+        table(("left out", "because"), [(n, slice_.removed[n]) for n in names if n in slice_.removed], WIDTH),
+    ]
+    return "\n".join(lines)
+
+
+def _filled(text: str) -> str:
+    return textwrap.fill(text, WIDTH, subsequent_indent="  ")

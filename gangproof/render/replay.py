@@ -1,0 +1,22 @@
+"""The result of a replay as text."""
+
+from __future__ import annotations
+
+from gangproof.api.replay import Replay
+from gangproof.render.explain import explanation_text
+from gangproof.render.text import WIDTH
+from model.trace import in_steps
+
+
+def replay_text(result: Replay) -> str:
+    """Return the verdict, the guard of a disabled action, and the valid part of the run."""
+    if result.problem is None:
+        lines = [f"A RUN of {result.spec}: {in_steps(result.steps)}"]
+    else:
+        lines = [f"NO RUN of {result.spec}: {result.problem}"]
+    if result.trace is not None:
+        if result.disabled is not None:
+            lines += ["", explanation_text(None, None, result.disabled, f"after step {len(result.trace)}")]
+        lines += [] if result.problem is None else ["", "valid prefix:", ""]
+        lines.append(result.trace.table(WIDTH))
+    return "\n".join(lines)

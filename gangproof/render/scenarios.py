@@ -1,0 +1,21 @@
+"""The outcomes of scenarios as text."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from gangproof.render.text import WIDTH, paragraph
+from reference.scenarios import Outcome
+
+
+def scenarios_text(outcomes: Sequence[Outcome]) -> str:
+    """Return a line for each scenario, its differences, and the totals."""
+    width = max(len(outcome.scenario.id) for outcome in outcomes)
+    lines: list[str] = []
+    for outcome in outcomes:
+        lines.append(f"{outcome.scenario.id:<{width}}  {'passed' if outcome.passed else 'failed'}")
+        lines += ["  " + paragraph(difference, WIDTH - 2, indent="    ") for difference in outcome.differences]
+    passed = sum(outcome.passed for outcome in outcomes)
+    several = f"{len(outcomes)} scenarios" if len(outcomes) > 1 else "1 scenario"
+    last = f"{several}: {passed} passed, {len(outcomes) - passed} failed."
+    return "\n".join([*lines, "", paragraph(last)])

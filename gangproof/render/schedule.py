@@ -1,0 +1,26 @@
+"""A scheduler's placement as text."""
+
+from __future__ import annotations
+
+from gangproof.api.schedule import Scheduled
+from gangproof.render.placement import placement_text, snapshot_text
+from gangproof.render.text import paragraph
+from gangproof.render.usage import usage_text
+
+
+def schedule_text(result: Scheduled, edition: object = None) -> str:
+    """Return the placement, Volcano's shares of namespaces, the incomplete gangs and the caveats."""
+    cluster, placement = result.snapshot, result.placement
+    policy = result.policy if edition is None else f"{result.policy}, edition {edition}"
+    admitted = f"{len(placement.admitted)} of {len(placement.admitted) + len(placement.pending)} gangs admitted"
+    nodes = f"{placement.nodes_used()} node{'s' * (placement.nodes_used() != 1)}"
+    text = (
+        paragraph(f"{policy}: {admitted} on {nodes} ({result.seconds:.2f} s)")
+        + "\n\n"
+        + placement_text(cluster, placement)
+    )
+    if result.policy == "volcano":
+        shares = result.usage
+        if len({row.queue for row in shares}) < len(shares) or cluster.namespace_weights:
+            text += "\n\n" + usage_text(shares)
+    return text + snapshot_text(cluster, placement, result.caveats)

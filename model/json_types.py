@@ -1,0 +1,347 @@
+"""The JSON that ``to_json`` of each result returns. The published schemas are generated from these types."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Any, Literal, TypeAlias, TypedDict
+
+OutcomeJson: TypeAlias = Literal["holds", "violated", "unknown", "vacuous"]
+StateJson: TypeAlias = Mapping[str, Any]
+"""The value of each cell: an integer, a boolean, a name, a list (set or channel) or an object (record)."""
+
+
+class SpecJson(TypedDict):
+    """The spec that an answer is about."""
+
+    spec: str
+    parameters: Mapping[str, Any]
+
+
+class _Fault(TypedDict, total=False):
+    fault: str
+
+
+class StepJson(_Fault):
+    """A step and the state after it. Step 0 is the initial state. fault says why a step is an error in the spec."""
+
+    step: int
+    action: str | None
+    arguments: dict[str, str]
+    changed: StateJson
+    state: StateJson
+
+
+class TraceJson(TypedDict):
+    """The trace of trace_property. It is empty if there is none."""
+
+    trace_property: str | None
+    trace: list[StepJson]
+
+
+class PropertyJson(TypedDict):
+    """The verdict of one property. how gives the reason."""
+
+    name: str
+    kind: str
+    verdict: OutcomeJson
+    how: str
+    trace_length: int | None
+
+
+class ConjunctJson(TypedDict):
+    """In how many cases a conjunct of a guard was false, and in how many it was the only false one."""
+
+    condition: str
+    at: str
+    false: int
+    alone: int
+    nearest: dict[str, str] | None
+    nearest_states: int
+
+
+class BlockedJson(TypedDict):
+    """An action that never fired. A case is a state with arguments. never_together indexes conjuncts."""
+
+    action: str
+    instances: int
+    looked_at: int
+    cases: int
+    conjuncts: list[ConjunctJson]
+    never_together: list[list[int]]
+
+
+class ValuesJson(TypedDict):
+    """The values that a variable never takes."""
+
+    variable: str
+    domain: str
+    size: int
+    taken: int | None
+    never: list[str]
+
+
+class IdleJson(TypedDict):
+    """How many steps of an action change nothing."""
+
+    action: str
+    idle: int
+    fired: int
+
+
+class StuckJson(TypedDict):
+    """The states without a step, and the distance to the nearest."""
+
+    states: int
+    trace_length: int
+
+
+class CoverageJson(TypedDict):
+    """The parts of the spec that the search never exercised."""
+
+    blocked: list[BlockedJson]
+    values: list[ValuesJson]
+    idle: list[IdleJson]
+    stuck: StuckJson | None
+    unfinished: str | None
+
+
+class BrokenJson(TypedDict):
+    """The first mutant that violates a property."""
+
+    property: str
+    mutant: str
+    trace_length: int | None
+
+
+class VacuityJson(TypedDict):
+    """unbroken properties survive every mutant. undecided ones had survived when a limit was reached."""
+
+    mutants: int
+    tried: int
+    broken: list[BrokenJson]
+    unbroken: list[str]
+    undecided: list[str]
+    not_asked: list[str]
+    unchanged: list[str]
+    budget: str | None
+    seconds: float
+
+
+class VerdictJson(SpecJson, TraceJson):
+    """The verdict of an exhaustive search."""
+
+    verdict: OutcomeJson
+    properties: list[PropertyJson]
+    distinct_states: int
+    transitions: int
+    depth: int
+    symmetry: str | None
+    complete: bool
+    budget: str | None
+    actions: dict[str, int]
+    never_fired: list[str]
+    coverage: CoverageJson | None
+    vacuity: VacuityJson | None
+    seconds: float
+    compile_seconds: float
+    bytes_per_state: float
+    warnings: list[str]
+    loop_start: int | None
+    trace_note: str | None
+
+
+class WalksJson(SpecJson, TraceJson):
+    """Random walks. The verdict is never holds, and the trace need not be the shortest.
+
+    steps is the total, and depth the longest walk. dead_ends walks reached a state without a step. stopped says why
+    there were fewer walks than walks_asked.
+    """
+
+    verdict: OutcomeJson
+    properties: list[PropertyJson]
+    seed: int
+    walks: int
+    walks_asked: int
+    steps: int
+    most_steps: int
+    stopped: str | None
+    depth: int
+    dead_ends: int
+    distinct_states: int
+    distinct_states_exact: bool
+    actions: dict[str, int]
+    values: list[ValuesJson]
+    seconds: float
+    compile_seconds: float
+
+
+class InductionFailureJson(TypedDict):
+    """A state that satisfies the properties and lemmas, from which call leads to a violation. It may be unreachable."""
+
+    k: int
+    call: str | None
+    state: StateJson
+
+
+class ClaimJson(PropertyJson):
+    """The proof of one property. It also uses the properties in helped_by; atoms counts all its comparisons."""
+
+    method: str | None
+    k: int | None
+    lemmas: list[str]
+    atoms: int
+    helped_by: list[str]
+    blocked_by: InductionFailureJson | None
+    seconds: float
+
+
+class AnySizeJson(TypedDict):
+    """The basis of a proof for any size.
+
+    sorts gives the parameters that size each sort. The spec's text is the same at compared sizes, except for actions
+    that are absent at the sizes in fewer. counters sums are tracked, with changes proved updates. explored counts the
+    states searched at small sizes.
+    """
+
+    sorts: dict[str, list[str]]
+    fewer: list[str]
+    compared: int
+    counters: int
+    changes: int
+    explored: dict[str, int]
+
+
+class ProofJson(SpecJson, TraceJson):
+    """The properties that hold in runs of any length."""
+
+    verdict: OutcomeJson
+    properties: list[ClaimJson]
+    left_out: list[str]
+    assumes: list[str]
+    length: int
+    seconds: float
+    any_size: AnySizeJson | None
+
+
+class CertificateJson(TypedDict):
+    """Whether a certificate proves its claims. problem names the check that failed or ran out of time."""
+
+    file: str
+    spec: str
+    parameters: list[str]
+    verdict: Literal["verified", "refused", "unknown"]
+    problem: str | None
+    claims: list[str]
+    assumes: list[str]
+    k: int
+    lemmas: int
+    checks: int
+    passed: int
+    solver: str | None
+    seconds: float
+
+
+class PartJson(TypedDict):
+    """An expression with its value, and the subexpressions that determine it."""
+
+    text: str
+    value: int | bool | str
+    compared: str | None
+    parts: list[PartJson]
+    left_out: int
+
+
+class GuardJson(PartJson):
+    """A conjunct of a guard, and its line in the spec."""
+
+    holds: bool
+    at: str
+
+
+ChangeJson = TypedDict("ChangeJson", {"from": int | bool | str, "to": int | bool | str})
+
+
+class ChoicesJson(TypedDict):
+    """How many values of an action's choices are enabled."""
+
+    enabled: int
+    of: int
+
+
+class EnablingJson(TypedDict):
+    """Whether an action is enabled in a state."""
+
+    call: str
+    enabled: bool
+    state: StateJson
+    guards: list[GuardJson]
+    changes: dict[str, ChangeJson]
+    fault: str | None
+    choices: ChoicesJson | None
+
+
+class DivergenceJson(TypedDict):
+    """The first record that no run explains, and the steps that the spec allows there."""
+
+    number: int
+    where: str
+    record: str
+    tied: int
+    expected: list[str]
+    seen: dict[str, list[str]]
+    fault: str | None
+    nearest: str | None
+
+
+class TransitionJson(TypedDict):
+    """The states around a step."""
+
+    before: StateJson
+    after: StateJson
+
+
+class BadStepJson(TypedDict):
+    """A step of the spec that is not a step of the slice. For an initial state, step is 0 and call is null."""
+
+    call: str | None
+    step: int
+    why: str
+    full: TransitionJson
+    slice: TransitionJson
+
+
+class RefinementJson(TypedDict):
+    """The comparison of a spec's steps with its slice."""
+
+    states: int
+    slice_states: int
+    steps: int
+    stutters: int
+    seen_as: dict[str, list[str]]
+    first_bad: BadStepJson | None
+
+
+class _OptionalTrace(TypedDict, total=False):
+    trace: list[StepJson]
+
+
+class TrialJson(_OptionalTrace):
+    """One mutant. verdict is that of property with the fault; because says why the mutant is not caught.
+
+    report is the ID of the upstream bug that it reproduces. trace is present with --mutant.
+    """
+
+    spec: str
+    name: str
+    report: str | None
+    source: str
+    what: str
+    lines: int
+    property: str
+    also: list[str]
+    verdict: OutcomeJson
+    fate: Literal["caught", "survives", "unknown"]
+    because: str | None
+    trace_length: int | None
+    distinct_states: int
+    seconds: float
