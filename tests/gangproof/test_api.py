@@ -1,48 +1,151 @@
-"""The Python API and the command line give the same answers."""
+"""The Python API and the command line have the same options, defaults and answers."""
 
+import inspect
 import json
+import pickle
 from pathlib import Path
 
+import click
 import pytest
+from command_line import TOY
 
 import gangproof
-from gangproof.cli import run
+from gangproof.cli import cli, run
+from gangproof.render.answers.schemas import schemas
 
 EXAMPLES = Path(__file__).parents[2] / "examples"
+OTHER_INPUTS = {"async-interface", "gang-conservation", "gang-log", "logs", "scenarios"}
 CLUSTERS = [
-    "kueue-cohort",
-    "podgroup-topology",
-    "spark-gangs",
-    "stuck-gangs",
-    "user-limits",
-    "volcano-queues",
-    "volcano-weights/after",
+    str(folder.relative_to(EXAMPLES))
+    for example in sorted(gangproof.examples().keys() - OTHER_INPUTS)
+    for folder in sorted(each for each in (EXAMPLES / example).glob("[ab]*/") if each.name in ("before", "after"))
+    or [EXAMPLES / example]
 ]
+FUNCTIONS = {"list": ["list_specs"], "review": ["review_cluster"], "slice": ["check_slice"]}
+FUNCTIONS["simulate"] = ["simulate", "simulate_cluster"]
+PRESENTATION = {"as_json", "junit", "sarif", "shown", "form", "trace_file", "show_run", "only_list"}
+
+
+def without_times(value):
+    if isinstance(value, dict):
+        return {key: without_times(each) for key, each in value.items() if "seconds" not in key and "bytes" not in key}
+    return [without_times(each) for each in value] if isinstance(value, list) else value
+
+
+@pytest.fixture
+def agree(capsys):
+    def compare(result, *arguments):
+        run([*map(str, arguments), "--json"])
+        assert without_times(gangproof.to_json(result)) == without_times(json.loads(capsys.readouterr().out))
+
+    return compare
+
+
+@pytest.mark.parametrize("name", cli.list_commands(click.Context(cli)))
+def test_each_option_is_a_keyword_with_the_same_default(name):
+    keywords = {}
+    for function in FUNCTIONS.get(name, [name.replace("-", "_")]):
+        keywords |= inspect.signature(getattr(gangproof, function)).parameters
+    for option in cli.get_command(click.Context(cli), name).params:
+        if isinstance(option, click.Option) and option.name not in PRESENTATION:
+            default, ours = option.to_info_dict()["default"], keywords[option.name].default
+            assert ours is inspect.Parameter.empty or (default or None) == (ours or None), option.name
 
 
 @pytest.mark.parametrize("example", CLUSTERS)
-def test_cluster_functions_agree_with_the_commands(example, capsys):
-    path = str(EXAMPLES / example)
-
-    def answer(command):
-        run([command, path, "--json"])
-        return json.loads(capsys.readouterr().out)
-
-    cluster = gangproof.load(path).cluster
-    admitted = list(gangproof.schedule(cluster).placement.admitted)
-    assert admitted == answer("schedule")["admitted"]
-    assert sorted(gangproof.explain_pending(cluster).starting) == sorted(admitted)
-    best, placed = gangproof.place(cluster), answer("place")
-    assert (best.objective.weight, best.objective.nodes) == (placed["objective"], placed["nodes_used"])
-    assert [each.text for each in best.cluster.caveats] == [each["text"] for each in placed["caveats"]]
-    assert gangproof.compare(cluster, quick=True).comparison.solution.bound == answer("compare")["optimal"]["bound"]
-    assert [each.why for each in gangproof.lint(path).findings] == [each["why"] for each in answer("lint")["findings"]]
+@pytest.mark.parametrize(
+    "command",
+    [
+        "schedule",
+        "lint",
+        *(pytest.param(each, marks=pytest.mark.slow) for each in ("place", "explain-pending", "compare", "review")),
+    ],
+)
+def test_cluster_commands_agree_on_every_example(command, example, agree):
+    path = EXAMPLES / example
+    function = getattr(gangproof, FUNCTIONS.get(command, [command.replace("-", "_")])[0])
+    agree(function(path), command, path)
 
 
-def test_options_can_stand_beside_parameters():
-    assert gangproof.check("gang", apps=1, time_limit=60).coverage.distinct_states == 16
-    assert gangproof.check("gang", apps=4, max_states=10).outcome.exit_status == 3
-    assert gangproof.simulate("gang", apps=1, walks=2, steps=3).steps == 3
+def test_a_loaded_cluster_gives_the_answers_of_its_files(agree):
+    loaded = gangproof.load(path := EXAMPLES / "stuck-gangs")
+    agree(gangproof.place(loaded), "place", path)
+    agree(gangproof.explain_pending(loaded), "explain-pending", path)
+    assert gangproof.schedule(loaded.cluster).placement == gangproof.schedule(path).placement
+
+
+def test_the_other_examples_agree(agree):
+    ray, log = EXAMPLES / "raycluster", EXAMPLES / "gang-log" / "queue.jsonl"
+    agree(gangproof.schedule(ray, "ray"), "schedule", ray, "--policy", "ray")
+    agree(gangproof.scenario(EXAMPLES / "scenarios"), "scenario", EXAMPLES / "scenarios")
+    agree(gangproof.conform("gang", log), "conform", "gang", log)
+
+
+@pytest.mark.slow
+def test_spec_commands_agree(agree, tmp_path):
+    (tmp_path / "toy.py").write_text(TOY)
+    toy, trace, certificate = f"{tmp_path}/toy.py:toy", tmp_path / "run.json", tmp_path / "toy.smt2"
+    agree(gangproof.check(toy, leak=True, vacuity=True), "check", toy, "leak=true", "--vacuity")
+    agree(gangproof.simulate(toy, jobs=3, walks=5), "simulate", toy, "jobs=3", "--walks", 5)
+    agree(gangproof.explain(toy, action="stop(job1)"), "explain", toy, "--action", "stop(job1)")
+    agree(gangproof.prove(toy, certificate=certificate), "prove", toy)
+    agree(gangproof.prove(toy, any_size=True), "prove", toy, "--any-size")
+    agree(gangproof.verify_certificate(certificate, toy), "verify-certificate", certificate, toy)
+    agree(gangproof.sweep(toy, {"jobs": [1, 2]}, workers=1), "sweep", toy, "jobs=1..2", "--workers", 1)
+    agree(gangproof.check_slice("yunikorn", apps=1), "slice", "yunikorn", "apps=1")
+    agree(gangproof.mutants("gang", workers=1), "mutants", "gang", "--workers", 1)
+    agree(gangproof.list_specs(), "list")
+    run(["check", toy, "leak=true", "--trace-format", "itf", "--trace", str(trace)])
+    assert gangproof.replay(toy, trace, leak=True).problem is None
+    assert not gangproof.replay(toy, trace).disabled.enabled
+    assert gangproof.export(toy, "tla", output=tmp_path).files == (tmp_path / "toy.tla", tmp_path / "toy.cfg")
+
+
+def test_a_keyword_goes_to_the_spec_first():
+    def spec(steps: int = 1):
+        return gangproof.machine("gang", apps=steps)
+
+    result = gangproof.simulate(spec, steps=2, walks=3)
+    assert (result.parameters, result.steps, result.walks) == ({"steps": 2}, 100, 3)
+
+
+def test_a_verdict_can_be_sent_to_another_process():
+    verdict = gangproof.check("gang", apps=4, max_states=10, time_limit=60, max_memory="1G")
+    assert pickle.loads(pickle.dumps(verdict)).outcome.exit_status == 3
+
+
+@pytest.mark.parametrize(
+    "call",
+    [
+        lambda: gangproof.check("gang", time_limit=float("nan")),
+        lambda: gangproof.check("gang", max_states="many"),
+        lambda: gangproof.check("gang", aps=2),
+        lambda: gangproof.check("gang", resume="absent.checkpoint"),
+        lambda: gangproof.check(gangproof.machine("gang"), vacuity=True),
+        lambda: gangproof.prove("gang", properties=["absent"]),
+        lambda: gangproof.explain("gang", state="absent > 1"),
+        lambda: gangproof.export("gang", "png"),
+        lambda: gangproof.check_slice("gang"),
+        lambda: gangproof.sweep("gang", {"apps": "many"}),
+        lambda: gangproof.load(),
+        lambda: gangproof.load("absent.yaml"),
+        lambda: gangproof.lint(EXAMPLES / "spark-gangs", system="slurm"),
+        lambda: gangproof.schedule(EXAMPLES / "spark-gangs", "absent"),
+        lambda: gangproof.place(EXAMPLES / "spark-gangs", gap=2),
+        lambda: gangproof.place(gangproof.load(EXAMPLES / "spark-gangs"), system="volcano"),
+        lambda: gangproof.compare(EXAMPLES / "spark-gangs", objectives="absent"),
+        lambda: gangproof.review_cluster(EXAMPLES / "spark-gangs", output="absent/report.html"),
+        lambda: gangproof.example("absent"),
+    ],
+)
+def test_bad_input_is_a_user_error(call):
+    with pytest.raises(gangproof.UserError):
+        call()
+
+
+def test_the_schemas_are_current():
+    """To update them, run ``python -m gangproof.render.answers.schemas``."""
+    assert [file.name for file, text in schemas() if file.read_text(encoding="utf-8") != text] == []
 
 
 def test_version(capsys):

@@ -5,8 +5,8 @@ from __future__ import annotations
 import pytest
 from command_line import answer
 
+from gangproof.api.prove import without_slice
 from gangproof.cli import run
-from gangproof.render.any_size import without_slice
 from model.prove.any_size import prove_any_size
 from model.prove.solving import OutOfTime
 from model.verdict import Outcome

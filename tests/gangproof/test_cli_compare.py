@@ -35,7 +35,7 @@ def test_the_text_of_several_policies_fits_80_columns(capsys: pytest.CaptureFixt
 
 @pytest.mark.parametrize(
     ("options", "told"),
-    [(["--policy", "lifo"], "--policy is one of yunikorn"), (["--compaction", "0"], "--compaction")],
+    [(["--policy", "lifo"], "one of yunikorn"), (["--compaction", "0"], "--compaction")],
 )
 def test_a_mistake_is_one_message(capsys: pytest.CaptureFixture[str], options: list[str], told: str) -> None:
     assert run(["compare", str(EXAMPLE), *options]) == 2

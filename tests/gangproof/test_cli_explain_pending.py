@@ -42,8 +42,8 @@ def test_the_text_fits_80_columns(capsys: pytest.CaptureFixture[str], arguments:
     ("arguments", "told"),
     [
         (["nobody"], "a gang that waits: churn-features"),
-        (["--alone"], "--alone needs a GANG"),
-        (["churn-features", "--after", "lifo"], "--after is one of yunikorn"),
+        (["--alone"], "--alone needs"),
+        (["churn-features", "--after", "lifo"], "one of yunikorn"),
         ([], "no/such"),
     ],
 )

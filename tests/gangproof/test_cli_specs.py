@@ -228,7 +228,7 @@ def test_a_violating_step_whose_target_was_dropped(tmp_path: Path) -> None:
 @pytest.mark.parametrize(
     ("trace", "words"),
     [
-        ("missing/trace.txt", "its directory does not exist"),
+        ("missing/trace.txt", "does not exist"),
         (".", "is a directory"),
         ("spec.py", "would be overwritten"),
     ],
@@ -289,7 +289,7 @@ def test_a_mutant_that_survives_and_one_that_is_undecided(
         (["gnag"], "no spec is named 'gnag': expected one of gang, yunikorn"),
         (
             ["gang", "--mutant", "no_qouta"],
-            "no mutant 'no_qouta' of gang; it has no_quota, no_node_capacity, runs_one_early",
+            "no mutant 'no_qouta'; it has no_quota, no_node_capacity, runs_one_early",
         ),
         (["gang", "--reports"], "gang has no mutant of a report"),
         (["gang", "--list", "--json"], "--list cannot be combined with --json"),

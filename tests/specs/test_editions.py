@@ -7,7 +7,7 @@ import re
 
 import pytest
 
-from gangproof.catalogue import catalogue
+from gangproof import list_specs
 from gangproof.cli import run
 from model.language import Machine
 from specs._support.editions import by_edition, default_edition, editions, of_edition
@@ -106,7 +106,7 @@ def test_the_list_tells_the_defaults_of_each_edition(capsys: pytest.CaptureFixtu
     told = " ".join(capsys.readouterr().out.split())
     assert "edition=seed (seed|design|current), apps=2 in seed, 1 in current (int)" in told
     assert "policy=fifo in seed (fifo|stateaware|fair)" in told
-    entry = next(e for e in catalogue() if e.name == "yunikorn")
+    entry = next(e for e in list_specs().specs if e.name == "yunikorn")
     assert {"replace", "replace_on_same_node"} <= set(entry.actions)
     assert {"no_partial_gang_runs", "running_application_has_its_gang"} <= set(entry.properties)
     (policy,) = [p for p in entry.to_json()["parameters"] if p["name"] == "policy"]

@@ -2,10 +2,9 @@
 
 from __future__ import annotations
 
-from typing import cast
 from collections.abc import Mapping, Sequence
 from fractions import Fraction
-from typing import TYPE_CHECKING, TypedDict
+from typing import TYPE_CHECKING, Any, TypedDict, cast
 
 from gangproof.fixes.report import ProblemJson, fixes_json
 from gangproof.render.answers.lint import FindingJson, findings_json
@@ -17,6 +16,7 @@ from gangproof.render.answers.placement import (
     placement_json,
     snapshot_json,
 )
+from gangproof.render.answers.plain import plain
 from gangproof.render.gap import GapJson
 from gangproof.review.advisories import Advisory
 from gangproof.review.build import Review
@@ -166,6 +166,12 @@ def review_answer(result: Reviewed) -> ReviewAnswer:
         "before": _review(changed.before),
         "changes": (*changed.effects, *changed.settings),
     }
+
+
+def review_json(review: Review) -> dict[str, Any]:
+    """Return the JSON of one review."""
+    answer: dict[str, Any] = plain(_review(review))
+    return answer
 
 
 def _review(review: Review) -> ReviewJson:

@@ -14,12 +14,13 @@ from hypothesis import given, settings
 
 from gangproof.cli import run
 from gangproof.render.amounts import show_amount
+from gangproof.render.answers.review import review_json
 from gangproof.review import Budget, changes
 from gangproof.review.build import build
 from gangproof.review.page import render
 from gangproof.review.pictures import node_pictures
 from gangproof.review.subject import Subject
-from gangproof.review.summary import review_json, review_text
+from gangproof.review.summary import review_text
 from model.verdict import Outcome
 from reference.cluster import (
     Application,

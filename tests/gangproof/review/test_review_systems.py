@@ -13,12 +13,13 @@ import pytest
 from hypothesis import given, settings
 
 from gangproof.cli import run
+from gangproof.render.answers.review import review_json
 from gangproof.review import Budget, changes, render, review
 from gangproof.review.advisories import advisories
 from gangproof.review.build import build
 from gangproof.review.placing import place
 from gangproof.review.subject import Subject, read
-from gangproof.review.summary import review_json, review_text
+from gangproof.review.summary import review_text
 from gangproof.systems import SYSTEMS
 from model.verdict import Outcome
 from reference.cluster import Application, Cluster, Node, Queue, QueueTree, Resources, RunningPod, TaskGroup
