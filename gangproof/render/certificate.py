@@ -16,6 +16,7 @@ def certificate_text(checked: Checked) -> str:
         detail = f"inductive at k = {certified.k}{lemmas}. {checked.solver} says unsat to all {checked.checks} checks"
     else:
         detail = str(checked.problem)
+        subject = f"no certificate of {subject}" if checked.answer is Answer.REFUSED else subject
     head = paragraph(f"{checked.answer.value.upper()}: {subject}: {detail} ({checked.seconds:.2f} s).", indent="  ")
     if checked.answer is not Answer.VERIFIED:
         return head

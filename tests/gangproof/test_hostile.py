@@ -112,7 +112,7 @@ def test_a_page_may_go_into_a_pipe(tmp_path: Path) -> None:
 @pytest.mark.parametrize("name", ["", ".", "x" * 300 + ".html"])
 def test_a_page_without_a_possible_name_is_refused(capsys: pytest.CaptureFixture[str], name: str) -> None:
     assert run(["review", str(EXAMPLE), "-o", name]) == 2
-    assert "-o" in capsys.readouterr().err
+    assert "cannot be written" in capsys.readouterr().err
 
 
 def test_a_review_that_decides_nothing_says_so(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:

@@ -101,7 +101,8 @@ def test_what_was_not_seen_is_told_as_far_as_there_is_time() -> None:
     assert [b.action for b in full.blocked] == ["fall"]
     assert [i.action for i in full.idle] == ["rest"]
     assert full.unfinished is None
-    schema = json.loads((files("gangproof") / "schemas" / "check.json").read_text())["properties"]["coverage"]
+    whole = json.loads((files("gangproof") / "schemas" / "check.json").read_text())
+    schema = {"$defs": whole["$defs"], **whole["properties"]["coverage"]}
     for told, reason in ((some, "time limit of 60 s ran out"), (full, None)):
         written = told.to_json()
         jsonschema.validate(written, schema)

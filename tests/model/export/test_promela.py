@@ -181,7 +181,7 @@ def test_what_is_left_out_is_told(capsys: pytest.CaptureFixture[str]) -> None:
     assert run(["export", "composite", "--to", "promela"]) == 0
     out = capsys.readouterr()
     assert out.err.splitlines() == [
-        "not checked there: the_root_can_finish (Spin cannot say that a state stays reachable)",
-        "not checked there: a_complete_hierarchy_finishes (Spin knows no fairness of actions)",
+        "not exported: the_root_can_finish (Spin cannot say that a state stays reachable)",
+        "not exported: a_complete_hierarchy_finishes (Spin knows no fairness of actions)",
     ]
     assert "the_root_can_finish" not in out.out
