@@ -34,9 +34,12 @@ def real_outcome(objects: list[Object], answer: Object) -> Outcome:
     before = {each["metadata"]["name"] for each in objects if "admission" in each.get("status", {})}
     victims = before & set(map(_short, answer["evicted"]))
     outcome: Outcome = {"gangs": [], "flavors": [], "nodes": [], "victims": list(victims)}
+    # A run that does not settle is cut off anywhere in its loop, so Workloads of the loop do not count as admitted.
+    recent = [] if answer["settled"] else answer["history"][len(answer["history"]) // 2 :]
+    skipped = (before - victims) | {line.split()[0] for line in recent if " evicted" in line}
     for each in answer["workloads"]:
         name = each["metadata"]["name"]
-        if (admission := each.get("status", {}).get("admission")) and name not in before - victims:
+        if (admission := each.get("status", {}).get("admission")) and name not in skipped:
             outcome["gangs"].append(name)
             for own in admission["podSetAssignments"]:
                 outcome["flavors"] += [

@@ -14,7 +14,8 @@ import yaml
 from bench.peers.kubernetes.control_plane import ControlPlane, find_program
 from bench.peers.kueue.clusters import CONFIG_KEY, Object
 
-RUN_TIMEOUT = 90
+RUN_TIMEOUT = 80
+"""Seconds. The API server closes a connection that is idle for 90."""
 
 
 @contextmanager
@@ -44,7 +45,7 @@ def run_kueue(plane: ControlPlane, objects: list[Object], *, free_running: bool 
     objects = [each for each in objects if each["kind"] not in unread]
     try:
         for each in objects:
-            _create(plane, each)
+            create(plane, each)
         command = [program, f"-configuration={config}", f"-free-running={free_running}", str(plane.kubeconfig())]
         answer: Object = json.loads(subprocess.check_output(command, env={"GOGC": "800"}, timeout=RUN_TIMEOUT))
         return answer
@@ -61,7 +62,8 @@ def _collection(obj: Object) -> str:
     return f"{root}{scope}/{obj['kind'].lower().replace('topology', 'topologie')}s"
 
 
-def _create(plane: ControlPlane, obj: Object) -> None:
+def create(plane: ControlPlane, obj: Object) -> None:
+    """Create an object with strict field validation, and a Workload with its status."""
     path, metadata = _collection(obj), obj["metadata"]
     if obj["kind"] == "Workload":  # the server overwrites creationTimestamp, and main.go restores it
         obj = obj | {"metadata": metadata | {"annotations": {"created": metadata["creationTimestamp"]}}}

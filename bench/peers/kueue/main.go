@@ -94,6 +94,8 @@ type peer struct {
 	scheduler *scheduler.Scheduler
 	workloads []kueue.Workload
 	evicted   map[workload.Reference]string
+	phases    map[string]string
+	history   []string
 }
 
 func start(kubeconfig string) *peer {
@@ -108,7 +110,7 @@ func start(kubeconfig string) *peer {
 		Cache:   cache.Options{DefaultTransform: backdate},
 	}))
 	client, expected, requeuer := manager.GetClient(), expectations.New(), queue.NewRequeuer()
-	p := &peer{manager: manager, evicted: map[workload.Reference]string{}}
+	p := &peer{manager: manager, evicted: map[workload.Reference]string{}, phases: map[string]string{}}
 	p.quota = quota.New(client, quota.WithFairSharing(cfg.FairSharing != nil))
 	p.queues = queue.NewManager(client, p.quota, requeuer, queue.WithPreemptionExpectations(expected))
 	p.scheduler = scheduler.New(p.queues, p.quota, client, &record.FakeRecorder{},
@@ -179,14 +181,40 @@ func (p *peer) sync() string {
 			version, known := versions[workload.Key(&w)]
 			reserved := workload.HasQuotaReservation(&w)
 			agree = agree && (*freeRunning || !known || version == w.ResourceVersion)
-			agree = agree && p.quota.IsAdded(p.info(&w)) == reserved
+			// Kueue may drop a deactivated Workload from its cache before the reservation is removed.
+			agree = agree && (!workload.IsActive(&w) || p.quota.IsAdded(p.info(&w)) == reserved)
 			state += fmt.Sprint(reserved, workload.IsEvicted(&w))
 		}
 		if agree {
 			p.workloads = list.Items
+			p.note()
 			return state
 		}
 	}
+}
+
+// note adds the admissions and evictions since the last call to the history.
+func (p *peer) note() {
+	for _, w := range p.workloads {
+		phase := ""
+		if workload.HasQuotaReservation(&w) {
+			phase = "admitted"
+			if workload.IsEvicted(&w) {
+				phase = "evicted: " + evictionReason(&w)
+			}
+		}
+		if phase != "" && phase != p.phases[w.Name] {
+			p.history = append(p.history, w.Name+" "+phase)
+		}
+		p.phases[w.Name] = phase
+	}
+}
+
+func evictionReason(w *kueue.Workload) string {
+	if cause := meta.FindStatusCondition(w.Status.Conditions, kueue.WorkloadPreempted); cause != nil {
+		return cause.Reason
+	}
+	return meta.FindStatusCondition(w.Status.Conditions, kueue.WorkloadEvicted).Reason
 }
 
 func (p *peer) info(w *kueue.Workload) workload.Info {
@@ -231,12 +259,8 @@ func (p *peer) release() (affected []kueue.ClusterQueueReference) {
 		if !workload.IsEvicted(&w) || !workload.HasQuotaReservation(&w) {
 			continue
 		}
-		cause := meta.FindStatusCondition(w.Status.Conditions, kueue.WorkloadPreempted)
-		if cause == nil {
-			cause = meta.FindStatusCondition(w.Status.Conditions, kueue.WorkloadEvicted)
-		}
 		if _, again := p.evicted[workload.Key(&w)]; !again {
-			p.evicted[workload.Key(&w)] = cause.Reason
+			p.evicted[workload.Key(&w)] = evictionReason(&w)
 		}
 		affected = append(affected, w.Status.Admission.ClusterQueue)
 		if q := snapshot.ClusterQueue(w.Status.Admission.ClusterQueue); q != nil && q.HasParent() {
@@ -274,6 +298,6 @@ func main() {
 			p.schedule()
 		}
 	}
-	answer := map[string]any{"workloads": p.workloads, "evicted": p.evicted, "settled": round < maxRounds}
+	answer := map[string]any{"workloads": p.workloads, "evicted": p.evicted, "history": p.history, "settled": round < maxRounds}
 	check(json.NewEncoder(os.Stdout).Encode(answer))
 }

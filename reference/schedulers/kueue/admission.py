@@ -19,7 +19,7 @@ from reference.schedulers.kueue.fair_sharing import next_head
 from reference.schedulers.kueue.state import State, WorkloadState
 
 MAX_EVICTIONS: Final = 12
-"""A Workload that is evicted more often is in a preemption loop, and stays out."""
+"""A Workload that is evicted more often is in a preemption loop, and the run of its cohort ends."""
 
 
 class Admission:
@@ -32,12 +32,15 @@ class Admission:
         self.preemptors: dict[WorkloadState, WorkloadState | None] = {}
         self.released: set[str] = set()
         """The Workloads that lose the quota which they hold in the snapshot."""
-        self.looping: list[str] = []
+        self.loops: dict[QuotaNode, list[str]] = {}
+        """The Workloads that preempt each other without end, by the root of their cohort. None of them keeps quota."""
         self.log: list[str] = []
         self._set_aside: defaultdict[QuotaNode, list[WorkloadState]] = defaultdict(list)
         self._sticky: dict[QuotaNode, WorkloadState] = {}
         self._failures: dict[WorkloadState, object] = {}
-        self._evictions: Counter[str] = Counter()
+        self._preemptions: list[tuple[WorkloadState, WorkloadState]] = []
+        self._evictions: defaultdict[WorkloadState, list[int]] = defaultdict(list)
+        """Where each victim is in ``_preemptions``."""
         for spec in waiting:
             self.workloads[spec.name] = state.track(spec)
             self._enqueue(self.workloads[spec.name])
@@ -68,18 +71,27 @@ class Admission:
             self.state.release(each)
             if each.spec.admission:
                 self.released.add(each.name)
-            self._evictions[each.name] += 1
             for waiting in self.lines[each.queue]:
                 waiting.next_flavor = {}
-            if self._evictions[each.name] > MAX_EVICTIONS:
-                self.looping.append(each.name)
-            else:
-                self._enqueue(each)
+            self._enqueue(each)
+        for each in victims:
+            if len(self._evictions[each]) > MAX_EVICTIONS and each.queue.path()[-1] not in self.loops:
+                self._stop_loop(each)
         return [each.queue.path()[-1] for each in victims]
+
+    def _stop_loop(self, victim: WorkloadState) -> None:
+        root = victim.queue.path()[-1]
+        recent = self._preemptions[self._evictions[victim][MAX_EVICTIONS // 2] :]
+        members = {each for pair in recent for each in pair if each.queue.path()[-1] is root}
+        for each in members:
+            if each.admission:
+                self.state.release(each)
+        self.loops[root] = sorted(each.name for each in members)
 
     def _settle(self) -> None:
         seen = set()
-        while heads := [self._head(queue) for queue, line in self.lines.items() if line]:
+        stopped = {queue for root in self.loops for queue in root.walk()}
+        while heads := [self._head(queue) for queue, line in self.lines.items() if line and queue not in stopped]:
             progress = (len(self.log), *((h, self._failures.get(h), *h.next_flavor.items()) for h in heads))
             if progress in seen:
                 return
@@ -165,4 +177,6 @@ class Admission:
             if not victim.is_evicted:
                 victim.is_evicted = True
                 self.preemptors.setdefault(victim, head)
+                self._evictions[victim].append(len(self._preemptions))
+                self._preemptions.append((victim, head))
                 self.log.append(f"{victim.name} is preempted for {head.name}")

@@ -9,11 +9,12 @@ from typing import Final
 from reference.cluster import Caveat, Cluster, Eviction, EvictionRule, Placement, Reason, ReasonCode
 from reference.cluster.features import Feature, refuse
 from reference.cluster.placement import FlavorAssignment
+from reference.errors import sample
 from reference.framework.policy import Policy, reject_options
 from reference.schedulers import kubernetes
 from reference.schedulers.kueue.admission import Admission
 from reference.schedulers.kueue.binding import bind
-from reference.schedulers.kueue.reasons import why_evicted, why_no_quota
+from reference.schedulers.kueue.reasons import why_evicted, why_looping, why_no_quota
 from reference.schedulers.kueue.state import State
 from reference.schedulers.limits import refuse_too_many_pods
 from reference.schedulers.result import ScheduleResult
@@ -101,7 +102,9 @@ def _reservations(run: Admission) -> Iterator[FlavorAssignment]:
 
 def _reasons(cluster: Cluster, run: Admission, placed: Placement) -> Iterator[tuple[str, Reason]]:
     for each in (run.workloads[app.name] for app in cluster.applications if app.name in run.workloads):
-        if each.name in run.released or each.name in run.looping:
+        if each.name in (loop := run.loops.get(each.queue.path()[-1], [])):
+            yield each.name, why_looping(loop)
+        elif each.name in run.released:
             yield each.name, why_evicted(run, each)
         elif not each.admission:
             yield each.name, why_no_quota(run, each)
@@ -116,8 +119,8 @@ def _caveats(cluster: Cluster, run: Admission) -> Iterator[Caveat]:
             "Kueue's Configuration is not in the input: the defaults are assumed (no fair sharing or waitForPodsReady)"
         )
         yield Caveat("kueue-manager-config", text)
-    for name in run.looping:
-        yield Caveat("preemption loop", f"{name} is admitted and preempted again and again: the outcome is not stable")
+    for loop in run.loops.values():
+        yield Caveat("preemption loop", f"{sample(loop)} are in a preemption loop: none of them keeps its quota")
     unassigned = set(_without_domains(run))
     for app in cluster.applications:
         each = run.workloads.get(app.name)

@@ -23,6 +23,12 @@ def why_evicted(run: Admission, victim: WorkloadState) -> Reason:
     return Reason(text, ReasonCode.PREEMPTED, preemptor=preemptor.name if preemptor else "")
 
 
+def why_looping(loop: list[str]) -> Reason:
+    """Return the reason of a Workload in a preemption loop."""
+    text = f"preemption loop of {sample(loop)}: Kueue keeps admitting and preempting Workloads without making progress"
+    return Reason(text, ReasonCode.PREEMPTED, loop=",".join(loop))
+
+
 def why_no_quota(run: Admission, workload: WorkloadState) -> Reason:
     """Return what keeps the smallest size of a waiting Workload out."""
     spec, line = workload.queue.spec, run.lines[workload.queue]
@@ -31,6 +37,9 @@ def why_no_quota(run: Admission, workload: WorkloadState) -> Reason:
         return Reason(f"{queue} does not accept it", ReasonCode.QUEUE_CLOSED, queue=queue)
     found = Nominator(run.state, replace(workload, next_flavor={})).attempt(least)
     if found.is_viable:
+        if loop := run.loops.get(workload.queue.path()[-1]):
+            text = f"the quota is taken by a preemption loop of {sample(loop)}"
+            return Reason(text, ReasonCode.QUOTA_HELD, queue=queue, holder=loop[0])
         if spec.strict_fifo and line and (head := line[0]) is not workload:
             text = f"it waits behind {head.name} in {queue}, which is StrictFIFO"
             return Reason(text, ReasonCode.QUEUE_ORDER, queue=queue, blocker=head.name)
