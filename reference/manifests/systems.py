@@ -94,12 +94,10 @@ def _on_known_nodes(collection: Collection) -> list[Pod]:
             pod.state = PodState.LOST
             text = f"pod {pod.full_name} is bound to node {pod.node}, which is not in the input: it is not counted"
             collection.notices.finding(pod.spec.need("nodeName", "a node"), text, "unknown node")
-    # A node with a container runtime always runs system pods.
+    # A node with a real kubelet always runs system pods.
     namespaces = {pod.namespace for pod in pods if pod.is_bound}
-    runtimes = (
-        text_at(each, "status", "nodeInfo", "containerRuntimeVersion") for each in collection.node_fields.values()
-    )
-    if any("://" in each for each in runtimes) and len(namespaces) < 2 and "kube-system" not in namespaces:
+    boots = (text_at(each, "status", "nodeInfo", "bootID") for each in collection.node_fields.values())
+    if any(boots) and len(namespaces) < 2 and "kube-system" not in namespaces:
         collection.notices.general_caveat(_ONE_NAMESPACE)
     return pods
 

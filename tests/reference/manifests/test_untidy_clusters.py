@@ -112,7 +112,7 @@ def test_a_bound_pod_with_an_unknown_rule_still_takes_room(load_objects):
 @pytest.mark.parametrize(("namespace", "is_partial"), [("ml", True), ("kube-system", False)])
 def test_real_nodes_without_system_pods_are_a_caveat(namespace, is_partial, load_objects):
     real, pod = node(), live_pod("p", nodeName="n1")
-    real["status"]["nodeInfo"] = {"containerRuntimeVersion": "containerd://2"}
+    real["status"]["nodeInfo"] = {"bootID": "1"}
     pod["metadata"]["namespace"] = namespace
     assert ("missing pods" in subjects(load_objects(real, pod))) == is_partial
 
