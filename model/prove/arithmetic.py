@@ -59,6 +59,14 @@ class Words(Terms):
         """An unknown word."""
         return z3.BitVec(name, self.width, self.context)
 
+    def within(self, term: Formula, low: int, high: int) -> Formula:
+        """``term``, whose value is known to be from ``low`` to ``high``, computed in no more bits than that needs."""
+        bits = max(1, high.bit_length()) if low >= 0 else max(-low - 1, high).bit_length() + 1
+        if bits >= self.width:
+            return term
+        extend = z3.ZeroExt if low >= 0 else z3.SignExt
+        return extend(self.width - bits, z3.Extract(bits - 1, 0, term))
+
     def constant(self, value: int) -> Formula:
         """``value``, which fits."""
         return z3.BitVecVal(value, self.width, self.context)
@@ -78,6 +86,10 @@ class Integers(Terms):
     def variable(self, name: str) -> Formula:
         """An unknown integer."""
         return z3.Int(name, self.context)
+
+    def within(self, term: Formula, low: int, high: int) -> Formula:
+        """``term``: an integer has no bits to save."""
+        return term
 
     def constant(self, value: int) -> Formula:
         """``value``."""

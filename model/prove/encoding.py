@@ -15,6 +15,7 @@ from typing import Final
 import z3
 
 from model.language import Const
+from model.language.types import Domain
 from model.lowering.ground import Node
 from model.lowering.lower import Instance, Program
 from model.prove.arithmetic import Formula, Integers, Words, words_for
@@ -47,12 +48,13 @@ class Encoding:
 
     def state(self, mark: str) -> State:
         """New unknowns for one state, told from others by ``mark``."""
-        return [
-            self.words.condition(f"{self.machine.show_cell(c)}@{mark}")
-            if c.variable.domain is bool
-            else self.words.variable(f"{self.machine.show_cell(c)}@{mark}")
-            for c in self.cells
-        ]
+        return [self._unknown(f"{self.machine.show_cell(c)}@{mark}", c.variable.domain) for c in self.cells]
+
+    def _unknown(self, name: str, domain: Domain) -> Formula:
+        if domain is bool:
+            return self.words.condition(name)
+        values = self.machine.values(domain)
+        return self.words.within(self.words.variable(name), values[0], values[-1])
 
     def in_domains(self, state: State) -> Formula:
         """Every cell has a value of its domain."""
@@ -107,7 +109,8 @@ class Encoding:
             case "next":
                 assert view.after is not None, "after() outside a step"
                 return view.after[node.value]
-        return self._write[node.op](node, [view.known[a.number] for a in node.args])
+        term = self._write[node.op](node, [view.known[a.number] for a in node.args])
+        return term if node.boolean else self.words.within(term, node.low, node.high)
 
     # ---- steps
 
