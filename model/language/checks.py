@@ -189,7 +189,8 @@ def property_function(machine: Machine, body: object) -> tuple[FunctionType, Loc
     function = is_function(body, "a property")
     name, at = function.__name__, definition(function.__code__)
     closed(f"property {name}")
-    if name in [p.name for p in (*machine.properties, *machine.terminals, *machine.initial_constraints)]:
+    declared = (*machine.properties, *machine.auxiliaries, *machine.terminals, *machine.initial_constraints)
+    if name in [p.name for p in declared]:
         raise SpecError(f"two properties are named {name}", at)
     if name in BUILT_IN:
         raise SpecError(f"{name} is a property that every machine has; choose another name", at)

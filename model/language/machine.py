@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import copy
 import inspect
 import itertools
 import sys
@@ -91,6 +92,7 @@ class Machine(DataDeclarations):
     properties: list[Property] = field(default_factory=list, init=False)
     terminals: list[Property] = field(default_factory=list, init=False)
     initial_constraints: list[Property] = field(default_factory=list, init=False)
+    auxiliaries: list[Property] = field(default_factory=list, init=False)
     _attached: dict[type, object] = field(default_factory=dict, init=False)
     _groups: list[str] = field(default_factory=list, init=False)
     _actions_fixed_at: Location | None = field(default=None, init=False)
@@ -295,6 +297,15 @@ class Machine(DataDeclarations):
         self._property(PropertyKind.ALWAYS, body, self.properties)
         return body
 
+    def auxiliary(self, body: F) -> F:
+        """An invariant that helps `prove`, which proves it like any other. No other engine evaluates it."""
+        declared = len(self.properties)
+        self._property(PropertyKind.ALWAYS, body, self.properties)
+        # A lemma may be vacuous. Its generated check that indices are defined moves with it.
+        self.auxiliaries += [replace(p, premises=(), is_auxiliary=True) for p in self.properties[declared:]]
+        del self.properties[declared:]
+        return body
+
     def step(self, body: F) -> F:
         """Holds for every step; ``after(e)`` reads e in the state after it."""
         self._property(PropertyKind.STEP, body, self.properties)
@@ -372,6 +383,14 @@ class Machine(DataDeclarations):
         """Check what only the whole machine shows; engines call it. Returns the machine."""
         checks.check_whole(self)
         return self
+
+    def with_auxiliary(self) -> Machine:
+        """The machine as the prover sees it, with its auxiliary invariants among its properties."""
+        if not self.auxiliaries:
+            return self
+        other = copy.copy(self)
+        other.properties, other.auxiliaries = [*self.properties, *self.auxiliaries], []
+        return other
 
     def values(self, domain: Domain) -> range:
         """The raw values of ``domain`` in this machine: ints themselves, positions of members and elements, 0 and 1."""

@@ -51,8 +51,10 @@ def check_property(machine: Machine, claim: Property) -> None:
 
 
 def with_definedness(machine: Machine, selected: Collection[str]) -> tuple[str, ...]:
-    """Add the generated properties, on which every verdict depends, to a selection. An empty one already means all."""
-    return (*selected, *(each.name for each in machine.properties if each.is_generated)) if selected else ()
+    """Add to a selection what its verdicts depend on: the generated properties and the auxiliary invariants. An empty
+    selection already means all."""
+    needed = (each.name for each in machine.properties if each.is_generated or each.is_auxiliary)
+    return (*selected, *needed) if selected else ()
 
 
 def _declare(machine: Machine, owner: str, kind: PropertyKind, defined: Expr | None, at: Location) -> None:

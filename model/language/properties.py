@@ -62,6 +62,8 @@ class Property:
     fairness: tuple[Fairness, ...] = ()
     is_generated: bool = False
     """Whether the language added it, to check that an index is never none."""
+    is_auxiliary: bool = False
+    """Whether it is only a lemma for proofs; see `Machine.auxiliary`."""
 
 
 class AllCases(Op):

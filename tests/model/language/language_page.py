@@ -81,7 +81,7 @@ CHAPTERS: Final = (
     Chapter(
         "Properties",
         "A decorated function that returns the condition; its name and docstring are what people read.",
-        ("always", "step", "sometimes", "possible", "eventually", "leads_to"),
+        ("always", "step", "sometimes", "possible", "eventually", "leads_to", "auxiliary"),
         Machine,
         "m.",
     ),
