@@ -46,7 +46,7 @@ def prove(
     method: Method | str = "induction",
     most_k: int = MOST_K,
     max_k: int | None = None,
-    max_atoms: int = MOST_ATOMS,
+    max_atoms: int | None = MOST_ATOMS,
     length: int = LENGTH,
     strengthen: bool = True,
     samples: int | None = None,
@@ -80,7 +80,7 @@ def prove(
             raise UsageError(f"`{name}` cannot be combined with `any_size`, which uses one induction step")
         return _any_size(instance_for(spec, "`any_size`"), names_of(properties), samples, time_limit, progress, stop)
     built = machine(spec, **parameters)
-    check_properties(built, names := names_of(properties))
+    check_properties(built.with_auxiliary(), names := names_of(properties))
     if certificate is not None:
         from model.prove.certificate.making import may_be_written, write_certificate
 
@@ -114,7 +114,7 @@ def _any_size(
     from model.prove.any_size import prove_any_size
 
     family = load_family(instance.spec, instance.assignments)
-    check_properties(family.machine, properties)
+    check_properties(family.machine.with_auxiliary(), properties)
     is_interrupted = False
     deadline, report, unchecked = Deadline(time_limit, lambda: is_interrupted or bool(stop and stop())), None, None
     try:

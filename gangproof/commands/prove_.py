@@ -13,7 +13,7 @@ from gangproof.ci.options import Reports, with_reports
 from gangproof.ci.suites import of_proof
 from gangproof.commands.options import Seconds
 from gangproof.commands.terminal import Bar, Interrupts, print_answer, warn
-from model.limits import LENGTH, LONGEST_K, MOST_ATOMS, MOST_K, SAMPLES
+from model.limits import LENGTH, LONGEST_K, MOST_K, SAMPLES
 
 
 @click.command("prove")
@@ -45,9 +45,7 @@ from model.limits import LENGTH, LONGEST_K, MOST_ATOMS, MOST_K, SAMPLES
 @click.option(
     "--max-atoms",
     type=click.IntRange(0, 10**6),
-    default=MOST_ATOMS,
-    show_default=True,
-    help="Maximum accepted number of comparisons in an invariant.",
+    help="Maximum accepted number of comparisons in an invariant.  [default: no limit]",
 )
 @click.option(
     "--length",
@@ -86,7 +84,8 @@ def command(spec: str, parameters: tuple[str, ...], as_json: bool, reports: Repo
     reachability. A property is vacuous if its premise is proved never to hold. Ctrl-C prints the results so far.
 
     A proof that exceeds --max-k or --max-atoms is reported as unknown, with its size. Lemmas and supporting properties
-    count towards --max-atoms, and a quantified comparison counts once.
+    count towards --max-atoms, and a quantified comparison counts once. With --max-atoms the search for a short
+    invariant goes on longer.
 
     --any-size uses one induction step and tracks sums as counters. Size parameters then only set where counterexamples
     and lemmas are searched. If SPEC has a slice (an abstraction), the slice is proved, and refinement is checked at the
@@ -113,7 +112,7 @@ def command(spec: str, parameters: tuple[str, ...], as_json: bool, reports: Repo
         click.echo(any_size_text(family, proof.refinement, proof) if family else proof_text(machine, proof))
     if options["properties"] and proof.outcome.exit_status == 0:
         warn(assumed(options["properties"]))
-    reports.write(lambda: of_proof(words, machine, proof))
+    reports.write(lambda: of_proof(words, machine, proof, family.full if family and family.slice_ else None))
     if (file := options["certificate"]) and proof.certified:
         click.echo(f"certificate of {proof.certified} of {len(proof.claimed)} properties: {file}", err=True)
     elif file:

@@ -34,7 +34,7 @@ def any_size_text(family: SpecFamily, report: SliceReport | None, proof: Proof) 
     parts += [*_sliced(family, report), *_rests_on(proof), *lemmas_text(proof), *blocked_text(proof)]
     violated = proof.first_violation
     if violated is not None:
-        parts += ["", *trace_text(family.machine, violated)]
+        parts += ["", *trace_text(family.machine.with_auxiliary(), violated)]
     return "\n".join([*parts, *also_violated(proof.properties, violated)])
 
 
@@ -46,20 +46,21 @@ def _same_reason(proof: Proof) -> str:
 
 def _headline(family: SpecFamily, report: SliceReport | None, proof: Proof) -> str:
     holding = sum(c.verdict.outcome is Outcome.HOLDS for c in proof.claimed)
+    verdict = proof.outcome.value.upper()
     match proof.outcome:
         case Outcome.HOLDS:
             count = len(proof.claimed)
             what = f"{count} {'property' if count == 1 else 'properties'} {_any_number(proof.any_size)}"
             if report is not None and family.full is not None:
-                what = f"of the slice of {family.full.name}, {what}; the spec's own steps were compared with the slice"
-                what += " only at the sizes below"
+                verdict += f" for the slice of {family.full.name}"
+                what += "; refinement is checked only at the sizes below"
         case Outcome.VIOLATED:
             first = proof.first_violation
             assert first is not None
             what = f"{first.name}, {first.how}"
         case _:
             what = f"{len(proof.claimed) - holding} of {len(proof.claimed)} properties could not be proved for any size"
-    return f"{proof.outcome.value.upper()}: {what} ({proof.seconds:.2f} s)."
+    return f"{verdict}: {what} ({proof.seconds:.2f} s)."
 
 
 def _any_number(found: AnySize | None) -> str:
@@ -67,7 +68,9 @@ def _any_number(found: AnySize | None) -> str:
     assert found is not None
     names = [f"{sort} ({', '.join(by)})" for sort, by in found.sorts.items() if by]
     listed = " and ".join([", ".join(names[:-1]), names[-1]] if len(names) > 1 else names)
-    how_many = f"for any number of {listed}" if names else "at the sizes given, which no parameter changes alone"
+    how_many = (
+        f"for any number of {listed}" if names else "at the given sizes only, because no single parameter sets a size"
+    )
     return f"{how_many}, in runs of any length"
 
 
@@ -87,8 +90,8 @@ def _sliced(family: SpecFamily, report: SliceReport | None) -> Iterator[str]:
         yield report.first_bad.text
         return
     yield paragraph(
-        f"What is proved is a slice of {family.full.name}. At {given} all {report.steps:,} steps of"
-        f" {report.states:,} states are steps of the slice, or ({report.stutters:,}) change nothing that it sees.",
+        f"The proof is about a slice (an abstraction) of {family.full.name}. At {given}, each of the {report.steps:,}"
+        f" steps from {report.states:,} states is a step of the slice or leaves it unchanged ({report.stutters:,}).",
         indent="  ",
     )
     names = [*(v.name for v in family.full.variables), *(a.name for a in family.full.actions)]
@@ -108,10 +111,10 @@ def _rests_on(proof: Proof) -> Iterator[str]:
     others = " ".join(f"{k}={typed(v)}" for k, v in proof.parameters.items() if k not in deciding)
     given = f" Fixed parameters: {others}." if others and deciding else ""
     states = "; ".join(f"{count:,} with {size}" for size, count in found.explored.items())
-    sums = "1 sum is a counter" if found.counters == 1 else f"{found.counters} sums are counters"
+    sums = "1 sum is" if found.counters == 1 else f"{found.counters} sums are"
     yield paragraph(
-        f"The spec says the same at all {found.compared} sizes that were tried{fewer}. {sums}; what becomes of a sum"
-        f" was computed {found.changes} times, and each is proved. States looked at for violations and lemmas:"
+        f"The spec is the same at all {found.compared} sizes tried{fewer}. {sums} tracked by counters, with"
+        f" {found.changes} proved updates. States searched for violations and lemmas:"
         f" {states}.{given}",
         indent="  ",
     )

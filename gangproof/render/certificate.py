@@ -9,14 +9,14 @@ from model.prove.certificate.check import Answer, Checked
 def certificate_text(checked: Checked) -> str:
     """Return the verdict, and the properties that the certificate proves."""
     certified = checked.certified
-    claims = "1 claim" if len(certified.claims) == 1 else f"{len(certified.claims)} claims"
+    claims = "1 property" if len(certified.claims) == 1 else f"{len(certified.claims)} properties"
     subject = f"{claims} of {' '.join([certified.spec, *certified.parameters])}"
     if checked.answer is Answer.VERIFIED:
         lemmas = f" with {checked.lemmas} lemma{'s' * (checked.lemmas != 1)}" if checked.lemmas else ""
-        detail = f"inductive at k = {certified.k}{lemmas}. {checked.solver} says unsat to all {checked.checks} checks"
+        detail = f"inductive at k = {certified.k}{lemmas}. {checked.solver} confirms all {checked.checks} checks"
     else:
         detail = str(checked.problem)
-        subject = f"no certificate of {subject}" if checked.answer is Answer.REFUSED else subject
+        subject = f"not a valid certificate for {subject}" if checked.answer is Answer.REFUSED else subject
     head = paragraph(f"{checked.answer.value.upper()}: {subject}: {detail} ({checked.seconds:.2f} s).", indent="  ")
     if checked.answer is not Answer.VERIFIED:
         return head

@@ -31,7 +31,7 @@ def proof_text(machine: Machine, proof: Proof) -> str:
     parts += [*lemmas_text(proof), *blocked_text(proof)]
     violated = proof.first_violation
     if violated is not None:
-        parts += ["", *trace_text(machine, violated)]
+        parts += ["", *trace_text(machine.with_auxiliary(), violated)]
     return "\n".join([*parts, *also_violated(proof.properties, violated)])
 
 
@@ -66,7 +66,7 @@ def _holding(proof: Proof) -> str:
     """What is proved of all runs, and what one run shows."""
     goals = [c for c in proof.claimed if c.verdict.kind == PropertyKind.SOMETIMES.value]
     count = len(proof.claimed) - len(goals)
-    told = [f"{count} {'property' if count == 1 else 'properties'} of states and steps, in runs of any length"]
+    told = [f"{count} safety {'property' if count == 1 else 'properties'}, in runs of any length"]
     reached = [f"{', '.join(c.verdict.name for c in goals)}: a witness run was found"]
     return "; ".join([*(told if count else []), *(reached if goals else [])])
 
@@ -82,7 +82,7 @@ def lemmas_text(proof: Proof) -> Iterator[str]:
     for text in found[:_MOST_LEMMAS]:
         yield paragraph(f"  {text}", indent="      ")
     if len(found) > _MOST_LEMMAS:
-        yield f"  and {len(found) - _MOST_LEMMAS} more, which --json has"
+        yield f"  and {len(found) - _MOST_LEMMAS} more (see --json)"
 
 
 def blocked_text(proof: Proof) -> Iterator[str]:
@@ -98,12 +98,11 @@ def blocked_text(proof: Proof) -> Iterator[str]:
 def _what_blocks(claimed: Claimed) -> Iterator[str]:
     blocked = claimed.blocked
     assert blocked is not None
-    does = f", from which {blocked.call} violates it" if blocked.call is not None else ""
-    known = "a state that no known run reaches"
+    does = blocked.call or "a step"
     yield ""
     yield paragraph(
-        f"Induction fails for {claimed.verdict.name} at k = {blocked.k}: {known}{does}. "
-        "If it is unreachable, add an invariant that excludes it.",
+        f"Induction fails for {claimed.verdict.name} at k = {blocked.k}: {does} violates it from the state below, "
+        "which no known run reaches. If the state is unreachable, exclude it with an @m.auxiliary invariant.",
         indent="  ",
     )
     yield ""

@@ -17,29 +17,25 @@ T = TypeVar("T", bound=Hashable)
 
 @dataclass(frozen=True, slots=True)
 class Limits:
-    """What counts as a proof: an induction over ``k`` steps at most, or an invariant of at most so many ``atoms``."""
+    """The largest proof that is accepted: an induction of depth ``k``, and an invariant of ``atoms`` comparisons."""
 
     k: int = MOST_K
-    atoms: int = MOST_ATOMS
+    atoms: int | None = MOST_ATOMS
 
     def judged(self, claimed: Claimed) -> Claimed:
-        """``claimed``, UNKNOWN where what holds is shown by more than these allow; where they allow more than usual,
-        and it is needed, the answer says so."""
+        """``claimed``, or UNKNOWN if its proof exceeds these limits."""
         verdict = claimed.verdict
         if verdict.outcome is not Outcome.HOLDS or claimed.k is None:
             return claimed
-        for what, found, limit, usual, option in (
-            ("steps", claimed.k, self.k, MOST_K, "--max-k"),
-            ("atoms", claimed.atoms, self.atoms, MOST_ATOMS, "--max-atoms"),
-        ):
-            if what == "atoms" and claimed.method is Method.INDUCTION:
-                continue  # without lemmas; what it rests on are claims of the spec
-            if found > limit:
-                how = f"{verdict.how}: more than the {limit} {what} that a proof has at most ({option})"
-                return replace(claimed, verdict=replace(verdict, outcome=Outcome.UNKNOWN, how=how))
-            if found > usual:
-                verdict = replace(verdict, how=f"{verdict.how}; more than {usual} {what}, as {option} {limit} allows")
-        return replace(claimed, verdict=verdict)
+        if claimed.k > self.k:
+            exceeded = f"--max-k {self.k}"
+        # Without lemmas a proof rests only on the spec's own properties, which do not count.
+        elif self.atoms is not None and claimed.atoms > self.atoms and claimed.method is not Method.INDUCTION:
+            exceeded = f"--max-atoms {self.atoms}"
+        else:
+            return claimed
+        how = f"{verdict.how}, which exceeds {exceeded}"
+        return replace(claimed, verdict=replace(verdict, outcome=Outcome.UNKNOWN, how=how))
 
 
 USUAL: Final = Limits()

@@ -1,8 +1,7 @@
-"""`prove`: which claims of a machine hold at every depth.
+"""`prove`: which properties of a machine hold in runs of any length.
 
-First what is cheap: short runs are looked at, and what is inductive by itself over one or two steps is proved. For the
-rest lemmas are learned from states that runs come to. Then longer inductions, and at last longer runs, are tried on
-what is still open.
+Cheap methods come first: a search of short runs, and induction over one or two steps. Lemmas are then inferred from
+reachable states. Deeper inductions and longer runs are tried on what remains.
 """
 
 from __future__ import annotations
@@ -10,8 +9,6 @@ from __future__ import annotations
 from collections.abc import Callable, Collection
 from dataclasses import replace
 from typing import Final
-
-import numpy as np
 
 from model.explore import Exploration
 from model.language import Machine, PropertyKind, SpecError
@@ -28,11 +25,8 @@ from model.prove.induction import Blocked as BlockedStep
 from model.prove.induction import Induction, Inductive
 from model.prove.needs import USUAL, Limits, claim_atoms
 from model.prove.solving import Deadline, OutOfTime
-from model.prove.strengthen.cover import Samples
-from model.prove.strengthen.equalities import equalities
-from model.prove.strengthen.learn import Learned, Learner
-from model.prove.strengthen.schema import Schemas
-from model.prove.strengthen.vocabulary import vocabulary
+from model.prove.strengthen.infer import Inference
+from model.prove.strengthen.learn import Learned
 from model.prove.words import Words
 from model.semantics import Semantics
 from model.trace import Trace, in_steps, named_state
@@ -61,22 +55,22 @@ def prove(
     stop: Callable[[], bool] | None = None,
     limits: Limits = USUAL,
 ) -> Proof:
-    """Prove the claims of ``machine``, or those among ``properties`` only, for runs of any length.
+    """Prove the safety properties of ``machine``, or only ``properties``, for runs of any length.
 
-    ``most_k``: inductions over up to so many steps. ``length``: runs of up to so many steps are searched for violations
-    of what could not be proved. ``strengthen``: find lemmas, from at most ``samples`` states nearest to the start.
-    ``time_limit`` in seconds: what is open when it runs out is UNKNOWN; so it is when ``stop``, asked between questions
-    to the solver, says to stop, or Ctrl-C ends one of them. ``limits``: what counts as a proof; what is shown by more
-    is UNKNOWN, with what it would take. ``method``: INDUCTION with all of this, or SPACER: an
-    invariant from z3's engine for Horn clauses, for each claim. SpecError for a machine that cannot be lowered, or a
-    property that is about runs. KeyError for an unknown property.
+    ``most_k``: the greatest induction depth to try. ``length``: the longest runs that are searched for counterexamples
+    to unproved properties. ``strengthen``: infer lemmas from up to ``samples`` reachable states. ``limits``: a larger
+    proof is UNKNOWN. ``method``: INDUCTION, or SPACER for an invariant from z3's Horn clause engine.
+
+    Open properties are UNKNOWN after ``time_limit`` seconds, on Ctrl-C, or when ``stop`` returns true. Raises SpecError
+    for a machine that cannot be lowered or a liveness property, and KeyError for an unknown property.
     """
     deadline = Deadline(time_limit, stop)
+    machine = machine.with_auxiliary()
     properties = with_definedness(machine, properties)
     try:
         prover = _Prover(machine, properties, deadline, progress or (lambda _: None), limits)
     except OutOfTime as out:
-        return _not_begun(machine, properties, f"no runs were looked at; {out}", deadline)
+        return _not_begun(machine, properties, f"no runs were searched; {out}", deadline)
     if method is Method.SPACER:
         return prover.prove_by(lambda: prover.by_spacer(length))
     return prover.prove(most_k, length, samples if strengthen else 0)
@@ -132,7 +126,7 @@ class _Prover:
     def _refuse(self, name: str) -> None:
         for p in self._machine.properties:
             if p.name == name:
-                raise SpecError(f"{name} is of kind {p.kind.value}: that is about runs, which `check` decides", p.at)
+                raise SpecError(f"{name} is of kind {p.kind.value}, which cannot be proved; use `check`", p.at)
         raise KeyError(
             f"{self._machine.name} has no property {name!r}; it has {', '.join(c.name for c in self._claims)}"
         )
@@ -181,7 +175,7 @@ class _Prover:
         """Look at all runs of up to ``length`` steps for violations of what is open, or of those ``among`` it."""
         search = self._runs if among is None else Search(self._encoding, list(among), self._deadline)
         found = search.found
-        search.run(length, lambda steps, left: self._tell(f"runs of {steps} steps  {left} claims open"))
+        search.run(length, lambda steps, left: self._tell(f"runs of {steps} steps  {left} properties open"))
         if among is None:
             self._length = max(self._length, length if found.ended else found.length)
         for name in [n for n in self._open if n in found.traces]:
@@ -214,7 +208,7 @@ class _Prover:
         for k in ks:
             if k > self._length + 1 or not self._provable():
                 return
-            self._tell(f"induction over {k} steps  {len(self._open)} claims open")
+            self._tell(f"induction over {k} steps  {len(self._open)} properties open")
             found, blocked = Induction(self._encoding, k, self._deadline).inductive(self._holding())
             for name, step in blocked.items():
                 if name in self._open:
@@ -239,28 +233,29 @@ class _Prover:
             self._found(name, trace, Method.EXPLORED)
         self._not_seen(f"{explored.verdict.coverage.distinct_states:,} states", explored.has_occurred)
         self._deadline.check()
-        if not len(explored.states):
+        states = explored.states
+        if not len(states):
             return
+        inference = Inference(self._program, states, explored.verdict.coverage.complete, self._deadline, self._tell)
         self._drop_initial_premises()
         if self._premises:
             # That a premise never comes true is a claim like any other.
-            never = self._learner(list(self._premises.values()), explored).learn(most_lemmas=_PREMISE_LEMMAS)
-            self._never_true = {e for e, c in self._premises.items() if c.name in never.needs}
+            never = inference.provable(list(self._premises.values()), _PREMISE_LEMMAS)
+            self._never_true = {e for e, c in self._premises.items() if c.name in never}
         if not self._provable():
             return
-        learner = self._learner(self._holding(), explored)
-        learned = learner.learn(
-            lambda lemmas, left: self._tell(f"{lemmas} lemmas  {left} claims and lemmas not inductive yet")
-        )
-        self._tell(f"{len(learned.lemmas)} lemmas  looking for those that are needed")
-        learned = learner.shrink(learned, self._limits.atoms, self._deadline)
-        for name in [n for n in self._open if n in learned.needs]:
-            self._answer(self._with_lemmas(self._open[name], learned))
-        for name, raw in learned.blocked.items():
-            if name in self._open:
-                self._blocked[name] = Blocked(1, named_state(self._machine, raw), None)
-        if learned.why is not None:
-            raise OutOfTime(learned.why)
+        whole, short = inference.invariants(self._holding(), self._limits.atoms)
+        origins = ((short, ""), (whole, f", generalised from all {_count(len(states), 'reachable state')}"))
+        for claim in self._provable():
+            found = [
+                self._with_lemmas(claim, each, origin) for each, origin in origins if each and claim.name in each.needs
+            ]
+            if found:
+                self._answer(min(found, key=lambda each: each.atoms))
+            elif short is not None and claim.name in short.blocked:
+                self._blocked[claim.name] = Blocked(1, named_state(self._machine, short.blocked[claim.name]), None)
+        if self._open and short is not None and short.why is not None:
+            raise OutOfTime(short.why)
 
     def _drop_initial_premises(self) -> None:
         """Drop premises that are true in an initial state, of which samples have some only: the base of the induction
@@ -286,21 +281,10 @@ class _Prover:
         for event in [e for e in self._premises if seen(e)]:
             self._premises.pop(event)
 
-    def _learner(self, claims: list[Claim], explored: Exploration) -> Learner:
-        cells = [self._machine.values(c.variable.domain) for c in self._machine.cells()]
-        sizes = np.array([[each.start, each.stop - each.start] for each in cells], np.int64).reshape(-1, 2)
-        states = explored.states
-        tick = self._deadline.check
-        sums = equalities(self._program, states, tick)
-        known = Samples(vocabulary(self._program, claims, sums), states, sizes, tick)
-        schemas = Schemas(self._program, states)
-        # Words that are wide enough for what the lemmas add up.
-        return Learner(Encoding(self._program), claims, known, schemas, self._deadline)
-
-    def _with_lemmas(self, claim: Claim, learned: Learned) -> Claimed:
-        rests = learned.rests_on(claim.name)
+    def _with_lemmas(self, claim: Claim, learned: Learned, origin: str) -> Claimed:
+        rests, words = learned.rests_on(claim.name), Words(self._machine)
         lemmas = tuple(
-            Lemma(Words(self._machine).lemma(each.clauses, each.schema), each.atoms, each.clauses, each.schema)
+            Lemma(words.lemma(each.clauses, each.schema), each.atoms, each.clauses, each.schema)
             for each in learned.lemmas_of(claim.name)
         )
         helped = tuple(c.name for c in self._claims if c.name in rests and c is not claim)
@@ -308,7 +292,7 @@ class _Prover:
         atoms = sum(each.atoms for each in lemmas) + helping
         what = [_count(len(lemmas), "lemma")] if lemmas else []
         what += [f"{len(helped)} {'property' if len(helped) == 1 else 'properties'}"] if helped else []
-        how = f"inductive at k = 1, with {' and '.join(what)} of {_count(atoms, 'atom')}"
+        how = f"inductive at k = 1, with {' and '.join(what)} of {_count(atoms, 'atom')}{origin}"
         verdict = PropertyVerdict(claim.name, claim.kind, Outcome.HOLDS, how)
         return Claimed(verdict, Method.LEMMAS, 1, lemmas, helped, helping=helping)
 
@@ -317,7 +301,7 @@ class _Prover:
         of claims for which it has no answer, in runs of up to ``length`` steps."""
         spacer = BySpacer(self._machine, self._encoding, self._deadline)
         for turn, claim in ((turn, claim) for turn in range(TURNS) for claim in self._provable()):
-            self._tell(f"Spacer is asked about {claim.name}  {len(self._open)} claims open")
+            self._tell(f"running Spacer on {claim.name}  {len(self._open)} properties open")
             found = spacer.ask(claim, turn)
             if isinstance(found, Claimed):
                 self._answer(found)
@@ -351,7 +335,7 @@ class _Prover:
         if claim.is_goal:
             looked = f"not reached in runs of up to {self._length} steps"
         elif self._length < 0:
-            looked = "no runs were looked at"
+            looked = "no runs were searched"
         how = f"{looked}; {self._why}" if self._why is not None else looked
         if claim.name in self._unproved:
             how += f"; {self._unproved[claim.name]}"

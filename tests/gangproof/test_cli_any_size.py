@@ -23,7 +23,7 @@ def test_a_spec_of_ones_own_is_proved_for_any_size(capsys: pytest.CaptureFixture
     assert run(["prove", toy, "--any-size"]) == 0
     text = capsys.readouterr().out
     assert "HOLDS: 3 properties for any number of Job (jobs), in runs of any length" in text
-    assert "1 sum is a counter" in " ".join(text.split())
+    assert "1 sum is tracked" in " ".join(text.split())
 
 
 def test_a_fault_is_violated_with_a_trace(capsys: pytest.CaptureFixture[str], toy: str) -> None:
@@ -61,8 +61,8 @@ def test_a_spec_with_a_slice_is_proved_through_it(capsys: pytest.CaptureFixture[
     assert (status, told["verdict"], told["slice"]["is_slice"]) == (3, "unknown", False)
     assert run(["prove", "volcano", "--any-size", "capacity=3"]) == 0
     text = " ".join(capsys.readouterr().out.split())
-    assert "What is proved is a slice of volcano" in text
-    assert "HOLDS: of the slice of volcano, 8 properties for any number of Queue (queues) and Job (jobs)" in text
+    assert "a slice (an abstraction) of volcano" in text
+    assert "HOLDS for the slice of volcano: 8 properties for any number of Queue (queues) and Job (jobs)" in text
     assert "; the spec's own steps were compared with the slice only at the sizes below (" in text
 
 

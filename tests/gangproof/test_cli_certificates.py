@@ -19,7 +19,7 @@ def test_a_proof_is_written_and_verified(capsys: pytest.CaptureFixture[str], toy
     assert parsed["passed"] == parsed["checks"] > 4
     status, parsed, _ = answer(capsys, "verify-certificate", file, toy)
     assert (status, parsed["verdict"]) == (1, "refused")
-    assert parsed["problem"] == "it is of other parameters: slots=2 where slots=1 is expected"
+    assert parsed["problem"] == "the parameters differ: the certificate has slots=2, the spec has slots=1"
     assert run(["verify-certificate", file]) == 2
     assert "certifies toy, which is not bundled" in capsys.readouterr().err
     assert run(["verify-certificate", file, toy, "slots=2", "--time-limit", "0.001"]) == 3
@@ -32,7 +32,7 @@ def test_a_certificate_without_a_spec_is_of_the_one_that_it_names(
     file = str(tmp_path / "gang.smt2")
     assert run(["prove", "gang", "apps=1", "--property", "quota_never_exceeded", "--certificate", file]) == 0
     assert run(["verify-certificate", file]) == 0
-    assert "VERIFIED: 1 claim of gang apps=1 size=2" in capsys.readouterr().out
+    assert "VERIFIED: 1 property of gang apps=1 size=2" in capsys.readouterr().out
     (tmp_path / "gang.smt2").write_text("(exit)")
     assert run(["verify-certificate", file]) == 2
     assert "gang.smt2:1: not a certificate" in capsys.readouterr().err
@@ -57,4 +57,4 @@ def test_nothing_proved_is_no_certificate(capsys: pytest.CaptureFixture[str], tm
     assert "nothing is proved by induction" in capsys.readouterr().err
     assert not file.exists()
     assert run(["prove", "gang", "apps=1", "--certificate", str(tmp_path / "no" / "file")]) == 2
-    assert "cannot be written: there is no directory" in capsys.readouterr().err
+    assert "cannot be written: directory" in capsys.readouterr().err

@@ -356,7 +356,7 @@ def test_prove_for_every_depth(capsys: pytest.CaptureFixture[str], toy: str) -> 
     assert (suffice["verdict"], suffice["k"]) == ("holds", 1)
     assert parsed["left_out"] == []
     assert run(["prove", toy]) == 0
-    assert "HOLDS: 4 properties of states and steps, in runs of any length." in capsys.readouterr().out
+    assert "HOLDS: 4 safety properties, in runs of any length." in capsys.readouterr().out
 
 
 def test_prove_finds_a_violation_and_its_shortest_trace(capsys: pytest.CaptureFixture[str], toy: str) -> None:
@@ -378,4 +378,4 @@ def test_what_cannot_be_proved_is_refused(capsys: pytest.CaptureFixture[str], to
     assert run(["prove", toy, "--property", "nothing"]) == 2
     assert "has no property 'nothing'" in capsys.readouterr().err
     assert run(["prove", "yunikorn", "--property", "every_application_can_end"]) == 2
-    assert "is about runs, which `check` decides" in capsys.readouterr().err
+    assert "cannot be proved; use `check`" in capsys.readouterr().err

@@ -114,7 +114,7 @@ class _Write:
         self._spare: Final = tuple(b for b in update.binders if not any(b is i for i in used))
         if self._spare and not update.adds:
             names = ", ".join(b.name for b in self._spare)
-            raise Unreadable(f"{update.variable.name} is set once for each {names}, to one cell", update.at)
+            raise Unreadable(f"{update.variable.name} is assigned in the same cell once for each {names}", update.at)
 
     def of(self, value: Expr, indices: tuple[Expr, ...]) -> Expr:
         """What the cell at ``indices`` has afterwards; ``value`` is what other writes leave."""
@@ -175,7 +175,10 @@ def uniform_start(machine: Machine, variable: VariableBase) -> OneOf:
     """What every cell of ``variable`` may start with. Unreadable if that differs from cell to cell."""
     choices = [one_of for _, one_of in machine.initial_choices(variable)]
     if any(set(each.values) != set(choices[0].values) for each in choices):
-        raise Unreadable(f"elements start with different {variable.label}: how others start is not said", variable.at)
+        raise Unreadable(
+            f"elements have different initial values of {variable.label}, so further elements are undefined",
+            variable.at,
+        )
     return choices[0]
 
 

@@ -57,7 +57,7 @@ def family_of(build: Build, parameters: Mapping[str, Any]) -> Family:
     """The family of ``build`` around ``parameters``. Unreadable if the machine is another one at other sizes."""
     machine = build(**parameters).finish()
     if len({sort.__name__ for sort in machine.sorts}) < len(machine.sorts):
-        raise Unreadable("two sorts have one name")
+        raise Unreadable("two sorts have the same name")
     numbers = [name for name, value in parameters.items() if type(value) is int]
     sizes = {name: found for name in numbers if (found := _decides(build, parameters, name, machine))}
     # Of one element there may be less to say: the text to compare with is that of a few.
@@ -76,7 +76,7 @@ def family_of(build: Build, parameters: Mapping[str, Any]) -> Family:
         if theirs is None:
             return
         if (difference := _difference(wanted, theirs)) is not None:
-            raise Unreadable(f"the spec is another one at {_told(values)}: {difference}")
+            raise Unreadable(f"the spec differs at {_told(values)}: {difference}")
         if len(theirs) < len(wanted):
             fewer.append(values)
 
@@ -87,7 +87,7 @@ def family_of(build: Build, parameters: Mapping[str, Any]) -> Family:
         _check_alike(values, text, texts[tuple(values.values())])
     compared = sum(text is not None for text in texts.values())
     if sizes and compared < _LEAST_COMPARED:
-        raise Unreadable("the spec cannot be had at other sizes, to see whether it stays the same")
+        raise Unreadable("the spec rejects other sizes, so they cannot be compared")
     for variable in machine.variables:
         variable.initial = uniform_start(machine, variable)  # not a list, which has a length
     return Family(machine, sizes, compared, _in_words(fewer))
@@ -98,7 +98,7 @@ def _check_alike(values: dict[str, int], recorded: tuple[str, ...] | str, plain:
     if plain == (None if isinstance(recorded, str) else recorded):
         return
     why = f": {recorded}" if isinstance(recorded, str) else ""
-    raise Unreadable(f"what the spec does with its sizes cannot be recorded at {_told(values)}{why}")
+    raise Unreadable(f"cannot trace how the spec uses its sizes at {_told(values)}{why}")
 
 
 def _told(values: Mapping[str, int]) -> str:

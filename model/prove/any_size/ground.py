@@ -136,7 +136,7 @@ class Ground:
                 return self._quantified(expr, env, sign)
             case Op():
                 return self._op(expr, env, sign)
-        raise Unreadable(f"{expr!r} cannot be read", expr.at)
+        raise Unreadable(f"{expr!r} is not supported with --any-size", expr.at)
 
     def _op(self, expr: Op, env: Env, sign: str) -> Formula:
         op, args = expr.op, expr.args
@@ -148,7 +148,7 @@ class Ground:
             parts = [self.truth(a, env, sign) for a in args]
             return z3.And(parts) if op == "&" else z3.Or(parts)
         if op in ("<", "<=", ">", ">=") and isinstance(args[0].type, SortType):
-            raise Unreadable(f"{expr!r} orders elements, and of how many nothing is said", expr.at)
+            raise Unreadable(f"{expr!r} depends on the order of an unbounded number of elements", expr.at)
         a, b = (self.truth(x, env, "=") if x.type == BOOL else self.number(x, env) for x in args)
         match op:
             case "==":

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import functools
 from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any, Final
@@ -54,7 +55,12 @@ def prove_any_size(
     is about runs. KeyError for an unknown one.
     """
     deadline = deadline or Deadline(time_limit)
-    return _Prover(build, parameters, properties, deadline, progress or (lambda _: None)).prove(samples)
+
+    @functools.wraps(build)
+    def with_auxiliary(**values: Any) -> Machine:
+        return build(**values).with_auxiliary()
+
+    return _Prover(with_auxiliary, parameters, properties, deadline, progress or (lambda _: None)).prove(samples)
 
 
 @dataclass(eq=False)
@@ -105,7 +111,9 @@ class _Prover:
         for name in properties:
             about_runs = next((p for p in self._machine.properties if p.name == name), None)
             if about_runs is not None and name not in kinds:
-                raise SpecError(f"{name} is of kind {about_runs.kind.value}: that is about runs", about_runs.at)
+                raise SpecError(
+                    f"{name} is of kind {about_runs.kind.value}, which cannot be proved; use `check`", about_runs.at
+                )
             if name not in kinds:
                 raise KeyError(f"{self._machine.name} has no property {name!r}; it has {', '.join(kinds)}")
         return {n: kind for n, kind in kinds.items() if (n in properties if properties else n != _DEADLOCK)}
@@ -161,7 +169,7 @@ class _Prover:
         for name, kind in self._wanted.items():
             verdict = found.verdict[name]
             if verdict.outcome is Outcome.VIOLATED and verdict.trace is not None and name not in self._answers:
-                how = f"with {size} violated after {in_steps(len(verdict.trace))}"
+                how = f"violated after {in_steps(len(verdict.trace))} with {size}"
                 told = PropertyVerdict(name, kind, Outcome.VIOLATED, how, verdict.trace)
                 self._answers[name] = Claimed(told, Method.EXPLORED, seconds=self._deadline.spent)
         self._samples.append((machine, found.states))
@@ -248,14 +256,14 @@ class _Prover:
         """No step has to keep that a step is possible: it follows, or does not, from what holds in every state. First
         from what the other proofs rest on."""
         assert read.some_step is not None
-        self._tell("whether some step is possible")
+        self._tell("proving deadlock freedom")
         goals = {_DEADLOCK: [Goal((), read.some_step)]}
         step = staying(read.sums)
         for holding in (support.chosen, support.holding):
             assumed = Assumed(read.words, holding, elements_for([step], holding, [goals]))
             alone = Support([Keeping(step, assumed, goals)], holding, self._deadline)
             if (core := alone.of(_DEADLOCK, usable)) is not None:
-                self._holds(_DEADLOCK, support.below(*core), "follows")
+                self._holds(_DEADLOCK, support.below(*core), "implied by the invariant")
                 return
         self._blocked_by(_DEADLOCK, alone, usable)
 
@@ -274,7 +282,7 @@ class _Prover:
 
     def _kept(self, read: _Read, tried: Sequence[Candidate]) -> Support:
         """Of ``tried`` what is inductive."""
-        self._tell(f"{len(tried)} claims and candidates for lemmas")
+        self._tell(f"{len(tried)} properties and candidate lemmas")
         assumed = Assumed(read.words, tried, elements_for(read.steps, tried, read.goals))
         keeping = [Keeping(step, assumed, goals) for step, goals in zip(read.steps, read.goals, strict=True)]
         left = houdini(keeping, tried, self._deadline, self._tell)

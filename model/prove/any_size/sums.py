@@ -106,8 +106,8 @@ class Sums:
             if len(values) != 1:
                 told = ", ".join(map(str, sorted(values)))
                 raise Unreadable(
-                    f"{expr.table.name} is {told}, by element: what other elements have, of which there may be any "
-                    f"number, is not said. Where all have the same it can be read; without --any-size it can as it is",
+                    f"the constant {expr.table.name} differs by element ({told}), so further elements are undefined. "
+                    "Give all elements the same value, or prove without --any-size",
                     expr.at,
                 )
             return Const(values.pop())
@@ -168,11 +168,11 @@ def _over_values(expr: Quantified, symbol: Symbol) -> Expr:
     if domain is not bool:
         values = list(domain) if isinstance(domain, (range, enum.EnumType)) else []
     if len(values) > _MOST_VALUES:
-        raise Unreadable(f"{symbol.name} has {len(values)} values, and is quantified over", expr.at)
+        raise Unreadable(f"{symbol.name} has {len(values)} values, too many to quantify over", expr.at)
     others = tuple(s for s in expr.symbols if s is not symbol)
     cases = [replaced(expr.body, {symbol.uid: Const(value)}) for value in values]
     if expr.kind not in _JOINED:
-        raise Unreadable(f"{expr.kind}_ over the values of {symbol.name}", expr.at)
+        raise Unreadable(f"{expr.kind}_ over the values of {symbol.name} is not supported", expr.at)
     inner = [Quantified(expr.kind, others, each) if others else _single(expr.kind, each) for each in cases]
     return functools.reduce(_JOINED[expr.kind], inner)
 

@@ -37,7 +37,7 @@ MOST_COMPARED: Final = 100
 
 _MOST_POINTS: Final = 100
 _MOST_ELEMENTS: Final = 10_000
-_UNKNOWN: Final = "the spec may say something else at sizes that were not tried"
+_UNKNOWN: Final = "the spec may differ at sizes that were not tried"
 
 
 def points(
@@ -61,7 +61,7 @@ def points(
             for number in range(bounds):
                 if not isinstance(call(number)[0], str):
                     where = " ".join(f"{name}={value}" for name, value in given.items())
-                    raise Unreadable(f"a check of sizes fails at {where}, and the spec goes on: {_UNKNOWN}")
+                    raise Unreadable(f"the spec continues after a failed size check at {where}: {_UNKNOWN}")
 
 
 def _representatives(given: int, compared: Iterable[int]) -> list[int]:
@@ -76,7 +76,9 @@ def _check_cost(regions: list[list[int]], compared: Mapping[str, Mapping[int, Us
     if large:
         raise Unreadable(f"{large[0]}, more than the {MOST_COMPARED} that can be tried: {_UNKNOWN}")
     if uses and (prod(map(len, regions)) > _MOST_POINTS or prod(map(max, regions)) > _MOST_ELEMENTS):
-        raise Unreadable(f"sizes are compared too often to try all sides, the last time {uses[-1]}: {_UNKNOWN}")
+        raise Unreadable(
+            f"there are too many size comparisons to try every outcome; the last is {uses[-1]}: {_UNKNOWN}"
+        )
 
 
 def _called(

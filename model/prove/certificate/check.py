@@ -86,7 +86,7 @@ def check_certificate(certified: Certified, machine: Machine, time_limit: float 
     ) -> Checked:
         return Checked(certified, answer, problem, lemmas, checks, passed, solver, deadline.spent)
 
-    program = lower(machine)
+    program = lower(machine.with_auxiliary())
     other = _of_another(certified, program)
     if other is not None:
         return answer(Answer.REFUSED, other, 0, 0, 0, None)
@@ -133,16 +133,18 @@ def _of_another(certified: Certified, program: Program) -> str | None:
     """How what the file names differs from the machine."""
     machine = program.machine
     if certified.spec != machine.name:
-        return f"it is of the spec {certified.spec}, not of {machine.name}"
+        return f"it was written for the spec {certified.spec}, not {machine.name}"
     expected = tuple(f"{name}={typed(value)}" for name, value in machine.parameters.items())
     if certified.parameters != expected:
         wrong = [p for p in certified.parameters if p not in expected] or ["nothing"]
         missing = [p for p in expected if p not in certified.parameters] or ["nothing"]
-        return f"it is of other parameters: {' '.join(wrong)} where {' '.join(missing)} is expected"
+        return f"the parameters differ: the certificate has {' '.join(wrong)}, the spec has {' '.join(missing)}"
     known = [c.name for c in claims(program) if not c.is_goal]
     for name in certified.claims:
-        if name not in known or certified.claims.count(name) > 1:
-            return f"it claims {name}, which {machine.name} does not claim of states and steps, or claims once"
+        if name not in known:
+            return f"it claims {name}, which is not a safety property of {machine.name}"
+        if certified.claims.count(name) > 1:
+            return f"it claims {name} more than once"
     return None if certified.claims else "it claims nothing"
 
 
@@ -151,7 +153,7 @@ def _difference(certified: Certified, expected: Sequence[Part]) -> str | None:
     for part, command in zip(expected, certified.commands, strict=False):
         if part.expr != command.expr:
             return (
-                f"{certified.path}:{command.line}: this is not {part.what} of {certified.spec}: "
+                f"{certified.path}:{command.line}: {part.what} differs from the spec {certified.spec}: "
                 f"expected {_short(one_line(part.expr))}, found {_short(one_line(command.expr))}"
             )
     there, all_ = len(certified.commands), len(expected)
@@ -159,7 +161,7 @@ def _difference(certified: Certified, expected: Sequence[Part]) -> str | None:
         return f"{certified.path}: it ends before {expected[there].what}"
     if there > all_:
         command = certified.commands[all_]
-        return f"{certified.path}:{command.line}: nothing may follow the checks, found {_short(one_line(command.expr))}"
+        return f"{certified.path}:{command.line}: unexpected command after the checks: {_short(one_line(command.expr))}"
     return None
 
 
@@ -227,11 +229,11 @@ class _Solver:
         try:
             found = self._lines.get(timeout=None if left is None else min(left, threading.TIMEOUT_MAX / 2))
         except queue.Empty:
-            raise _NoAnswer("had no answer when the time limit ran out") from None
+            raise _NoAnswer("reached the time limit") from None
         if found is None:
             status = self._process.wait()
             if status < 0:
-                raise _NoAnswer(f"was ended by signal {-status}")
+                raise _NoAnswer(f"was killed by signal {-status}")
             raise RuntimeError(f"cvc5 ended with status {status} before it had answered every check")
         return found
 

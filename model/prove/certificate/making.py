@@ -13,7 +13,7 @@ from model.lowering.lower import lower
 from model.proof import Lemma, Proof
 from model.prove.certificate.cells import CellNames
 from model.prove.certificate.check import Answer, solve
-from model.prove.certificate.read import LARGEST
+from model.prove.certificate.read import LARGEST, MOST_LEMMAS
 from model.prove.certificate.syntax import SExpr, symbol
 from model.prove.certificate.terms import Terms
 from model.prove.certificate.write import Invariant, OfAll, certificate, renamed, text_of
@@ -42,6 +42,7 @@ def certificate_of(machine: Machine, proof: Proof) -> Written | None:
     All that is proved is one invariant: what each claim rests on, together. Its induction is as long as the longest of
     the proof, or shorter if cvc5 finds in a few seconds that it can be.
     """
+    machine = machine.with_auxiliary()
     proved = [c for c in proof.claimed if c.k is not None and c.verdict.outcome is Outcome.HOLDS]
     if not proved:
         return None
@@ -69,9 +70,11 @@ def write_certificate(machine: Machine, proof: Proof, path: Path) -> Written | N
     written = certificate_of(machine, proof)
     if written is None:
         return None
+    if written.lemmas > MOST_LEMMAS:
+        raise FileError(f"{path}: the proof has {written.lemmas:,} lemmas; a certificate holds at most {MOST_LEMMAS:,}")
     if len(data := written.text.encode()) > LARGEST:
         raise FileError(
-            f"{path}: the certificate has more than {LARGEST // 2**20} MiB; prove less at once, by --property"
+            f"{path}: the certificate exceeds {LARGEST // 2**20} MiB; select fewer properties with --property"
         )
     part = path.with_name(f"{path.name}.{os.getpid()}.part")
     try:
@@ -90,14 +93,14 @@ def may_be_written(path: Path) -> None:
     try:
         if path.exists():
             if not path.is_file():
-                raise FileError(f"{path}: cannot be written: it is no regular file")
+                raise FileError(f"{path}: cannot be written: not a regular file")
             with path.open("rb") as there:
                 if there.read(_HEAD) and not _is_certificate(path):
-                    raise FileError(f"{path}: is there and is no certificate; it is not replaced")
+                    raise FileError(f"{path}: exists and is not a certificate; refusing to overwrite it")
         elif not path.parent.is_dir():
-            raise FileError(f"{path}: cannot be written: there is no directory {path.parent}")
+            raise FileError(f"{path}: cannot be written: directory {path.parent} does not exist")
         if not os.access(path.parent, os.W_OK):
-            raise FileError(f"{path}: cannot be written: nothing can be written into {path.parent}")
+            raise FileError(f"{path}: cannot be written: directory {path.parent} is not writable")
     except OSError as error:
         raise FileError(f"{path}: cannot be written: {error.strerror}") from None
 

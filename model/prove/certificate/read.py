@@ -50,14 +50,14 @@ def read_certificate(path: Path) -> Certified:
     try:
         if not path.is_file():  # reading a pipe or a device may have no end
             path.stat()
-            raise FileError(f"{path}: no regular file")
+            raise FileError(f"{path}: not a regular file")
         if path.stat().st_size > LARGEST:
-            raise FileError(f"{path}: larger than {LARGEST // 2**20} MiB, which no certificate is")
+            raise FileError(f"{path}: larger than {LARGEST // 2**20} MiB, the limit for a certificate")
         read = tuple(commands(path.read_text(encoding="utf-8")))
     except NotSMT as error:
         raise FileError(f"{path}:{error.line}: {error.problem}") from None
     except UnicodeDecodeError as error:
-        raise FileError(f"{path}: not a text in UTF-8: byte {error.start}") from None
+        raise FileError(f"{path}: invalid UTF-8 at byte {error.start}") from None
     except OSError as error:
         raise FileError(f"{path}: {error.strerror}") from None
     found: dict[str, list[str]] = {name: [] for name in _INFO}
@@ -66,16 +66,16 @@ def read_certificate(path: Path) -> Certified:
             case ("set-info", str(name), str(value)) if name in found:
                 text = unquoted(value)
                 if text is None or (found[name] and name in _ONCE):
-                    raise FileError(f"{path}:{command.line}: {name} is told once, and as a string")
+                    raise FileError(f"{path}:{command.line}: {name} must appear once, with a string value")
                 found[name].append(text)
     for name in _ONCE:
         if not found[name]:
-            raise FileError(f"{path}:1: not a certificate: expected (set-info {name} ...), found none")
+            raise FileError(f"{path}:1: not a certificate: (set-info {name} ...) is missing")
     version, k = found[":gangproof-certificate"][0], found[":k"][0]
     if version != VERSION:
-        raise FileError(f"{path}:1: version {version} of certificates; this gangproof knows {VERSION}")
+        raise FileError(f"{path}:1: unsupported certificate version {version}; this gangproof reads version {VERSION}")
     if not _NUMERAL.fullmatch(k) or not 1 <= int(k) <= LONGEST_K:
-        raise FileError(f"{path}:1: the induction has 1 to {LONGEST_K} steps, found {k}")
+        raise FileError(f"{path}:1: the induction depth must be from 1 to {LONGEST_K}, not {k}")
     return Certified(path, found[":spec"][0], tuple(found[":parameter"]), tuple(found[":claim"]), int(k), read)
 
 
@@ -92,7 +92,7 @@ def _lemmas(certified: Certified, machine: Machine) -> Sequence[SExpr | OfAll]:
                 try:
                     own = _parameters(parameters)
                     if _sort(body, {**sorts, **dict(own)}) != "Bool":
-                        raise _WrongTerm("is a number, expected a condition")
+                        raise _WrongTerm("is a number, not a condition")
                     found.append(OfAll(own, body, _arguments(certified, at, told[1], own, sorts)) if own else body)
                 except _WrongTerm as error:
                     raise certified.wrong(command.line, f"lemma {told[1]} {error}") from None
@@ -107,7 +107,7 @@ def _parameters(parameters: SExpr) -> tuple[tuple[str, str], ...]:
             case (str(name), "Bool" | "Int" as sort) if name not in dict(found):
                 found.append((name, str(sort)))
             case _:
-                raise _WrongTerm(f"has the parameter {one_line(each)[:60]}, expected a symbol and its sort, once")
+                raise _WrongTerm(f"has an invalid or duplicate parameter: {one_line(each)[:60]}")
     return tuple(found)
 
 
@@ -122,9 +122,9 @@ def _arguments(
                 if not (
                     isinstance(each, tuple) and each[:1] == (name,) and [_cell(a, sorts) for a in each[1:]] == wanted
                 ):
-                    raise _WrongTerm(f"is not applied to cells by {one_line(each)[:60]}")
+                    raise _WrongTerm(f"must be applied to cells: {one_line(each)[:60]}")
             return tuple(tuple(str(a) for a in each[1:]) for each in every)
-    raise _WrongTerm("is about all elements, and what follows does not say of which")
+    raise _WrongTerm("has parameters, but the list of its instances is missing")
 
 
 def _cell(argument: SExpr, sorts: Mapping[str, str]) -> str | None:
@@ -148,10 +148,10 @@ def _sort(term: SExpr, sorts: Mapping[str, str]) -> str:
     """Bool or Int. `_WrongTerm` for what is not made of cells, numbers and these few operators."""
     if isinstance(term, str):
         if term not in sorts and not _NUMERAL.fullmatch(term):
-            raise _WrongTerm(f"speaks of {term[:60]}, which is no cell and no number")
+            raise _WrongTerm(f"uses {term[:60]}, which is neither a cell nor a number")
         return sorts.get(term, "Int")
     if not term or not isinstance(term[0], str):
-        raise _WrongTerm(f"has {one_line(term)[:60]}, which applies no operator")
+        raise _WrongTerm(f"has a term without an operator: {one_line(term)[:60]}")
     operator, of = term[0], [_sort(each, sorts) for each in term[1:]]
     if operator in _OF and of and set(of) == {_OF[operator][0]} and (operator != "not" or len(of) == 1):
         if len(of) > 1 or operator in ("not", "-", "and", "or"):
@@ -168,7 +168,7 @@ def _sort(term: SExpr, sorts: Mapping[str, str]) -> str:
     ):
         if by != "0":
             return "Int"
-    raise _WrongTerm(f"has {one_line(term)[:60]}, which a lemma may not have")
+    raise _WrongTerm(f"has an unsupported term: {one_line(term)[:60]}")
 
 
-__all__ = ["LARGEST", "Certified", "read_certificate"]
+__all__ = ["LARGEST", "MOST_LEMMAS", "Certified", "read_certificate"]

@@ -90,7 +90,7 @@ def commands(text: str) -> Iterator[Command]:
             open_.append([])
         elif token == ")":
             if not open_:
-                raise NotSMT(line, "a ) that closes nothing")
+                raise NotSMT(line, "unmatched )")
             done: SExpr = tuple(open_.pop())
             if open_:
                 open_[-1].append(done)
@@ -104,7 +104,7 @@ def commands(text: str) -> Iterator[Command]:
     if text[at:].strip():
         raise NotSMT(line + _lines_before(text[at:]), f"unexpected {text[at:].strip()[0]!r}")
     if open_:
-        raise NotSMT(begins, "this command has no end")
+        raise NotSMT(begins, "unterminated command")
 
 
 def _lines_before(text: str) -> int:

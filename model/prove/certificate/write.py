@@ -130,12 +130,12 @@ class _Writer:
         comments = [
             f"Certificate of gangproof: {self.machine.name} {' '.join(parameters)}".rstrip(),
             "",
-            f"Claimed of runs of any length: {every}.",
+            f"Properties proved for runs of any length: {every}.",
             f"They are inductive over {self.k} {'step' if self.k == 1 else 'steps'}"
             + (f", with {len(self.invariant.lemmas)} lemmas." if self.invariant.lemmas else "."),
             "",
-            "A solver that reads this file answers unsat to every check. That states, steps and claims are those of",
-            "the spec is what gangproof verify-certificate checks: it writes them anew. Comments are not checked.",
+            "An SMT solver answers unsat to every check in this file. gangproof verify-certificate also regenerates",
+            "the states, steps and properties from the spec, and compares them. Comments are not checked.",
         ]
         linear = is_linear(parts(self.roots))
         yield Part("the logic", ("set-logic", "QF_LIA" if linear else "QF_NIA"), tuple(comments))
@@ -176,12 +176,12 @@ class _Writer:
             starts.append(_some([("=", cell, self.cells.value(index, Const(value).raw)) for value in one_of.values]))
         if self.program.initially is not self.program.graph.true:
             starts.append(Terms(self.cells, 0).of(self.program.initially))
-        yield Part("the initial condition", _bool("the start", 0, _every(starts)), ("Where runs begin.",))
+        yield Part("the initial condition", _bool("the start", 0, _every(starts)), ("The initial states.",))
 
     # ---- expressions, steps
 
     def _shared(self, state: int) -> Iterator[Part]:
-        comments: tuple[str, ...] = (f"What is used more than once, in state {state}.",)
+        comments: tuple[str, ...] = (f"Shared expressions, in state {state}.",)
         for node in self.shared:
             name, sort = symbol(self.named[node.number] + "'" * state), "Bool" if node.boolean else "Int"
             body = self.terms[state].written_out(node)
@@ -189,7 +189,7 @@ class _Writer:
             comments = ()
 
     def _enabled(self, state: int) -> Iterator[Part]:
-        comments: tuple[str, ...] = (f"When actions can happen in state {state}.",)
+        comments: tuple[str, ...] = (f"Guards of the actions, in state {state}.",)
         for call, guard in zip(self.calls, self.guards, strict=True):
             own = self.named.get(guard.number) == f"can {call}"
             body = self.terms[state].written_out(guard) if own else self.terms[state].of(guard)
@@ -198,7 +198,7 @@ class _Writer:
 
     def _steps(self, state: int) -> Iterator[Part]:
         comments: tuple[str, ...] = (
-            f"Steps from state {state}: what is written, what stays. None of them is a fault.",
+            f"Steps from state {state}: guard, writes and unchanged cells. Faulty steps are excluded.",
         )
         for call, instance in zip(self.calls, self.program.instances, strict=True):
             yield Part(f"the step {call}", _bool(f"step {call}", state, self._step(call, instance, state)), comments)
@@ -268,7 +268,7 @@ class _Writer:
                 for place, condition in claim.steps:
                     kind = "can" if claim.leads_nowhere else "step"
                     bad.append(_every([symbol(f"{kind} {self.calls[place]}" + "'" * state), terms.of(condition)]))
-            about = (f"Claim {claim.name} ({claim.kind}): that no step from state {state} violates it, as these do.",)
+            about = (f"Claim {claim.name} ({claim.kind}): the steps from state {state} that violate it.",)
             yield Part(f"the claim {claim.name}", _bool(f"violates {claim.name}", state, _some(bad)), about)
 
     def _may_leave(self, instance: Instance) -> list[tuple[int, Node]]:
@@ -327,7 +327,7 @@ class _Writer:
 
     def _check(self, name: str, asserted: list[SExpr]) -> Iterator[Part]:
         what = f"the check that {name}"
-        yield Part(what, ("push", "1"), (f"Check, unsat is expected: {name}.",))
+        yield Part(what, ("push", "1"), (f"Check (expected: unsat): {name}.",))
         for each in asserted:
             yield Part(what, ("assert", each))
         yield Part(what, ("check-sat",), check=name)

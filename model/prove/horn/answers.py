@@ -73,7 +73,7 @@ class _Reader:
                 return self._equal(*self._difference(e))
             case kind if kind in _ORDERS:
                 return self._at_most(*self._ordered(e))
-        raise OutOfTime(f"Spacer's invariant has {e.decl().name()}, which is not understood")
+        raise OutOfTime(f"Spacer's invariant uses the unsupported operator {e.decl().name()}")
 
     def _difference(self, e: Formula) -> tuple[Sums, int]:
         """The left side of a comparison, less the right side."""
@@ -153,7 +153,7 @@ class _Reader:
                 return graph.mod(self._whole(e.arg(0)), int(e.arg(1).as_long()))
             case z3.Z3_OP_IDIV if z3.is_int_value(e.arg(1)):
                 return graph.div(self._whole(e.arg(0)), int(e.arg(1).as_long()))
-        raise OutOfTime(f"Spacer's invariant has {e.decl().name()}, which is not understood")
+        raise OutOfTime(f"Spacer's invariant uses the unsupported operator {e.decl().name()}")
 
     def _whole(self, e: Formula) -> Node:
         sums: Sums = {}

@@ -54,12 +54,12 @@ class BySpacer:
         try:
             found = self._horn.invariant(claim, self._known(turn), turn, self._deadline)
             if found is None:
-                return Unproved(True, "Spacer says that a run violates it")
+                return Unproved(True, "Spacer reports a violation")
             if words_for(parts(found)).width > self._words.width:
-                return Unproved(False, "what Spacer answers has numbers that are too large")
+                return Unproved(False, "Spacer's invariant has numbers that are too large")
             clauses = [clause_of(self._graph, node) for node in found]
             if not self._invariants.prove(claim, clauses, self._deadline):
-                return Unproved(False, "what Spacer answers is no invariant")
+                return Unproved(False, "Spacer's answer is not an inductive invariant")
         except OutOfTime as out:
             if str(out) == INTERRUPTED:
                 raise

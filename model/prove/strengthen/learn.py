@@ -10,6 +10,7 @@ each is shown, like a claim, to hold at the start and after every step.
 from __future__ import annotations
 
 import contextlib
+import math
 from collections.abc import Callable, Mapping, Sequence, Set
 from dataclasses import dataclass, field, replace
 from typing import Final
@@ -61,7 +62,7 @@ class Learned:
     own: Mapping[str, frozenset[Name]] = field(default_factory=dict)
 
     def __post_init__(self) -> None:
-        unproved = {each for on in self.needs.values() for each in on} - self.needs.keys()
+        unproved = {each for on in set(self.needs.values()) for each in on} - self.needs.keys()
         assert not unproved, f"a proof rests on {unproved}, which nothing proves"
 
     def lemmas_of(self, claim: str) -> tuple[Lemma, ...]:
@@ -96,6 +97,8 @@ class Learner:
         self._needs: Final[dict[Name, Core]] = {}
         self._blocked: Final[dict[str, State]] = {}
         self._known: Final[set[tuple[Clause, ...]]] = set()
+        self._waiting: list[list[Name]] = [[name] for name in self._claims]
+        self._share = _FIRST_SHARE
         graph = self._graph
         for claim in claims:
             deadline.check()
@@ -106,30 +109,40 @@ class Learner:
             weight = claim_atoms(encoding.machine, claim.name)
             self._consecution.add(claim.name, holds, graph.either(violations), weight)
 
-    def learn(self, progress: Callable[[int, int], None] | None = None, most_lemmas: int | None = None) -> Learned:
-        """``progress``: lemmas, and claims and lemmas not inductive yet. ``most_lemmas``: how many may be tried.
+    def learn(
+        self,
+        progress: Callable[[int, int], None] | None = None,
+        most_lemmas: float = math.inf,
+        most_work: float = math.inf,
+    ) -> Learned:
+        """``progress``: lemmas, and claims and lemmas not inductive yet. It pauses after ``most_lemmas`` were tried
+        or z3 has done ``most_work``, and a later call continues.
 
         Claims take turns, so that one that needs much does not eat the time of the others: who has had its share of new
         lemmas waits for the next round, which gives twice as many. When the budget runs out, what is proved by then and
         rests on nothing else is told.
         """
-        waiting: list[list[Name]] = [[name] for name in self._claims]
-        share = _FIRST_SHARE
         try:
-            while waiting:
-                for stack in waiting:
-                    most = len(self._known) + share
+            while self._waiting:
+                for stack in self._waiting:
+                    most = len(self._known) + self._share
                     while stack and len(self._known) < most:
-                        if most_lemmas is not None and len(self._known) > most_lemmas:
-                            raise OutOfTime(f"{most_lemmas} lemmas were not enough")
+                        if len(self._known) > most_lemmas or work_done(self._begin) > most_work:
+                            return Learned(dict(self._lemmas), self._closed(), dict(self._blocked))
                         if progress is not None:
-                            progress(len(self._lemmas), sum(map(len, waiting)))
+                            progress(len(self._lemmas), sum(map(len, self._waiting)))
                         self._advance(stack)
-                waiting = [stack for stack in waiting if stack]
-                share *= 2
+                self._waiting = [stack for stack in self._waiting if stack]
+                self._share *= 2
         except OutOfTime as out:
+            self._waiting = []
             return Learned(self._lemmas, self._closed(), self._blocked, str(out))
         return Learned(self._lemmas, self._needs, self._blocked)
+
+    @property
+    def is_done(self) -> bool:
+        """Whether `learn` has nothing left to try, or no time."""
+        return not self._waiting
 
     def _advance(self, stack: list[Name]) -> None:
         """Prove what is last in ``stack``, or add the lemma that it needs, or give it up."""
@@ -163,7 +176,7 @@ class Learner:
                 left.pop(name)
         return left
 
-    def shrink(self, learned: Learned, most_atoms: int, deadline: Deadline) -> Learned:
+    def shrink(self, learned: Learned, most_atoms: int | None, deadline: Deadline) -> Learned:
         """The same with an invariant of its own for each claim, of fewer atoms. When the solver has worked enough, or
         ``deadline`` is over, the rest stays as it is; an invariant of more than ``most_atoms`` gets more work."""
         consecution = self._consecution
@@ -178,7 +191,8 @@ class Learner:
             return consecution.known_counterexample(name, among) is not None
 
         def may_go_on(atoms: int) -> bool:
-            return work_done(self._begin) - before < (_MOST_WORK if atoms > most_atoms else _WORK)
+            too_long = most_atoms is not None and atoms > most_atoms
+            return work_done(self._begin) - before < (_MOST_WORK if too_long else _WORK)
 
         def weight(goal: Name, needs: Mapping[Name, Core]) -> int:
             return sum(map(consecution.weight, all_below([goal], needs.__getitem__)))

@@ -57,6 +57,23 @@ def vocabulary(program: Program, claims: Iterable[Claim], sums: Iterable[Node] =
     return Vocabulary(list(found.values()), plain)
 
 
+def plain_atoms(program: Program, claims: Iterable[Claim]) -> list[Node]:
+    """Comparisons that the spec makes itself, and enough about each cell to tell all its values apart."""
+    graph, machine = program.graph, program.machine
+    found = [
+        *_cells(program),
+        *(n for n in _parts(program, claims) if n.op in ("<", "==") and _leaves(n) <= _MOST_LEAVES),
+    ]
+    for number, cell in enumerate(machine.cells()):
+        values = machine.values(cell.variable.domain)
+        if len(values) > _MOST_VALUES:
+            # `_cells` has only the values at the ends. Binary digits cover a domain of any size with few atoms.
+            offset = graph.sub(graph.cell(number, values, False), graph.const(values.start))
+            digits = (graph.mod(graph.div(offset, 1 << bit), 2) for bit in range((len(values) - 1).bit_length()))
+            found += [graph.equal(digit, graph.const(0)) for digit in digits]
+    return list({node.number: node for node in found if node.op != "const"}.values())
+
+
 def _cells(program: Program) -> Iterable[Node]:
     """What a cell may equal, and how a number compares with constants."""
     graph, machine = program.graph, program.machine
@@ -118,4 +135,4 @@ def _leaves(node: Node, most: int = _MOST_LEAVES) -> int:
     return count
 
 
-__all__ = ["Vocabulary", "vocabulary"]
+__all__ = ["Vocabulary", "plain_atoms", "vocabulary"]

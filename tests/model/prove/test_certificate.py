@@ -68,11 +68,11 @@ def test_a_lemma_about_all_elements_is_written_once(text: str) -> None:
 @pytest.mark.parametrize(
     ("old", "new", "problem"),
     [
-        ("(|lemma 1| |state[app1]| ", "(|lemma 1| 3 ", "not applied to cells"),
-        ("(|lemma 1| |state[app1]| ", "(|lemma 1| ", "not applied to cells"),
-        ("|lemma 1 of all| ()", "|lemma 1 of some| ()", "does not say of which"),
-        ("((|state[a]| Int) (", "((|state[a]| Real) (", "expected a symbol and its sort"),
-        ("((|state[a]| Int) (", "((|reals[a, n]| Int) (", "expected a symbol and its sort, once"),
+        ("(|lemma 1| |state[app1]| ", "(|lemma 1| 3 ", "must be applied to cells"),
+        ("(|lemma 1| |state[app1]| ", "(|lemma 1| ", "must be applied to cells"),
+        ("|lemma 1 of all| ()", "|lemma 1 of some| ()", "instances is missing"),
+        ("((|state[a]| Int) (", "((|state[a]| Real) (", "invalid or duplicate parameter"),
+        ("((|state[a]| Int) (", "((|reals[a, n]| Int) (", "duplicate parameter"),
     ],
 )
 def test_a_lemma_about_all_elements_is_about_cells(
@@ -155,7 +155,7 @@ def test_two_steps_of_induction(tmp_path: Path) -> None:
     found = certificate_of(lights(), proof)
     assert found is not None
     assert (found.k, found.lemmas) == (2, 0)
-    assert "; Check, unsat is expected: the invariant holds in every run of 1 steps." in found.text
+    assert "the invariant holds in every run of 1 steps." in found.text
     assert checked(found.text, lights(), tmp_path).answer is Answer.VERIFIED
     one = checked(with_lemmas(lights()), lights(), tmp_path)
     assert one.problem == "this check fails: leave preserves the invariant"
@@ -227,7 +227,7 @@ def test_different_names_are_different_symbols() -> None:
 def test_what_is_no_certificate_is_not_replaced(text: str, gang: Machine, tmp_path: Path) -> None:
     spec, old = tmp_path / "victim.py", tmp_path / "old.smt2"
     spec.write_text("a spec")
-    with pytest.raises(FileError, match=r"victim\.py: is there and is no certificate"):
+    with pytest.raises(FileError, match=r"victim\.py: exists and is not a certificate"):
         may_be_written(spec)
     old.write_text(text)
     may_be_written(old)
@@ -240,5 +240,5 @@ def test_what_is_no_certificate_is_not_replaced(text: str, gang: Machine, tmp_pa
 
 
 def test_a_device_is_not_read() -> None:
-    with pytest.raises(FileError, match="/dev/zero: no regular file"):
+    with pytest.raises(FileError, match="/dev/zero: not a regular file"):
         read_certificate(Path("/dev/zero"))

@@ -77,7 +77,7 @@ TAMPERED: dict[str, tuple[Edit, str]] = {
     "no claim": (lambda t: re.sub(r"\(set-info :claim .*\)\n", "", t), "it claims nothing"),
     "another logic": (change("QF_LIA", "QF_BV"), "the logic"),
     "an exit": (change("(push 1)", "(exit)\n(push 1)"), "found (exit)"),
-    "an exit at the end": (lambda t: t + "(exit)\n", "nothing may follow"),
+    "an exit at the end": (lambda t: t + "(exit)\n", "after the checks"),
     "an option": (change("(push 1)", "(set-option :produce-models true)\n(push 1)"), "found (set-option"),
     "a check that is gone": (
         without("(push 1)", "(push 1)\n(assert |the invariant|)"),
@@ -93,8 +93,8 @@ TAMPERED: dict[str, tuple[Edit, str]] = {
         "it ends before the check that no step violates",
     ),
     "more steps of induction": (change(':k "1"', ':k "2"'), "the cell state[app1]"),
-    "other parameters": (change('"quota=3"', '"quota=2"'), "it is of other parameters: quota=2 where quota=3"),
-    "another spec": (change(':spec "gang"', ':spec "ray"'), "it is of the spec ray"),
+    "other parameters": (change('"quota=3"', '"quota=2"'), "the certificate has quota=2, the spec has quota=3"),
+    "another spec": (change(':spec "gang"', ':spec "ray"'), "for the spec ray"),
     "a lemma that only the first state keeps": (
         lambda t: re.sub(
             r"\(define-fun \|lemma 1 of all'\|.*?(?=\n;|\n\(define)",
@@ -158,15 +158,15 @@ def test_a_lemma_that_is_wrong_or_missing_fails_its_check(
 @pytest.mark.parametrize(
     ("body", "told"),
     [
-        ("|state[app9]|", "lemma 1 speaks of |state[app9]|, which is no cell and no number"),
-        ("|the invariant'|", "lemma 1 speaks of |the invariant'|"),
-        ("(= |state[app1]'| 1)", "lemma 1 speaks of |state[app1]'|"),
-        ("|state[app1]|", "lemma 1 is a number, expected a condition"),
-        ("(and true 1)", "lemma 1 has (and true 1), which a lemma may not have"),
-        ("(= (div |state[app1]| 0) 1)", "lemma 1 has (div |state[app1]| 0)"),
-        ("(exists ((z Int)) (= z 1))", "lemma 1 has ((z Int)), which applies no operator"),
+        ("|state[app9]|", "lemma 1 uses |state[app9]|"),
+        ("|the invariant'|", "lemma 1 uses |the invariant'|"),
+        ("(= |state[app1]'| 1)", "lemma 1 uses |state[app1]'|"),
+        ("|state[app1]|", "lemma 1 is a number"),
+        ("(and true 1)", "lemma 1 has an unsupported term: (and true 1)"),
+        ("(= (div |state[app1]| 0) 1)", "lemma 1 has an unsupported term: (div |state[app1]| 0)"),
+        ("(exists ((z Int)) (= z 1))", "lemma 1 has a term without an operator: ((z Int))"),
         ("((_ bv1 2))", "lemma 1"),
-        ("()", "lemma 1 has ()"),
+        ("()", "lemma 1 has a term without an operator: ()"),
     ],
 )
 def test_a_lemma_is_a_formula_over_the_cells(body: str, told: str, text: str, gang: Machine, tmp_path: Path) -> None:
@@ -178,16 +178,16 @@ def test_a_lemma_is_a_formula_over_the_cells(body: str, told: str, text: str, ga
 @pytest.mark.parametrize(
     ("edit", "told"),
     [
-        (lambda t: "", r":1: not a certificate: expected \(set-info :gangproof-certificate"),
+        (lambda t: "", r":1: not a certificate: \(set-info :gangproof-certificate"),
         (lambda t: "hello", ":1: expected a command, found hello"),
-        (lambda t: t + ")", ": a ) that closes nothing"),
-        (lambda t: t[: t.rindex("(push 1)") + 3], ": this command has no end"),
+        (lambda t: t + ")", ": unmatched )"),
+        (lambda t: t[: t.rindex("(push 1)") + 3], ": unterminated command"),
         (lambda t: t + "(a |b)", ": unexpected '|'"),
         (lambda t: t + "(" * 400 + ")" * 400, ": nested deeper than 300"),
-        (change('certificate "1"', 'certificate "2"'), ":1: version 2 of certificates"),
-        (change(':k "1"', ':k "999"'), ":1: the induction has 1 to 50 steps, found 999"),
-        (change(':k "1"', ":k 1"), ":k is told once, and as a string"),
-        (lambda t: t + '(set-info :k "1")', ":k is told once"),
+        (change('certificate "1"', 'certificate "2"'), ":1: unsupported certificate version 2"),
+        (change(':k "1"', ':k "999"'), ":1: the induction depth must be from 1 to 50, not 999"),
+        (change(':k "1"', ":k 1"), ":k must appear once, with a string"),
+        (lambda t: t + '(set-info :k "1")', ":k must appear once"),
         (change("|lemma 2|", "|lemma 3|"), ": expected lemma 2, found lemma 3"),
         (lambda t: t + "\n" + ";" * LARGEST, ": larger than 16 MiB"),
     ],
@@ -200,7 +200,7 @@ def test_what_is_no_certificate_is_bad_input(edit: Edit, told: str, text: str, g
 
 def test_a_file_that_is_no_text_is_bad_input(tmp_path: Path) -> None:
     (tmp_path / "file").write_bytes(b"\xff\xfe")
-    with pytest.raises(FileError, match="not a text in UTF-8"):
+    with pytest.raises(FileError, match="invalid UTF-8"):
         read_certificate(tmp_path / "file")
 
 
@@ -219,9 +219,7 @@ def test_the_certificate_of_another_machine_is_refused(tmp_path: Path) -> None:
 def test_no_time_is_unknown_with_the_time(text: str, gang: Machine, tmp_path: Path) -> None:
     found = checked(text, gang, tmp_path, 0)
     assert found.answer is Answer.UNKNOWN
-    assert re.fullmatch(
-        r"cvc5 had no answer when the time limit ran out at the check: .*; after \d.* s", found.problem or ""
-    )
+    assert re.fullmatch(r"cvc5 reached the time limit at the check: .*; after \d.* s", found.problem or "")
 
 
 def test_expressions_are_read_as_they_are_printed() -> None:

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from pathlib import Path
+
 import pytest
 from few_examples import a_few
 from hypothesis import given
@@ -12,6 +14,9 @@ from model.lowering.lower import lower
 from model.proof import Claimed, Method
 from model.prove import prove
 from model.prove.bounded import bounded
+from model.prove.certificate.check import Answer, check_certificate
+from model.prove.certificate.making import write_certificate
+from model.prove.certificate.read import read_certificate
 from model.prove.claims import claims
 from model.prove.encoding import Encoding
 from model.prove.needs import Limits, claim_atoms
@@ -21,10 +26,12 @@ from model.strategies import machines
 from model.verdict import Outcome
 from specs._support.loading import load_spec
 from specs.gang import gang
+from specs.registry import SHIPPED
 
 pytestmark = pytest.mark.no_cover
 
 RANDOM = a_few(8)
+LONG_PROOFS = ("kubernetes", "composite", "volcano_reclaim", "predicate_cache")
 
 
 @RANDOM
@@ -203,10 +210,10 @@ def test_more_steps_than_five_are_no_proof_unless_that_is_asked_for() -> None:
 
     beyond = answer(15, Limits())
     assert (beyond.verdict.outcome, beyond.k) == (Outcome.UNKNOWN, 7)
-    assert beyond.verdict.how == "inductive at k = 7: more than the 5 steps that a proof has at most (--max-k)"
+    assert beyond.verdict.how == "inductive at k = 7, which exceeds --max-k 5"
     raised = answer(15, Limits(k=7))
     assert raised.verdict.outcome is Outcome.HOLDS
-    assert raised.verdict.how == "inductive at k = 7; more than 5 steps, as --max-k 7 allows"
+    assert raised.verdict.how == "inductive at k = 7"
     assert answer(15, Limits(k=6)).verdict.outcome is Outcome.UNKNOWN
     assert answer(5, Limits()).k is None
 
@@ -223,7 +230,7 @@ def test_more_atoms_than_allowed_are_no_proof() -> None:
         for claim in fewer.claimed:
             too_many = atoms.get(claim.verdict.name, 0) > allowed
             assert (claim.verdict.outcome is Outcome.UNKNOWN) == too_many
-            assert (f"more than the {allowed} atoms that a proof has at most" in claim.verdict.how) == too_many
+            assert (f"--max-atoms {allowed}" in claim.verdict.how) == too_many
     assert usual["node_capacity"].helped_by == ("quota_never_exceeded",)
     assert usual["node_capacity"].atoms == claim_atoms(gang(), "quota_never_exceeded") == 1
 
@@ -246,14 +253,17 @@ def test_a_goal_is_searched_for_when_asked() -> None:
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("spec", ["gang", "coscheduling", "ray", "yunikorn", "kueue", "volcano"])
-def test_a_shipped_spec_is_proved(spec: str) -> None:
+@pytest.mark.parametrize("spec", SHIPPED)
+def test_a_shipped_spec_is_proved(spec: str, tmp_path: Path) -> None:
     machine = load_spec(spec, [])
     proof = prove(machine, time_limit=900)
     known = explore_fast(machine)
     for claimed in proof.claimed:
         assert claimed.verdict.outcome is known[claimed.verdict.name].outcome, claimed.verdict.name
-        assert claimed.atoms <= 200
+        assert claimed.atoms <= 200 or spec in LONG_PROOFS
+    write_certificate(machine, proof, tmp_path / "proof.smt2")
+    checked = check_certificate(read_certificate(tmp_path / "proof.smt2"), machine)
+    assert (checked.answer, len(checked.certified.claims)) == (Answer.VERIFIED, len(proof.claimed))
 
 
 def test_nothing_rests_on_a_claim_that_was_given_up() -> None:

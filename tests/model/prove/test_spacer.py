@@ -120,7 +120,7 @@ def test_what_spacer_answers_is_not_trusted(wrong: str, monkeypatch: pytest.Monk
     proof = prove(lights(), properties=["never_three"], method=Method.SPACER, length=2)
     verdict = proof["never_three"].verdict
     assert verdict.outcome is Outcome.UNKNOWN
-    assert verdict.how.endswith("what Spacer answers is no invariant")
+    assert verdict.how.endswith("not an inductive invariant")
 
 
 def test_numbers_beyond_the_words_prove_nothing(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -130,7 +130,7 @@ def test_numbers_beyond_the_words_prove_nothing(monkeypatch: pytest.MonkeyPatch)
 
     monkeypatch.setattr(Horn, "invariant", invariant)
     proof = prove(lights(), properties=["never_three"], method=Method.SPACER, length=2)
-    assert proof["never_three"].verdict.how.endswith("what Spacer answers has numbers that are too large")
+    assert proof["never_three"].verdict.how.endswith("Spacer's invariant has numbers that are too large")
 
 
 def test_a_violation_that_no_run_has_is_unknown(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -169,7 +169,7 @@ def test_ctrl_c_that_spacer_takes_ends_the_proof(monkeypatch: pytest.MonkeyPatch
 
     monkeypatch.setattr(z3.Fixedpoint, "query", canceled)
     proof = prove(load_spec("gang", []), method=Method.SPACER)
-    assert {c.verdict.how for c in proof.claimed} == {"no runs were looked at; interrupted"}
+    assert {c.verdict.how for c in proof.claimed} == {"no runs were searched; interrupted"}
 
 
 def test_work_that_runs_out_is_unknown_and_no_interrupt(monkeypatch: pytest.MonkeyPatch) -> None:

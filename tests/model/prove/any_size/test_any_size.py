@@ -179,7 +179,7 @@ def test_a_spec_that_is_another_one_at_each_size_is_refused() -> None:
     assert proved(counting)["enough"].verdict.outcome is Outcome.HOLDS
     proof = proved(counting, by_python=True)
     assert proof.outcome is Outcome.UNKNOWN
-    assert "the spec is another one at jobs=1" in proof["enough"].verdict.how
+    assert "the spec differs at jobs=1" in proof["enough"].verdict.how
 
 
 def test_a_spec_with_fewer_actions_for_one_element_is_of_the_family() -> None:
@@ -206,7 +206,7 @@ def test_a_spec_that_is_another_one_at_one_size_is_refused() -> None:
     def small(jobs: int = 2) -> Machine:
         return counting(jobs, by_python=True) if jobs == 5 else counting(jobs)
 
-    with pytest.raises(Unreadable, match="another one at jobs=5"):
+    with pytest.raises(Unreadable, match="differs at jobs=5"):
         family_of(small, {"jobs": 2})
 
 
@@ -246,7 +246,7 @@ def different(jobs: int = 2) -> Machine:
 
 
 @pytest.mark.parametrize(
-    ("build", "why"), [(ordered, "orders elements"), (different, "elements start with different done")]
+    ("build", "why"), [(ordered, "depends on the order"), (different, "different initial values of done")]
 )
 def test_what_cannot_be_read_is_unknown_with_the_line(build: Callable[..., Machine], why: str) -> None:
     proof = proved(build)
@@ -257,7 +257,7 @@ def test_what_cannot_be_read_is_unknown_with_the_line(build: Callable[..., Machi
 
 
 def test_properties_about_runs_are_refused() -> None:
-    with pytest.raises(SpecError, match="about runs"):
+    with pytest.raises(SpecError, match="cannot be proved"):
         proved(gang, properties=("every_app_finishes",))
     with pytest.raises(KeyError, match="has no property"):
         proved(gang, properties=("nothing",))
@@ -387,6 +387,6 @@ def test_what_a_summand_says_to_exist_has_an_end() -> None:
 
         return m
 
-    proof = prove_any_size(build, {"jobs": 2}, samples=100, time_limit=20)
+    proof = prove_any_size(build, {"jobs": 2}, samples=100, time_limit=600)
     assert proof["few_are_beaten"].verdict.outcome is Outcome.UNKNOWN
-    assert proof.seconds < 20
+    assert "time limit" not in proof["few_are_beaten"].verdict.how

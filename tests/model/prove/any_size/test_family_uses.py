@@ -83,21 +83,21 @@ def test_a_spec_that_is_another_one_at_a_size_it_compares_with_is_refused(odd: i
 
     told = prove_any_size(build, {"jobs": 2, "slots": 2})["low"].verdict
     assert told.outcome is Outcome.UNKNOWN
-    assert f"the spec is another one at jobs={odd}" in told.how
+    assert f"the spec differs at jobs={odd}" in told.how
 
 
 @pytest.mark.parametrize(
     "compare", [operator.lt, operator.le, operator.gt, operator.ge, operator.eq, operator.ne], ids=lambda f: f.__name__
 )
 def test_every_comparison_is_tried_on_both_sides(compare: Callable[[Any, int], bool]) -> None:
-    with pytest.raises(Unreadable, match=r"another one at jobs=(6|7|8)"):
+    with pytest.raises(Unreadable, match=r"differs at jobs=(6|7|8)"):
         family(lambda jobs: 1 + compare(jobs, 7) if compare(2, 7) is False else 2 - compare(jobs, 7))
-    with pytest.raises(Unreadable, match=r"another one at jobs=(6|7|8)"):
+    with pytest.raises(Unreadable, match=r"differs at jobs=(6|7|8)"):
         family(lambda jobs: 1 + compare(7, jobs) if compare(7, 2) is False else 2 - compare(7, jobs))
 
 
 def test_a_comparison_behind_another_is_found() -> None:
-    with pytest.raises(Unreadable, match="another one at jobs=23"):
+    with pytest.raises(Unreadable, match="differs at jobs=23"):
         family(lambda jobs: 2 if jobs > 20 and jobs == 23 else 1)
 
 
@@ -150,7 +150,7 @@ def test_any_other_use_is_unknown_with_its_line(use: str) -> None:
         USES[use](jobs)
         return 1
 
-    with pytest.raises(Unreadable, match=r"^jobs (is|becomes) .* at .*test_family_uses\.py:\d+: the spec may say some"):
+    with pytest.raises(Unreadable, match=r"^jobs (is|becomes) .* at .*test_family_uses\.py:\d+: the spec may differ"):
         family(most)
 
 
@@ -209,7 +209,7 @@ def test_a_check_that_fails_and_is_caught_is_unknown() -> None:
             return spec(jobs, slots, 2)
         return spec(jobs, slots)
 
-    with pytest.raises(Unreadable, match="a check of sizes fails at jobs=2 slots=2, and the spec goes on"):
+    with pytest.raises(Unreadable, match="continues after a failed size check at jobs=2 slots=2"):
         family_of(build, {"jobs": 2, "slots": 2})
 
 
@@ -226,7 +226,7 @@ def test_a_spec_that_takes_only_integers_is_unknown() -> None:
             raise ValueError("jobs is an integer")
         return 1
 
-    with pytest.raises(Unreadable, match="cannot be recorded at jobs=2 slots=2: jobs is an integer"):
+    with pytest.raises(Unreadable, match="uses its sizes at jobs=2 slots=2: jobs is an integer"):
         family(most)
 
 
