@@ -1,4 +1,4 @@
-"""What both report formats are made from."""
+"""The results from which both report formats are written."""
 
 from __future__ import annotations
 
@@ -41,7 +41,7 @@ class Place:
 
 @dataclass(frozen=True, slots=True)
 class Case:
-    """One thing that was judged by a ``rule``, which ``about`` describes.
+    """One result of a ``rule``, which ``about`` describes.
 
     ``message`` is one line, ``details`` preformatted text. ``places``: where it is, then related ones. ``steps``: the
     counterexample, each step at its action.
@@ -60,7 +60,8 @@ class Case:
 
 @dataclass(frozen=True, slots=True)
 class Suite:
-    """The cases of one run of a command. ``subject``: what it was run on."""
+    """The cases of one run of a command on ``subject``. A passed case holds only under the ``assumptions``."""
 
     subject: str
     cases: tuple[Case, ...]
+    assumptions: tuple[str, ...] = ()

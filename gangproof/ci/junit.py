@@ -26,6 +26,10 @@ def junit_text(command: str, suite: Suite) -> str:
     title = f"{command} {suite.subject}".strip()
     root = ElementTree.Element("testsuites", totals, name="gangproof")
     tests = ElementTree.SubElement(root, "testsuite", totals, name=title, skipped="0")
+    if suite.assumptions:
+        properties = ElementTree.SubElement(tests, "properties")
+        for each in suite.assumptions:
+            ElementTree.SubElement(properties, "property", name="assumption", value=each)
     seen: Counter[str] = Counter()
     for case in suite.cases:
         seen[case.name] += 1  # some readers keep only one of the cases with a name
@@ -35,6 +39,8 @@ def junit_text(command: str, suite: Suite) -> str:
             places = "\n".join(f"{p.path}:{p.line}" if p.line else str(p.path) for p in case.places)
             result = ElementTree.SubElement(test, _ELEMENT[case.status], type=case.status.value, message=case.message)
             result.text = "\n\n".join(filter(None, (case.message, places, case.details)))
+        elif suite.assumptions:  # most CI systems show a case's output, and not the suite's properties
+            ElementTree.SubElement(test, "system-out").text = "\n".join((case.message, *suite.assumptions))
     ElementTree.indent(root)
     text = _NOT_IN_XML.sub(lambda found: ascii(found[0])[1:-1], ElementTree.tostring(root, "unicode"))
     return f'<?xml version="1.0" encoding="utf-8"?>\n{text}\n'

@@ -72,4 +72,4 @@ def _remove_earlier(file: Path, mark: bytes) -> None:
         except OSError as error:
             raise click.FileError(str(file), error.strerror) from None
         if beginning and mark not in beginning:
-            raise click.BadParameter(f"{file} exists and is no such report; it is not overwritten, name another file")
+            raise click.BadParameter(f"{file} exists and is not a report of this kind; refusing to overwrite it")

@@ -22,12 +22,16 @@ def sarif_text(command: str, suite: Suite) -> str:
             for rule, about in rules.items()
         ],
     }
-    run = {
+    run: dict[str, Any] = {
         "tool": {"driver": driver},
         # The category: uploads of other commands or subjects do not replace this one.
         "automationDetails": {"id": f"gangproof/{command}/{suite.subject}".rstrip("/") + "/"},
         "results": [_result(case) for case in suite.cases if case.status is not Status.PASSED],
     }
+    if suite.assumptions:
+        notes = [{"level": "note", "message": _message(each)} for each in suite.assumptions]
+        run["invocations"] = [{"executionSuccessful": True, "toolExecutionNotifications": notes}]
+        run["properties"] = {"assumptions": list(suite.assumptions)}
     schema = "https://json.schemastore.org/sarif-2.1.0.json"
     return json.dumps({"$schema": schema, "version": "2.1.0", "runs": [run]}, indent=2) + "\n"
 

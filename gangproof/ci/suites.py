@@ -17,6 +17,7 @@ if TYPE_CHECKING:
     from model.conform import Conformance
     from model.language import Machine
     from model.proof import Proof
+    from model.prove.certificate.read import Certified
     from model.trace import Trace
     from model.verdict import PropertyVerdict, Verdict
     from reference.scenarios import Outcome
@@ -28,6 +29,11 @@ _STATUS: Final = {
     **dict.fromkeys(("violated", "survives", "diverges", "refused", "invalid"), Status.FAILED),
     "unknown": Status.UNKNOWN,
     "vacuous": Status.VACUOUS,
+}
+_BUILT_IN: Final = {
+    "deadlock_free": "Every reachable state has an enabled action or is a terminal state.",
+    "values_in_range": "No step gives a variable a value outside its domain.",
+    "one_write_per_cell": "No step writes the same cell twice.",
 }
 
 
@@ -49,14 +55,47 @@ def of_check(words: Sequence[str], machine: Machine, verdict: Verdict) -> Suite:
     return Suite(" ".join(words), (*(_property(machine, p) for p in verdict.properties), whole))
 
 
-def of_proof(words: Sequence[str], machine: Machine, proof: Proof) -> Suite:
-    """A case for each property that was claimed."""
-    return Suite(" ".join(words), tuple(_property(machine, p) for p in proof.properties))
+def of_proof(words: Sequence[str], machine: Machine, proof: Proof, refined_by: Machine | None = None) -> Suite:
+    """A case for each property, and the proof's assumptions. ``refined_by``: the spec whose slice ``machine`` is."""
+    from model.verdict import Outcome
+
+    sorts = {} if proof.any_size is None else {sort: by for sort, by in proof.any_size.sorts.items() if by}
+    free = {name for by in sorts.values() for name in by}
+    fixed = _assignments({name: value for name, value in proof.parameters.items() if name not in free})
+    assumptions = [_scope(proof.spec, fixed, list(sorts))]
+    if refined_by is not None:
+        sizes = " ".join(_assignments(refined_by.parameters))
+        assumptions.append(
+            f"The proof is about a slice (an abstraction) of {refined_by.name}. It assumes that the spec refines the "
+            f"slice at every size, which is checked only for {sizes}."
+        )
+    assumptions += _no_faults([p.name for p in proof.properties if p.outcome in (Outcome.HOLDS, Outcome.VACUOUS)])
+    cases = tuple(_property(machine.with_auxiliary(), p) for p in proof.properties)
+    return Suite(" ".join(words), cases, tuple(assumptions))
+
+
+def _assignments(parameters: Mapping[str, object]) -> list[str]:
+    from model.verdict import typed
+
+    return [f"{name}={typed(value)}" for name, value in parameters.items()]
+
+
+def _scope(spec: str, fixed: Sequence[str], sorts: Sequence[str] = ()) -> str:
+    any_number = f" for any number of {', '.join(sorts)}" if sorts else ""
+    only = f", with these parameters only: {' '.join(fixed)}" if fixed else ""
+    return f"The proof covers runs of any length of {spec}{any_number}{only}."
+
+
+def _no_faults(proved: Sequence[str]) -> list[str]:
+    from model.proof import assumptions
+
+    return [f"The proof assumes {name}: a run ends at a step that violates it." for name in assumptions(proved)]
 
 
 def _property(machine: Machine, p: PropertyVerdict) -> Case:
     place, about = _declared(machine, p.name)
-    case = Case(p.name, p.name, about, _STATUS[p.outcome.value], f"{p.name} is {p.outcome.value}: {p.how}", (place,))
+    message = f"{p.name} {'holds' if p.outcome.value == 'holds' else f'is {p.outcome.value}'}: {p.how}"
+    case = Case(p.name, p.name, about, _STATUS[p.outcome.value], message, (place,))
     if p.trace is None or case.status is Status.PASSED:
         return case
     return replace(case, details=p.trace.table(), steps=tuple(_steps(machine, p.trace)))
@@ -64,11 +103,13 @@ def _property(machine: Machine, p: PropertyVerdict) -> Case:
 
 def _declared(machine: Machine, name: str) -> tuple[Place, str]:
     """Where a property is and what it says. A built-in one has no line: the spec's first variable stands for it."""
+    from specs._support.design_rules import description
+
     for p in machine.properties:
         if p.name == name:
-            return Place(p.at.file, p.at.line), " ".join(p.doc.split()) or name
+            return Place(p.at.file, p.at.line), " ".join(description(p.doc, p.at.file)) or name
     at = machine.variables[0].at
-    return Place(at.file, at.line), f"{name} is claimed of every spec."
+    return Place(at.file, at.line), _BUILT_IN.get(name, name)
 
 
 def _steps(machine: Machine, trace: Trace) -> Iterator[Place]:
@@ -95,7 +136,7 @@ def of_mutants(spec: str, mutants: Mapping[tuple[str, str], Mutant], trials: Seq
         status = _STATUS[t.fate.value]
         places = () if status is Status.PASSED else (_declared(mutants[t.spec, t.name].base(), t.told.name)[0],)
         about, message = (
-            "Each mutant breaks the property that it names.",
+            "Each mutant violates its target property.",
             f"mutant {t.name}: {t.fate.value}: {t.because}",
         )
         cases.append(Case(f"{t.spec} {t.name}", "mutant", about, status, message, places, t.what, seconds=t.seconds))
@@ -132,7 +173,7 @@ def of_conformance(spec: str, file: str, machine: Machine, found: Conformance) -
     cases = [Case("conformance", "conformance", about, _STATUS[found.ending.value], message, (at,), details)]
     for b in found.broken:
         declared, about = _declared(machine, b.property)
-        message = f"the log breaks {b.property} by {b.where}: {b.record}"
+        message = f"the log violates {b.property} at {b.where}: {b.record}"
         cases.append(Case(b.property, b.property, about, Status.FAILED, message, (place(b.where), declared)))
     return Suite(f"{spec} {file}", tuple(cases))
 
@@ -173,7 +214,7 @@ def of_changes(changed: Changes) -> Suite:
                 message = f"{name}: {each.before} -> {each.after}" + (f": {each.why}" if each.why else "")
                 failed.append(replace(passed, name=name, status=Status.FAILED, message=message, places=places))
         cases += failed or [passed]
-    about = "Every check and the optimum are decided, and the judge accepts both placements."
+    about = "Every check and the optimum are decided, and both placements pass validation."
     for side, review in (("before", changed.before), ("after", changed.after)):
         refusals = review.placed.refusals
         status = Status.FAILED if refusals else Status.PASSED if review.decided else Status.UNKNOWN
@@ -188,7 +229,7 @@ def of_scenarios(paths: Sequence[str], outcomes: Sequence[Outcome]) -> Suite:
         Case(
             each.scenario.id,
             "scenario",
-            "The reference scheduler does what the scenario expects.",
+            "The reference scheduler produces the scenario's expected result.",
             Status.PASSED if each.passed else Status.FAILED,
             f"{each.scenario.id}: {'; '.join(each.differences)}",
             (Place.parse(each.scenario.field.location),),
@@ -198,7 +239,8 @@ def of_scenarios(paths: Sequence[str], outcomes: Sequence[Outcome]) -> Suite:
     return Suite(" ".join(paths), tuple(cases))
 
 
-def of_certificate(file: str, answer: str, problem: str | None) -> Suite:
-    """One case."""
-    about, message = "The certificate proves its claims of the spec.", f"{answer}: {problem}"
-    return Suite(file, (Case("certificate", "certificate", about, _STATUS[answer], message, (Place(file),)),))
+def of_certificate(file: str, answer: str, problem: str | None, certified: Certified | None = None) -> Suite:
+    """One case, and the assumptions of what is ``certified``."""
+    about, message = "The certificate is a valid proof for the spec.", f"{answer}: {problem}" if problem else answer
+    assumed = () if certified is None else (_scope(certified.spec, certified.parameters), *_no_faults(certified.claims))
+    return Suite(file, (Case("certificate", "certificate", about, _STATUS[answer], message, (Place(file),)),), assumed)

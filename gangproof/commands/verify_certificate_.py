@@ -42,7 +42,7 @@ def command(
     result = gangproof.verify_certificate(file, instance, time_limit=time_limit)
     if result.answer is Answer.VERIFIED:
         warn(assumed(result.certified.claims))
-    reports.write(lambda: of_certificate(str(file), result.answer.value, result.problem))
+    reports.write(lambda: of_certificate(str(file), result.answer.value, result.problem, result.certified))
     if as_json:
         print_answer(result)
     else:

@@ -101,6 +101,6 @@ def trace_text(machine: Machine, of: PropertyVerdict) -> list[str]:
         return [paragraph(f"{of.name}: there is no trace; {of.how}")]
     verb = "violates" if of.outcome is Outcome.VIOLATED else "reaches"
     note = [] if of.note is None else ["", paragraph(f"Of the shortest runs: {of.note}.")]
-    cited = cited_rules(claim) if declared is not None and is_bundled(declared.at.file) else []
+    cited = cited_rules(declared.doc) if declared is not None and is_bundled(declared.at.file) else []
     rules = [paragraph(each, indent="  ") for each in cited]
     return [paragraph(f"This run {verb} {of.name}{about}"), *rules, "", of.trace.table(WIDTH), *note]

@@ -33,7 +33,7 @@ _ESCAPED = {ord(c): f"&#{ord(c)};" for c in "<>`"}
 
 
 def _words(doc: str) -> str:
-    return " ".join(doc.split())
+    return " ".join(doc.partition("\n\n")[0].split())
 
 
 def _table(head: Sequence[str], rows: Iterable[Sequence[str]]) -> Iterator[str]:

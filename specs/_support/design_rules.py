@@ -104,6 +104,11 @@ def cited_rules(text: str) -> list[str]:
     return [f"Design rule {word}: {RULES[word]}" for word in dict.fromkeys(re.findall(r"\w+", text)) if word in RULES]
 
 
+def description(doc: str, file: str) -> list[str]:
+    """Return the first paragraph of ``doc``, then the statement of each rule that it cites if ``file`` is bundled."""
+    return [" ".join(doc.partition("\n\n")[0].split()), *(cited_rules(doc) if is_bundled(file) else [])] if doc else []
+
+
 def is_bundled(file: str) -> bool:
     """Return whether ``file`` belongs to a bundled spec. In a user's spec, an ID such as T1 means something else."""
     return Path(file).resolve().is_relative_to(Path(__file__).resolve().parents[1])

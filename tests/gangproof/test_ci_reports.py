@@ -106,6 +106,30 @@ def test_what_does_not_pass_is_at_its_line(line: str, status: int, rule: str, th
     assert there in text_at(next(r for r in told if r["ruleId"] == rule)["locations"][0])
 
 
+def assumptions() -> list[str]:
+    """Those of the SARIF run, which have to be those of the JUnit suite and of each passed case."""
+    (suite,), (one,) = JUnitXml.fromfile("out.xml"), json.loads(Path("out.sarif").read_text())["runs"]
+    found: list[str] = one["properties"]["assumptions"]
+    assert [note["message"]["text"] for note in one["invocations"][0]["toolExecutionNotifications"]] == found
+    assert [each.value for each in suite.properties()] == found
+    assert all(case.system_out.splitlines()[1:] == found for case in suite if case.is_passed)
+    return found
+
+
+@pytest.mark.parametrize(
+    ("line", "stated", "absent"),
+    [
+        ("prove toy.py jobs=3", ["jobs=3"], ["values_in_range", "any number"]),
+        ("prove toy.py --property=slots_suffice", ["values_in_range", "one_write_per_cell"], []),
+        ("prove toy.py --any-size", ["any number of Job", "slots="], ["jobs="]),
+    ],
+)
+def test_a_proof_states_its_assumptions(line: str, stated: list[str], absent: list[str]) -> None:
+    assert reported(line) == (0, [])
+    text = " ".join(assumptions())
+    assert [each for each in [*stated, *absent] if each in text] == stated
+
+
 @pytest.mark.no_cover
 def test_the_regressions_of_a_change() -> None:
     before, after = "examples/volcano-weights/before", "examples/volcano-weights/after"
