@@ -1,16 +1,19 @@
-"""The prover: proofs for every depth, and the traces of mutants by bounded search: ``make bench-prove``.
+"""Benchmark the prover: ``make bench-prove``.
 
-    python bench/prove.py [--time-limit SECONDS] [SPEC-MUTANT...]
+    python bench/prove.py [--time-limit SECONDS] [--proofs | --traces] [SPEC | SPEC-MUTANT]...
 
-CPU seconds, as the solver works on one core, beside what they should stay below; of each proof the largest k and the
-most atoms that a claim needs. The explorer finds the same traces in the same run, and the ratio to it is told.
+The first table proves every bundled spec with the defaults of `gangproof prove`, and has cvc5 verify the certificate.
+The second finds the mutants' traces by bounded search, beside the explorer. Times are CPU seconds. The exit status is 1
+if a property is not proved, a certificate is not verified, or a time target is missed.
 """
 
 from __future__ import annotations
 
 import argparse
 import math
+import os
 import sys
+import tempfile
 import time
 from pathlib import Path
 
@@ -20,6 +23,9 @@ from model.explore import explore
 from model.lowering.lower import lower
 from model.prove import prove
 from model.prove.bounded import bounded
+from model.prove.certificate.check import Answer, check_certificate
+from model.prove.certificate.making import write_certificate
+from model.prove.certificate.read import read_certificate
 from model.prove.claims import claims
 from model.prove.encoding import Encoding
 from model.prove.solving import Deadline
@@ -28,37 +34,46 @@ from specs._support.loading import load_spec
 from specs.mutant import Mutant
 from specs.registry import SHIPPED, mutants
 
-PROOFS = {"gang": 60, "yunikorn": 60, "predicate_cache": None, "composite": None, "yunikorn edition=current": None}
-"""Specs, and the seconds in which all that one claims of states and steps is to be proved; None where none are said."""
+PROOFS = (*SHIPPED, "yunikorn edition=current")
+PROOF_SECONDS = 120
 TRACE_SECONDS = 30
-"""A trace of up to 12 steps is to be found in less."""
+"""The target for a trace of up to `DEPTH` steps."""
 DEPTH = 12
+HEAD = """| spec | states | proved | short proofs | largest invariant | prove, CPU s | cvc5, CPU s |
+|---|--:|--:|--:|--:|--:|--:|"""
+SHORT = 200
+"""Atoms of an invariant that a person can still read."""
 
 
-def proof(call: str, bound: int | None, limit: float) -> str:
-    """One line about the proof of a spec, called by its name and parameters."""
+def _cpu() -> float:
+    """CPU seconds of this process and its children."""
+    return sum(os.times()[:4])
+
+
+def proof(call: str, limit: float) -> tuple[bool, str]:
+    """Whether the proof of a spec, given by name and parameters, meets its targets; and its row."""
     spec, *given = call.split()
-    before = time.process_time()
-    found = prove(load_spec(spec, given), time_limit=limit)
-    seconds = time.process_time() - before
+    started = _cpu()
+    machine = load_spec(spec, given)
+    found = prove(machine, time_limit=limit)
+    seconds = _cpu() - started
     proved = [c for c in found.claimed if c.verdict.outcome is Outcome.HOLDS]
-    k, atoms = max((c.k or 0 for c in proved), default=0), max((c.atoms for c in proved), default=0)
-    told = f"{len(proved)} of {len(found.claimed)} proved, k <= {k}, {atoms} atoms at most"
-    unknown = [c for c in found.claimed if c.verdict.outcome is Outcome.UNKNOWN]
-    if unknown:
-        # What is shown by more than a proof may have is known to hold, but not by what anybody reads.
-        longer = [c.atoms for c in unknown if c.atoms]
-        told += f"; {len(unknown)} unknown" + (
-            f", {len(longer)} by {min(longer)} to {max(longer)} atoms" if longer else ""
-        )
-    return f"  {call:<42}{_bounded(seconds, bound)}   {told}"
-
-
-def _bounded(seconds: float, bound: int | None) -> str:
-    """``seconds`` beside what they should stay below."""
-    if bound is None:
-        return f"{seconds:8.1f}      "
-    return f"{seconds:8.1f} of {bound}{'' if seconds < bound else ', TOO LONG'}"
+    with tempfile.TemporaryDirectory() as directory:
+        file = Path(directory) / "proof.smt2"
+        written = write_certificate(machine, found, file)
+        started = _cpu()
+        verified = written is not None and check_certificate(read_certificate(file), machine).answer is Answer.VERIFIED
+        checking = f"{_cpu() - started:.1f}" if verified else "NOT VERIFIED"
+    cells = (
+        call,
+        f"{explore(machine).coverage.distinct_states:,}",
+        f"{len(proved)} of {len(found.claimed)}",
+        str(sum(c.atoms <= SHORT for c in proved)),
+        f"{max((c.atoms for c in proved), default=0):,}",
+        f"{seconds:.1f}" + ("" if seconds < PROOF_SECONDS else " TOO LONG"),
+        checking,
+    )
+    return found.outcome is Outcome.HOLDS and verified and seconds < PROOF_SECONDS, f"| {' | '.join(cells)} |"
 
 
 def trace(mutant: Mutant, limit: float) -> tuple[float, str] | None:
@@ -76,29 +91,45 @@ def trace(mutant: Mutant, limit: float) -> tuple[float, str] | None:
     found = bounded(Encoding(program), asked, DEPTH, Deadline(limit))
     seconds = time.process_time() - before
     result = found.traces.get(mutant.violated)
-    told = f"{len(result)} steps" if result is not None else f"not found: {found.length} steps looked at"
+    told = f"{len(result)} steps" if result is not None else f"not found: {found.length} steps searched"
     of_explorer = f"{seconds / explorer:.1f} times the explorer's {explorer:.2f}"
-    return math.inf if result is None else seconds, f"{_bounded(seconds, TRACE_SECONDS)}   {told}; {of_explorer}"
+    return math.inf if result is None else seconds, f"{seconds:8.1f}   {told}; {of_explorer}"
 
 
-def main() -> None:
-    """Print line by line, as the answers come."""
-    parser = argparse.ArgumentParser(description="The prover: proofs for every depth, and traces by bounded search.")
-    parser.add_argument("mutant", nargs="*", help="only the traces of these")
-    parser.add_argument("--time-limit", type=float, default=600.0, help="wall seconds for each line")
-    options = parser.parse_args()
-    if not options.mutant:
-        print("proofs for every depth, CPU seconds")
-        for call, bound in PROOFS.items():
-            print(proof(call, bound, options.time_limit), flush=True)
-    print(f"traces of mutants by bounded search, CPU seconds, of at most {TRACE_SECONDS}")
+def traces(names: list[str], limit: float) -> bool:
+    """Print the slowest searches among the mutants ``names``, or among all; return whether all are in time."""
+    print(f"Bounded search for the traces of mutants, CPU seconds (target: {TRACE_SECONDS})")
     every = {f"{spec}-{mutant.name}": mutant for spec in SHIPPED for mutant in mutants(spec)}
-    rows = {name: row for name in options.mutant or every if (row := trace(every[name], options.time_limit))}
+    rows = {name: row for name in names or every if (row := trace(every[name], limit))}
     in_time = sum(seconds < TRACE_SECONDS for seconds, _ in rows.values())
-    print(f"  {in_time} of the {len(rows)} traces of up to {DEPTH} steps are found in time; the slowest:")
+    print(f"  {in_time} of {len(rows)} traces of up to {DEPTH} steps are found in time. The slowest:")
     for name in sorted(rows, key=rows.__getitem__, reverse=True)[: len(rows) - in_time + 5]:
         print(f"  {name:<42}{rows[name][1]}")
+    return in_time == len(rows)
+
+
+def main() -> int:
+    """Print each row as soon as it is measured."""
+    parser = argparse.ArgumentParser(description="Benchmark proofs, and bounded search for traces.")
+    parser.add_argument("names", nargs="*", metavar="NAME", help="only these specs or SPEC-MUTANT pairs")
+    parser.add_argument("--time-limit", type=float, default=600.0, help="wall seconds for each row")
+    only = parser.add_mutually_exclusive_group()
+    only.add_argument("--proofs", action="store_true", help="only the proofs")
+    only.add_argument("--traces", action="store_true", help="only the traces")
+    options = parser.parse_args()
+    specs = [name for name in options.names if name.split()[0] in SHIPPED]
+    faulty = [name for name in options.names if name not in specs]
+    met = []
+    if not options.traces and (specs or not faulty):
+        print(HEAD)
+        for call in specs or PROOFS:
+            passed, row = proof(call, options.time_limit)
+            met.append(passed)
+            print(row, flush=True)
+    if not options.proofs and (faulty or not specs):
+        met.append(traces(faulty, options.time_limit))
+    return 0 if all(met) else 1
 
 
 if __name__ == "__main__":
-    main()
+    sys.exit(main())
