@@ -1,14 +1,14 @@
-"""What the API server does with a new pod: it applies LimitRanges and the pod's RuntimeClass."""
+"""What the API server does with a new pod: LimitRanges, RuntimeClasses, priorities and added tolerations."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator
 from typing import Final
 
-from reference.cluster import Caveat, Reason, ReasonCode
+from reference.cluster import Caveat, Node, Reason, ReasonCode, TaintEffect
 from reference.manifests.amounts import amount_of, kubernetes_resources
 from reference.manifests.index import Index
-from reference.manifests.metadata import texts
+from reference.manifests.metadata import is_stored, texts
 from reference.manifests.objects import CORE, Object
 from reference.manifests.quantity import base_name
 from reference.manifests.requests import effective_limits, effective_request
@@ -16,7 +16,17 @@ from reference.manifests.templates import extended, merged, patched, section, te
 from reference.parsing.document import Field
 
 _CONTAINERS: Final = ("containers", "initContainers")
+_PROVIDERS: Final = ("cloud.google.com/gke-", "eks.amazonaws.com/", "kubernetes.azure.com/")
+_PRIORITY_CLASS: Final = ("scheduling.k8s.io", "PriorityClass")
 _RUNTIME_CLASS: Final = ("node.k8s.io", "RuntimeClass")
+
+
+def note_taints(node: Node, index: Index) -> None:
+    """Record the taints that ExtendedResourceToleration can tolerate. GKE, EKS and AKS enable that plugin."""
+    for taint in node.taints:
+        if "/" in taint.key and "kubernetes.io/" not in taint.key and taint.effect is TaintEffect.NO_SCHEDULE:
+            is_managed = any(label.startswith(_PROVIDERS) for label in node.labels)
+            index.extended_taints[taint.key] = is_managed or index.extended_taints.get(taint.key, False)
 
 
 def admitted(template: Field, namespace: str, index: Index) -> Field:
@@ -29,11 +39,19 @@ def admitted(template: Field, namespace: str, index: Index) -> Field:
         kubernetes_resources(overhead)  # an error points to the class, not to the pod
         spec = merged(spec, {"overhead": overhead.value, "nodeSelector": texts(scheduling, "nodeSelector").raw})
         spec = extended(spec, ["tolerations"], [each.value for each in scheduling.list_of("tolerations")])
+    keys = [
+        key for key in _untolerated(spec, index) if index.extended_taints[key] and not _is_checked_first(key, index)
+    ]
+    spec = extended(spec, ["tolerations"], [{"key": key, "operator": "Exists", "effect": "NoSchedule"} for key in keys])
     return template if spec is original else patched(template, spec=spec.value)
 
 
 def rejection(spec: Field, namespace: str, index: Index) -> Reason | None:
-    """Return why a LimitRange prevents the creation of a pod. ``spec`` has been through ``admitted``."""
+    """Return why the API server refuses to create a pod. ``spec`` has been through ``admitted``."""
+    name = text_at(spec, "priorityClassName")
+    is_missing = name and not name.startswith("system-") and index.find(*_PRIORITY_CLASS, name) is None
+    if is_missing and any(is_stored(each.field) for each in index.of(*_PRIORITY_CLASS)):
+        return Reason(f"PriorityClass {name} does not exist", ReasonCode.MISSING_OBJECT, name=name)
     for limit_range, rule in _rules(namespace, index, "Container", "Pod"):
         subjects = {"the pod": patched(spec, overhead=None)}
         if text_at(rule, "type") == "Container":
@@ -54,6 +72,28 @@ def admission_caveats(spec: Field, index: Index) -> Iterator[Caveat]:
     if (name := text_at(spec, "runtimeClassName")) and index.find(*_RUNTIME_CLASS, name) is None:
         text = f"RuntimeClass {name} is not in the input: its overhead and node selector are not applied"
         yield Caveat("spec.runtimeClassName", text)
+    for key in _untolerated(spec, index):
+        text = f"its pods do not tolerate the taint {key}, unless the API server runs ExtendedResourceToleration"
+        yield Caveat("ExtendedResourceToleration", text)
+
+
+def _untolerated(spec: Field, index: Index) -> list[str]:
+    """Return the extended resources that a pod requests and that are the key of a taint that it does not tolerate."""
+    if not index.extended_taints:
+        return []
+    tolerated = {text_at(each, "key") for each in spec.list_of("tolerations")}
+    return [
+        name for name in effective_request(spec) if name in index.extended_taints and tolerated.isdisjoint((name, ""))
+    ]
+
+
+def _is_checked_first(key: str, index: Index) -> bool:
+    """Return whether Kueue checks this taint against the template, before the API server sees a pod."""
+    flavors = (each.spec for each in index.of("kueue.x-k8s.io", "ResourceFlavor"))
+    return any(
+        spec.get("topologyName") or any(text_at(taint, "key") == key for taint in spec.list_of("nodeTaints"))
+        for spec in flavors
+    )
 
 
 def _rules(namespace: str, index: Index, *types: str) -> Iterator[tuple[Object, Field]]:

@@ -29,6 +29,7 @@ from reference.cluster import (
 )
 from reference.cluster.status import Lifetime, is_whole, remainder, required_pods, without_groups
 from reference.manifests.admission import admission_caveats
+from reference.manifests.amounts import largest
 from reference.manifests.constraints import NODE_NAME
 from reference.manifests.fields import object_caveats, pod_caveats, template_caveats
 from reference.manifests.gangs import WEIGHT, Part, pod_count, task_groups, weight_of
@@ -124,7 +125,7 @@ class ClusterBuilder:
             state = GangState.RUNNING
         elif size < max(least, 1) or (hold is not None and hold.code is ReasonCode.SHORT_OF_PODS):
             state = GangState.SHORT_OF_PODS
-            hold = hold or next((pod.hold for pod in pods if pod.hold), None) or short_of_pods(size, max(least, 1))
+            hold = hold or next((pod.hold for pod in pods if pod.hold), None) or _too_few(pods, size, max(least, 1))
         elif not waiting:
             state = GangState.RUNNING
         else:
@@ -198,9 +199,8 @@ class ClusterBuilder:
         load: dict[str, list[Resources]] = {}
         for pod in foreign:
             load.setdefault(pod.node, []).append(pod.resources)
-        nodes = [
-            replace(node, occupied=total([node.occupied, *load.get(name, ())])) for name, node in self.nodes.items()
-        ]
+        # A node from a REST dump already counts its foreign pods.
+        nodes = [replace(n, occupied=largest(n.occupied, total(load.get(name, ())))) for name, n in self.nodes.items()]
         if any(_selects_by_name(each.definition) for each in statuses):
             nodes = [replace(node, labels={**node.labels, NODE_NAME: node.name}) for node in nodes]
         return Cluster(
@@ -347,6 +347,17 @@ def short_of_pods(present: int, needed: int, what: str = "pods") -> Reason:
     """Return the reason for a gang that has fewer pods than its minimum."""
     text = f"only {present} of the {needed} required {what} exist"
     return Reason(text, ReasonCode.SHORT_OF_PODS, needed=needed, available=present)
+
+
+def _too_few(pods: Sequence[Pod], present: int, needed: int) -> Reason:
+    """Say so if the gang's controller will never create enough pods."""
+    workload = pods[0].workload if pods else None
+    if workload is None or workload.gang is None or any(pod.workload is not workload for pod in pods):
+        return short_of_pods(present, needed)
+    if (most := sum(each.count for each in workload.pod_sets)) >= needed:
+        return short_of_pods(present, needed)
+    text = f"it needs {needed} pods, but its {workload.source.kind} creates only {most}"
+    return Reason(text, ReasonCode.SHORT_OF_PODS, needed=needed, available=present, limit=most)
 
 
 def replicas(pod: Pod) -> list[Pod]:

@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
+from dataclasses import replace
 from typing import Final
 
 from reference.cluster import Caveat
 from reference.cluster.cluster import Cluster
 from reference.cluster.node import Node
-from reference.manifests.admission import admitted, rejection
+from reference.manifests.admission import admitted, note_taints, rejection
 from reference.manifests.index import Index
 from reference.manifests.metadata import is_stored
 from reference.manifests.native.read import MARK, read_native
@@ -86,6 +87,12 @@ class Collection:
         """A node, whose name must be new."""
         if node.name in self.nodes:
             first = self.node_fields[node.name]
+            if ("nodeID" in first.mapping()) != ("nodeID" in source.mapping()):
+                # A REST dump has the usage of a node, and its Node object has the labels and taints.
+                known = self.nodes[node.name]
+                dumped, listed = (node, known) if "nodeID" in source.mapping() else (known, node)
+                self.nodes[node.name] = replace(listed, capacity=dumped.capacity, occupied=dumped.occupied)
+                return
             metadata = source.get("metadata")
             place = (metadata.get("name") if metadata else None) or source
             raise place.invalid(f"node {node.name!r} is defined twice (first at {first.location})")
@@ -179,7 +186,9 @@ class Collection:
         ):
             return
         if kind == "Node":
-            self.add_node(read_node(field, self.notices), field)
+            node = read_node(field, self.notices)
+            self.add_node(node, field)
+            note_taints(node, self.index)
         elif kind == "ConfigMap":
             self.config_maps += filter(carried_config, [field])
         elif first is not obj:

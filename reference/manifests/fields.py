@@ -249,6 +249,8 @@ def object_caveats(obj: Object) -> Iterator[Caveat]:
 def _caveats(obj: Field, row: Fields | None) -> Iterator[Caveat]:
     for key in sorted(ANNOTATIONS.keys() & section(obj, "metadata", "annotations").mapping().keys()):
         yield Caveat(key, f"the annotation {key} is not modelled: {ANNOTATIONS[key]}")
+    if "pod-group.scheduling.sigs.k8s.io/name" in section(obj, "metadata", "labels").mapping():
+        yield Caveat("pod-group label", "the labels pod-group.scheduling.sigs.k8s.io/* are obsolete and form no gang")
     if row is None:
         return
     spec = section(obj, "spec").mapping()

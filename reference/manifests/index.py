@@ -15,6 +15,8 @@ class Index:
 
     def __init__(self, notices: Notices) -> None:
         self.notices = notices
+        self.extended_taints: dict[str, bool] = {}
+        """Taint keys that may name extended resources, each with whether a cloud provider manages its nodes."""
         self._objects: dict[tuple[str, str], dict[tuple[str, str], Object]] = {}
 
     def add(self, obj: Object) -> Object:

@@ -375,11 +375,11 @@ def syntax_error(problem: SyntaxProblem, file: str) -> ManifestError:
 
 
 def _located(problem: SyntaxProblem, text: str) -> SyntaxProblem:
-    """Find the position of a repeated key in JSON. The YAML parser reads JSON too, and it reports positions."""
-    if problem.key is not None and len(text) < 2**24:
+    """Find a missing position with the YAML parser, which reads JSON too."""
+    if problem.at is None and len(text) < 2**24:
         try:
             parse_yaml(text)
         except SyntaxProblem as same:
-            if same.key == problem.key:
+            if (same.key or same.found) == (problem.key or problem.found):
                 return same
     return problem

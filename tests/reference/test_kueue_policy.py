@@ -168,8 +168,11 @@ def test_a_policy_without_flavors_says_that_it_adds_them_up() -> None:
 
 
 def test_an_unknown_policy_is_an_error() -> None:
+    objects = queue("q", {"a": 4}, preemption={"withinClusterQueue": "Any"})
+    for each in objects:
+        each["metadata"].pop("uid", None)  # in a live object it is a finding
     with pytest.raises(ManifestError, match="withinClusterQueue"):
-        run(*queue("q", {"a": 4}, preemption={"withinClusterQueue": "Any"}))
+        run(*objects)
 
 
 @pytest.mark.parametrize(

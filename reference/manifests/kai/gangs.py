@@ -7,14 +7,16 @@ and their leaf by the label ``kai.scheduler/subgroup-name``. A topology constrai
 
 from __future__ import annotations
 
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import Final
 
 from reference.cluster import (
     Application,
     Caveat,
     CompositeGroup,
+    Operator,
     Reason,
+    Requirement,
     TopologyConstraint,
 )
 from reference.manifests.builder import ClusterBuilder, short_of_pods
@@ -24,12 +26,15 @@ from reference.manifests.metadata import Texts
 from reference.manifests.objects import Object, whole_number
 from reference.manifests.pods import Pod
 from reference.manifests.queue_tree import NamedQueues
+from reference.manifests.shapes import Shape
 from reference.manifests.templates import patched, text_at
 from reference.parsing.document import Field
 
 POD_GROUP: Final = "pod-group-name"
 SUB_GROUP: Final = "kai.scheduler/subgroup-name"
 QUEUE_LABELS: Final = ("kai.scheduler/queue", "runai/queue")
+NODE_POOL: Final = "kai.scheduler/node-pool"
+_OTHER_GPUS: Final = ("nvidia.com/mig-", "amd.com/gpu")
 DEFAULT: Final = "default-queue"
 MOST_LEVELS: Final = 20
 NOT_PREEMPTIBLE: Final = 100
@@ -63,6 +68,10 @@ class KaiGangs:
 
     builder: ClusterBuilder
     queues: NamedQueues
+    _has_pools: bool = field(init=False)
+
+    def __post_init__(self) -> None:
+        self._has_pools = any(NODE_POOL in node.labels for node in self.builder.nodes.values())
 
     def stored(self, group: Object, pods: list[Pod]) -> None:
         """Add a PodGroup of the input."""
@@ -86,7 +95,8 @@ class KaiGangs:
             priority=self._priority(text_at(spec, "priorityClassName"), spec),
         )
         self._note_preemptibility(header, group.field, spec.get("preemptibility"))
-        self.builder.add(group, header, gang.parts, pods, minimum=minimum, hold=hold)
+        parts = self._in_pool(header, gang.parts, group.field, group.labels().first(NODE_POOL))
+        self.builder.add(group, header, parts, pods, minimum=minimum, hold=hold)
 
     def implied(self, name: str, pods: list[Pod], hold: Reason | None = None) -> None:
         """Add the PodGroup that KAI's pod grouper will create."""
@@ -113,7 +123,30 @@ class KaiGangs:
             priority=self._priority(grouper.priority_class(first), first.spec),
         )
         self._note_preemptibility(header, first.source, first.label("kai.scheduler/preemptibility"))
+        parts = self._in_pool(header, parts, first.source, first.label(NODE_POOL))
+        if not first.scheduler and not first.requested_system:
+            text = f"{name} does not set schedulerName kai-scheduler, so KAI ignores it: assuming that it is set"
+            builder.notices.caveat(first.source, Caveat("spec.schedulerName", text, name))
         builder.add(workload.source if workload else first, header, parts, pods, minimum=minimum, hold=hold)
+
+    def _in_pool(self, gang: Application, parts: list[Part], source: Field, pool: Field | None) -> list[Part]:
+        """Keep a gang in its node pool. Each scheduler shard sees one pool, and the default one has no label."""
+        for name in sorted({name for part in parts for name in part.shape.request if name.startswith(_OTHER_GPUS)}):
+            text = f"KAI charges {name} to the queue's gpu limit, which is not modelled"
+            self.builder.notices.caveat(source, Caveat(name, text, gang.name))
+        if not self._has_pools:
+            return parts
+        rule = (
+            Requirement(NODE_POOL, Operator.IN, (pool.string(),))
+            if pool
+            else Requirement(NODE_POOL, Operator.DOES_NOT_EXIST)
+        )
+
+        def restricted(shape: Shape) -> Shape:
+            terms = tuple((*term, rule) for term in shape.constraints.affinity_terms or ((),))
+            return replace(shape, constraints=replace(shape.constraints, affinity_terms=terms))
+
+        return [replace(part, shape=restricted(part.shape)) for part in parts]
 
     def _priority(self, class_name: str, spec: Field) -> int:
         known = grouper.priority(class_name, self.builder.index)

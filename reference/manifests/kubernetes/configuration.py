@@ -56,6 +56,15 @@ def read_profiles(builder: ClusterBuilder, pods: Sequence[Pod]) -> tuple[Profile
         if name != chosen and (stated := found.get(name) or found.get(chosen)):
             text = f"only one profile is modelled: the pods of {name} are placed with that of {chosen}"
             builder.notices.caveat(stated[1], Caveat("profiles", text))
+    coscheduling = [name for name, (_, each) in found.items() if _weight(each, "permit", "Coscheduling")]
+    for pod in pods if coscheduling else ():
+        scheduler = pod.scheduler or DEFAULT_SCHEDULER
+        if pod.is_waiting and "scheduling.x-k8s.io/pod-group" in pod.labels and scheduler not in coscheduling:
+            text = (
+                f"{scheduler} has no Coscheduling plugin and binds pods one by one: set schedulerName {coscheduling[0]}"
+            )
+            builder.notices.finding(pod.source, text)
+            builder.notices.caveats[Caveat("spec.schedulerName", text)] = None
     if chosen not in found:
         return None, set(found)
     for caveat in _caveats(*found[chosen]):

@@ -1,40 +1,55 @@
 """ElasticQuotas of scheduler-plugins' capacity scheduling (scheduling.x-k8s.io/v1alpha1): a queue for each namespace.
 
-A namespace may use ``max``, and claim back its ``min``; all namespaces together may use the sum of their ``min``: what
-one borrows another leaves unused. Gangs of namespaces without a quota are not limited by any.
+A namespace may use up to ``max``, and all of them together up to the sum of their ``min``. A resource that is missing
+from ``min`` is 0. So is one that is missing from ``max``, unless it is an extended resource.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Mapping, Sequence
 from typing import Final
 
 from reference.cluster.queue import Queue, QueueTree
-from reference.cluster.resources import total
+from reference.cluster.resources import MEMORY, VCORE, Resources, total
 from reference.manifests.amounts import kubernetes_resources
+from reference.manifests.builder import ClusterBuilder
 from reference.manifests.fields import object_caveats
-from reference.manifests.notices import Notices
+from reference.manifests.metadata import is_stored
 from reference.manifests.objects import Object
+from reference.manifests.pods import Pod
 from reference.manifests.queue_tree import segment
+from reference.manifests.requests import effective_request
 from reference.manifests.yunikorn.queues import DEFAULT_QUEUE, ROOT
 
 PARENT: Final = f"{ROOT}.elastic"
+_NATIVE: Final = frozenset({VCORE, MEMORY, "ephemeral-storage"})
 
 
-def read_quotas(objects: Iterable[Object], notices: Notices) -> tuple[QueueTree, Mapping[str, str]]:
-    """The tree, and the queue of each namespace that has a quota. Raises ManifestError."""
-    queues: dict[str, Queue] = {}
+def read_quotas(
+    objects: Iterable[Object], pods: Sequence[Pod], builder: ClusterBuilder
+) -> tuple[QueueTree, Mapping[str, str]]:
+    """Return the tree, and the queue of each namespace that has a quota. Raises ManifestError."""
+    quotas: dict[str, Object] = {}
     for each in objects:
+        if quotas.setdefault(each.namespace, each) is not each:
+            raise each.name_field().invalid(f"namespace {each.namespace!r} already has an ElasticQuota")
         for caveat in object_caveats(each):
-            notices.caveat(each.field, caveat)
-        namespace = each.namespace
-        if namespace in queues:
-            raise each.name_field().invalid(f"namespace {namespace!r} already has an ElasticQuota")
+            builder.notices.caveat(each.field, caveat)
+    requested: set[str] = set()
+    for pod in pods:
+        if pod.is_active and pod.namespace in quotas:
+            requested.update(name for name, amount in effective_request(pod.spec).items() if amount)
+    minima, queues = list[Resources](), dict[str, Queue]()
+    for namespace, each in sorted(quotas.items()):
         least, most = (kubernetes_resources(each.spec.get(key)) for key in ("min", "max"))
-        if not least.fits_in_limit(most):
+        if not least.fits_in_limit(most) and not is_stored(each.field):
             raise each.spec.need("min", "amounts").invalid("min exceeds max")
-        queues[namespace] = Queue(f"{PARENT}.{segment(namespace)}", most, deserved=least)
-    ordered = tuple(queue for _, queue in sorted(queues.items()))
-    together = Queue(PARENT, total(queue.deserved for queue in ordered), children=ordered, is_parent=True)
+        if each.spec.get("max") is not None:
+            most = Resources({**dict.fromkeys(sorted(requested & _NATIVE), 0), **most})
+        minima.append(least)
+        deserved = Resources({name: min(amount, most.get(name, amount)) for name, amount in least.items()})
+        queues[namespace] = Queue(f"{PARENT}.{segment(namespace)}", most, deserved=deserved)
+    shared = Resources({**dict.fromkeys(sorted(requested), 0), **total(minima)})
+    together = Queue(PARENT, shared, children=tuple(queues.values()), is_parent=True)
     root = Queue(ROOT, children=(Queue(DEFAULT_QUEUE), together), is_parent=True)
     return QueueTree(root), {namespace: queue.name for namespace, queue in queues.items()}

@@ -13,6 +13,7 @@ from typing import Final
 
 from reference.cluster import (
     Application,
+    Caveat,
     CompositeGroup,
     Reason,
     ReasonCode,
@@ -42,6 +43,7 @@ MOST_LEVELS: Final = 4
 MAX_SINGLE_PODS: Final = 256
 """The most pods of one PodGroup that get a task group each."""
 _BEFORE_1_37: Final = ("v1alpha1", "v1alpha2")
+_VERSION: Final = Caveat("v1alpha1", "a v1alpha1 Workload is from Kubernetes 1.35, but the rules of 1.37 are applied")
 _PARENT: Final = "parentCompositePodGroupName"
 
 
@@ -143,7 +145,10 @@ class PodGroups:
                 if group is None:
                     self._composite(name, hold)
                 # The groups that a v1alpha1 Workload lists may exist as replicas only.
-                elif group.pods or not any(other.startswith(name + "/") for other in self.groups):
+                elif group.pods or not (
+                    (group.source.kind == "Workload" and group.least == 1)
+                    or any(n.startswith(f"{name}/") for n in self.groups)
+                ):
                     parts = split_by_shape(group.name, group.members, 0, builder.shapes)
                     self._find_units(name, name, parts)
                     tree = _Tree(parts, [], group.pods, hold or startup_deadlock(group.pods, group.least))
@@ -180,6 +185,7 @@ class PodGroups:
             for group in each.spec.list_of("podGroups"):
                 own = group.need("name", "the group's name").name()
                 least = self._least(group.need("policy", "basic or gang"), "minCount")
+                self.builder.notices.caveat(each.field, _VERSION)
                 self.groups[f"{name}/{own}"] = _Group(each, f"{each.name}/{own}", least, (), each.spec)
         return found
 

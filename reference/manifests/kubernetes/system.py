@@ -11,6 +11,7 @@ from reference.cluster import (
 from reference.manifests.builder import DEFAULT_QUEUE, ClusterBuilder
 from reference.manifests.kubernetes.elastic_quotas import read_quotas
 from reference.manifests.kubernetes.pod_groups import COSCHEDULING, GROUP, LABELS, read_gangs
+from reference.manifests.metadata import is_stored
 from reference.manifests.pods import DEFAULT_SCHEDULER, Pod
 from reference.manifests.queue_system import Groups, QueueSystem, System
 
@@ -45,7 +46,7 @@ def _read(builder: ClusterBuilder, pods: Sequence[Pod]) -> None:
     index = builder.index
     quotas: Mapping[str, str] = {}
     if objects := index.of(COSCHEDULING, "ElasticQuota"):
-        builder.queues, quotas = read_quotas(objects, builder.notices)
+        builder.queues, quotas = read_quotas(objects, pods, builder)
         text = "ElasticQuotas are applied as limits only: their rules for preemption and reclaim are not modelled"
         builder.notices.caveats[Caveat("CapacityScheduling", text)] = None
     profiles = read_gangs(builder, pods, lambda namespace: quotas.get(namespace, DEFAULT_QUEUE))
@@ -62,8 +63,11 @@ def _read(builder: ClusterBuilder, pods: Sequence[Pod]) -> None:
             "which places and preempts pod by pod and holds nodes until its timeout"
         )
         builder.notices.caveats[Caveat("Coscheduling", text)] = None
-    elif index.of("ray.io", "RayCluster") and not index.of(GROUP, "Workload", "PodGroup", "CompositePodGroup"):
-        builder.system = System.RAY.value
+    elif len(ray := index.of("ray.io", "RayCluster")) == 1 and not is_stored(ray[0].field):
+        # One new RayCluster alone is a question for Ray's autoscaler.
+        is_alone = all(pod.workload is not None and pod.workload.source is ray[0] for pod in pods)
+        if is_alone and not index.of(GROUP, "Workload", "PodGroup", "CompositePodGroup"):
+            builder.system = System.RAY.value
 
 
 KUBERNETES: Final = QueueSystem(System.KUBERNETES, _KINDS, _claims, _read, adopts=lambda collection: lambda pod: True)

@@ -41,7 +41,7 @@ def read_native(root: Field) -> tuple[Cluster, dict[str, Field]]:
         raise version.error(repr(FORMAT))
     for parent, name, queue in _queues(root.need("queues", "the root queue")):
         if name.count(".") >= _MAX_DEPTH:
-            raise queue.invalid(f"more than {_MAX_DEPTH} levels of queues")
+            raise queue.invalid(f"queues are nested more than {_MAX_DEPTH} levels deep")
         if name.rpartition(".")[0] != parent or name.endswith("."):
             expected = f"a name below its parent queue, such as '{parent}.x'" if parent else "a name without dots"
             raise queue.child("name", name).error(expected)

@@ -124,6 +124,8 @@ def _implied(name: str, pods: list[Pod], builder: ClusterBuilder) -> PodGroup:
             )
             builder.notices.caveat(group.place, Caveat("PodGroup", text, name))
         stated = workload.source.annotations().raw.get(MIN_MEMBER, "") if workload else ""
+        if not stated and (stray := first.annotations.first(MIN_MEMBER)):
+            builder.notices.finding(stray, "Volcano ignores this annotation on a pod: put it on the pod's owner")
         group.minimum = int(stated) if stated.isdecimal() and len(stated) < 10 else 1
         group.priority = builder.priorities.value(first.spec)
         group.min_resources = builder.shapes.of(first).request * group.minimum

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence, Set
 from dataclasses import replace
 from typing import Final
 
@@ -39,14 +39,22 @@ def namespace_weight(quota: Field, notices: Notices) -> int | None:
 
 
 def read_queues(
-    objects: Iterable[Object], named: Mapping[str, Field], settings: VolcanoSettings, notices: Notices
+    objects: Iterable[Object],
+    named: Mapping[str, Field],
+    settings: VolcanoSettings,
+    notices: Notices,
+    in_use: Set[str] = frozenset(),
 ) -> NamedQueues:
     """Return the tree. ``default`` always exists.
 
     ``named`` are the queues that gangs name. If the input has no Queue at all, they are assumed to have no limits.
+    Without hierarchical capacity Volcano ignores parents, so the tree is flat if a parent is ``in_use``.
     """
     declared = {name: _declared(each, notices) for name, each in by_name(objects, namespaced=False).items()}
     parents = {ROOT, *(each.parent for each in declared.values())}
+    capacity = settings.plugin("capacity")
+    if in_use & (parents - {ROOT}) and not (capacity and capacity.hierarchy):
+        declared, parents = {name: replace(each, parent=None) for name, each in declared.items()}, {ROOT}
     for name, each in declared.items():
         each.settings = replace(each.settings, maximum=_enforced(each, name in parents, settings, notices))
     for each in declared.values():

@@ -93,7 +93,9 @@ def _read(builder: ClusterBuilder, pods: Sequence[Pod]) -> None:
     if settings.is_configured and settings.plugin("network-topology-aware") is None:
         network = replace(network, is_enforced=False)
     objects = index.of(GROUP, "Queue")
-    queues = read_queues(objects, {each.queue: each.place for each in groups}, settings, notices)
+    # Only the webhook for Volcano Jobs refuses a parent queue, and only in a new Job.
+    in_use = {each.queue for each in groups if getattr(each.source, "group", "") != "batch.volcano.sh"}
+    queues = read_queues(objects, {each.queue: each.place for each in groups}, settings, notices, in_use)
     builder.ties_by_name = True
     builder.queues = queues.tree
     gangs = VolcanoGangs(builder, queues, network)

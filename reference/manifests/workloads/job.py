@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from reference.cluster import Caveat
 from reference.manifests.index import Index
 from reference.manifests.objects import Object, whole_number
 from reference.manifests.templates import (
@@ -19,13 +20,26 @@ def job(obj: Object, index: Index) -> Iterator[Workload]:
     spec = obj.field.need("spec", "a spec with a pod template")
     finished = any(map(obj.has_condition, ("Complete", "Failed", "SuccessCriteriaMet", "FailureTarget")))
     count = parallel_pods(spec, 0 if finished else whole_number(obj.status.get("succeeded"), 0))
-    request = None
-    if (gang := at(spec, "scheduling", "schedulingPolicy", "gang")) is not None:
-        minimum = whole_number(gang.get("minCount"), count, 1)
-        request = GangRequest("kubernetes", minimum, topology=at(spec, "scheduling", "schedulingConstraints"))
+    request, caveats = _pod_group(obj, spec)
     pods = PodSet("main", count, pod_template(spec, job_labels(obj.name)))
     suspended = spec.optional("suspend", Field.boolean, False)
-    yield Workload(obj, obj.name, (pods,), request, {"job-name": obj.name}, suspended=suspended, finished=finished)
+    selector = {"job-name": obj.name}
+    yield Workload(obj, obj.name, (pods,), request, selector, suspended=suspended, finished=finished, caveats=caveats)
+
+
+def _pod_group(obj: Object, spec: Field) -> tuple[GangRequest | None, tuple[Caveat, ...]]:
+    gang, near = at(spec, "scheduling", "schedulingPolicy", "gang"), at(spec, "scheduling", "schedulingConstraints")
+    if gang is None and near is None:
+        return None, ()
+    if obj.kind == "CronJob" or any(kind == "CronJob" for kind, _ in obj.owners()):
+        return None, (Caveat("spec.scheduling", "the Job controller creates no PodGroup for the Jobs of a CronJob"),)
+    parallelism = whole_number(spec.get("parallelism"), 1)
+    minimum = whole_number(gang.get("minCount"), parallelism, 1) if gang else 1
+    request, completions = GangRequest("kubernetes", minimum, topology=near), whole_number(spec.get("completions"), 0)
+    if completions > parallelism > 0 and 0 < (last := completions % parallelism) < minimum:
+        text = f"the last {last} of its {completions} completions are fewer than minCount {minimum} and may never start"
+        return request, (Caveat("spec.completions", text),)
+    return request, ()
 
 
 def parallel_pods(spec: Field, succeeded: int = 0) -> int:

@@ -8,6 +8,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from functools import reduce
+from typing import Final
 
 from reference.cluster import NOBODY, Application, Caveat, Constraints, GangState, Operator, Reason, TaskGroup, User
 from reference.cluster.settings.yunikorn import UndersizedGroup
@@ -17,13 +18,14 @@ from reference.manifests.builder import ClusterBuilder, replicas
 from reference.manifests.constraints import NODE_NAME
 from reference.manifests.gangs import Part, pod_count, split_by_shape, workload_parts
 from reference.manifests.kubernetes.resource_quotas import note_placeholder_quota
-from reference.manifests.metadata import is_stored
+from reference.manifests.metadata import is_stored, timestamp
 from reference.manifests.objects import CORE
 from reference.manifests.pods import Pod, PodState
 from reference.manifests.quantity import kubernetes_quantity
 from reference.manifests.queue_system import without_created
 from reference.manifests.requests import effective_request
 from reference.manifests.shapes import Shape
+from reference.manifests.templates import section
 from reference.manifests.yunikorn.labels import (
     ALLOW_PREEMPTION,
     POLICY,
@@ -38,6 +40,9 @@ from reference.manifests.yunikorn.placement import PlacementManager, Submission
 from reference.manifests.yunikorn.task_groups import read_policy, read_task_groups
 from reference.manifests.yunikorn.users import USER_LABEL, user_of
 from reference.parsing.document import Field, ManifestError
+
+_COMPLETING_MICROSECONDS: Final = 30_000_000
+"""How long the core keeps an application after its last pod has ended."""
 
 
 class ApplicationReader:
@@ -74,7 +79,7 @@ class ApplicationReader:
         self.names.update(members)
         for name, own in sorted(members.items(), key=lambda item: min(map(_age, item[1]))):
             with self._builder.isolated(own[0], name, own):
-                self._application(name, sorted(own, key=_age))
+                self._application(name, sorted(_current_run(own), key=_age))
 
     def _application(self, name: str, pods: list[Pod]) -> None:
         builder, active = self._builder, [pod for pod in pods if pod.is_active]
@@ -84,7 +89,7 @@ class ApplicationReader:
         user = user_of(pods[0], self._notices)
         header = Application(name, self._queue(name, pods, user), (), user=user)
         if origin is not None:
-            self._gang(header, origin, without_created(pods))
+            self._gang(header, origin, without_created(pods) if application_id(origin) else pods)
         for pod in active:
             if origin is None and pod.is_bound:
                 builder.run(pod, header.queue, header)
@@ -99,9 +104,12 @@ class ApplicationReader:
             return None
         first, defining = pods[0], [pod for pod in pods if TASK_GROUPS in pod.annotations and self._groups(pod)]
         if not defining:
+            if first.is_active and TASK_GROUPS not in first.annotations and (stray := first.annotation(TASK_GROUPS)):
+                self._notices.finding(stray, "YuniKorn ignores these task groups: put them on the pod template")
             return first if first.workload and first.workload.gang else None
         origin = defining[0]
         is_late = first.created and origin.created and first.created < origin.created
+        is_late = is_late or (origin.is_template and not first.is_template and not application_id(origin))
         if is_late and first.is_active and not any(map(is_placeholder, pods)):
             text = f"YuniKorn ignores the task groups of {name}: its first pod, {first.full_name}, has none"
             self._notices.finding(origin.annotations[TASK_GROUPS], text)
@@ -230,6 +238,10 @@ class ApplicationReader:
                 own = members.pop(group.name, [])
                 parts.append(self._part(header, self._as_admitted(origin, group, own), own, started))
             others = [pod for own in members.values() for pod in own if pod.is_waiting and not is_placeholder(pod)]
+            if pod_count(others) > 1 and not any(task_group_name(pod) for pod in real):
+                text = f"no pod of {header.name} has the annotation task-group-name, so none can replace a placeholder"
+                self._notices.finding(others[0].source, text)
+                self._notices.caveats[Caveat("task-group-name", text, header.name)] = None
             for pod in filter(task_group_name, others):
                 text = f"{header.name} does not define the task group {task_group_name(pod)!r}: it has no placeholders"
                 self._notices.finding(pod.source, text)
@@ -279,6 +291,25 @@ class ApplicationReader:
             nodes = self._builder.nodes.values()
             self._narrower[own, assumed] = any(node.admits(assumed) and not node.admits(own) for node in nodes)
         return self._narrower[own, assumed]
+
+
+def _current_run(pods: list[Pod]) -> list[Pod]:
+    """Drop the ended pods of earlier runs. YuniKorn forgets an application, and its ID can be used again."""
+    active = [pod for pod in pods if pod.is_active]
+    if not active or len(active) == len(pods):
+        return pods
+    first = min(active, key=_age)
+
+    def is_earlier(pod: Pod) -> bool:
+        if pod.owners and pod.owners[-1:] == first.owners[-1:]:
+            return False
+        if first.is_template or pod.created is None or first.created is None:
+            return first.is_template
+        conditions = section(pod.source, "status").list_of("conditions")
+        changed = (timestamp(each.get("lastTransitionTime")) or 0 for each in conditions)
+        return max([pod.created, *changed]) + _COMPLETING_MICROSECONDS < first.created
+
+    return [pod for pod in pods if pod.is_active or not is_earlier(pod)]
 
 
 def _age(pod: Pod) -> tuple[bool, bool, bool, int]:

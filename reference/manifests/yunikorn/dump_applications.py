@@ -36,7 +36,7 @@ _ENDED: Final = ("Completed", "Failed", "Expired", "Rejected")
 _REQUIRED_NODE: Final = "yunikorn.apache.org/requiredNode"
 _INCOMPLETE: Final = Caveat(
     "REST dump",
-    "a REST dump has no selectors, taints, gang styles or timeouts: assuming any node, Soft and 900 seconds",
+    "selectors, taints, gang styles and timeouts are not read from a REST dump: assuming any node, Soft and 900 s",
 )
 
 
@@ -175,6 +175,9 @@ class DumpReader:
     def _record(self, each: Field, number: int, status: GangStatus, left: Application | None) -> None:
         if left is not None:
             self._notices.caveat(each, _INCOMPLETE)
+        log = [entry for request in each.list_of("requests") for entry in request.list_of("allocationLog")]
+        if newest := max(log, key=lambda entry: _time(entry, "lastOccurrence"), default=None):
+            status = replace(status, message=newest.optional("message", Field.string, ""))
         self._builder.record(each, status.definition.created or None, number, status, None if status.hold else left)
 
 

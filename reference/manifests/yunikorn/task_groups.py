@@ -10,6 +10,7 @@ import re
 from typing import Final
 
 from reference.cluster.gang import GangStyle, TaskGroup
+from reference.cluster.reasons import Caveat
 from reference.cluster.resources import PODS, VCORE, Resources
 from reference.manifests.amounts import amount_of
 from reference.manifests.constraints import read_constraints
@@ -93,8 +94,11 @@ def _min_resource(resources: Field, notices: Notices) -> Resources:
             raise quantity.invalid("cpu and vcore are the same resource: set only one", of_key=True)
         if name == VCORE:
             amounts[base] = _milli_cores(quantity)
-            text = f"YuniKorn reads 'vcore' here as millicores ({amounts[base]}m): use 'cpu' for cores"
-            notices.add(quantity, text, "vcore in a task group", of_key=True)
+            text = (
+                f"'vcore' in minResource is read as millicores ({amounts[base]}m), but Kubernetes rejects such a "
+                "placeholder, and YuniKorn then schedules without a gang: use 'cpu'"
+            )
+            notices.caveat(quantity, Caveat("vcore in minResource", text))
         else:
             amounts[base] = amount_of(quantity, name)
     return Resources(amounts)

@@ -236,7 +236,7 @@ BAD: list[tuple[tuple[str | int, ...], Any, str]] = [
     (("extra",), 1, "unknown key 'extra'"),
     (("nodes", 0, "capacity", "vcore"), -1, "found -1"),
     (("nodes", 0, "capacity", "vcore"), 1.5, "found 1.5"),
-    (("nodes", 0, "capacity", "vcore"), None, "required field is missing"),
+    (("nodes", 0, "capacity", "vcore"), None, "found nothing"),
     (("nodes", 0, "capacity", "vcore"), 2**63, "found 9223372036854775808"),
     (("nodes", 0, "capacity"), None, "expected a mapping of resources"),
     (("nodes", 0, "colour"), "red", "unknown key 'colour'"),

@@ -168,7 +168,7 @@ REFUSED = [
     ("partitions: [{name: default}]", "partitions[0].queues", "expected a list of queues"),
     (partition("[{name: root, resources: {max: {vcore: 1}}}]"), "queues[0].resources", "root queue cannot have"),
     (root("[{}]"), "queues[0].name", "expected the queue's name"),
-    (root("[null]"), "queues[0].queues[0]", "required field is missing"),
+    (root("[null]"), "queues[0].queues[0]", "found nothing"),
     (root("[{name: a.b}]"), "queues[0].name", "'a.b' contains a dot"),
     (root("[{name: 'a b'}]"), "queues[0].name", "1 to 64 letters"),
     (root(f"[{{name: {'a' * 65}}}]"), "queues[0].name", "1 to 64 letters"),

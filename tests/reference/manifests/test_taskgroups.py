@@ -120,7 +120,7 @@ def test_vcore_in_a_group_is_thousandths(load_objects: Load) -> None:
 REFUSED = [
     ("not json", "", "invalid JSON: expecting value at line 1, column 1 of this text"),
     ("{}", "", "expected a list of task groups"),
-    ("[null]", "[0]", "required field is missing"),
+    ("[null]", "[0]", "found nothing"),
     ("[[]]", "[0]", "expected a task group"),
     (groups({"minMember": 1, "minResource": {}}), "[0]", "no name"),
     (groups(group(name="")), "[0].name", "the value is empty"),

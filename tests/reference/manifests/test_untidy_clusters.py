@@ -194,3 +194,85 @@ def test_yaml_is_read_as_kubectl_reads_it(write):
     for parts in (("'yes'", ""), ("no", ", cpu: 2")):
         with pytest.raises(ManifestError):
             load(write("a.yaml", JOB % parts), require_nodes=False)
+
+
+@pytest.mark.parametrize(("created", "queue"), [("00:00:20", "root.old"), ("00:00:31", "root.new")])
+def test_yunikorn_forgets_an_application_that_has_ended(created, queue, load_objects):
+    old, new = (live_pod(name, None, {"applicationId": "a", "queue": name}) for name in ("old", "new"))
+    old["status"]["phase"], new["metadata"]["creationTimestamp"] = "Succeeded", f"2026-01-01T{created}Z"
+    queues = "partitions: [{name: default, queues: [{name: old}, {name: new}]}]"
+    assert [each.queue for each in load_objects(node(), old, new, queues=queues).cluster.applications] == [queue]
+
+
+def test_a_job_that_joins_a_running_application_loses_its_task_groups(load_objects):
+    result = load_objects(node(), live_pod("web", nodeName="n1", schedulerName="yunikorn"), job(GANG))
+    assert ([each.is_gang for each in result.cluster.applications], len(result.findings)) == ([False, False], 1)
+
+
+@pytest.mark.parametrize(
+    "misplaced",
+    [
+        job(None, {"applicationId": "a"}) | {"metadata": {"name": "w", "annotations": GANG}},
+        job({YUNIKORN + "task-groups": GANG[YUNIKORN + "task-groups"]}),
+        job({"scheduling.volcano.sh/group-min-member": "2"}, schedulerName="volcano"),
+    ],
+)
+def test_gang_settings_without_effect_are_findings(misplaced, load_objects):
+    assert len(load_objects(node(), misplaced).findings) == 1
+
+
+def test_a_pod_group_runs_in_a_parent_queue_under_proportion(load_objects):
+    queues = stored(VOLCANO, "Queue", "top"), stored(VOLCANO, "Queue", "leaf", spec={"parent": "top"})
+    pod = live_pod("p", {QUEUE_NAME: "top"}, schedulerName="volcano")
+    assert [each.queue for each in load_objects(node(), *queues, pod).cluster.applications] == ["root.top"]
+
+
+def test_a_resource_that_an_elastic_quota_omits_is_zero(load_objects):
+    quota = manifest("scheduling.x-k8s.io/v1alpha1", "ElasticQuota", spec={"min": {"a/b": 1}, "max": {"a/b": 2}})
+    queues = load_objects(node(), quota, job()).cluster.queues
+    assert dict(queues.effective_maximum("root.elastic.default")) == {"a/b": 1, "vcore": 0}
+
+
+@pytest.mark.parametrize("pool", [None, "a"])
+def test_kai_keeps_a_gang_in_its_node_pool(pool, load_objects):
+    pooled, label = node("a"), "kai.scheduler/node-pool"
+    pooled["metadata"]["labels"] = {label: "a"}
+    cluster = load_objects(node(), pooled, live_pod("p", None, {label: pool}, schedulerName="kai-scheduler")).cluster
+    rules = cluster.applications[0].task_groups[0].constraints
+    assert [each.name for each in cluster.nodes if each.admits(rules)] == [pool or "n1"]
+
+
+@pytest.mark.parametrize(("label", "is_tolerated"), [("cloud.google.com/gke-nodepool", True), ("rack", False)])
+def test_managed_clusters_tolerate_the_taint_of_a_requested_resource(label, is_tolerated, load_objects):
+    tainted = node() | {"spec": {"taints": [{"key": "nvidia.com/gpu", "effect": "NoSchedule"}]}}
+    tainted["metadata"]["labels"] = {label: "x"}
+    result = load_objects(tainted, job(containers=[{"resources": {"limits": {"nvidia.com/gpu": 1}}}]))
+    assert result.cluster.nodes[0].admits(result.cluster.applications[0].task_groups[0].constraints) == is_tolerated
+    assert ("ExtendedResourceToleration" in subjects(result)) != is_tolerated
+
+
+def test_the_min_count_of_a_job_is_its_parallelism(load_objects):
+    spec = {"parallelism": 4, "completions": 2, "scheduling": {"schedulingPolicy": {"gang": {}}}, **TEMPLATE}
+    [hold] = load_objects(node(), manifest("batch/v1", "Job", spec=spec)).cluster.on_hold().values()
+    assert (hold.details["needed"], hold.details["limit"]) == (4, 2)
+    cron = manifest("batch/v1", "CronJob", spec={"jobTemplate": {"spec": spec}})
+    assert [each.is_gang for each in load_objects(node(), cron).cluster.applications] == [False]
+
+
+def test_a_priority_class_that_a_live_cluster_lacks_stops_new_pods(load_objects):
+    known = stored("scheduling.k8s.io/v1", "PriorityClass", "high", value=1)
+    holds = load_objects(node(), known, job(priorityClassName="hihg")).cluster.on_hold()
+    assert [each.code for each in holds.values()] == [ReasonCode.MISSING_OBJECT]
+
+
+def test_a_rest_dump_and_kubectl_output_describe_the_same_node(write):
+    dumped = [{"nodeID": "n1", "capacity": {"vcore": 8000}, "occupied": {"vcore": 1000}, "schedulable": True}]
+    objects = [node() | {"spec": {"unschedulable": True}}, live_pod("p", nodeName="n1")]
+    files = write("n.json", dumped), write("k.json", objects), write("q.yaml", ACL % "*")
+    [merged] = load(files).cluster.nodes
+    assert (merged.occupied["vcore"], merged.schedulable) == (1000, False)
+
+
+def test_a_live_ray_cluster_is_placed_by_kube_scheduler(load_objects):
+    cluster = stored("ray.io/v1", "RayCluster", "r", spec={"headGroupSpec": TEMPLATE})
+    assert load_objects(node(), cluster).cluster.system == "kubernetes"
