@@ -188,6 +188,10 @@ def _volcano_switches(conf: Field) -> Iterator[tuple[str, list[Edit]]]:
             yield f"remove the {action} action", [Edit(conf, "actions", ", ".join(a for a in actions if a != action))]
         elif action != "enqueue":
             yield f"add the {action} action", [Edit(conf, "actions", ", ".join([*actions, action]))]
+        if action != "enqueue" and action not in actions and "enqueue" in actions:
+            # A full cluster enqueues nothing, and only an enqueued job may evict.
+            changed = ", ".join(each for each in (*actions, action) if each != "enqueue")
+            yield f"add the {action} action and remove enqueue", [Edit(conf, "actions", changed)]
 
 
 def _kueue(scope: Scope) -> Iterator[Remedy]:

@@ -169,5 +169,5 @@ def _waiting(
 def _corrections(placed: Placed, gang: str, seconds: float) -> tuple[str, ...]:
     found = explain.explain_pending(explain.settled(placed.cluster, placed.greedy, gang), gang, time_limit=seconds)
     if found.status is explain.Status.FITS:
-        return ("no limit has to change: there is room, and only the scheduler's policy keeps it out",)
+        return ("there is room within all limits: only the scheduler's rules block it",)
     return tuple(", and ".join(each.steps) for each in found.corrections[:3])

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import enum
+import itertools
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, fields
 from typing import Any
@@ -10,11 +11,18 @@ from typing import Any
 from gangproof.render.amounts import show_limit
 from gangproof.render.witness import members
 from gangproof.review.build import Review
+from gangproof.review.checks import Check
 from model.verdict import Outcome
-from reference.cluster import Cluster, Placement, Queue, Resources
+from reference.cluster import Cluster, Queue, Resources
 from reference.cluster.settings import Settings
+from solver_placement.explain import Diagnosis, Outlook
+from solver_placement.verification import Question, Verdict, Violation, verify
+from solver_placement.verification.inventory import Inventory
 
 ABSENT = "absent"
+_FOR_GOOD = (Outlook.NEVER, Outlook.STUCK)
+_MAX_RECHECKS = 5
+_RECHECK_SECONDS = 10.0
 
 
 @dataclass(frozen=True, slots=True)
@@ -40,7 +48,7 @@ class Changes:
 
     @property
     def regressions(self) -> tuple[Change, ...]:
-        """Gangs that were admitted and are pending, properties newly violated, and more findings of a lint rule."""
+        """Gangs that are newly pending, blocked or evicted, new violations, and more findings of a lint rule."""
         return tuple(each for each in self.effects if each.regression)
 
     def __repr__(self) -> str:
@@ -54,7 +62,7 @@ class Changes:
 
 def changes(before: Review, after: Review) -> Changes:
     """Compare two reviews. Gangs are matched by name."""
-    effects = list(_gangs(before.placed.greedy, after.placed.greedy))
+    effects = list(_gangs(before, after))
     effects += [*_properties(before, after), *_findings(before, after)]
     launches = ({name: str(count) for name, count in r.placed.launched.items()} for r in (before, after))
     effects += [Change("launches", *each) for each in _differing(*launches, missing="0")]
@@ -67,20 +75,73 @@ def _differing(old: Mapping[str, str], new: Mapping[str, str], *, missing: str =
     return [row for row in rows if row[1] != row[2]]
 
 
-def _gangs(before: Placement, after: Placement) -> Iterator[Change]:
-    states = (dict.fromkeys(p.admitted, "admitted") | dict.fromkeys(p.pending, "pending") for p in (before, after))
+def _gangs(before: Review, after: Review) -> Iterator[Change]:
+    """Yield the gangs that are admitted, evicted or blocked for good on one side only."""
+    placements = (before.placed.greedy, after.placed.greedy)
+    states = [dict.fromkeys(p.admitted, "admitted") | dict.fromkeys(p.pending, "pending") for p in placements]
     for name, old, new in sorted(_differing(*states)):
-        why = after.pending.get(name, "")
+        why = after.placed.greedy.pending.get(name, "")
         yield Change("gang", name, old, new, why, (old, new) == ("admitted", "pending"))
+    old_outlooks, new_outlooks = (_outlooks(each) for each in (before, after))
+    for name in sorted(old_outlooks.keys() & new_outlooks.keys()):
+        if (is_blocked := new_outlooks[name].outlook in _FOR_GOOD) != (old_outlooks[name].outlook in _FOR_GOOD):
+            sides = ("pending", "blocked") if is_blocked else ("blocked", "pending")
+            is_regression = is_blocked and old_outlooks[name].outlook is Outlook.WAIT
+            yield Change("gang", name, *sides, new_outlooks[name].reason, is_regression)
+    (old_running, old_victims), (new_running, new_victims) = _victims(before), _victims(after)
+    for name in sorted((old_victims.keys() ^ new_victims.keys()) & old_running & new_running):
+        if name in new_victims:
+            yield Change("gang", name, "running", "evicted", f"it loses pods to {new_victims[name]}", True)
+        else:
+            yield Change("gang", name, "evicted", "running")
+
+
+def _outlooks(review: Review) -> dict[str, Diagnosis]:
+    return {each.gang.name: each.diagnosis for each in review.waiting if each.diagnosis}
+
+
+def _victims(review: Review) -> tuple[set[str], dict[str, str]]:
+    """Return the gangs with bound pods, and the preemptor of those that lose some."""
+    owners = {pod.name: pod.application for pod in review.placed.cluster.running if pod.application}
+    evictions = (each for each in review.placed.greedy.evictions if each.preemptor and each.victim in owners)
+    return set(owners.values()), {owners[each.victim]: each.preemptor for each in evictions}
 
 
 def _properties(before: Review, after: Review) -> Iterator[Change]:
-    """Only verdicts are compared, because a counterexample is one of many. An undecided BEFORE proves no regression."""
-    verdicts = ({c.result.question.value: c.outcome.value for c in review.checks} for review in (before, after))
-    reasons = {c.result.question.value: c.summary for c in after.checks if c.outcome is not Outcome.HOLDS}
-    for name, old, new in _differing(*verdicts):
-        is_regression = new == Outcome.VIOLATED.value and old != Outcome.UNKNOWN.value
-        yield Change("property", name, old, new, reasons.get(name, ""), is_regression)
+    """An undecided BEFORE proves no regression, and gangs that could not start at all are no worse off."""
+    old, new = ({check.result.question: check for check in review.checks} for review in (before, after))
+    blocked = {name for name, each in _outlooks(before).items() if each.outlook in _FOR_GOOD}
+    for question in {**old, **new}:
+        was, now = (side[question].outcome.value if question in side else ABSENT for side in (old, new))
+        check = new.get(question)
+        if check is None or check.outcome is Outcome.HOLDS:
+            yield from [Change("property", question.value, was, now)] * (was != now)
+        elif was != now:
+            gangs = check.result.gangs
+            harms = question is Question.NEVER_STARTS or not (gangs and blocked.issuperset(gangs))
+            is_regression = check.outcome is Outcome.VIOLATED and was != Outcome.UNKNOWN.value and harms
+            yield Change("property", question.value, was, now, check.summary, is_regression)
+        elif spread := next(_new_violations(old[question], check, blocked), None):
+            yield Change("property", question.value, was, "violated for more", spread.summary, True)
+
+
+def _new_violations(before: Check, after: Check, blocked: set[str]) -> Iterator[Violation]:
+    """A counterexample is one of many, so one with other gangs is new only if those gangs alone were safe before."""
+    old, question = before.result, before.result.question
+    if question is Question.QUOTA:
+        yield from (each for each in after.result.violations if not set(old.queues).issuperset(each.queues))
+    else:
+        others = (each for each in after.result.violations if each.reasons.keys() - {*old.gangs, *blocked})
+        for each in itertools.islice(others, _MAX_RECHECKS):
+            involved = {*each.reasons, *(name for step in each.steps if step.nodes for name in step.gangs)}
+            if [_verdict_among(side, involved) for side in (before, after)] == [Verdict.HOLDS, Verdict.VIOLATED]:
+                yield each
+
+
+def _verdict_among(check: Check, names: set[str]) -> Verdict:
+    now, question = Inventory(check.cluster), check.result.question
+    part = now.without(now.gangs.keys() - names - set(now.running) - set(now.staying))
+    return verify(part, system=check.system, questions=[question], time_limit=_RECHECK_SECONDS)[question].verdict
 
 
 def _findings(before: Review, after: Review) -> Iterator[Change]:
@@ -100,7 +161,7 @@ def _settings(before: Review, after: Review) -> Iterator[Change]:
             continue
         for field in {**old[name], **new[name]}:
             if (value := old[name].get(field)) != (other := new[name].get(field)):
-                yield Change("setting", f"{name}: {field}", _text(value, "as it was"), _text(other, "changed"))
+                yield Change("setting", f"{name}: {field}", _text(value, "original"), _text(other, "changed"))
 
 
 def _objects(review: Review) -> dict[str, dict[str, object]]:

@@ -26,7 +26,7 @@ MAX_DETAILED_NODES = 64
 @dataclass(frozen=True, slots=True)
 class Placed:
     """``greedy`` is what ``policy`` does on ``cluster``, which includes the nodes that it launches (``launched``, by
-    type). ``refusals`` are the judge's, of both placements; ``dropped`` is what both leave out of the question."""
+    type). ``refusals`` are the validator's, for both placements; ``dropped`` is what both leave out of the question."""
 
     policy: str
     cluster: Cluster
@@ -81,7 +81,7 @@ def place(
     """Schedule, solve within ``seconds``, and validate. Raises InputError for a policy that cannot answer this."""
     known = policy_names() if isinstance(question, Cluster) else ("ray",)
     if policy is not None and policy not in known:
-        raise InputError(repr(policy), f"for this input one of {', '.join(known)}", where="policy")
+        raise InputError(repr(policy), f"one of {', '.join(known)} for this input", where="policy")
     if not isinstance(question, Cluster):
         if objectives or options:
             raise InputError("--objective and --option do not apply to Ray's autoscaler", "")
@@ -116,8 +116,8 @@ def _launches(request: SchedulingRequest, seconds: float) -> Placed:
     refusals = [f"ray: {v}" for v in validate(decision.answered, greedy)]
     starts = [] if refusals else [greedy]
     dropped = [
-        "one decision of the autoscaler; a placement group and a single request each weigh 1",
-        "prices: Ray has none, so the optimum serves the most demand with the fewest launches, whatever their size",
+        "this is one decision of the autoscaler; each placement group and each request has weight 1",
+        "Ray has no prices, so the optimum serves the most demand with the fewest launches of any size",
         "nodes for min_workers and request_resources are launched as Ray does, in both placements",
         "CPU is shown as vcore, GPU as gpu; preferences among label selectors and node types bind only Ray",
     ]
@@ -128,15 +128,15 @@ def _launches(request: SchedulingRequest, seconds: float) -> Placed:
         placement = replace(within.placement, pending=pending)
         best = replace(within, placement=placement, bound=best.bound, nodes_bound=0, status=Status.FEASIBLE, phases=())
         dropped.append(
-            "the maximum of the whole cluster: the solver does not know it. The bound ignores it, and the best "
-            "placement shown uses no more nodes of any type than Ray does"
+            "the bound ignores the maximum size of the whole cluster, and the best placement shown uses no more "
+            "nodes of any type than Ray does"
         )
     refusals += [f"optimal: {v}" for v in best.refusals]
     cautions = [f"Ray terminates {n.instance or n.node_type}: {n.cause.value}" for n in reply.to_terminate if n.cause]
     if not reply.constraint_is_met:
-        cautions.append("what request_resources asks for is infeasible")
+        cautions.append("request_resources cannot be satisfied")
     if not decision.question.applications:
-        cautions.append("no demand is given, so nothing is placed: add a JSON file with requests or gangs")
+        cautions.append("the input has no demand, so nothing is placed: add a JSON file with requests or gangs")
     placed = Placed("ray", decision.answered, greedy, len(greedy.admitted), best, tuple(refusals), tuple(dropped))
     return replace(placed, launched=dict(sorted(reply.to_launch.items())), cautions=tuple(cautions))
 

@@ -1,7 +1,6 @@
 """Greedy versus optimal on one input: how much weight each policy leaves, and the smallest input on which one does.
 
-Every placement, the solver's too, is judged by ``reference.validate``; one that it refuses has no place in a comparison
-and is reported as refused.
+Every placement, including the solver's, is checked by ``reference.validate``. An invalid one is reported, not compared.
 """
 
 # float: seconds only
@@ -68,7 +67,7 @@ class Comparison:
 
     @property
     def refused(self) -> bool:
-        """Whether the judge refuses any placement of this comparison."""
+        """Whether any placement fails validation."""
         return bool(self.solution_refusals) or any(p.refusals for p in self.policies)
 
 
@@ -117,7 +116,7 @@ def _result(name: str, run: _Run, yardstick: Yardstick, best: Solution) -> Polic
     if yardstick.start and (phase := standing.open_phase) and not phase.gap:
         what = "weight" if phase.name == "admission" else phase.name
         raise Unsound(
-            f"{name} has {what} {phase.value}, which the judge accepts, but the solver's bound is {phase.bound}"
+            f"{name} has {what} {phase.value}, which passes validation, but the solver's bound is {phase.bound}"
         )
     idle, least = (idle_resources(cluster, each) for each in (run.placement, best.placement))
     metrics = measure(cluster, run.placement)
@@ -155,7 +154,7 @@ def _witness(
     short = [r for r in results if r.standing.falls_short]
     if not short:
         proven = not any(r.gap or r.refusals for r in results)
-        return None, "every policy reaches the optimum" if proven else "nothing better than the policies was found"
+        return None, "every policy reaches the optimum" if proven else "no better placement was found"
     first = short[0]
     witness = find_witness(
         cluster,

@@ -54,11 +54,11 @@ class Witness:
         """The witness in words."""
         gangs, nodes = _counted(len(self.cluster.applications), "gang"), _counted(len(self.cluster.nodes), "node")
         admitted = ", ".join(self.placement.admitted) or "no gang"
-        end = "Nothing can be taken away from it." if self.minimal else "The time ran out before it was smallest."
+        end = "This example is minimal." if self.minimal else "The time limit was reached before it was minimal."
         if self.phase is not None and self.phase.name != "admission":
             end = f"In {self.phase.name}, that is {self.phase.value} against {self.phase.bound}. {end}"
         return (
-            f"With {gangs} and {nodes}, {self.policy} admits {admitted} (weight {self.weight}); the best admits "
+            f"With {gangs} and {nodes}, {self.policy} admits {admitted} (weight {self.weight}); the optimum admits "
             f"{', '.join(self.solution.placement.admitted)} (weight {self.solution.objective.weight}). {end}"
         )
 

@@ -7,7 +7,7 @@ from dataclasses import dataclass, replace
 from fractions import Fraction
 from typing import Any
 
-from reference.cluster import Cluster, Placement
+from reference.cluster import Cluster, Placement, Queue, QueueTree, Reason, ReasonCode, Resources
 from reference.cluster.flavor_quota import needs_flavors
 from reference.validate import validate
 from reference.validate.evictions import after_evictions
@@ -17,6 +17,8 @@ from solver_placement.classes.question import Question
 from solver_placement.objectives.names import PHASES
 from solver_placement.reservations import with_reservations
 from solver_placement.solve import DEFAULT, solve
+from solver_placement.verification.inventory import Inventory
+from solver_placement.verification.volcano_rules import VolcanoRules
 
 
 def fair_objectives(cluster: Cluster) -> tuple[str, ...]:
@@ -27,6 +29,26 @@ def fair_objectives(cluster: Cluster) -> tuple[str, ...]:
 def decisive(objectives: Sequence[str]) -> tuple[str, ...]:
     """Return the objectives that a policy is measured by. A final ``nodes`` only breaks the solver's ties."""
     return tuple(objectives[:-1] if len(objectives) > 1 and objectives[-1] == "nodes" else objectives)
+
+
+def _is_refusal(why: str) -> bool:
+    """Return whether the queue refuses the gang whatever its size."""
+    reason = Reason.of(why)
+    is_rejected = reason.code is ReasonCode.REJECTED and reason.details.keys() == {"queue"}
+    return is_rejected or reason.code is ReasonCode.QUEUE_CLOSED
+
+
+def _with_guarantees(cluster: Cluster) -> Cluster:
+    if cluster.system != "volcano" or not any(queue.guaranteed for queue in cluster.queues):
+        return cluster
+    limits = VolcanoRules(Inventory(cluster)).capabilities()
+    promised = {name for queue in cluster.queues for name in queue.guaranteed}
+
+    def lowered(queue: Queue) -> Queue:
+        own = {name: limit for name, limit in limits.get(queue.name, {}).items() if name in promised}
+        return replace(queue, maximum=Resources({**queue.maximum, **own}), children=tuple(map(lowered, queue.children)))
+
+    return replace(cluster, queues=QueueTree(lowered(cluster.queues.root)))
 
 
 @dataclass(frozen=True, slots=True)
@@ -62,24 +84,43 @@ class Yardstick:
 
     The solver gets the room that its evictions free, and must admit the gangs for which they were made. Quota that
     Kueue reserves for gangs that the solver cannot place (gated ones, and victims that start again) stays reserved.
+    Gangs that their queue does not accept stay out, and Volcano's guarantees lower the maxima of the other queues.
     """
 
     def __init__(self, cluster: Cluster, placement: Placement, objectives: Sequence[str]) -> None:
         self._before, self._placement, self._objectives = cluster, placement, tuple(objectives)
         placeable = {app.name for app in cluster.applications} - set(placement.released)
+        self._refused = {n: why for n, why in placement.pending.items() if n in placeable and _is_refusal(why)}
+        if self._refused:
+            cluster = replace(
+                cluster, applications=tuple(a for a in cluster.applications if a.name not in self._refused)
+            )
+        limited = _with_guarantees(cluster)
+        if is_limited := limited is not cluster and not validate(limited, self._without_refused(placement)):
+            cluster = limited
         self._reserved = tuple(each for each in placement.flavors if each.application not in placeable)
         if placement.evictions and not (placement.flavors or placement.released or needs_flavors(cluster)):
             # A policy without reservations frees quota pod by pod, as the queue tree does.
             cluster = replace(cluster, settings=replace(cluster.settings, kueue=None))
         self.cluster = with_reservations(after_evictions(cluster, placement), self._reserved, placement.released)
         self._required = frozenset(each.preemptor for each in placement.evictions) & frozenset(placement.admitted)
-        self.key = placement.evictions, placement.released, self._required, self._reserved
+        self.key = (
+            placement.evictions,
+            placement.released,
+            self._required,
+            self._reserved,
+            (*self._refused,),
+            is_limited,
+        )
         """Equal for placements that answer the same question."""
         admitted = set(placement.admitted)
         flavors = tuple(each for each in placement.flavors if each.application in admitted)
-        start = replace(placement, evictions=(), partial=(), flavors=flavors, released=())
+        start = replace(self._without_refused(placement), evictions=(), partial=(), flavors=flavors, released=())
         self.start = None if (placement.evictions or placement.partial) and validate(self.cluster, start) else start
         """None if the placement needs a victim or an incomplete gang as the target of a pod affinity."""
+
+    def _without_refused(self, placement: Placement) -> Placement:
+        return replace(placement, pending={n: why for n, why in placement.pending.items() if n not in self._refused})
 
     def solve(self, others: Iterable[Yardstick] = (), **options: Any) -> Solution:
         """Solve the question, starting from this placement and from those ``others`` that answer it too."""
@@ -90,7 +131,11 @@ class Yardstick:
         best = solve(self.cluster, starts=starts, objectives=names, first=self._required, **options)
         evicting = replace(best.placement, evictions=self._placement.evictions, released=self._placement.released)
         flavors = tuple(sorted((*evicting.flavors, *self._reserved)))
-        return replace(best, placement=replace(evicting, flavors=flavors), cluster=self._before)
+        return replace(
+            best,
+            placement=replace(evicting, flavors=flavors, pending={**evicting.pending, **self._refused}),
+            cluster=self._before,
+        )
 
     def standing(self, best: Solution) -> Standing:
         """Compare the placement with a result of ``solve``."""

@@ -1,7 +1,6 @@
-"""What may block one gang, in the user's words, each with the edit of the cluster that lifts it.
+"""The constraints that may block one gang, each with the edit of the cluster that lifts it.
 
-Only what could matter is listed: maxima for what the gang asks for, taints that it does not tolerate, and so on. With
-all of it lifted a gang fits as soon as there is a node. Lifting more never makes it fit less.
+With all of them lifted, the gang fits if there is a node. Lifting more never makes it fit less.
 """
 
 from __future__ import annotations
@@ -12,10 +11,10 @@ from collections import Counter
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
 
-from reference.cluster import PODS, VCORE, Application, Cluster, Queue, RunningPod, Taint, TaintEffect, TaskGroup
+from reference.cluster import PODS, Application, Cluster, Queue, RunningPod, Taint, TaintEffect, TaskGroup
 from reference.cluster.topology import TopologyConstraint
 from reference.errors import sample
-from reference.schedulers.amounts import show
+from reference.schedulers.amounts import resource_name, show
 from solver_placement.classes.neighbours import company, selects
 from solver_placement.explain import edits
 from solver_placement.explain.neighbours import term_text
@@ -119,8 +118,8 @@ def _queues(cluster: Cluster, app: Application, asked: dict[str, int]) -> Iterat
         for name, limit in queue.maximum.items():
             if name in asked:
                 held = f", running pods hold {show(name, n)}" if (n := used.amount(name)) else ""
-                text = f"queue {queue.name}: max {_shown(name, cluster)} {show(name, limit)}{held}"
-                relax = f"raise max {_shown(name, cluster)} of queue {queue.name}"
+                text = f"queue {queue.name}: max {resource_name(name, cluster.system)} {show(name, limit)}{held}"
+                relax = f"raise max {resource_name(name, cluster.system)} of queue {queue.name}"
                 yield Constraint(
                     Kind.QUEUE_MAXIMUM, queue.name, name, text, relax, edits.without_maximum(queue.name, name)
                 )
@@ -144,14 +143,10 @@ def _queues(cluster: Cluster, app: Application, asked: dict[str, int]) -> Iterat
                     Kind.QUEUE_RESERVED,
                     queue.name,
                     name,
-                    f"queue {queue.name}: {_shown(name, cluster)} {show(name, amount)} is reserved for it",
-                    f"let others use the reserved {_shown(name, cluster)} of queue {queue.name}",
+                    f"queue {queue.name}: {resource_name(name, cluster.system)} {show(name, amount)} is reserved",
+                    f"let others use the reserved {resource_name(name, cluster.system)} of queue {queue.name}",
                     edits.without_reserved(queue.name, name),
                 )
-
-
-def _shown(resource: str, cluster: Cluster) -> str:
-    return "cpu" if resource == VCORE and cluster.system not in ("", "yunikorn") else resource
 
 
 def _inside(queue: Queue, other: Queue) -> bool:
@@ -299,20 +294,21 @@ def _cordon(cluster: Cluster) -> Iterator[Constraint]:
 
 def _running(cluster: Cluster, app: Application) -> Iterator[Constraint]:
     owner = owners(cluster, app)
+    ending = {owner(pod) for pod in cluster.running if not edits.stays(pod)}
     for key, count in sorted(Counter(map(owner, cluster.running)).items()):
         if key == COMPANY:
             continue
         queue, application = key
         inner = app.queue.startswith(f"{queue}.") and not application
-        whose = f"{'other queues in' if inner else 'queue'} {queue}" if queue else "queues elsewhere"
-        whose = f"gang {application}" if application else whose
+        whose = f"{'other queues in' if inner else 'queue'} {queue}" if queue else "other queues"
+        whose = f"{'gang' if key in ending else 'service'} {application}" if application else whose
         pods = "1 running pod" if count == 1 else f"{count} running pods"
         yield Constraint(
             Kind.RUNNING_PODS,
             queue,
             application,
             f"{pods} of {whose}",
-            f"wait for the running pods of {whose} to end, or preempt them",
+            f"wait for the running pods of {whose} to end, or preempt them" if key in ending else f"scale down {whose}",
             edits.without_running(owner, key),
         )
 
@@ -325,8 +321,8 @@ def _capacity(cluster: Cluster, app: Application, asked: dict[str, int]) -> Iter
         room = [max(free[node.name].amount(name), 0) for node in cluster.nodes if name != PODS or PODS in node.capacity]
         least = max(group.pod_resource.amount(name) for group in app.task_groups)
         text = (
-            f"{_shown(name, cluster)} on nodes: up to {show(name, least)} for one pod, "
-            f"{show(name, in_all)} for the gang; "
+            f"{resource_name(name, cluster.system)} on nodes: the gang needs {show(name, in_all)} "
+            f"(largest pod {show(name, least)}); "
             f"{show(name, sum(room))} free, at most {show(name, max(room))} on one node"
         )
         yield Constraint(
@@ -334,6 +330,6 @@ def _capacity(cluster: Cluster, app: Application, asked: dict[str, int]) -> Iter
             "",
             name,
             text,
-            f"more {_shown(name, cluster)} on nodes, or more such nodes",
+            f"add nodes with {resource_name(name, cluster.system)}, or use larger ones",
             edits.roomy(app, name),
         )

@@ -129,7 +129,10 @@ class _Forecast:
                 found[name] = Outlook.UNKNOWN, "Unknown: gangproof does not model this gang."
             elif reason == self._holds.get(name):
                 step = _NEXT_STEP.get(reason.code, "No. The workload or its queue must be changed.")
-                found[name] = Outlook.EXTERNAL, "No. The workload must be changed." if exceeds_limit(reason) else step
+                found[name] = (
+                    Outlook.EXTERNAL,
+                    "No. The workload or its limit must be changed." if exceeds_limit(reason) else step,
+                )
         last = self._drain(reasons)
         for name, reason in reasons.items():
             if name in found or last is None or (alone := self._run(only_gangs(self._cluster, {name}))) is None:

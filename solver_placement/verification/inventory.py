@@ -52,7 +52,8 @@ class Inventory:
         self.uncreated = {
             name
             for name, hold in cluster.on_hold().items()
-            if hold.code is ReasonCode.SHORT_OF_PODS and name not in self.pods and not self.gangs[name].holds_quota
+            if hold.code in (ReasonCode.SHORT_OF_PODS, ReasonCode.QUOTA)
+            if name not in self.pods and not self.gangs[name].holds_quota
         }
         """Gangs whose controller may create the pods after admission. In a run they would hold quota forever."""
 

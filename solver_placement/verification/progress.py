@@ -104,8 +104,10 @@ class Progress:
         """
         rules, room = self._rules, Room(self._now)
         claims = [self._claim(room, name) for name in self._now.waiting]
+        piecemeal = {each.name for each in claims if not rules.is_atomic or rules.may_reserve(each.name)}
         while True:
-            rivals = [replace(each, asks=[]) for each in claims if each.bound] if rules.is_atomic else claims
+            rivals = [each for each in claims if each.name in piecemeal]
+            rivals += [replace(each, asks=[]) for each in claims if each.bound and each.name not in piecemeal]
             blocked = rules.short_of_quota(room, claims, rivals)
             unproved = room.short_of_nodes(claims, rivals)
             for name in (each.name for each in claims if each.name not in blocked):

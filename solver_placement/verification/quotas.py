@@ -6,8 +6,8 @@ from collections import Counter
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 
-from reference.cluster import NOTHING, PODS, VCORE, Cluster, Queue, Resources, RunningPod, User, total
-from reference.schedulers.amounts import show
+from reference.cluster import NOTHING, PODS, Cluster, Queue, Resources, RunningPod, User, total
+from reference.schedulers.amounts import resource_name, show
 from reference.schedulers.yunikorn.current.users import UserGroupManager
 from solver_placement.verification.results import Violation
 
@@ -95,4 +95,4 @@ def impossible_guarantees(cluster: Cluster) -> list[Violation]:
 
 
 def _amount(cluster: Cluster, name: str, amount: int) -> str:
-    return f"{'cpu' if name == VCORE and cluster.system != 'yunikorn' else name} {show(name, amount)}"
+    return f"{resource_name(name, cluster.system)} {show(name, amount)}"

@@ -6,9 +6,10 @@ from collections.abc import Collection, Iterator, Mapping, Sequence
 from functools import cached_property
 from typing import NamedTuple
 
-from reference.cluster import NOTHING, Application, Resources, total
+from reference.cluster import NOTHING, Application, PodAffinityTerm, Resources, total
 from reference.cluster.settings.kubernetes import KubernetesSettings
 from reference.cluster.settings.yunikorn import DEFAULT_PROPERTIES, PreemptionPolicy, YuniKornSettings
+from reference.framework.neighbourhood import selects
 from solver_placement.verification.bounds import Claim, Room
 from solver_placement.verification.inventory import Inventory
 from solver_placement.verification.quotas import Quotas
@@ -38,6 +39,10 @@ class Rules:
     def is_regular(self, app: Application) -> bool:
         """Return whether the scheduler places the gang whenever nodes and quota have room for each of its pods."""
         return not app.composites
+
+    def may_reserve(self, name: str) -> bool:
+        """Return whether a gang that stays pending may keep free room from others."""
+        return False
 
     def short_of_quota(self, room: Room, claims: Sequence[Claim], rivals: Sequence[Claim]) -> set[str]:
         """Return the claims that a quota may stop if only they wait and only ``rivals`` have pods."""
@@ -109,6 +114,24 @@ class KubernetesRules(Rules):
 
     def evicts(self) -> bool:
         return self._profile.pods_preempt or self._profile.groups_preempt
+
+    def may_reserve(self, name: str) -> bool:
+        """A group stays nominated for a node where only the anti-affinity of a lower-priority pod keeps it out."""
+        app = self.inventory.left[name]
+        return self.evicts() and any(
+            priority < app.priority and selects(term.selector, group.neighbours)
+            for priority, term in self._lasting_terms
+            for group in app.task_groups
+        )
+
+    @cached_property
+    def _lasting_terms(self) -> set[tuple[int, PodAffinityTerm]]:
+        now = self.inventory
+        pods = [*now.cluster.foreign, *(pod for name in (*now.holders, *now.staying) for pod in now.pods[name])]
+        owners = [(pod.priority, pod.neighbours) for pod in pods]
+        apps = (now.left[name] for name in (*now.holders, *now.coming))
+        owners += [(app.priority, group.neighbours) for app in apps for group in app.task_groups]
+        return {(priority, term) for priority, own in owners for term in own.anti_affinity}
 
     def threatens(self, preemptor: Application, victim: str) -> bool:
         app = self.inventory.gangs[victim].definition

@@ -66,17 +66,28 @@ class VolcanoRules(Rules):
         named = [roles[group.name] for group in app.task_groups if roles[group.name]]
         return (
             "allocate" in self._actions
+            and not self.may_reserve(app.name)
             and len(set(named)) == len(named)  # the predicate error cache confuses unequal pods of one role
             and not any(group.min_resource.is_zero() for group in app.task_groups)
             and queues[self._queue(app.name)].is_open
             and not app.all_topology
         )
 
+    def may_reserve(self, name: str) -> bool:
+        """Before allocate, an evicting action can pipeline a job in every session, beside pods that never leave."""
+        first = next((each for each in self._actions if each in ("allocate", "preempt", "reclaim")), "allocate")
+        return first != "allocate" and bool(self.inventory.holders or self.inventory.services)
+
     def _limits(self, leaf: str) -> Iterator[tuple[str, Mapping[str, int]]]:
         if self._has_proportion:
             yield leaf, self._flat[leaf]
         if self._capacity:
             yield from ((name, self._capacity.attrs[name].real_capability) for name in self._capacity.paths[leaf])
+
+    def capabilities(self) -> dict[str, Mapping[str, int]]:
+        """Return the limit that the plugins enforce on each queue: its capability, less the others' guarantees."""
+        leaves = (queue.name for queue in self.inventory.cluster.queues.leaves() if queue.name in self._session.queues)
+        return dict(pair for leaf in leaves for pair in self._limits(leaf))
 
     def _by_queue(self, sizes: Iterable[tuple[str, Resources]]) -> dict[str, Resources]:
         """Add up the sizes of these gangs, on top of all that the services hold or ask for."""

@@ -24,7 +24,7 @@ MAX_PERMUTED: Final = 4
 """Up to this many gangs, every order of arrival is run with node reservations."""
 _HOLDS: Final = {
     Question.DEADLOCK: "no interleaving of placeholders leaves gangs blocking each other",
-    Question.BELOW_MINIMUM: "no Soft gang can be stuck until its timeout",
+    Question.BELOW_MINIMUM: "each Soft gang completes if the running work finishes before its timeout",
     Question.NEVER_STARTS: "each waiting gang fits once the running work has finished",
 }
 

@@ -118,6 +118,11 @@ class Interleavings:
             for group in gang.task_groups
             for node in self.cluster.nodes
         }
+        staying = {n for n in services(self.cluster) if whole(self.gangs[n], self.cluster.running)}
+        for name in self.gangs.keys() - rejected - {pod[0] for pod in pods}:  # also behind a deadlock of others
+            others = frozenset(self.gangs.keys() - staying - {name})
+            visit((tuple(pod for pod in pods if pod[0] in staying), others), self.successors)
+        self.found &= {START}
         visit((pods, frozenset(rejected)), self.successors)
         return self.found
 
@@ -168,6 +173,8 @@ class Interleavings:
         if (
             any(size > free[r] for r, size in group.pod_resource.items())
             or any(node.labels[key] != value for key, value in group.constraints.node_selector)
+            or (node.taints and not group.constraints.tolerations)
+            or (group.neighbours.host_ports and any(pod.neighbours.host_ports for pod in here))
             or any(each.anti_affinity or group.neighbours.anti_affinity for each in siblings)
         ):
             return None

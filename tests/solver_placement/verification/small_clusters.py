@@ -27,8 +27,8 @@ from reference.cluster import (
     TaskGroup,
 )
 from reference.cluster.gang import User
-from reference.cluster.neighbours import PodAffinityTerm
-from reference.cluster.node import Operator, Requirement
+from reference.cluster.neighbours import HostPort, PodAffinityTerm, SpreadConstraint
+from reference.cluster.node import Operator, Requirement, Taint, TaintEffect, Toleration
 from reference.cluster.settings import Settings
 from reference.cluster.settings.kubernetes import DisruptionGroup, DisruptionUnit, KubernetesSettings
 from reference.cluster.settings.volcano import STOCK_TIERS, PluginSettings, PodGroupStatus, VolcanoSettings
@@ -37,6 +37,7 @@ from reference.cluster.status import Lifetime, remainder
 from reference.cluster.topology import TopologyConstraint
 
 GI = 2**30
+TAINT = Taint("dedicated", "", TaintEffect.NO_SCHEDULE)
 Pick = Callable[[Sequence[Any]], Any]
 
 
@@ -50,9 +51,13 @@ def snapshot(system: str, pick: Pick) -> Cluster:
         Node(
             f"n{i}",
             Resources(
-                vcore=pick([2000, 3000, 3900, 4000, 6000]), memory=pick([6, 8, 16]) * GI - i, pods=pick([3, 9, 9])
+                vcore=pick([2000, 3000, 3900, 4000, 6000]),
+                memory=pick([6, 8, 16]) * GI - i,
+                pods=pick([3, 9, 9]),
+                gpu=pick([2000, 4000]),
             ),
             {"host": f"n{i}", "pool": "xy"[i % 2]},
+            taints=pick([()] * 4 + [(TAINT,)]) if i else (),
             occupied=Resources(vcore=pick([0, 0, 150])),
         )
         for i in range(pick([1, 2, 2, 3, 3]))
@@ -76,6 +81,7 @@ def _queues(system: str, pick: Pick) -> QueueTree:
             found = replace(found, guaranteed=pick([NOTHING] * 5 + [Resources(vcore=n) for n in (1000, 4000)]))
         if system == "volcano":
             found = replace(found, weight=pick([1, 1, 3]), deserved=Resources(vcore=pick([1000, 4000])))
+            found = replace(found, priority=pick([0, 0, 0, 1]), reclaimable=pick([True, True, False]))
         if system == "yunikorn":
             limit = pick([Limit(("*",), resources=Resources(vcore=4000)), Limit(("ann",), applications=1), *[None] * 9])
             found = replace(found, max_applications=pick([None] * 6 + [1, 2]), limits=(limit,) if limit else ())
@@ -90,15 +96,19 @@ def _gang(system: str, number: int, queue: str, pick: Pick) -> Application:
     name, groups = f"g{number}", []
     for i, count in enumerate(pick([[1], [2], [2], [2], [3], [3], [4], [1, 1], [1, 2]])):
         label = Requirement("app", Operator.IN, (name,))
-        apart = pick([()] * 11 + [(PodAffinityTerm("host", (label,)),)])
+        rules = [{"anti_affinity": (PodAffinityTerm("host", (label,)),)}] * 2 + [{"host_ports": (HostPort(80),)}]
+        if system != "yunikorn":
+            rules += [{"spread": (SpreadConstraint("pool", 1, (label,)),)}]
+            rules += [{"anti_affinity": (PodAffinityTerm("pool", (Requirement("app", Operator.IN, ("g0",)),)),)}]
         groups.append(
             TaskGroup(
                 f"t{i}",
                 count,
-                Resources(vcore=pick([500, 1000, 1000, 1300, 2000]), memory=pick([1, 1, 2, 3]) * GI),
-                Constraints(pick([()] * 4 + [(("pool", "x"),)])),
+                Resources(vcore=pick([500, 1000, 1000, 1300, 2000]), memory=pick([1, 1, 2, 3]) * GI)
+                + pick([NOTHING] * 4 + [Resources(gpu=1000)]),
+                Constraints(pick([()] * 4 + [(("pool", "x"),)]), pick([(), (Toleration("dedicated", True),)])),
                 size=pick([None] * 7 + [count + 1]),
-                neighbours=Neighbours((("app", name),), anti_affinity=apart),
+                neighbours=Neighbours((("app", name),), **pick([{}] * 24 + rules)),
             )
         )
     gang = Application(name, queue, tuple(groups), number, style=pick(list(GangStyle)), priority=pick([0, 0, 10]))
@@ -168,8 +178,16 @@ def _settings(cluster: Cluster, gangs: Sequence[Application], pick: Pick) -> Set
     tiers = tuple(tuple(filter(None, (changes.get(each.name, each) for each in tier))) for tier in STOCK_TIERS)
     actions = (
         *pick([["enqueue"]] * 4 + [[]]),
-        "allocate",
-        *pick([[], [], ["preempt"], ["reclaim"], ["preempt", "reclaim"]]),
+        *pick(
+            [
+                "allocate",
+                "allocate",
+                "allocate preempt",
+                "allocate reclaim",
+                "allocate preempt reclaim",
+                "reclaim allocate",
+            ]
+        ).split(),
     )
     pod_groups = tuple(
         PodGroupStatus(

@@ -1,0 +1,128 @@
+"""Answers that follow from the manifests by reasoning, where a simpler model would be confidently wrong."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import pytest
+from review_objects import (
+    node,
+    obj,
+    pod,
+    pod_group,
+    queue,
+    resource_quota,
+    spec,
+    volcano_conf,
+    volcano_group,
+    volcano_job,
+    written,
+    yunikorn_conf,
+    yunikorn_pod,
+)
+
+from gangproof.fixes import find_fixes
+from gangproof.review import changes, review
+
+VOLCANO, YUNIKORN = [node(4), queue("a")], [node(4), yunikorn_conf(a=9, b=9)]
+AGENT = yunikorn_pod("agent", "b", owner="DaemonSet", nodeName="n1")
+LATE = {"name": "late", "replicas": 1, "template": {"spec": spec()}, "dependsOn": {"name": ["w"]}}
+WORKERS = {"pytorchReplicaSpecs": {"Worker": {"replicas": 3, "template": {"spec": spec()}}}}
+HOG = volcano_group("hog", 1, 4, "b", nodeName="n1")
+# The initials of the verdicts on deadlock, minimum, quota and start, and the outlook of each pending gang.
+CASES = {
+    "a DaemonSet in a queue stays": ([*YUNIKORN, AGENT, yunikorn_pod("g", members=4)], "HVHV", ["never"]),
+    "gangs deadlock beside it": (
+        [node(5), *YUNIKORN[1:], AGENT, *(yunikorn_pod(n, members=3) for n in "gh")],
+        "VVHH",
+        ["wait"],
+    ),
+    "a Deployment in a queue stays": (
+        [*VOLCANO, volcano_group("web", 1, 1, owner="ReplicaSet", nodeName="n1"), volcano_job("g", 4)],
+        "HHHV",
+        ["never"],
+    ),
+    "a waiting service starts and stays": (
+        [node(4), pod("web", "ReplicaSet"), pod_group("g", 4, 4)],
+        "HHHV",
+        ["stuck"],
+    ),
+    "another scheduler's Job ends": ([*VOLCANO, pod("j", "Job", nodeName="n1"), volcano_job("g", 4)], "HHHH", ["wait"]),
+    "a gang above its ResourceQuota": ([*VOLCANO, resource_quota(3), volcano_job("g", 4)], "HHHV", ["external"]),
+    "gangs share a ResourceQuota": (
+        [*VOLCANO, resource_quota(4), volcano_job("g", 3), volcano_job("h", 3)],
+        "UHHU",
+        ["external"],
+    ),
+    "a task waits for its own gang": ([*VOLCANO, volcano_job("g", 1, LATE)], "HHHV", ["external"]),
+    "too few pods exist": ([node(4), pod_group("g", 3, 2)], "HHHU", ["external"]),
+    "an unmodelled action evicts": ([*VOLCANO, volcano_conf("allocate, shuffle"), volcano_job("g", 2)], "HUHH", []),
+    "devices are claimed": ([*VOLCANO, volcano_job("g", 2, resourceClaims=[{"name": "gpu"}])], "HHHU", []),
+    "a task group lacks the selector": ([*YUNIKORN, yunikorn_pod("g", members=2, nodeSelector={"a": "b"})], "UUHU", []),
+    "training without gangs": (
+        [node(4), *(obj("kubeflow.org/v1", "PyTorchJob", name, spec=WORKERS) for name in "gh")],
+        "UHHH",
+        ["wait"],
+    ),
+    "reclaim pipelines a job forever": (
+        [
+            *VOLCANO,
+            queue("b"),
+            volcano_conf("enqueue, reclaim, allocate"),
+            volcano_group("g", 2, 2),
+            volcano_group("web", 1, 2, "b", owner="ReplicaSet", nodeName="n1"),
+        ],
+        "HHHV",
+        ["never"],
+    ),
+}
+
+
+@pytest.mark.parametrize(("objects", "verdicts", "outlooks"), CASES.values(), ids=CASES)
+def test_verdicts_and_outlooks(tmp_path: Path, objects: list, verdicts: str, outlooks: list[str]) -> None:
+    found = review(written(tmp_path / "cluster.json", objects))
+    assert "".join(check.outcome.name[0] for check in found.checks) == verdicts
+    assert [each.diagnosis.outlook.value for each in found.waiting if each.diagnosis] == outlooks
+
+
+@pytest.mark.parametrize(
+    "queues", [[queue("a", "Closed")], [queue("a"), queue("b", guarantee={"resource": {"cpu": 3}})]]
+)
+def test_the_optimum_obeys_closed_queues_and_guarantees(tmp_path: Path, queues: list) -> None:
+    placed = review(written(tmp_path / "cluster.json", [node(4), queues, volcano_job("g", 2)])).placed
+    assert (placed.gap, placed.refusals, list(placed.solution.placement.pending)) == (0, (), ["default/g"])
+
+
+def two_queues(a: int, b: int) -> list:
+    return [node(32), yunikorn_conf(a=a, b=b), *(yunikorn_pod(q + n, q, 3) for q in "ab" for n in "12")]
+
+
+def guarantee(cpu: int) -> list:
+    work = [volcano_group("r", 4, 4, nodeName="n1"), volcano_job("huge", 9), volcano_job("g", 3)]
+    return [*VOLCANO, queue("b", guarantee={"resource": {"cpu": cpu}}), *work]
+
+
+def actions(names: str) -> list:
+    return [*VOLCANO, queue("b"), volcano_conf(names), HOG, volcano_group("g", 2, 2)]
+
+
+@pytest.mark.parametrize(
+    ("before", "after", "regressions"),
+    [
+        (two_queues(4, 5), two_queues(4, 4), ["no_deadlock", "gangs_keep_minimum"]),
+        (two_queues(3, 4), two_queues(4, 4), []),
+        (two_queues(2, 5), two_queues(3, 5), []),  # the gangs can deadlock only because they are no longer rejected
+        (guarantee(1), guarantee(2), ["default/g"]),
+        (actions("allocate"), actions("allocate, reclaim"), ["default/hog"]),
+    ],
+)
+def test_regressions(tmp_path: Path, before: list, after: list, regressions: list[str]) -> None:
+    reviews = (review(written(tmp_path / f"{i}.json", each)) for i, each in enumerate((before, after)))
+    assert [each.name for each in changes(*reviews).regressions] == regressions
+
+
+def test_reclaim_on_a_full_cluster_needs_enqueue_removed(tmp_path: Path) -> None:
+    (problem,) = find_fixes(
+        written(tmp_path / "cluster.json", [*VOLCANO, queue("b"), HOG, volcano_job("g", 2)])
+    ).problems
+    assert [fix.loses for fix in problem.fixes if "reclaim" in fix.changes[0]] == [("default/hog",)]
