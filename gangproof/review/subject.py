@@ -65,6 +65,8 @@ def read(paths: Sequence[str], system: System | None = None, gang_seed: int = 1)
     result = load(paths, gang_seed=gang_seed, require_nodes=False, system=system)
     if system and not (result.cluster.gangs() or result.cluster.running or result.cluster.queues.leaves()[1:]):
         result = _as_if(system, load(paths, gang_seed=gang_seed, require_nodes=False)) or result
+    if system is None and result.system is System.RAY and result.cluster.nodes:
+        system = System.KUBERNETES  # with Nodes and without Ray's demand, the question is about the pods
     system = system or result.system or System.YUNIKORN
     if system is System.RAY:
         return _ray(paths, title)

@@ -17,8 +17,10 @@ from typing import Final
 
 from reference.cluster import Cluster, GangState, Reason, ReasonCode
 from reference.cluster.status import Lifetime
+from reference.errors import sample
 from reference.framework import PolicyRun, get_policy
 from reference.schedulers.volcano import Step, StepKind
+from solver_placement.explain.drivers import jobs_without_executors
 from solver_placement.explain.edits import leaves, settled_pods, stays, without_foreign
 from solver_placement.reservations import with_reservations
 
@@ -33,7 +35,7 @@ class Outlook(enum.Enum):
     NEVER = "never"
     """It does not start even as the only gang."""
     EXTERNAL = "external"
-    """The scheduler does not consider it until a user or a controller acts."""
+    """The scheduler does not consider it until a user or a controller acts, or it needs a node to recover."""
     UNKNOWN = "unknown"
 
 
@@ -50,6 +52,10 @@ class Diagnosis:
     minimum: int = 0
 
 
+_CONDITIONS: Final = frozenset(
+    f"node.kubernetes.io/{name}"
+    for name in ("disk-pressure", "memory-pressure", "network-unavailable", "not-ready", "pid-pressure", "unreachable")
+)
 _NEXT_STEP: Final = {
     ReasonCode.GATED: "Only if a controller removes the scheduling gate.",
     ReasonCode.SUSPENDED: "No. The workload must be resumed.",
@@ -90,17 +96,26 @@ def exceeds_limit(hold: Reason) -> bool:
     return "limit" in hold.details and int(hold.details["needed"]) > int(hold.details["limit"])
 
 
-def only_gangs(cluster: Cluster, names: Collection[str]) -> Cluster:
-    """Return the cluster after all other work that can finish has finished."""
+def unhealthy_nodes(cluster: Cluster) -> list[str]:
+    """Return the nodes with a taint that Kubernetes removes when the node recovers."""
+    return [node.name for node in cluster.nodes if any(taint.key in _CONDITIONS for taint in node.taints)]
+
+
+def only_gangs(cluster: Cluster, names: Collection[str], pods: Collection[str] = ()) -> Cluster:
+    """Return the cluster after all other work that can finish has finished, except for ``pods``."""
     settings, present = cluster.settings, {*names, *(pod.application for pod in cluster.running if stays(pod))}
     if settings.kueue:
         workloads = tuple(each for each in settings.kueue.workloads if each.name in present)
         settings = replace(settings, kueue=replace(settings.kueue, workloads=workloads))
     return replace(
-        without_foreign(cluster, {pod.name for pod in cluster.foreign if leaves(pod)}),
+        without_foreign(cluster, {pod.name for pod in cluster.foreign if leaves(pod) and pod.name not in pods}),
         applications=tuple(app for app in cluster.applications if app.name in names),
         statuses=tuple(each for each in cluster.statuses if each.name in present),
-        running=tuple(p for p in cluster.running if stays(p) or (p.application in names and not p.is_terminating)),
+        running=tuple(
+            p
+            for p in cluster.running
+            if stays(p) or p.name in pods or (p.application in names and not p.is_terminating)
+        ),
         settings=settings,
     )
 
@@ -112,7 +127,7 @@ def _bound_pods(cluster: Cluster) -> Counter[str]:
 class _Forecast:
     def __init__(self, cluster: Cluster, run: PolicyRun, options: Mapping[str, object] | None, deadline: float) -> None:
         self._cluster, self._first, self._options, self._deadline = cluster, run, options, deadline
-        self._holds = cluster.on_hold()
+        self._holds, self._spark = cluster.on_hold(), jobs_without_executors(cluster)
         self._found: dict[str, tuple[Outlook, str]] = {}
         bound = _bound_pods(cluster)
         self._elastic = {
@@ -135,11 +150,16 @@ class _Forecast:
                 )
         last = self._drain(reasons)
         for name, reason in reasons.items():
-            if name in found or last is None or (alone := self._run(only_gangs(self._cluster, {name}))) is None:
+            if name in found or last is None:
                 continue
-            if not self._starts(name, alone):
+            own = only_gangs(self._cluster, {name}, {job.driver for job in self._spark if name in job.executors})
+            if (alone := self._run(own)) is None:
+                continue
+            if not self._starts(name, alone) and (sick := self._awaited_nodes(name, own)):
+                found[name] = Outlook.EXTERNAL, f"Only if nodes recover: {sample(sick)}."
+            elif not self._starts(name, alone):
                 subject = "Its remaining pods stay" if name in self._elastic else "It stays"
-                text = f"No. {subject} pending even after all other gangs have finished"
+                text = f"No. {subject} pending on the current nodes even after all other gangs have finished"
                 found[name] = Outlook.NEVER, _with_cause(text, alone.placement.pending[name], reason)
             elif name in self._elastic:
                 found[name] = Outlook.WAIT, "Yes. It has its minimum, and can grow when other gangs are gone."
@@ -155,7 +175,8 @@ class _Forecast:
         cluster, run, first = self._cluster, self._first, self._first.placement.pending
         left = set(first)
         while reasons.keys() - self._found.keys():
-            cluster = _with_enqueued(only_gangs(_with_services(cluster, run), left), run)
+            drivers = {job.driver for job in self._spark if job.executors <= left}
+            cluster = _with_enqueued(only_gangs(_with_services(cluster, run), left, drivers), run)
             if (following := self._run(cluster)) is None:
                 break
             run = following
@@ -169,6 +190,14 @@ class _Forecast:
                 return run
             left -= finished
         return None
+
+    def _awaited_nodes(self, name: str, cluster: Cluster) -> list[str]:
+        """Return the unhealthy nodes, if the gang would start after they recover."""
+        if not (sick := unhealthy_nodes(cluster)):
+            return []
+        nodes = (replace(n, taints=tuple(t for t in n.taints if t.key not in _CONDITIONS)) for n in cluster.nodes)
+        run = self._run(replace(cluster, nodes=tuple(nodes)))
+        return sick if run and self._starts(name, run) else []
 
     def _starts(self, name: str, run: PolicyRun) -> bool:
         """A gang whose pods are created only after admission counts as started once only its hold is left."""

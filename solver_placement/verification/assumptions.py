@@ -2,8 +2,7 @@
 
 from __future__ import annotations
 
-from collections import Counter
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 from typing import Final
 
@@ -11,7 +10,7 @@ from reference.cluster import Caveat, Reason, ReasonCode
 from reference.cluster.status import Lifetime
 from reference.framework.neighbourhood import selects
 from reference.manifests.yunikorn.labels import TASK_GROUPS
-from solver_placement.explain.diagnosis import exceeds_limit
+from solver_placement.explain.diagnosis import exceeds_limit, unhealthy_nodes
 from solver_placement.verification.bounds import Room
 from solver_placement.verification.inventory import Inventory, has_minimum, listed
 from solver_placement.verification.results import Question, Result, Verdict
@@ -23,7 +22,7 @@ _NEED_ALL_PODS: Final = frozenset(
     {"JAXJob", "MPIJob", "MXJob", "PaddleJob", "PyTorchJob", "TFJob", "TrainJob", "XGBoostJob"}
 )
 # Caveat subjects. Others, such as a volume claim or a scoring plugin, rarely change a verdict.
-_EVICTING: Final = frozenset({"action gangpreempt", "action gangreclaim", "action shuffle"})
+_EVICTING: Final = frozenset({"action gangpreempt", "action gangreclaim", "action shuffle", "foreign preemptor"})
 _FILTERING: Final = frozenset(
     {
         "extenders",
@@ -34,6 +33,8 @@ _FILTERING: Final = frozenset(
         TASK_GROUPS,
     }
 )
+_UNENFORCED: Final = frozenset({"unenforced maximum"})
+_DEPENDS_ON: Final = "spec.tasks.dependsOn"
 _UNFILTERED: Final = "plugin predicates"
 
 
@@ -68,29 +69,47 @@ def _against_holding(
     question: Question, rules: Rules, holds: dict[str, Reason], caveats: Sequence[Caveat]
 ) -> Iterator[str]:
     now = rules.inventory
-    subjects = _EVICTING if question is Question.BELOW_MINIMUM else frozenset[str]()
+    subjects = {Question.BELOW_MINIMUM: _EVICTING, Question.QUOTA: _UNENFORCED}.get(question, frozenset())
     gangs_can_stall = isinstance(rules, YuniKornRules) or not rules.is_atomic
     if now.waiting and (question is Question.NEVER_STARTS or (question is not Question.QUOTA and gangs_can_stall)):
         subjects |= _FILTERING
     yield from (each.text for each in caveats if each.subject in subjects and each.gang in ("", *now.waiting))
+    late = [each.gang for each in caveats if each.subject == _DEPENDS_ON and each.gang in now.left]
     if question is Question.NEVER_STARTS:
         for name, hold in holds.items():
-            has_no_pods = hold.code is ReasonCode.SHORT_OF_PODS and not hold.details.get("available")
-            if hold.code not in _DELIBERATE and not has_no_pods:
+            if hold.code not in _DELIBERATE and (hold.code is not ReasonCode.SHORT_OF_PODS or _has_some_pods(hold)):
                 yield f"{name} has not reached the scheduler: {hold}"
     if question is Question.DEADLOCK:
-        over = [name for name, hold in holds.items() if hold.code is ReasonCode.QUOTA and now.gangs[name].minimum > 1]
-        spaces = Counter(now.gangs[n].definition.namespace for n in (*over, *now.waiting) if now.gangs[n].minimum > 1)
-        if shared := [name for name in over if spaces[now.gangs[name].definition.namespace] > 1]:
-            yield f"{listed(shared)} and other gangs share a ResourceQuota, which may let each create only some pods"
-        if len(names := _ungrouped(now)) > 1:
+        yield from _short_of_pods(now, holds)
+        plain = (name for name, app in now.left.items() if not app.is_gang and now.gangs[name].kind in _NEED_ALL_PODS)
+        if len(names := _may_stall(now, plain)) > 1:
             yield f"{listed(names)} are not scheduled as gangs, so each may get some pods and wait for the rest"
+    if question in (Question.DEADLOCK, Question.NEVER_STARTS):
+        if len(names := _may_stall(now, late)) > (question is Question.DEADLOCK):
+            yield f"{listed(names, 'has', 'have')} tasks with dependsOn, which may find no room after the others start"
 
 
-def _ungrouped(now: Inventory) -> list[str]:
-    """Return the training jobs without gang scheduling that counting cannot prove to complete."""
-    names = [n for n, app in now.left.items() if not app.is_gang and now.gangs[n].kind in _NEED_ALL_PODS]
-    if len(names := [name for name in names if now.gangs[name].minimum > 1]) < 2:
+def _has_some_pods(hold: Reason) -> bool:
+    return hold.code is ReasonCode.SHORT_OF_PODS and bool(hold.details.get("available"))
+
+
+def _short_of_pods(now: Inventory, holds: dict[str, Reason]) -> Iterator[str]:
+    """Controllers create pods one by one, so gangs can split a ResourceQuota between them before any is scheduled."""
+    spaces: dict[str, list[str]] = {}
+    for name in (*holds, *now.waiting):
+        if now.gangs[name].minimum > 1:
+            spaces.setdefault(now.gangs[name].definition.namespace, []).append(name)
+    for names in spaces.values():
+        over = [name for name in names if name in holds and holds[name].code is ReasonCode.QUOTA]
+        if over and names[1:]:
+            yield f"{listed(over)} and other gangs share a ResourceQuota, which may let each create only some pods"
+        if len(short := [name for name in names if name in holds and _has_some_pods(holds[name])]) > 1:
+            yield f"{listed(short)} each have only some of their pods; a ResourceQuota may keep it that way"
+
+
+def _may_stall(now: Inventory, names: Iterable[str]) -> list[str]:
+    """Return those of the gangs that counting cannot prove to get all their pods if these come one by one."""
+    if not (names := [name for name in names if sum(g.most for g in now.gangs[name].definition.task_groups) > 1]):
         return []
     room = Room(now)
     claims = [replace(room.claim(name), bound=now.pods.get(name, ())) for name in names]
@@ -102,7 +121,10 @@ def _against_violation(result: Result, now: Inventory, caveats: Sequence[Caveat]
         return
     if all(_needs_others(now, name) for name in result.gangs):
         yield f"{listed(result.gangs, 'has', 'have')} pod affinity to other work, so the answer depends on timing"
-    if all(why.code is ReasonCode.NO_NODE_FITS for each in result.violations for why in each.reasons.values()):
+    reasons = {name: why for each in result.violations for name, why in each.reasons.items()}
+    if all(why.code is ReasonCode.UNSUPPORTED for why in reasons.values()):
+        yield from (f"{name} is not modelled: {why}" for name, why in reasons.items())
+    if all(why.code is ReasonCode.NO_NODE_FITS for why in reasons.values()):
         yield from (each.text for each in caveats if each.subject == _UNFILTERED)
 
 
@@ -126,6 +148,11 @@ def _caveats(result: Result, rules: Rules, held: Sequence[str]) -> Iterator[Cave
         yield Caveat(
             "services", f"{listed(sorted(now.services), 'is a service', 'are services')}, assumed never to end"
         )
+    if result.violations and question is not Question.BELOW_MINIMUM:
+        if sick := unhealthy_nodes(now.cluster):
+            yield Caveat("nodes", f"{listed(sick, 'has', 'have')} a node condition taint, assumed to stay")
+        if any(key.startswith("karpenter.sh/") for node in now.cluster.nodes for key in node.labels):
+            yield Caveat("nodes", "Karpenter may add nodes, but the answer is for the current ones")
     if result.verdict is not Verdict.HOLDS:
         return
     if question is Question.DEADLOCK and any(rules.threats()):

@@ -33,7 +33,7 @@ _CLAIMS: Final = {
     Question.DEADLOCK: "Partly placed gangs never block each other once the running work has finished.",
     Question.BELOW_MINIMUM: "No eviction, and no timeout of a stuck gang, leaves a gang running below its minimum.",
     Question.QUOTA: "No queue exceeds its maximum, and all guarantees can be met together.",
-    Question.NEVER_STARTS: "Every waiting gang starts once the running work has finished.",
+    Question.NEVER_STARTS: "Every waiting gang starts on the current nodes once the running work has finished.",
 }
 
 

@@ -25,7 +25,7 @@ def quota(rules: Rules, runs: Runs) -> Result:
     if found := [*exceeded(cluster), *impossible_guarantees(cluster)]:
         return Result.violated(question, *found)
     if not any(queue.maximum or queue.guaranteed or queue.limits for queue in cluster.queues):
-        return Result(question, Verdict.HOLDS, "no queue has a maximum or a guarantee", by_design=True)
+        return Result(question, Verdict.HOLDS, "no queue has an effective maximum or guarantee", by_design=True)
     exposed = [
         queue.name
         for queue in cluster.queues

@@ -51,7 +51,7 @@ def test_a_users_mistake_is_one_message(capsys: pytest.CaptureFixture[str], argu
     assert run(["explain-pending", str(EXAMPLE) if arguments else "no/such", *(arguments or ["x"])]) == 2
     err = capsys.readouterr().err
     assert told in err
-    assert len(err.splitlines()) == 1
+    assert len([line for line in err.splitlines() if not line.startswith("warning:")]) == 1
 
 
 def test_what_is_not_known_is_told(capsys: pytest.CaptureFixture[str], tmp_path: Path) -> None:

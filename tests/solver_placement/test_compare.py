@@ -174,5 +174,5 @@ def test_a_good_placement_above_the_bound_is_a_fault_of_the_solver(monkeypatch: 
 
     monkeypatch.setattr(module, "solve", too_low)
     best_known = solve(crowded(), time_limit=20).placement
-    with pytest.raises(Unsound, match="known has weight 51, which the judge accepts, but the solver's bound is 50"):
+    with pytest.raises(Unsound, match="known has weight 51, which passes validation, but the solver's bound is 50"):
         compare(crowded(), {"known": lambda _: best_known}, time_limit=20)

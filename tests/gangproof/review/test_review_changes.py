@@ -44,6 +44,7 @@ def test_one_weight_stops_every_job(capsys: pytest.CaptureFixture[str], paths: l
     jsonschema.validate(answer, json.loads((files("gangproof") / "schemas" / "review.json").read_text()))
     assert [(c["name"], c["before"], c["after"], c["regression"]) for c in answer["changes"]] == [
         ("ml/pretrain", "admitted", "pending", True),
+        ("ml/ablation", "pending", "blocked", True),
         ("every_gang_can_start", "holds", "violated", True),
         ("queue root.research: weight", "1", "2", False),
     ]
@@ -52,8 +53,8 @@ def test_one_weight_stops_every_job(capsys: pytest.CaptureFixture[str], paths: l
 @pytest.mark.parametrize(
     ("paths", "status", "told"),
     [
-        ([BEFORE, AFTER], 1, "2 effects, 2 regressions"),
-        ([AFTER, BEFORE], 0, "2 effects, 0 regressions"),
+        ([BEFORE, AFTER], 1, "3 regressions"),
+        ([AFTER, BEFORE], 0, "0 regressions"),
         ([AFTER, AFTER], 0, "0 effects"),
         ([AFTER], 2, "needs two whole inputs"),
     ],
@@ -84,6 +85,7 @@ def test_a_new_lint_finding_is_a_regression(tmp_path: Path) -> None:
     after = edited(BEFORE, tmp_path, "queues.yaml", "weight: 1", "weight: 1, capability: {cpu: 8}")
     found = changes(review(BEFORE), review(after))
     assert [(c.kind, c.name) for c in found.regressions] == [
+        ("gang", "ml/ablation"),
         ("property", "every_gang_can_start"),
         ("lint", "ask-over-quota"),
     ]

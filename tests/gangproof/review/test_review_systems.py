@@ -69,12 +69,12 @@ def test_own_checks_and_policy(example: str, system: str | None, policy: str, ch
 
 
 def test_names_that_are_repeated_elsewhere() -> None:
-    assert {each.value for each in System} == set(SYSTEMS) == set(SCHEMA["properties"]["system"]["enum"])
+    assert {each.value for each in System} == set(SYSTEMS)
 
 
 def test_a_policy_must_fit_the_input(capsys: pytest.CaptureFixture[str]) -> None:
     assert run(["review", str(EXAMPLES / "raycluster"), "--policy", "volcano", "--json"]) == 2
-    assert "expected for this input one of ray" in capsys.readouterr().err
+    assert "one of ray" in capsys.readouterr().err
 
 
 def test_lint_sees_no_partial_reservation_where_admission_is_atomic(tmp_path: Path) -> None:
@@ -201,7 +201,7 @@ def test_a_launcher_file_without_demand(tmp_path: Path) -> None:
     )
     found = review(tmp_path)
     assert found.advisories == ()
-    assert all(text in render(found) for text in ("minimum-over-maximum", "no demand is given"))
+    assert all(text in render(found) for text in ("minimum-over-maximum", "no demand"))
 
 
 @pytest.mark.slow

@@ -29,8 +29,31 @@ AGENT = yunikorn_pod("agent", "b", owner="DaemonSet", nodeName="n1")
 LATE = {"name": "late", "replicas": 1, "template": {"spec": spec()}, "dependsOn": {"name": ["w"]}}
 WORKERS = {"pytorchReplicaSpecs": {"Worker": {"replicas": 3, "template": {"spec": spec()}}}}
 HOG = volcano_group("hog", 1, 4, "b", nodeName="n1")
+PRESSURE = {"key": "node.kubernetes.io/disk-pressure", "effect": "NoSchedule"}
+RAY = {"headGroupSpec": {"template": {"spec": spec()}}}
+
+
+def spark(name: str) -> list[dict]:
+    def one(role: str, **more: str) -> dict:
+        labels = {"spark-app-selector": name, "spark-role": role, "queue": "root.a"}
+        return pod(f"{name}-{role}", "", {"labels": labels}, schedulerName="yunikorn", **more)
+
+    return [one("driver", nodeName="n1"), one("executor")]
+
+
+def late_job(name: str) -> dict:
+    job = volcano_job(name, 2, LATE)
+    return {**job, "spec": {**job["spec"], "minAvailable": 2}}
+
+
 # The initials of the verdicts on deadlock, minimum, quota and start, and the outlook of each pending gang.
 CASES = {
+    "Spark drivers fill the queue": ([node(9), yunikorn_conf(a=2), spark("x"), spark("y")], "VHHV", ["stuck"] * 2),
+    "one executor fits": ([node(9), yunikorn_conf(a=3), spark("x"), spark("y")], "HHHH", ["wait"]),
+    "late tasks find no room": ([*VOLCANO, late_job("g"), late_job("h")], "UHHU", []),
+    "two gangs have some pods": ([node(9), pod_group("g", 3, 2), pod_group("h", 3, 2)], "UHHU", ["external"] * 2),
+    "a node may recover": ([{**node(4), "spec": {"taints": [PRESSURE]}}, pod_group("g", 2, 2)], "HHHV", ["external"]),
+    "a RayCluster beside nodes": ([node(1), obj("ray.io/v1", "RayCluster", "r", spec=RAY)], "HHHH", []),
     "a DaemonSet in a queue stays": ([*YUNIKORN, AGENT, yunikorn_pod("g", members=4)], "HVHV", ["never"]),
     "gangs deadlock beside it": (
         [node(5), *YUNIKORN[1:], AGENT, *(yunikorn_pod(n, members=3) for n in "gh")],

@@ -217,7 +217,7 @@ def explained(cluster: Cluster) -> Explanation:
                 ),
             ),
             {Kind.QUEUE_MAXIMUM, Kind.QUEUE_RESERVED},
-            "queue root.web: vcore 4 is reserved for it",
+            "queue root.web: vcore 4 is reserved",
             "raise max vcore of queue root from 10 to 12",
         ),
         (
@@ -253,13 +253,13 @@ def explained(cluster: Cluster) -> Explanation:
         (
             worker(min_member=3),
             {Kind.NODE_CAPACITY},
-            "vcore on nodes: up to 4 for one pod, 12 for the gang; 8 free, at most 4 on one node",
-            "more vcore on nodes, or more such nodes",
+            "vcore on nodes: the gang needs 12 (largest pod 4); 8 free, at most 4 on one node",
+            "add nodes with vcore, or use larger ones",
         ),
         (
             worker(min_resource=Resources({GPU: 1000})),
             {Kind.NODE_CAPACITY},
-            f"{GPU} on nodes: up to 1 for one pod, 2 for the gang; 0 free, at most 0 on one node",
+            f"{GPU} on nodes: the gang needs 2 (largest pod 1); 0 free, at most 0 on one node",
             f"more {GPU} on nodes, or more such nodes",
         ),
     ],
@@ -309,7 +309,7 @@ def test_running_pods_of_many_gangs_are_told_apart_by_their_queues() -> None:
     assert told == {
         "2 running pods of queue root.ml",
         "2 running pods of other queues in root",
-        "2 running pods of queues elsewhere",
+        "2 running pods of other queues",
     }
     assert [len(c.constraints) for c in answer.corrections] == [1, 3]
 
@@ -337,7 +337,7 @@ def test_beside_what_a_scheduler_admits() -> None:
     answer = explained(after)
     assert [c.text for c in answer.blocking] == [
         "2 running pods of gang first",
-        "vcore on nodes: up to 4 for one pod, 8 for the gang; 0 free, at most 0 on one node",
+        "vcore on nodes: the gang needs 8 (largest pod 4); 0 free, at most 0 on one node",
     ]
 
 
