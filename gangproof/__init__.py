@@ -39,40 +39,59 @@ if TYPE_CHECKING:
     from gangproof.api.sweep import sweep
     from gangproof.api.take_snapshot import snapshot
     from gangproof.render.answers import to_json
+    from model.export.graph import state_graph
+    from model.verdict import Outcome
+    from reference.cluster import (
+        Application,
+        Cluster,
+        CompositeGroup,
+        Node,
+        NodeType,
+        Queue,
+        QueueTree,
+        Resources,
+        TaskGroup,
+    )
 
     __version__: str
 
 __all__ = [
-    "Spec", "UserError", "check", "check_slice", "compare", "conform", "example", "examples", "explain",
+    "Application", "Cluster", "CompositeGroup", "Node", "NodeType", "Outcome", "Queue", "QueueTree", "Resources",
+    "Spec", "TaskGroup", "UserError", "check", "check_slice", "compare", "conform", "example", "examples", "explain",
     "explain_pending", "export", "lint", "list_mutants", "list_specs", "load", "machine", "mutants", "place", "prove",
-    "replay", "review_cluster", "scenario", "schedule", "simulate", "simulate_cluster", "snapshot", "sweep", "to_json",
-    "verify_certificate",
+    "replay", "review_cluster", "scenario", "schedule", "simulate", "simulate_cluster", "snapshot", "state_graph",
+    "sweep", "to_json", "verify_certificate",
 ]  # fmt: skip
 
 _MODULES: Final = {
-    "api.check": ("check", "simulate"),
-    "api.compare": ("compare",),
-    "api.conform": ("conform",),
-    "api.example": ("example", "examples"),
-    "api.explain": ("explain",),
-    "api.export": ("export",),
-    "api.inputs": ("load",),
-    "api.lint": ("lint",),
-    "api.mutants": ("list_mutants", "mutants"),
-    "api.pending": ("explain_pending",),
-    "api.place": ("place",),
-    "api.prove": ("prove", "verify_certificate"),
-    "api.replay": ("replay",),
-    "api.review": ("review_cluster",),
-    "api.scenario": ("scenario",),
-    "api.schedule": ("schedule",),
-    "api.simulate": ("simulate_cluster",),
-    "api.slice": ("check_slice",),
-    "api.specs": ("Spec", "list_specs", "machine"),
-    "api.sweep": ("sweep",),
-    "api.take_snapshot": ("snapshot",),
-    "render.answers": ("to_json",),
-}
+    "gangproof.api.check": ("check", "simulate"),
+    "gangproof.api.compare": ("compare",),
+    "gangproof.api.conform": ("conform",),
+    "gangproof.api.example": ("example", "examples"),
+    "gangproof.api.explain": ("explain",),
+    "gangproof.api.export": ("export",),
+    "gangproof.api.inputs": ("load",),
+    "gangproof.api.lint": ("lint",),
+    "gangproof.api.mutants": ("list_mutants", "mutants"),
+    "gangproof.api.pending": ("explain_pending",),
+    "gangproof.api.place": ("place",),
+    "gangproof.api.prove": ("prove", "verify_certificate"),
+    "gangproof.api.replay": ("replay",),
+    "gangproof.api.review": ("review_cluster",),
+    "gangproof.api.scenario": ("scenario",),
+    "gangproof.api.schedule": ("schedule",),
+    "gangproof.api.simulate": ("simulate_cluster",),
+    "gangproof.api.slice": ("check_slice",),
+    "gangproof.api.specs": ("Spec", "list_specs", "machine"),
+    "gangproof.api.sweep": ("sweep",),
+    "gangproof.api.take_snapshot": ("snapshot",),
+    "gangproof.render.answers": ("to_json",),
+    "model.export.graph": ("state_graph",),
+    "model.verdict": ("Outcome",),
+    "reference.cluster": (
+        "Application", "Cluster", "CompositeGroup", "Node", "NodeType", "Queue", "QueueTree", "Resources", "TaskGroup",
+    ),
+}  # fmt: skip
 
 if not TYPE_CHECKING:  # so that a type checker still reports a misspelt name
 
@@ -84,7 +103,7 @@ if not TYPE_CHECKING:  # so that a type checker still reports a misspelt name
             return import_module("gangproof.review")
         for module, names in _MODULES.items():
             if name in names:
-                return getattr(import_module(f"gangproof.{module}"), name)
+                return getattr(import_module(module), name)
         raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
 
     def __dir__() -> list[str]:

@@ -17,6 +17,7 @@ import re
 import signal
 import sys
 import traceback
+from collections.abc import Iterable
 from typing import Any, NamedTuple
 
 import click
@@ -58,7 +59,7 @@ _SECTIONS = {
         "list": _Help("List the bundled specs", ["--json"]),
         "check": _Help(
             "Check a spec in every reachable state",
-            ["gang apps=3", "yunikorn queues=two_leaves --trace-format itf --trace run.json"],
+            ["gang apps=3", "yunikorn queues=two_leaves --trace-format itf --trace t.json"],
         ),
         "explain": _Help("Explain a reachable state or a disabled action", ["gang --state 'state[app1] == RUNNING'"]),
         "sweep": _Help("Check a spec over a grid of parameters", ["gang quota=2..4"]),
@@ -72,7 +73,7 @@ _SECTIONS = {
     },
     "Validate a recorded run": {
         "conform": _Help("Validate a log; report the first divergence", ["gang gang-log/queue.jsonl"]),
-        "replay": _Help("Check that an ITF trace is a run of a spec", ["yunikorn queues=two_leaves --trace run.json"]),
+        "replay": _Help("Check that an ITF trace is a run of a spec", ["yunikorn queues=two_leaves --trace t.json"]),
     },
 }
 _COMMANDS = {name: entry for section in _SECTIONS.values() for name, entry in section.items()}
@@ -80,7 +81,26 @@ _COMMANDS = {name: entry for section in _SECTIONS.values() for name, entry in se
 
 def _verbatim(title: str, commands: list[str]) -> str:
     """Return a paragraph of commands that click does not rewrap."""
-    return "\n".join(["\b", f"{title}:", *(f"gangproof {each}" for each in commands)])
+    return "\n".join(["\b", f"{title}:", *(f"  gangproof {each}" for each in commands)])
+
+
+class _Formatter(click.HelpFormatter):
+    """Never breaks a line at a hyphen, so that options and names stay whole."""
+
+    _HYPHEN = "\N{NON-BREAKING HYPHEN}"
+
+    def write_text(self, text: str) -> None:
+        super().write_text(text.replace("-", self._HYPHEN))
+
+    def write_dl(self, rows: Iterable[tuple[str, str]], col_max: int = 24, col_spacing: int = 2) -> None:
+        super().write_dl([(term, text.replace("-", self._HYPHEN)) for term, text in rows], col_max, col_spacing)
+
+    def getvalue(self) -> str:
+        return super().getvalue().replace(self._HYPHEN, "-")
+
+
+class _Context(click.Context):
+    formatter_class = _Formatter
 
 
 class _Lazy(click.Group):
@@ -95,22 +115,20 @@ class _Lazy(click.Group):
         module = importlib.import_module(f"gangproof.commands.{cmd_name.replace('-', '_')}_")
         command = module.command
         assert isinstance(command, click.Command)
+        command.context_class = _Context
         command.epilog = _verbatim("Example", [f"{cmd_name} {each}" for each in _COMMANDS[cmd_name].examples])
         return command
 
     def invoke(self, ctx: click.Context) -> Any:
+        """Run the command. In a usage error of the API, show argument names as options."""
         try:
             return super().invoke(ctx)
         except UsageError as error:
             name = ctx.invoked_subcommand or ""
             if (command := self.get_command(ctx, name)) is None:
                 raise
-            flags = {
-                p.name: p.opts[-1] if p.opts[0] == "-o" else p.opts[0]
-                for p in command.params
-                if isinstance(p, click.Option)
-            }
-            flags |= {"spec": "SPEC"}
+            options = [each for each in command.params if isinstance(each, click.Option)]
+            flags = {each.name: max(each.opts, key=len) for each in options} | {"spec": "SPEC"}
             message = re.sub(r"`(\w+)`", lambda found: flags.get(found[1], found[0]), str(error))
             raise click.UsageError(message, click.Context(command, ctx, name)) from None
 
@@ -134,11 +152,11 @@ def cli() -> None:
 def main(arguments: list[str] | None = None) -> None:
     """Run the command line and leave the process with its exit status."""
     for name, number in (("stdout", 1), ("stderr", 2)):
-        if getattr(sys, name) is None:  # closed by the caller: what is said is lost, the exit status is not
+        if getattr(sys, name) is None:  # closed by the caller: the output is lost, but not the exit status
             os.dup2(os.open(os.devnull, os.O_WRONLY), number)
             setattr(sys, name, open(number, "w", closefd=False))  # noqa: SIM115 - lives as long as the process
     if not isinstance(sys.stdout.buffer, io.BufferedIOBase):
-        # PYTHONUNBUFFERED: what a raw file takes of a write only in part would be lost without a word
+        # PYTHONUNBUFFERED: a raw file would silently drop the rest of a partial write
         encoding, errors = sys.stdout.encoding, sys.stdout.errors
         sys.stdout = open(1, "w", encoding=encoding, errors=errors, closefd=False)  # noqa: SIM115 - as above
     if isinstance(sys.stdout, io.TextIOWrapper):
@@ -175,7 +193,7 @@ def run(arguments: list[str] | None = None) -> int:
     except RecursionError:
         click.echo("error: the spec nests expressions too deeply; combine values with sum_, all_ or any_", err=True)
         return BAD_INPUT
-    except Exception as error:  # noqa: BLE001 - the last line of defence: told as our fault, with a status of its own
+    except Exception as error:  # noqa: BLE001 - anything but a user error is reported as a bug
         if isinstance(error, UserError):
             for warning in getattr(error, "warnings", ()):
                 click.echo(f"warning: {warning}", err=True)
@@ -206,7 +224,7 @@ _OUTPUT_IS_FULL = (errno.ENOSPC, errno.EDQUOT, errno.EFBIG, errno.EIO)
 
 
 def _say_on_stderr(text: str) -> None:
-    """``text`` on stderr; what is still buffered for stdout cannot be written and must not fail again at exit."""
+    """Print ``text`` on stderr, and discard the buffer of stdout so that it does not fail again at exit."""
     os.dup2(os.open(os.devnull, os.O_WRONLY), sys.stdout.fileno())
     click.echo(text, err=True)
 

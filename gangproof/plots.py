@@ -31,7 +31,7 @@ def write_plots(folder: Path, cluster: Cluster, comparison: Comparison) -> list[
     used = [(name, [(t, shares[t]) for t in types]) for name, shares in allocations.items()]
     plots = {
         "gap.svg": bars("Gap to the bound on the weight of admitted gangs", gaps),
-        "utilisation.svg": bars("Allocated, as a share of what nodes have", used),
+        "utilisation.svg": bars("Allocated share of node capacity", used),
         "nodes.svg": node_picture(cluster, placements),
     }
     for name, text in plots.items():
@@ -100,4 +100,4 @@ def node_picture(cluster: Cluster, placements: Mapping[str, Placement]) -> str:
                 f"<title>{escape(node.name)}: {float(share * 100):.0f} %</title></rect>"
             )
         y += 26 + GAP
-    return _svg("Nodes, in their order: how much of the fullest resource is taken", y + 8, body)
+    return _svg("Usage of the fullest resource on each node", y + 8, body)

@@ -49,7 +49,7 @@ def _spec(mark: pytest.Mark, config: pytest.Config) -> str:
     match mark.args:
         case (str(spec),):
             return str(config.rootpath / spec) if ".py" in spec else spec
-    raise pytest.Collector.CollectError(f"{mark.name}: found {mark.args}, expected a shipped name or FILE.py:FUNCTION")
+    raise pytest.Collector.CollectError(f"{mark.name}: needs a bundled spec or FILE.py:FUNCTION, not {mark.args}")
 
 
 def _machines(spec: str, parameters: Any) -> Iterator[tuple[str, object]]:
@@ -67,5 +67,5 @@ def _mutants(spec: str, parameters: Any) -> Iterator[tuple[str, object]]:
     from specs._support.parameters import ParameterError
 
     if parameters:
-        raise ParameterError(f"found {', '.join(parameters)}, expected no parameters: each mutant has its own")
+        raise ParameterError(f"unexpected parameters {', '.join(parameters)}: each mutant has its own")
     return ((case.mutant.name, case) for case in mutants_of(spec))

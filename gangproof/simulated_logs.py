@@ -1,4 +1,4 @@
-"""Logs of `gangproof simulate --policy yunikorn`, as records of the spec: what happened in the core, by the binding."""
+"""Reads a log of `gangproof simulate --policy yunikorn` as records of the spec."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ def looks_like(text: str) -> bool:
 def read(machine: Machine, lines: Iterable[str], name: str) -> Log:
     """The log in ``lines``; ``name`` is what messages call the file. FileError for what is none."""
     if Edition(machine.parameters["edition"]) is not Edition.SEED:
-        raise FileError(f"{name}: the simulated core is that of edition=seed")
+        raise FileError(f"{name}: a log of a simulation needs edition=design")
     return Log(tuple(_records(machine, lines, name)), tuple(map(Pattern, UNOBSERVED)))
 
 
@@ -41,11 +41,11 @@ def _records(machine: Machine, lines: Iterable[str], name: str) -> Iterator[Reco
             if not isinstance(line, dict) or (number == 1 and line.get("gangproof") != FORMAT):
                 raise ValueError(f"expected an object, the first with gangproof: {FORMAT}")
             if number == 1 and line.get("policy", "yunikorn") != "yunikorn":  # no line of it would be looked at
-                raise ValueError(f"a run of the policy {line['policy']!r}, expected yunikorn")
+                raise ValueError(f"the log is of the policy {line['policy']!r}, not yunikorn")
             told = calls(record_of(line)) if line.get("by") == "yunikorn" else []
             _check_names(told)
         except (KeyError, RecursionError, TypeError, ValueError) as error:
-            raise FileError(f"{name}: {where}: no event of a simulated core: {error}") from None
+            raise FileError(f"{name}: {where}: not an event of a simulation: {error}") from None
         for action, arguments in told:
             if action not in parameters:
                 raise FileError(f"{name}: {where}: the spec with these parameters has no action {action}")

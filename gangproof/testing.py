@@ -1,4 +1,4 @@
-"""Specs and schedulers under pytest: a spec holds, each of its mutants is caught, and running code does what it says.
+"""Assertions for pytest: a spec holds, its mutants are caught, and an implementation follows it.
 
     from gangproof.testing import assert_caught, assert_holds, mutants_of, state_machine
 
@@ -9,9 +9,9 @@
     def test_a_fault_of_the_spec_is_caught(mutant: CaughtBy) -> None:
         assert_caught(mutant)
 
-    TestMyScheduler = state_machine(load_spec("specs/mine.py:mine"), MyScheduler).TestCase
+    TestMyScheduler = state_machine("specs/mine.py:mine", MyScheduler).TestCase
 
-A spec is a shipped name, a path ``FILE.py:FUNCTION``, a function that returns a machine, or a machine.
+A spec is the name of a bundled one, a path ``FILE.py:FUNCTION``, a function that returns a machine, or a machine.
 `gangproof.pytest_plugin` has markers that parametrise a test by sizes or by mutants.
 """
 
@@ -53,8 +53,7 @@ __all__ = [
 
 
 def machine_of(spec: Spec, **parameters: Any) -> Machine:
-    """The machine of ``spec``. SpecLoadError or SpecError say what is wrong with it; TypeError for a machine that is
-    given parameters."""
+    """Build the machine of ``spec``. Raises UserError for a bad spec, and TypeError for a machine with parameters."""
     if isinstance(spec, Machine):
         if parameters:
             raise TypeError(f"{spec.name} is a machine already, and takes no parameters: {', '.join(parameters)}")
@@ -67,11 +66,10 @@ def machine_of(spec: Spec, **parameters: Any) -> Machine:
 def assert_holds(
     spec: Spec, *, only: Sequence[str] = (), symmetry: bool = False, time_limit: float | None = None, **parameters: Any
 ) -> Verdict:
-    """Every property of ``spec`` (or ``only`` these) holds in all reachable states, and none is vacuous; the verdict.
+    """Assert that every property, or ``only`` these, holds in all reachable states, and return the verdict.
 
-    AssertionError with what is violated and its shortest trace, or with what is not decided: a budget that ran out
-    (``time_limit``, in seconds) is no pass. Without ``only``, neither is an action that never fires. A faulty
-    step, such as a value out of range, always fails: it hides the states behind it from every property.
+    Undecided and vacuous properties fail. Without ``only``, so does an action that never fires. An invalid step, such
+    as a value out of range, always fails, because it hides the states behind it.
     """
     __tracebackhide__ = True
     machine = machine_of(spec, **parameters)
@@ -106,15 +104,14 @@ class CaughtBy:
 
 
 def mutants_of(spec: str, of: Iterable[Mutant] | None = None) -> list[CaughtBy]:
-    """The mutants of a shipped spec, those that ``MUTANTS`` lists in the file of ``FILE.py:FUNCTION``, or those ``of``
-    a spec of one's own that is called ``spec``; for parametrize."""
+    """Return the mutants of a bundled spec, the ``MUTANTS`` of a file, or those in ``of``, for ``parametrize``."""
     return [CaughtBy(spec, mutant) for mutant in (load_mutants(spec) if of is None else of)]
 
 
 def assert_caught(case: CaughtBy, *, time_limit: float | None = None) -> None:
-    """The property that the mutant names holds without it, and is violated with it.
+    """Assert that the mutant's property holds without the fault, and is violated with it.
 
-    AssertionError where it survives, or where ``time_limit`` (seconds, for each of both) left it undecided.
+    ``time_limit`` applies to each of the two checks, and reaching it is a failure.
     """
     __tracebackhide__ = True
     base = explore(case.mutant.base(), time_limit=time_limit)
@@ -124,24 +121,22 @@ def assert_caught(case: CaughtBy, *, time_limit: float | None = None) -> None:
 
 
 class System(Protocol):
-    """Running code beside a spec. ``perform`` makes an action of the spec happen to it, with the names of its
-    arguments; ``observed`` is what it shows of the spec's state, by cell, as traces show cells: as much as it has."""
+    """An adapter for the implementation under test."""
 
     def perform(self, action: str, *arguments: str) -> None:
-        """Make it happen."""
+        """Apply an action of the spec, given the names of its arguments."""
 
     def observed(self) -> Mapping[str, Value]:
-        """What is there now."""
+        """Return the cells of the spec's state that the implementation can report, named as in traces."""
 
 
 def state_machine(
     spec: Spec, make: Callable[[], System], *, actions: Sequence[str] | None = None, **parameters: Any
 ) -> type[RuleBasedStateMachine]:
-    """A stateful test of Hypothesis: any steps that the spec enables (of ``actions``, or of all) are made to happen to
-    the system that ``make`` returns, and afterwards both must show the same. Its ``TestCase`` is what pytest runs.
+    """Return a Hypothesis state machine that applies random enabled steps to both the spec and ``make()``.
 
-    A failure is shrunk to few steps, and tells the cell that differs. ValueError for an action that the spec does not
-    have, actions of which none can be the first step, or a spec with several initial states.
+    Their states must agree after each step. pytest runs its ``TestCase``. Raises ValueError for an unknown action, if
+    none of ``actions`` is enabled at first, or if the spec has several initial states.
     """
     machine = machine_of(spec, **parameters)
     known = [a.name for a in machine.finish().actions]

@@ -12,6 +12,7 @@ from model.json_types import StepJson
 from model.language import Machine
 from model.language.data.shown import in_json
 from model.language.types import BOOL, INT, domain_type
+from model.notebook import Displayed
 
 Value: TypeAlias = int | bool | str
 NamedState: TypeAlias = Mapping[str, Value]
@@ -67,7 +68,7 @@ class Step:
 
 
 @dataclass(frozen=True, slots=True)
-class Trace:
+class Trace(Displayed):
     """A run from an initial state. Its length is its number of steps.
 
     With ``loop_start`` it goes on forever: after the last step it is again in the state after step ``loop_start`` (0:
@@ -83,11 +84,6 @@ class Trace:
 
     def __bool__(self) -> bool:
         return True  # a trace without steps is a trace: the initial state is the evidence
-
-    def _repr_html_(self) -> str:
-        from model.display import html
-
-        return html(self)
 
     def _repr_pretty_(self, printer: Any, cycle: bool) -> None:
         printer.text(self.table())

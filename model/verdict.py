@@ -9,6 +9,7 @@ from typing import Any
 
 from model.coverage import Unseen
 from model.json_types import PropertyJson, TraceJson, VerdictJson
+from model.notebook import Displayed
 from model.trace import Trace
 from model.vacuity import Vacuity
 
@@ -107,7 +108,7 @@ class Coverage:
 
 
 @dataclass(frozen=True, slots=True)
-class Verdict:
+class Verdict(Displayed):
     """The answer about one machine. ``parameters`` are the spec function's, as JSON values.
 
     ``unseen``: what was not seen, if that was asked for; ``vacuity``: which mutants break what, the same. ``strict``:
@@ -159,11 +160,6 @@ class Verdict:
         later = ("possible", "eventually", "leads_to")
         violated = [p for p in self.properties if p.outcome is Outcome.VIOLATED and p.trace is not None]
         return min(violated, key=lambda p: (p.kind in later, len(p.trace or ())), default=None)
-
-    def _repr_html_(self) -> str:
-        from model.display import html
-
-        return html(self)
 
     def _repr_pretty_(self, printer: Any, cycle: bool) -> None:
         others = [f"  {p.name}: {p.outcome.name}" for p in self.properties if p.outcome is not Outcome.HOLDS]

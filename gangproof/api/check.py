@@ -16,7 +16,7 @@ from model.simulation import Simulation
 from model.verdict import Outcome, Verdict
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(frozen=True, slots=True, kw_only=True, repr=False)
 class Checked(Verdict):
     """A verdict for each property. ``result[name]`` is that of one, with its trace."""
 

@@ -1,4 +1,4 @@
-"""``gangproof check``: explore every state of a spec and say what holds."""
+"""The command ``gangproof check``."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ import click
 import gangproof
 from gangproof.ci.options import Reports, with_reports
 from gangproof.ci.suites import of_check
-from gangproof.commands.options import Seconds
+from gangproof.commands.options import Count, Seconds
 from gangproof.commands.terminal import Bar, Interrupts, print_answer, warn
 from gangproof.files import check_file, write_text
 from gangproof.render.text import paragraph
@@ -27,7 +27,7 @@ _OMITTED_ON_RESUME = ("resume", "checkpoint", "max_states", "max_memory", "time_
 @click.command("check")
 @click.argument("spec")
 @click.argument("parameters", nargs=-1, metavar="[NAME=VALUE]...")
-@click.option("--max-states", type=click.IntRange(min=1), help="Stop with UNKNOWN after this many distinct states.")
+@click.option("--max-states", type=Count(), help="Stop with UNKNOWN after this many distinct states.")
 @click.option("--max-memory", metavar="SIZE", help="Stop with UNKNOWN at this memory use, such as 512M or 4G.")
 @click.option("--time-limit", type=Seconds(), help="Stop with UNKNOWN after this many seconds.")
 @click.option("--stop-at-first", is_flag=True, help="Stop at the first violation.")

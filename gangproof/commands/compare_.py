@@ -1,4 +1,4 @@
-"""``gangproof compare``: greedy versus optimal on one input."""
+"""The command ``gangproof compare``."""
 
 from __future__ import annotations
 
@@ -7,7 +7,15 @@ from typing import Any
 import click
 
 import gangproof
-from gangproof.commands.options import Seconds, cluster_input, objective_option, policy_options, system_option
+from gangproof.commands.options import (
+    Count,
+    Seconds,
+    cluster_input,
+    gang_seed_option,
+    objective_option,
+    policy_options,
+    system_option,
+)
 from gangproof.commands.terminal import print_answer, warn
 
 UNPROVED = 3
@@ -19,6 +27,7 @@ UNPROVED = 3
 @click.option(
     "--policy",
     "policies",
+    metavar="NAME",
     multiple=True,
     help="A policy of `gangproof schedule`, or `all`. May be repeated.  [default: the cluster's own scheduler]",
 )
@@ -28,12 +37,15 @@ UNPROVED = 3
 @click.option("--plots", metavar="DIR", help="Write SVG plots to this directory.")
 @click.option(
     "--compaction",
-    type=click.IntRange(min=1),
+    type=Count(),
     help="Also find the fewest nodes that suffice, over this many random orders. Runs each policy many times.",
 )
+@gang_seed_option
 @click.option("--json", "as_json", is_flag=True, help="Print JSON.")
 def command(paths: tuple[str, ...], as_json: bool, **options: Any) -> int:
     """Compare schedulers with the optimum on INPUT, and show the smallest input on which one falls short.
+
+    INPUT is files or directories of manifests, kubectl output or snapshots, or - for standard input.
 
     Both sides have the same quotas, user limits and evictions. If gangs differ in priority, the default objective is
     priority, otherwise admission.
@@ -45,7 +57,7 @@ def command(paths: tuple[str, ...], as_json: bool, **options: Any) -> int:
 
     result = gangproof.compare(paths, **options)
     found = result.comparison
-    warn(result.warnings)
+    warn(result.warnings, result.caveats)
     if as_json:
         print_answer(result)
     else:

@@ -1,4 +1,4 @@
-"""``gangproof conform``: whether a log is a run of a spec."""
+"""The command ``gangproof conform``."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ import gangproof
 from gangproof.api.conform import FORMATS
 from gangproof.ci.options import Reports, with_reports
 from gangproof.ci.suites import of_conformance
-from gangproof.commands.options import Seconds
+from gangproof.commands.options import Count, Seconds
 from gangproof.commands.terminal import Bar, print_answer
 
 _STATUS = {"conforms": 0, "diverges": 1, "unknown": 3, "vacuous": 4}
@@ -24,11 +24,12 @@ _STATUS = {"conforms": 0, "diverges": 1, "unknown": 3, "vacuous": 4}
     type=click.Choice(FORMATS),
     default="auto",
     show_default=True,
-    help="Format of LOG; auto detects it.",
+    metavar="NAME",
+    help=f"Format of LOG: {', '.join(FORMATS)}.",
 )
 @click.option(
     "--max-candidates",
-    type=click.IntRange(1, 10**8),
+    type=Count(1, 10**8),
     default=200_000,
     show_default=True,
     help="Stop with UNKNOWN above this many candidate states.",

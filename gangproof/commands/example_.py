@@ -1,4 +1,4 @@
-"""``gangproof example``: list the bundled examples, or copy one."""
+"""The command ``gangproof example``."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""``gangproof explain``: why a state of a spec is reachable, why an action is not enabled there."""
+"""The command ``gangproof explain``."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ from typing import Any
 import click
 
 import gangproof
-from gangproof.commands.options import Seconds
+from gangproof.commands.options import Count, Seconds
 from gangproof.commands.terminal import Bar, print_answer
 
 
@@ -19,8 +19,8 @@ from gangproof.commands.terminal import Bar, print_answer
     "--action", metavar="CALL", help="Explain whether an action, such as 'allocate(app1, node2)', is enabled."
 )
 @click.option("--property", metavar="NAME", help="Evaluate --action on the trace of this property.")
-@click.option("--step", type=click.IntRange(min=0), help="Evaluate --action after this step.  [default: the last]")
-@click.option("--max-states", type=click.IntRange(min=1), help="Stop with UNKNOWN after this many distinct states.")
+@click.option("--step", type=Count(0), help="Evaluate --action after this step.  [default: the last]")
+@click.option("--max-states", type=Count(), help="Stop with UNKNOWN after this many distinct states.")
 @click.option("--max-memory", metavar="SIZE", help="Stop with UNKNOWN at this memory use, such as 512M or 4G.")
 @click.option("--time-limit", type=Seconds(), help="Stop with UNKNOWN after this many seconds.")
 @click.option("--json", "as_json", is_flag=True, help="Print JSON.")

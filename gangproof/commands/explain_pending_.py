@@ -1,4 +1,4 @@
-"""``gangproof explain-pending``: explain why gangs are pending."""
+"""The command ``gangproof explain-pending``."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from typing import Any
 import click
 
 import gangproof
-from gangproof.commands.options import Seconds, policy_options, system_option
+from gangproof.commands.options import Seconds, gang_seed_option, policy_options, system_option
 from gangproof.commands.terminal import print_answer, warn
 
 UNKNOWN = 3
@@ -17,15 +17,19 @@ UNKNOWN = 3
 @click.command("explain-pending")
 @click.argument("paths", nargs=-1, metavar="INPUT...")
 @click.argument("gang", required=False)
-@click.option("--gang-seed", type=int, default=1, show_default=True, help="Seed that groups a trace's pods into gangs.")
 @system_option
-@click.option("--policy", "--after", metavar="POLICY", help="Scheduler to ask.  [default: the cluster's own]")
+@click.option("--policy", "--after", metavar="POLICY", help="Scheduler to run.  [default: the cluster's own]")
 @policy_options
-@click.option("--alone", is_flag=True, help="Ask no scheduler, only whether GANG fits beside the running pods.")
+@click.option(
+    "--alone", is_flag=True, help="Only check whether GANG fits beside the running pods, without a scheduler."
+)
 @click.option("--time-limit", type=Seconds(), default=10.0, show_default=True, help="Time limit in seconds.")
+@gang_seed_option
 @click.option("--json", "as_json", is_flag=True, help="Print JSON.")
 def command(paths: tuple[str, ...], gang: str | None, as_json: bool, **options: Any) -> int:
     """Explain why GANG is pending, whether waiting will help, and which changes make it fit.
+
+    INPUT is files or directories of manifests, kubectl output or snapshots, or - for standard input.
 
     Without GANG, summarise all pending gangs by cause.
 
@@ -38,7 +42,7 @@ def command(paths: tuple[str, ...], gang: str | None, as_json: bool, **options: 
     if _is_input(gang, paths, options["system"]):
         paths, gang = (*paths, gang), None
     report = gangproof.explain_pending(paths, gang, **options)
-    warn(report.warnings)
+    warn(report.warnings, report.caveats)
     if as_json:
         print_answer(report)
     else:

@@ -1,4 +1,4 @@
-"""``gangproof export``: a spec for other tools."""
+"""The command ``gangproof export``."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""``gangproof lint``: a configuration before it ships."""
+"""The command ``gangproof lint``."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""``gangproof list``: the specs that are shipped, their parameters, actions, properties and mutants."""
+"""The command ``gangproof list``."""
 
 from __future__ import annotations
 

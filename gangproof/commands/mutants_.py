@@ -1,4 +1,4 @@
-"""``gangproof mutants``: every seeded and historical fault, and the property that finds it."""
+"""The command ``gangproof mutants``."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ import click
 import gangproof
 from gangproof.ci.options import Reports, with_reports
 from gangproof.ci.suites import of_mutants
-from gangproof.commands.options import Seconds
+from gangproof.commands.options import Count, Seconds
 from gangproof.commands.terminal import Bar, print_answer
 
 
@@ -18,7 +18,7 @@ from gangproof.commands.terminal import Bar, print_answer
 @click.option("--mutant", metavar="NAME", help="Run only the mutants of this name, and show their traces.")
 @click.option("--reports", "reported", is_flag=True, help="Run only the mutants that reproduce reported bugs.")
 @click.option("--list", "only_list", is_flag=True, help="List the mutants without running them.")
-@click.option("--workers", type=click.IntRange(1, 256), help="Number of processes.  [default: one per core]")
+@click.option("--workers", type=Count(1, 256), help="Number of processes.  [default: one per core]")
 @click.option(
     "--time-limit", type=Seconds(), help="Time limit of each check, in seconds. A mutant that exceeds it is UNKNOWN."
 )

@@ -4,31 +4,27 @@ from __future__ import annotations
 
 import math
 import re
-from collections.abc import Callable
-from typing import Any, TypeVar
+from contextlib import suppress
+from typing import Any
 
 import click
 
 from gangproof.systems import SYSTEMS
 
-F = TypeVar("F", bound=Callable[..., Any])
-
-
-def cluster_input(command: F) -> F:
-    """Adds INPUT... and ``--gang-seed`` to a command."""
-    seed = click.option(
-        "--gang-seed",
-        type=int,
-        default=1,
-        show_default=True,
-        help="Seed that groups the pods of an openb trace into gangs.",
-    )
-    paths = click.argument("paths", nargs=-1, required=True, metavar="INPUT...")
-    return paths(seed(command))
-
-
+cluster_input = click.argument("paths", nargs=-1, required=True, metavar="INPUT...")
+gang_seed_option = click.option(
+    "--gang-seed",
+    type=int,
+    default=1,
+    show_default=True,
+    metavar="N",
+    help="Seed that groups the pods of an openb trace into gangs.",
+)
 system_option = click.option(
-    "--system", type=click.Choice(SYSTEMS), help="Scheduler to answer for.  [default: the one with waiting gangs]"
+    "--system",
+    type=click.Choice(SYSTEMS),
+    metavar="NAME",
+    help=f"Scheduler to answer for: {', '.join(SYSTEMS)}.  [default: the one with waiting gangs]",
 )
 
 
@@ -64,14 +60,29 @@ objective_option = click.option(
 )
 
 
-class Seconds(click.FloatRange):
+class Seconds(click.ParamType):
     """A positive, finite number of seconds: ``nan`` and ``inf`` would be no limit at all."""
 
-    def __init__(self) -> None:
-        super().__init__(min=0, min_open=True)
+    name = "seconds"
 
     def convert(self, value: Any, param: click.Parameter | None, ctx: click.Context | None) -> float:
-        seconds = float(super().convert(value, param, ctx))
-        if not math.isfinite(seconds):
-            self.fail(f"{value!r} is not a number of seconds.", param, ctx)
-        return seconds
+        with suppress(ValueError):
+            if 0 < (seconds := float(value)) < math.inf:
+                return seconds
+        raise click.BadParameter(f"{value!r} is not a positive number of seconds.", ctx, param)
+
+
+class Count(click.ParamType):
+    """An integer in a range."""
+
+    name = "n"
+
+    def __init__(self, least: int = 1, most: int | None = None) -> None:
+        self._least, self._most = least, most
+
+    def convert(self, value: Any, param: click.Parameter | None, ctx: click.Context | None) -> int:
+        with suppress(ValueError):
+            if self._least <= (count := int(value)) and (self._most is None or count <= self._most):
+                return count
+        limits = f"of at least {self._least}" if self._most is None else f"from {self._least} to {self._most:,}"
+        raise click.BadParameter(f"{value!r} is not an integer {limits}.", ctx, param)

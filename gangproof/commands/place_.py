@@ -1,4 +1,4 @@
-"""``gangproof place``: the optimal placement of a cluster's gangs, with its bound."""
+"""The command ``gangproof place``."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Any
 import click
 
 import gangproof
-from gangproof.commands.options import Seconds, cluster_input, objective_option, system_option
+from gangproof.commands.options import Count, Seconds, cluster_input, gang_seed_option, objective_option, system_option
 from gangproof.commands.terminal import Bar, Interrupts, print_answer, warn
 
 if TYPE_CHECKING:
@@ -22,19 +22,24 @@ UNPROVED = 3
 @system_option
 @click.option("--time-limit", type=Seconds(), default=60.0, show_default=True, help="Time limit in seconds.")
 @click.option(
-    "--method", default="auto", show_default=True, help="One of auto, patterns, nodes, search, greedy, relaxation."
+    "--method",
+    metavar="NAME",
+    default="auto",
+    show_default=True,
+    help="One of auto, patterns, nodes, search, greedy, relaxation.",
 )
-@click.option("--gap", default="0", help="Stop a phase at this optimality gap, such as 0.001 or 0.1%.")
-@click.option(
-    "--steps", type=click.IntRange(0, 10**9), help="Stop a search after this many steps, for reproducible results."
-)
+@click.option("--gap", metavar="GAP", default="0", help="Stop a phase at this optimality gap, such as 0.001 or 0.1%.")
+@click.option("--steps", type=Count(0, 10**9), help="Stop a search after this many steps, for reproducible results.")
 @objective_option
-@click.option("--gang", "gangs", multiple=True, help="Place only this gang; repeat for more.")
-@click.option("--seed", type=int, default=0, show_default=True, help="Solver random seed.")
+@click.option("--gang", "gangs", metavar="NAME", multiple=True, help="Place only this gang; repeat for more.")
+@click.option("--seed", type=int, metavar="N", default=0, show_default=True, help="Solver random seed.")
 @click.option("--shared-gpus", is_flag=True, help="Allow fractional GPU requests in an openb trace.")
+@gang_seed_option
 @click.option("--json", "as_json", is_flag=True, help="Print JSON.")
 def command(paths: tuple[str, ...], as_json: bool, **options: Any) -> int:
     """Compute the best placement of the waiting gangs of INPUT, and a bound on any other.
+
+    INPUT is files or directories of manifests, kubectl output or snapshots, or - for standard input.
 
     By default it admits the most weight, then uses the fewest nodes. Nodes of the cluster's node types are launched
     if that admits more. No pod is evicted. Ctrl-C ends the search and prints the best placement so far.
@@ -48,7 +53,7 @@ def command(paths: tuple[str, ...], as_json: bool, **options: Any) -> int:
     from solver_placement import Status
 
     result = _place(paths, options)
-    warn(result.warnings)
+    warn(result.warnings, result.cluster.caveats)
     if as_json:
         print_answer(result)
     else:

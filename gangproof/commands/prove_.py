@@ -1,4 +1,4 @@
-"""``gangproof prove``: what holds in runs of any length, with Z3."""
+"""The command ``gangproof prove``."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ import click
 import gangproof
 from gangproof.ci.options import Reports, with_reports
 from gangproof.ci.suites import of_proof
-from gangproof.commands.options import Seconds
+from gangproof.commands.options import Count, Seconds
 from gangproof.commands.terminal import Bar, Interrupts, print_answer, warn
 from model.limits import LENGTH, LONGEST_K, MOST_K, SAMPLES
 
@@ -32,24 +32,24 @@ from model.limits import LENGTH, LONGEST_K, MOST_K, SAMPLES
 @click.option(
     "--k",
     "most_k",
-    type=click.IntRange(1, LONGEST_K),
+    type=Count(1, LONGEST_K),
     default=MOST_K,
     show_default=True,
     help="Maximum induction depth to try.",
 )
 @click.option(
     "--max-k",
-    type=click.IntRange(1, LONGEST_K),
+    type=Count(1, LONGEST_K),
     help=f"Maximum accepted induction depth.  [default: {MOST_K}]",
 )
 @click.option(
     "--max-atoms",
-    type=click.IntRange(0, 10**6),
+    type=Count(0, 10**6),
     help="Maximum accepted number of comparisons in an invariant.  [default: no limit]",
 )
 @click.option(
     "--length",
-    type=click.IntRange(0, 1000),
+    type=Count(0, 1000),
     default=LENGTH,
     show_default=True,
     help="Maximum length of the runs that are searched for counterexamples.",
@@ -57,8 +57,8 @@ from model.limits import LENGTH, LONGEST_K, MOST_K, SAMPLES
 @click.option("--strengthen/--no-strengthen", default=True, show_default=True, help="Infer lemmas if induction fails.")
 @click.option(
     "--samples",
-    type=click.IntRange(1, 10**7),
-    help=f"Maximum number of states to infer lemmas from.  [default: {SAMPLES}; fewer with --any-size]",
+    type=Count(1, 10**7),
+    help=f"Maximum number of states to explore for lemmas.  [default: {SAMPLES}; fewer with --any-size]",
 )
 @click.option(
     "--any-size",

@@ -1,4 +1,4 @@
-"""``gangproof replay``: whether a trace that comes from outside is a run of a spec."""
+"""The command ``gangproof replay``."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""``gangproof review``: one page about one cluster, or about a change to it."""
+"""The command ``gangproof review``."""
 
 from __future__ import annotations
 
@@ -10,7 +10,14 @@ import click
 import gangproof
 from gangproof.ci.options import Reports, with_reports
 from gangproof.ci.suites import of_changes
-from gangproof.commands.options import Seconds, cluster_input, objective_option, policy_options, system_option
+from gangproof.commands.options import (
+    Seconds,
+    cluster_input,
+    gang_seed_option,
+    objective_option,
+    policy_options,
+    system_option,
+)
 from gangproof.commands.terminal import print_answer, warn
 from gangproof.render.text import paragraph
 
@@ -19,7 +26,12 @@ UNDECIDED = 3
 
 @click.command("review")
 @cluster_input
-@click.option("-o", "--output", type=click.Path(dir_okay=False, path_type=Path), help="Write the page here.")
+@click.option(
+    "-o",
+    "--output",
+    type=click.Path(dir_okay=False, path_type=Path),
+    help="Write the page here.  [default: report.html, or none with --json]",
+)
 @click.option(
     "--fixes",
     metavar="DIR",
@@ -27,12 +39,17 @@ UNDECIDED = 3
     help="Search for verified fixes, and write them as patches into this new or empty directory.",
 )
 @system_option
-@click.option("--policy", help="Policy to compare with the optimum.  [default: the cluster's scheduler]")
+@click.option(
+    "--policy", metavar="NAME", help="Policy to compare with the optimum.  [default: the cluster's scheduler]"
+)
 @policy_options
 @objective_option
 @click.option("--common", multiple=True, metavar="PATH", help="Files that BEFORE and AFTER share; may be repeated.")
 @click.option(
-    "--fail-on-regression", "require_pair", is_flag=True, help="Exit with 1 if AFTER is worse than BEFORE in anything."
+    "--fail-on-regression",
+    "require_pair",
+    is_flag=True,
+    help="Exit with 1 if AFTER is worse than BEFORE in any respect.",
 )
 @click.option(
     "--time-limit",
@@ -48,10 +65,13 @@ UNDECIDED = 3
     show_default=True,
     help="Time limit of each verification search, in seconds.",
 )
+@gang_seed_option
 @click.option("--json", "as_json", is_flag=True, help="Print JSON.")
 @with_reports
 def command(paths: tuple[str, ...], output: Path | None, as_json: bool, reports: Reports, **options: Any) -> int:
     """Verify a cluster, compare its scheduler with the optimum, lint it, and write an HTML page.
+
+    INPUT is files or directories of manifests, kubectl output or snapshots, or - for standard input.
 
     Verification asks whether gangs can deadlock, run below their minimum or never start, and whether quotas hold.
 
@@ -71,7 +91,7 @@ def command(paths: tuple[str, ...], output: Path | None, as_json: bool, reports:
         output = Path("report.html")
     result = gangproof.review_cluster(*paths, output=output, **options)
     review, changed = result.review, result.changes
-    warn(list(dict.fromkeys(warning for each in result.reviews for warning in each.subject.warnings)))
+    warn(list(dict.fromkeys(warning for each in result.reviews for warning in each.subject.warnings)), review.caveats)
     if as_json:
         print_answer(result)
     else:

@@ -1,4 +1,4 @@
-"""``gangproof scenario``: scenarios as data against the reference schedulers."""
+"""The command ``gangproof scenario``."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""``gangproof schedule``: predict what a scheduler does with a cluster."""
+"""The command ``gangproof schedule``."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ from typing import Any
 import click
 
 import gangproof
-from gangproof.commands.options import cluster_input, policy_options, system_option
+from gangproof.commands.options import cluster_input, gang_seed_option, policy_options, system_option
 from gangproof.commands.terminal import print_answer, warn
 from reference.framework import policy_names
 
@@ -15,11 +15,16 @@ from reference.framework import policy_names
 @click.command("schedule")
 @cluster_input
 @system_option
-@click.option("--policy", help=f"One of {', '.join(policy_names())}, ray.  [default: the cluster's own scheduler]")
+@click.option(
+    "--policy", metavar="NAME", help=f"One of {', '.join(policy_names())}, ray.  [default: the cluster's own scheduler]"
+)
 @policy_options
+@gang_seed_option
 @click.option("--json", "as_json", is_flag=True, help="Print JSON.")
 def command(paths: tuple[str, ...], as_json: bool, **options: Any) -> int:
     """Predict which gangs of INPUT start, where they run, and which pods are evicted for them.
+
+    INPUT is files or directories of manifests, kubectl output or snapshots, or - for standard input.
 
     With --policy ray, INPUT has Ray's node types and demand, and the answer is one decision of its autoscaler.
 
@@ -31,7 +36,7 @@ def command(paths: tuple[str, ...], as_json: bool, **options: Any) -> int:
     from gangproof.render.schedule import schedule_text
 
     result = gangproof.schedule(paths, **options)
-    warn(result.warnings)
+    warn(result.warnings, result.caveats if isinstance(result, Scheduled) else ())
     if as_json:
         print_answer(result)
     elif isinstance(result, Scheduled):

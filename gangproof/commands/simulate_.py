@@ -1,4 +1,4 @@
-"""``gangproof simulate``: random walks over a spec that is too big to explore, or a run of a trace on a cluster."""
+"""The command ``gangproof simulate``."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ import click
 from click.core import ParameterSource
 
 import gangproof
-from gangproof.commands.options import Seconds, policy_options, system_option
+from gangproof.commands.options import Count, Seconds, policy_options, system_option
 from gangproof.commands.terminal import Bar, print_answer, warn
 from gangproof.errors import UsageError
 
@@ -19,9 +19,9 @@ _OF_CLUSTERS = ("trace", "order", "strict", "settings", "steps_per_second", "log
 @click.command("simulate")
 @click.argument("target", metavar="SPEC|INPUT")
 @click.argument("more", nargs=-1, metavar="[NAME=VALUE|INPUT]...")
-@click.option("--seed", type=click.IntRange(0, 2**63), default=0, show_default=True, help="Random seed.")
-@click.option("--walks", type=click.IntRange(1, 10**9), default=1_000, show_default=True, help="Number of walks.")
-@click.option("--steps", type=click.IntRange(1, 10**6), default=100, show_default=True, help="Maximum steps per walk.")
+@click.option("--seed", type=Count(0, 2**63), default=0, show_default=True, help="Random seed.")
+@click.option("--walks", type=Count(1, 10**9), default=1_000, show_default=True, help="Number of walks.")
+@click.option("--steps", type=Count(1, 10**6), default=100, show_default=True, help="Maximum steps per walk.")
 @click.option("--time-limit", type=Seconds(), help="Stop the walks after this many seconds.")
 @click.option("--property", "shown", metavar="NAME", help="Show the trace of this property.")
 @click.option("--policy", metavar="NAME", help="Simulate a cluster under this policy, such as yunikorn or first-fit.")
@@ -29,16 +29,20 @@ _OF_CLUSTERS = ("trace", "order", "strict", "settings", "steps_per_second", "log
 @system_option
 @click.option("--trace", metavar="FILE", help="Job trace: Gavel, openb, CSV or JSON.  [default: random jobs]")
 @click.option(
-    "--order", default="fifo", show_default=True, help="Order gangs by fifo, size or density (heuristics only)."
+    "--order",
+    metavar="NAME",
+    default="fifo",
+    show_default=True,
+    help="Order gangs by fifo, size or density (heuristics only).",
 )
 @click.option("--strict", is_flag=True, help="Let a gang that cannot start block those behind it.")
 @click.option("--settings", metavar="FILE", help="JSON file with failures, prices, autoscaler and job generator.")
 @click.option(
     "--steps-per-second",
-    type=click.IntRange(1, 10**9),
+    type=Count(1, 10**9),
     default=10,
     show_default=True,
-    help="Job speed in a Gavel trace.",
+    help="Training steps per second, for a Gavel trace.",
 )
 @click.option("--log", metavar="FILE", help="Write all events to this file as JSON lines.")
 @click.option("--json", "as_json", is_flag=True, help="Print JSON.")
@@ -67,7 +71,7 @@ def command(
     from gangproof.render.cluster_simulation import cluster_simulation_text
 
     result = gangproof.simulate_cluster((target, *more), policy, **options)
-    warn(result.warnings)
+    warn(result.warnings, result.caveats)
     if as_json:
         print_answer(result)
     else:

@@ -1,10 +1,11 @@
-"""``gangproof slice``: whether a spec's slice, the machine that proofs about any size speak of, is one at this size."""
+"""The command ``gangproof slice``."""
 
 from __future__ import annotations
 
 import click
 
 import gangproof
+from gangproof.commands.options import Count
 from gangproof.commands.terminal import Bar, print_answer
 
 
@@ -13,7 +14,7 @@ from gangproof.commands.terminal import Bar, print_answer
 @click.argument("parameters", nargs=-1, metavar="[NAME=VALUE]...")
 @click.option(
     "--max-states",
-    type=click.IntRange(min=1),
+    type=Count(),
     default=2_000_000,
     show_default=True,
     help="Reject a spec with more states.",

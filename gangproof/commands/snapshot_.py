@@ -1,4 +1,4 @@
-"""``gangproof snapshot``: collect a live cluster into one file."""
+"""The command ``gangproof snapshot``."""
 
 from __future__ import annotations
 
@@ -10,6 +10,7 @@ from typing import Any
 import click
 
 import gangproof
+from gangproof.commands.options import Count
 from gangproof.commands.terminal import warn
 from gangproof.render.text import paragraph, table
 
@@ -27,7 +28,7 @@ from gangproof.render.text import paragraph, table
 @click.option("--kubeconfig", type=click.Path(exists=True, dir_okay=False, path_type=Path), help="Use this kubeconfig.")
 @click.option(
     "--timeout",
-    type=click.IntRange(1, 86400),
+    type=Count(1, 86400),
     default=600,
     show_default=True,
     metavar="SECONDS",

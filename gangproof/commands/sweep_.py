@@ -1,4 +1,4 @@
-"""``gangproof sweep``: one spec at every point of a grid of parameters."""
+"""The command ``gangproof sweep``."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ import click
 import gangproof
 from gangproof.ci.options import Reports, with_reports
 from gangproof.ci.suites import of_sweep
-from gangproof.commands.options import Seconds
+from gangproof.commands.options import Count, Seconds
 from gangproof.commands.terminal import Bar, print_answer
 
 _FILE = click.Path(dir_okay=False, path_type=Path)
@@ -25,13 +25,11 @@ _FILE = click.Path(dir_okay=False, path_type=Path)
     default="loky",
     help="Where to run the checks.  [default: loky, local processes]",
 )
-@click.option("--address", help="Address of a Ray or Dask cluster.  [default: start a local one]")
-@click.option("--workers", type=click.IntRange(1, 1024), help="Number of local processes.  [default: one per core]")
+@click.option("--address", metavar="ADDRESS", help="Address of a Ray or Dask cluster.  [default: start a local one]")
+@click.option("--workers", type=Count(1, 1024), help="Number of local processes.  [default: one per core]")
 @click.option("--results", type=_FILE, help="Save results to FILE, and reuse those already there.")
 @click.option("--symmetry", is_flag=True, help="Enable symmetry reduction.")
-@click.option(
-    "--max-states", type=click.IntRange(min=1), help="Stop each check with UNKNOWN after this many distinct states."
-)
+@click.option("--max-states", type=Count(), help="Stop each check with UNKNOWN after this many distinct states.")
 @click.option("--max-memory", metavar="SIZE", help="Stop each check with UNKNOWN at this memory use, such as 4G.")
 @click.option("--time-limit", type=Seconds(), help="Stop each check with UNKNOWN after this many seconds.")
 @click.option("--csv", type=_FILE, help="Write the table, with every property, to FILE.")

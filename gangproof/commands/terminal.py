@@ -7,20 +7,22 @@ import json
 import signal
 import sys
 import time
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from types import FrameType, TracebackType
 from typing import TYPE_CHECKING, Any
 
 import click
 
 from gangproof.render.answers import to_json
+from gangproof.render.text import paragraph
 
 if TYPE_CHECKING:
     from model.explore import Progress
+    from reference.cluster import Caveat
 
 
 class Bar:
-    """States, rate, queue and memory on one line of stderr, a few times a second, wiped at the end."""
+    """One line of progress on stderr, if it is a terminal. The line is erased at the end."""
 
     def __init__(self) -> None:
         self._shown = 0.0
@@ -72,7 +74,7 @@ class Interrupts:
     def __enter__(self) -> Interrupts:
         for number in self._signals:
             before = signal.getsignal(number)
-            if before is not signal.SIG_IGN:  # as nohup and some shells want it for work in the background
+            if before is not signal.SIG_IGN:  # nohup and background jobs ignore these signals
                 self._before[number] = before
                 signal.signal(number, self._ask)
         return self
@@ -97,7 +99,10 @@ def print_answer(result: object, shown: str | None = None) -> None:
     click.echo(json.dumps(answer, indent=2, ensure_ascii=not utf8))
 
 
-def warn(warnings: Sequence[object]) -> None:
-    """Each warning on a line of stderr."""
+def warn(warnings: Sequence[object], caveats: Iterable[Caveat] = ()) -> None:
+    """Print each warning on stderr. On a terminal, wrap them, and leave out the caveats that the answer shows."""
+    shown = {each.text for each in caveats} if sys.stdout.isatty() else set()
     for each in warnings:
-        click.echo(f"warning: {each}", err=True)
+        if str(each) not in shown:
+            line = f"warning: {each}"
+            click.echo(paragraph(line, indent="  ") if sys.stderr.isatty() and "\n" not in line else line, err=True)

@@ -1,4 +1,4 @@
-"""``gangproof verify-certificate``: whether a file of `prove --certificate` proves what it says."""
+"""The command ``gangproof verify-certificate``."""
 
 from __future__ import annotations
 

@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping
+
 from reference.cluster import MEMORY, PODS, VCORE, Resources
+from reference.schedulers.amounts import resource_name
 
 
 def show_amount(resource: str, amount: int) -> str:
-    """An amount in the unit that people write: cores, devices, counts; bytes as Gi, Mi, G or M, rounded where none
-    divides."""
+    """Format an amount as in a manifest. Bytes are rounded if no unit divides them."""
     if resource == VCORE or resource == "gpu" or resource.endswith("/gpu"):
         return f"{amount // 1000}" if amount % 1000 == 0 else f"{amount}m"
     if resource == MEMORY or resource == "ephemeral-storage" or resource.startswith("hugepages-"):
@@ -25,12 +27,11 @@ def _bytes(amount: int) -> str:
     return str(amount)
 
 
-def show_resources(resources: Resources) -> str:
-    """``vcore 4, memory 8Gi``: all but the count of pods and what is 0."""
-    shown = [f"{name} {show_amount(name, amount)}" for name, amount in resources.items() if name != PODS and amount]
-    return ", ".join(shown) or "nothing"
+def show_resources(resources: Resources, system: str = "") -> str:
+    """Return ``cpu 4, memory 8Gi`` in the terms of ``system``, without the pod count and zero amounts."""
+    return show_limit({name: n for name, n in resources.items() if name != PODS and n}, system) or "nothing"
 
 
-def show_limit(limit: Resources) -> str:
-    """``pods 10, vcore 20``: every type that is limited, 0 too."""
-    return ", ".join(f"{name} {show_amount(name, amount)}" for name, amount in limit.items())
+def show_limit(limit: Mapping[str, int], system: str = "") -> str:
+    """Return ``cpu 20, pods 10`` in the terms of ``system``, including limits of zero."""
+    return ", ".join(f"{resource_name(name, system)} {show_amount(name, amount)}" for name, amount in limit.items())

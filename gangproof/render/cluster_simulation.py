@@ -7,6 +7,7 @@ from fractions import Fraction
 from gangproof.api.simulate import Simulated
 from gangproof.render.placement import caveats_text, cut
 from gangproof.render.text import paragraph, percent, table
+from reference.schedulers.amounts import resource_name
 from reference.simulation import Metrics
 from reference.simulation.metrics import Times
 
@@ -32,12 +33,15 @@ def cluster_simulation_text(result: Simulated) -> str:
         rows.append(("weighted", percent(m.weighted_admission_rate)))
     rows.append(("makespan", "none finished" if m.makespan is None else span(m.makespan)))
     rows += [
-        (f"utilisation, {name}", f"{percent(share)} (allocated {percent(m.allocation[name])})")
+        (
+            f"utilisation, {resource_name(name, cluster.system)}",
+            f"{percent(share)} (allocated {percent(m.allocation[name])})",
+        )
         for name, share in m.utilisation.items()
     ]
     if m.fragmentation is not None:
         idle = m.fragmentation.of_idle
-        of_idle = f", {percent(idle)} of what is idle" if idle is not None else ""
+        of_idle = f", {percent(idle)} of idle GPUs" if idle is not None else ""
         rows.append(("fragmentation", f"{float(m.fragmentation.mean) / 1000:,.2f} GPUs{of_idle}"))
     hours = sum(m.node_hours.values(), Fraction(0))
     rows.append(("cost", f"{float(m.cost):,.2f} for {float(hours):,.2f} node-hours"))
@@ -53,7 +57,7 @@ def cluster_simulation_text(result: Simulated) -> str:
         ]
         parts += ["", cut(["queue", "admitted", "dominant share", "mean wait"], shown)]
     lost = [(job.name, f"{job.state.value}: {job.reason}") for job in run.jobs if job.state.is_over and job.reason]
-    lost += [(job.name, "waits for ever") for job in run.jobs if not job.state.is_over]
+    lost += [(job.name, "waits forever") for job in run.jobs if not job.state.is_over]
     if lost:
         parts += ["", cut(["gang", "not finished because"], lost)]
     return "\n".join([*parts, *(["", caveats_text(result.caveats)] if result.caveats else [])])
@@ -79,7 +83,7 @@ def _mean(times: Times | None) -> str:
 
 
 def span(ms: int | Fraction) -> str:
-    """A time as people read it: ``1.5 h``, ``90.0 s``, ``0 s``."""
+    """Format a duration: ``1.5 h``, ``90.0 s``, ``0 s``."""
     for unit, size in _MS.items():
         if ms >= 2 * size:
             return f"{float(Fraction(ms, size)):,.1f} {unit}"

@@ -40,17 +40,19 @@ def comparison_text(result: ComparisonReport) -> str:
     if any(each.placement.evictions for each in comparison.policies):
         parts.append(paragraph("Each policy is measured against the best placement with the same evictions."))
     if len(comparison.policies) > 1 or enough:
-        parts.append(metrics_text(comparison))
+        parts.append(metrics_text(comparison, result.snapshot.system))
     parts += [compaction_text(enough)] if enough else []
     witness = comparison.witness
     if witness is None:
-        parts.append(paragraph(f"No witness: {comparison.witness_note}."))
+        if any(each.gap for each in comparison.policies):
+            parts.append(paragraph(f"No witness: {comparison.witness_note}."))
         return "\n\n".join(parts)
     parts.append(paragraph(witness.sentence))
     parts += [paragraph(f"{reason}.") for reason in reasons(witness)]
-    gang_rows = [(a.name, members(a)) for a in witness.cluster.applications]
-    node_rows = [(n.name, free(witness.cluster, n)) for n in witness.cluster.nodes]
-    queue_rows = [(q.name, show_limit(q.maximum)) for q in witness.cluster.queues if q.maximum]
+    system = result.snapshot.system
+    gang_rows = [(a.name, members(a, system)) for a in witness.cluster.applications]
+    node_rows = [(n.name, free(witness.cluster, n, system)) for n in witness.cluster.nodes]
+    queue_rows = [(q.name, show_limit(q.maximum, system)) for q in witness.cluster.queues if q.maximum]
     parts += [table(["gang", "members"], gang_rows), table(["node", "free"], node_rows)]
     if queue_rows:
         parts.append(table(["queue", "maximum"], queue_rows))

@@ -1,4 +1,4 @@
-"""What ``gangproof conform`` says on a terminal."""
+"""The validation of a log as text."""
 
 from __future__ import annotations
 
@@ -12,13 +12,12 @@ _MOST_EXPECTED = 12
 
 
 def conformance_text(machine: Machine, found: Conformance, *, show_run: bool) -> str:
-    """The verdict, what the log breaks, where it diverges and what was expected there; the run, if it is asked for or
-    if there is a divergence to explain."""
+    """Return the verdict, the violated properties, and the divergence with the run that leads to it."""
     parts = [paragraph(_verdict(machine, found), indent="  ")]
     if found.names and found.divergence is None:
         parts.append(_wrapped("names", ", ".join(f"{name} = {element}" for name, element in found.names.items())))
     parts += [
-        f"breaks {b.property}: every run that explains the log has violated it by {b.where}, {b.record}"
+        paragraph(f"violates {b.property} by {b.where}, {b.record}, in every run that explains the log", indent="  ")
         for b in found.broken
     ]
     if found.not_checked:
@@ -42,7 +41,7 @@ def _verdict(machine: Machine, found: Conformance) -> str:
         case Ending.CONFORMS:
             return f"CONFORMS to {machine.name}: {records}; {machine.name} may be in {states} after them"
         case Ending.VACUOUS:
-            return f"VACUOUS: of {records} none could have been refused by {machine.name}"
+            return f"VACUOUS: {machine.name} could not have rejected any of the {records}"
         case Ending.UNKNOWN:
             return f"UNKNOWN: {found.budget}, after {found.matched:,} of {records}"
     assert found.divergence is not None

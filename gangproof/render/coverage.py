@@ -1,4 +1,4 @@
-"""What an exploration did not see, and what mutants break, as text for a terminal of 80 columns."""
+"""Coverage and vacuity as text."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ _VALUES_SHOWN = 10
 
 
 def unseen_text(unseen: Unseen) -> list[str]:
-    """Paragraphs and tables, each with an empty line before it; none where everything was seen."""
+    """Return the lines about blocked actions and unused values."""
     parts: list[str] = []
     for blocked in unseen.blocked:
         parts += ["", *_blocked(blocked)]
@@ -29,7 +29,7 @@ def never_taken(values: Sequence[Taken]) -> str:
     never = [taken for taken in values if taken.never]
     words = [f"{taken.variable} = {', '.join(_some(taken.never, _VALUES_SHOWN))}" for taken in never[:_VARIABLES_SHOWN]]
     more = len(never) - _VARIABLES_SHOWN
-    words += [f"and of {more:,} more variable{'' if more == 1 else 's'}, see --json"] if more > 0 else []
+    words += [f"and {more:,} more variable{'' if more == 1 else 's'}, see --json"] if more > 0 else []
     return "; ".join(words)
 
 
@@ -40,23 +40,23 @@ def _some(words: Sequence[str], most: int) -> list[str]:
 
 def _blocked(blocked: Blocked) -> list[str]:
     arguments = "argument" if blocked.instances == 1 else "combinations of arguments"
-    of = "" if blocked.looked_at == blocked.instances else f" (the first {blocked.looked_at:,} looked at)"
+    of = "" if blocked.looked_at == blocked.instances else f" (the first {blocked.looked_at:,} were examined)"
     head = (
         f"{blocked.action} never fired, in {blocked.cases:,} cases: states times {blocked.instances:,} {arguments}{of}."
     )
     if blocked.instances == 1:
         head = f"{blocked.action} never fired, in {blocked.cases:,} state{'' if blocked.cases == 1 else 's'}."
     rows = [(f"{c.false:,}", f"{c.alone:,}", _condition(c)) for c in blocked.conjuncts]
-    parts = [paragraph(head, indent="  "), table(["false", "only it", "condition"], rows)]
+    parts = [paragraph(head, indent="  "), table(["false", "only false one", "condition"], rows)]
     among = "" if blocked.looked_at == blocked.instances else f" in the first {blocked.looked_at:,} {arguments}"
     for chosen in blocked.never_together[:3]:
         words = " and ".join(blocked.conjuncts[n].condition for n in chosen)
-        how = "Never true" if len(chosen) == 1 else "Never together"
+        how = "Never true" if len(chosen) == 1 else "Never true together"
         parts.append(paragraph(f"{how}{among}: {words}.", indent="  "))
     nearest = max(blocked.conjuncts, key=lambda c: c.nearest_states, default=None)
     if nearest is not None and nearest.nearest:
         call = f"{blocked.action}({', '.join(value for _, value in nearest.nearest)})"
-        parts.append(paragraph(f"Nearest to firing: {call}, where only {nearest.condition} is missing.", indent="  "))
+        parts.append(paragraph(f"Closest to firing: {call}, where only {nearest.condition} is false.", indent="  "))
     return parts
 
 
@@ -65,15 +65,15 @@ def _condition(conjunct: Conjunct) -> str:
 
 
 def vacuity_text(vacuity: Vacuity) -> list[str]:
-    """Which mutant breaks which property, those that none breaks, and the mutants that change nothing."""
+    """Return the mutant that violates each property, the vacuous properties, and the equivalent mutants."""
     head = f"{vacuity.tried:,} of {vacuity.mutants:,} mutants tried ({vacuity.seconds:.2f} s)."
     parts = ["", paragraph(head, indent="  ")]
     if vacuity.broken:
         rows = [(b.property, b.mutant) for b in vacuity.broken]
-        parts += ["", table(["property", "broken by"], rows)]
+        parts += ["", table(["property", "violated by"], rows)]
     for title, names in (
-        ("No mutant of any action breaks", vacuity.unbroken),
-        (f"Not broken yet ({vacuity.budget})", vacuity.undecided),
+        ("No mutant violates", vacuity.unbroken),
+        (f"Undecided ({vacuity.budget})", vacuity.undecided),
         ("Skipped because they do not hold", vacuity.not_asked),
     ):
         if names:

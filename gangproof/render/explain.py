@@ -12,14 +12,14 @@ from model.verdict import Outcome
 
 
 def explanation_text(condition: str | None, reached: Reached | None, enabling: Enabling | None, place: str) -> str:
-    """The run to the state that was asked for, if one was; then the guard of the action, conjunct by conjunct."""
+    """Return the run to the state, and each conjunct of the action's guard."""
     parts: list[str] = []
     if reached is not None:
         parts.append(_wrapped(_headline(condition or "", reached), ""))
         if reached.trace is not None:
             parts += ["", reached.trace.table(WIDTH)]
             if reached.note is not None:
-                parts += ["", paragraph(f"Of the shortest runs: {reached.note}.")]
+                parts += ["", paragraph(f"Note on this trace: {reached.note}.")]
     if enabling is not None:
         parts += [""] if parts else []
         parts += _guard(enabling, place)
@@ -40,11 +40,11 @@ def _guard(enabling: Enabling, place: str) -> list[str]:
     why = f": {len(failing)} of {count} {'conjuncts does' if len(failing) == 1 else 'conjuncts do'} not hold"
     if enabling.choices is not None:
         able, of = enabling.choices
-        why += f"; of {of} values of its choices {able or 'none'} {'is' if able in (0, 1) else 'are'} enabled"
+        why += f"; it is enabled for {able or 'none'} of the {of} values of its choices"
     lines = [
         _wrapped(f"{enabling.call} {said} {place}{'' if enabling.enabled and enabling.choices is None else why}.", "")
     ]
-    lines.append(_wrapped(f"The state: {'; '.join(summary(enabling.state))}", "  "))
+    lines.append(_wrapped(f"State: {'; '.join(summary(enabling.state))}", "  "))
     for conjunct in enabling.conjuncts:
         mark = "holds  " if conjunct.holds else "FAILS  "
         lines += ["", _wrapped(mark + conjunct.part.text, " " * 9)]
@@ -52,15 +52,15 @@ def _guard(enabling: Enabling, place: str) -> list[str]:
             lines.append(f"       {conjunct.at}")
             lines += list(dict.fromkeys(_below(conjunct.part, 9)))
     if enabling.fault is not None:
-        lines += ["", paragraph(f"The step is a fault: {enabling.fault}")]
+        lines += ["", paragraph(f"The step is an error in the spec: {enabling.fault}")]
     elif enabling.enabled:
         words = [f"{name}: {show(a)} -> {show(b)}" for name, (a, b) in enabling.effect.items()] or ["nothing"]
-        lines += ["", "It changes", *(_wrapped(f"  {word}", "    ") for word in words)]
+        lines += ["", "Changes:", *(_wrapped(f"  {word}", "    ") for word in words)]
     return lines
 
 
 def _below(part: Part, indent: int) -> list[str]:
-    """What ``part`` comes from, line by line; of what is too long for a line only what that comes from in turn."""
+    """Return the values of the subexpressions. One that is too long for a line is replaced by its own."""
     lines = [f"{' ' * indent}{part.compared} is {show(part.value)}"] if part.compared is not None else []
     for inside in part.parts:
         line = f"{' ' * indent}{inside.text} = {show(inside.value)}"

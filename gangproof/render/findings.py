@@ -10,7 +10,7 @@ from gangproof.render.text import paragraph
 
 def findings_text(findings: Sequence[Finding]) -> str:
     """Return the number of findings, and each with its places."""
-    lines = [{0: "nothing found", 1: "1 finding"}.get(len(findings), f"{len(findings)} findings")]
+    lines = [{0: "no findings", 1: "1 finding"}.get(len(findings), f"{len(findings)} findings")]
     for each in findings:
         lines += ["", f"{each.where[0]}: {each.rule.value}", paragraph(f"  {each.why}", indent="  ")]
         lines += [f"  see {other}" for other in dict.fromkeys(each.where[1:])]

@@ -8,11 +8,12 @@ from fractions import Fraction
 from gangproof.render.text import paragraph, percent, table
 from reference.cluster import PODS
 from reference.placement_metrics import PlacementMetrics
+from reference.schedulers.amounts import resource_name
 from solver_placement.comparison.compare import Comparison
 
 
-def metrics_text(comparison: Comparison) -> str:
-    """A row for each placement: allocation of each type that anybody holds, fairness, idle and fragmented GPUs."""
+def metrics_text(comparison: Comparison, system: str = "") -> str:
+    """Return the allocation, fairness, and idle and fragmented GPUs of each placement."""
     rows = [(p.name, p.metrics) for p in comparison.policies if p.metrics is not None]
     rows.append(("optimal", comparison.solution_metrics))
     names = comparison.solution_metrics.allocation
@@ -22,10 +23,10 @@ def metrics_text(comparison: Comparison) -> str:
     for start in range(0, max(len(types), 1), 3):
         some = types[start : start + 3]
         cells = [(name, *(percent(metrics.allocation[t]) for t in some), _jain(metrics)) for name, metrics in rows]
-        parts.append(table(["allocated", *some, "Jain"], cells))
+        parts.append(table(["allocated", *(resource_name(t, system) for t in some), "Jain's index"], cells))
     if any(metrics.idle_gpu for _, metrics in rows):
         cells = [(name, _gpu(metrics.idle_gpu), _gpu(metrics.fragmentation)) for name, metrics in rows]
-        parts.append(table(["GPUs", "idle", "of that fragmented (FGD)"], cells))
+        parts.append(table(["GPUs", "idle", "fragmented (FGD)"], cells))
     return "\n\n".join(parts)
 
 
@@ -38,7 +39,7 @@ def _gpu(thousandths: int | Fraction | None) -> str:
 
 
 def compaction_text(enough: Mapping[str, tuple[int, ...]]) -> str:
-    """The nodes that were enough for each policy."""
+    """Return the number of nodes that each policy needs."""
     rows = [(name, min(trials), trials[len(trials) // 2], max(trials)) for name, trials in enough.items()]
-    told = paragraph("The fewest nodes on which a policy places all that it places on the whole cluster:")
+    told = paragraph("Nodes that each policy needs to place the same gangs as on the whole cluster:")
     return told + "\n\n" + table(["policy", "fewest", "median", "most"], rows)

@@ -15,12 +15,12 @@ from specs.registry import SHIPPED
 
 
 def trials_text(trials: Sequence[Trial]) -> str:
-    """The number of those that are caught, and of each spec a table."""
+    """Return the number of caught mutants, and a table for each spec."""
     parts = [paragraph(_summary(trials), indent="  ")]
     for spec in dict.fromkeys(t.spec for t in trials):
         mine = [t for t in trials if t.spec == spec]
         rows = [(t.name, "-" if t.steps is None else t.steps, _breaks(t)) for t in mine]
-        parts += ["", f"{spec}: {len(mine)}", "", table(["mutant", "steps", "breaks"], rows)]
+        parts += ["", f"{spec}: {len(mine)}", "", table(["mutant", "steps", "violates"], rows)]
     return "\n".join(parts)
 
 
@@ -31,7 +31,7 @@ def _summary(trials: Sequence[Trial]) -> str:
     survive = [t.name for t in trials if t.fate is Fate.SURVIVES]
     unknown = [t.name for t in trials if t.fate is Fate.UNKNOWN]
     words = [f"{all_of_them} {len(trials)} mutants are caught ({sum(t.seconds for t in trials):.0f} s of exploration)"]
-    words += [f"real reports among them: {reports}"]
+    words += [f"reported bugs reproduced: {reports}"]
     words += [f"SURVIVE: {', '.join(survive)}"] if survive else []
     words += [f"UNKNOWN: {', '.join(unknown)}"] if unknown else []
     return f"{'; '.join(words)}."
@@ -44,7 +44,7 @@ def _breaks(trial: Trial) -> str:
 
 
 def trial_text(mutant: Mutant, trial: Trial) -> str:
-    """One mutant: where it comes from, what it changes, and the run that shows it."""
+    """Return the source, the fault and the trace of one mutant."""
     scope = " ".join(f"{k}={typed(shown(v))}" for k, v in mutant.parameters.items())
     lines = [
         paragraph(f"{trial.spec} {scope}".strip(), indent="  "),
@@ -54,16 +54,16 @@ def trial_text(mutant: Mutant, trial: Trial) -> str:
         paragraph(f"{trial.fate.value}: {trial.told.name}, {trial.told.how}", indent="  "),
     ]
     lines += [paragraph(f"{trial.because}.", indent="  ")] if trial.because else []
-    lines += [paragraph(f"It also breaks {', '.join(trial.also)}.", indent="  ")] if trial.also else []
+    lines += [paragraph(f"It also violates {', '.join(trial.also)}.", indent="  ")] if trial.also else []
     return "\n".join([*lines, "", *trace_text(mutant.make(), trial.told)] if trial.told.trace is not None else lines)
 
 
 def listed_text(pairs: Sequence[tuple[str, Mutant]]) -> str:
-    """What there is: mutant, report, and where the fault comes from."""
+    """Return a table of the mutants of each spec."""
     parts: list[str] = []
     for spec in dict.fromkeys(s for s, _ in pairs):
         rows = [(m.name, m.report or "-", f"{m.violated}: {m.source}") for s, m in pairs if s == spec]
-        parts += [f"{spec}: {len(rows)}", "", table(["mutant", "report", "breaks"], rows), ""]
+        parts += [f"{spec}: {len(rows)}", "", table(["mutant", "report", "violates"], rows), ""]
         if spec in SHIPPED and (rules := cited_rules(" ".join(row[-1] for row in rows))):
             parts += [*(paragraph(each, indent="  ") for each in rules), ""]
     return "\n".join(parts[:-1])

@@ -12,11 +12,11 @@ from reference.errors import one_line, sample
 from reference.validate import Violation
 
 LONG = 40
-"""Past this many rows a listing is cut, with a line that says so; ``--json`` has all of it."""
+"""The maximum number of rows in a table. ``--json`` has them all."""
 
 
 def placement_text(cluster: Cluster, placement: Placement) -> str:
-    """Which gang runs where, node by node, and why the others wait."""
+    """Return the pods on each node, the moves and evictions, and why gangs are pending."""
     by_node: dict[str, list[str]] = {}
     for a in (*placement.assignments, *placement.partial):
         by_node.setdefault(a.node, []).append(f"{a.application}/{a.task_group} x{a.count}")
@@ -43,9 +43,14 @@ def placement_text(cluster: Cluster, placement: Placement) -> str:
 def snapshot_text(cluster: Cluster, placement: Placement, caveats: Sequence[Caveat]) -> str:
     """Return the incomplete gangs and the caveats, each table after an empty line."""
     parts: list[str] = []
+    system = cluster.system
     if partial := partly_placed(cluster):
         rows = [
-            (p.status.name, f"{p.bound}/{p.status.minimum}", f"holds {show_resources(p.holds)}; lacks {lacking(p)}")
+            (
+                p.status.name,
+                f"{p.bound}/{p.status.minimum}",
+                f"holds {show_resources(p.holds, system)}; lacks {lacking(p, system)}",
+            )
             for p in partial
         ]
         parts.append(cut(["partly placed", "bound/min", "in the snapshot"], rows))
@@ -61,11 +66,11 @@ def snapshot_text(cluster: Cluster, placement: Placement, caveats: Sequence[Cave
     return "".join("\n\n" + each for each in parts)
 
 
-def lacking(gang: PartlyPlaced) -> str:
+def lacking(gang: PartlyPlaced, system: str = "") -> str:
     """Describe the pods that a partly placed gang lacks."""
     waiting = gang.lacks.amount(PODS)
     absent = gang.status.minimum - gang.bound - gang.status.succeeded - waiting
-    parts = [f"{waiting} pod{'s' * (waiting > 1)} ({show_resources(gang.lacks)})"] if waiting else []
+    parts = [f"{waiting} pod{'s' * (waiting > 1)} ({show_resources(gang.lacks, system)})"] if waiting else []
     return ", ".join(parts + [f"{absent} not created"] * (absent > 0)) or "pods of one role"
 
 
@@ -82,12 +87,12 @@ def caveats_text(caveats: Sequence[Caveat]) -> str:
 
 
 def cut(head: Sequence[str], rows: Sequence[Sequence[object]]) -> str:
-    """The table of ``rows``; past ``LONG`` rows the rest is counted, not shown."""
+    """Return a table of the first ``LONG`` rows, and the number of the others."""
     shown = table(head, rows[:LONG])
     left = len(rows) - LONG
     return shown if left <= 0 else f"{shown}\n... and {left:,} more; --json lists all"
 
 
 def refusals_text(refusals: Sequence[Violation]) -> str:
-    """What the judge found, a line each."""
-    return "\n".join(paragraph(f"REFUSED by the judge: {v.where}: {v.message}", indent="  ") for v in refusals)
+    """Return a line for each rule that a placement breaks."""
+    return "\n".join(paragraph(f"placement validation failed: {v.where}: {v.message}", indent="  ") for v in refusals)

@@ -30,13 +30,13 @@ def ray_text(reply: SchedulingReply, seconds: float) -> str:
     infeasible = [("request", _listed([counted], reply)) for counted in reply.infeasible_requests]
     infeasible += [("gang", gang.details) for gang in reply.infeasible_gangs]
     if not reply.constraint_is_met:
-        infeasible.append(("constraint", "what request_resources asked for"))
+        infeasible.append(("constraint", "the resources of request_resources()"))
     if infeasible:
-        parts += ["", cut(["infeasible", "what"], infeasible)]
+        parts += ["", cut(["infeasible", "demand"], infeasible)]
     return "\n".join(parts)
 
 
-NAMES = {NodeStatus.TO_LAUNCH: "new", NodeStatus.SCHEDULABLE: "there", NodeStatus.TO_TERMINATE: "not launched"}
+NAMES = {NodeStatus.TO_LAUNCH: "new", NodeStatus.SCHEDULABLE: "existing", NodeStatus.TO_TERMINATE: "not launched"}
 
 
 def _listed(scheduled: Iterable[Counted], reply: SchedulingReply) -> str:

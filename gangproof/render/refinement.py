@@ -13,20 +13,24 @@ def refinement_text(report: Refinement) -> str:
     slice_, full, small = report.definition, report.full, report.small
     scope = " ".join(f"{name}={value}" for name, value in small.parameters.items())
     if report.first_bad is not None:
-        return f"{_filled(f'NO SLICE of {full.name}: {small.name} {scope}')}\n\n{report.first_bad.text}"
+        return f"{_filled(f'VIOLATED: {full.name} does not refine {small.name} {scope}')}\n\n{report.first_bad.text}"
     claims = [p.name for p in full.properties if p.name in slice_.follows]
     names = [*(v.name for v in full.variables), *(a.name for a in full.actions)]
     counts = (
-        f"All {report.steps:,} steps compared; {report.stutters:,} change nothing that the slice sees. "
+        f"All {report.steps:,} steps compared; {report.stutters:,} leave the slice unchanged. "
         f"{report.states:,} states, {report.slice_states:,} for the slice."
     )
     lines = [
-        _filled(f"A SLICE of {full.name}: {small.name} {scope}"),
+        _filled(f"HOLDS: {full.name} refines {small.name} {scope}"),
         _filled(counts),
         "",
         table(("action", "in the slice"), [(name, ", ".join(seen)) for name, seen in report.seen_as.items()], WIDTH),
         "",
-        table(("property", "follows in the slice from"), [(n, ", ".join(slice_.follows[n])) for n in claims], WIDTH),
+        table(
+            ("property", "implied by these properties of the slice"),
+            [(n, ", ".join(slice_.follows[n])) for n in claims],
+            WIDTH,
+        ),
         "",
         table(("left out", "because"), [(n, slice_.removed[n]) for n in names if n in slice_.removed], WIDTH),
     ]

@@ -11,9 +11,9 @@ from model.trace import in_steps
 def replay_text(result: Replay) -> str:
     """Return the verdict, the guard of a disabled action, and the valid part of the run."""
     if result.problem is None:
-        lines = [f"A RUN of {result.spec}: {in_steps(result.steps)}"]
+        lines = [f"VALID run of {result.spec}: {in_steps(result.steps)}"]
     else:
-        lines = [f"NO RUN of {result.spec}: {result.problem}"]
+        lines = [f"INVALID run of {result.spec}: {result.problem}"]
     if result.trace is not None:
         if result.disabled is not None:
             lines += ["", explanation_text(None, None, result.disabled, f"after step {len(result.trace)}")]

@@ -22,5 +22,5 @@ def schedule_text(result: Scheduled, edition: object = None) -> str:
     if result.policy == "volcano":
         shares = result.usage
         if len({row.queue for row in shares}) < len(shares) or cluster.namespace_weights:
-            text += "\n\n" + usage_text(shares)
+            text += "\n\n" + usage_text(shares, cluster.system)
     return text + snapshot_text(cluster, placement, result.caveats)

@@ -1,4 +1,4 @@
-"""What random walks saw, as text for a terminal of 80 columns."""
+"""The result of random walks as text."""
 
 from __future__ import annotations
 
@@ -11,8 +11,7 @@ from model.verdict import Outcome, typed
 
 
 def simulation_text(machine: Machine, answer: Simulation, shown: str | None = None) -> str:
-    """The answer first, then each property, the actions, values never taken, and the violation (or ``shown``'s
-    trace)."""
+    """Return the verdict, the properties, the coverage, and the trace of ``shown`` or of the violation."""
     parameters = " ".join(f"{k}={typed(v)}" for k, v in answer.parameters.items())
     seen = answer.seen
     parts = [
@@ -28,7 +27,7 @@ def simulation_text(machine: Machine, answer: Simulation, shown: str | None = No
     ]
     never = never_taken(seen.values)
     if never:
-        parts += ["", paragraph(f"Values that no walk came to: {never}.", indent="  ")]
+        parts += ["", paragraph(f"Values never reached: {never}.", indent="  ")]
     trace_of = answer[shown] if shown else answer.first_violation
     if trace_of is not None:
         parts += ["", *trace_text(machine, trace_of)]
@@ -49,11 +48,11 @@ def _headline(answer: Simulation) -> str:
     verdict = f"UNKNOWN: no violation in {seen.walks:,} walk{'' if seen.walks == 1 else 's'}"
     if violation is not None:
         verdict = f"VIOLATED: {violation.name}, seen in {seen.walks:,} walk{'' if seen.walks == 1 else 's'}"
-    why = f" ({answer.stopped}, {answer.walks:,} were asked for)" if answer.stopped else ""
+    why = f" ({answer.stopped}, {answer.walks:,} were requested)" if answer.stopped else ""
     states = f"{seen.distinct_states:,} distinct states" if seen.exact else f"about {seen.distinct_states:,} states"
     return (
         f"{verdict}{why}, seed {answer.seed}. {seen.steps:,} steps, the longest walk {seen.depth:,}, {states}, "
-        f"{seen.dead_ends:,} walks came to an end ({seen.seconds:.2f} s, compiled in {seen.compile_seconds:.2f} s)."
+        f"{seen.dead_ends:,} walks reached a dead end ({seen.seconds:.2f} s, compiled in {seen.compile_seconds:.2f} s)."
     )
 
 

@@ -11,22 +11,23 @@ def solution_text(solution: Solution) -> str:
     """Return the status, the bounds and the placement."""
     most = f" of at most {solution.bound}" if any(phase.counts_weight for phase in solution.phases) else ""
     least = f" of at least {solution.nodes_bound}" if any(phase.name == "nodes" for phase in solution.phases) else ""
+    nodes = solution.objective.nodes
     gangs = len(solution.placement.admitted) + len(solution.placement.pending)
     head = (
         f"{solution.status.value}: weight {solution.objective.weight}{most} "
-        f"(gap {percent(solution.gap)}), {solution.objective.nodes} nodes{least}; "
+        f"(gap {percent(solution.gap)}), {nodes} node{'s' * (nodes != 1)}{least}; "
         f"{len(solution.placement.admitted)} of {gangs} gangs admitted "
         f"({solution.method}, {solution.seconds:.2f} s)"
     )
     parts = [paragraph(head)]
     if not solution.phases:
-        parts.append("These objectives tell no two placements of this cluster apart.")
+        parts.append("All placements of this cluster are equally good under these objectives.")
     elif tuple(phase.name for phase in solution.phases) != ("admission", "nodes"):
         shown = (
             f"{p.name} {p.value} ({'at most' if p.sense == 'maximise' else 'at least'} {p.bound})"
             for p in solution.phases
         )
-        parts.append(paragraph(f"In this order: {', '.join(shown)}"))
+        parts.append(paragraph(f"Objectives in order: {', '.join(shown)}"))
     if solution.launched:
         launched = ", ".join(f"{count} {kind}" for kind, count in solution.launched.items())
         parts.append(paragraph(f"To launch: {launched}"))

@@ -10,11 +10,13 @@ from gangproof.render.placement import cut
 from reference.cluster import total
 
 
-def usage_text(rows: Sequence[Usage]) -> str:
-    """The rows as a table; a queue and its sum stand in its first row."""
+def usage_text(rows: Sequence[Usage], system: str = "volcano") -> str:
+    """Return a table in which the first row of each queue has its total."""
     left = {queue: total(r.allocated for r in rows if r.queue == queue) for queue in {r.queue for r in rows}}
     lines = []
     for row in rows:
-        queue = (row.queue, show_resources(left.pop(row.queue))) if row.queue in left else ("", "")
-        lines.append((*queue, row.namespace, show_resources(row.requested), show_resources(row.allocated)))
-    return cut(["queue", "in all", "namespace", "requested", "allocated"], lines)
+        queue = (row.queue, show_resources(left.pop(row.queue), system)) if row.queue in left else ("", "")
+        lines.append(
+            (*queue, row.namespace, show_resources(row.requested, system), show_resources(row.allocated, system))
+        )
+    return cut(["queue", "total", "namespace", "requested", "allocated"], lines)

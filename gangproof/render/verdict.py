@@ -12,7 +12,7 @@ from model.verdict import Outcome, PropertyVerdict, Verdict, typed
 from specs._support.design_rules import cited_rules, is_bundled
 
 WORTH_BYTES = 10_000
-"""With fewer states the tables are mostly empty, and bytes a state say nothing."""
+"""With fewer states the hash table is mostly empty, so bytes per state are misleading."""
 
 
 def verdict_text(machine: Machine, verdict: Verdict, shown: str | None = None) -> str:
@@ -39,7 +39,7 @@ def verdict_text(machine: Machine, verdict: Verdict, shown: str | None = None) -
 
 
 def also_violated(properties: Sequence[PropertyVerdict], told: PropertyVerdict | None) -> list[str]:
-    """Which properties are violated besides the one that is ``told`` of, and how to see them."""
+    """Name the violated properties other than ``told``."""
     others = [p.name for p in properties if p.outcome is Outcome.VIOLATED and (told is None or p.name != told.name)]
     return ["", paragraph(f"Also violated: {', '.join(others)}; --property NAME shows the trace.")] if others else []
 
@@ -77,13 +77,13 @@ def reason_of(verdict: Verdict) -> str:
         words = [f"never fired: {', '.join(verdict.never_fired)}"] if verdict.never_fired else []
         words += [f"never reached: {', '.join(unreached)}"] if unreached else []
         words += verdict.loose_ends
-        words += [f"says nothing: {', '.join(silent)}"] if silent else []
+        words += [f"not exercised: {', '.join(silent)}"] if silent else []
         reason = "; ".join(words)
     return reason
 
 
 def _length(trace: Trace) -> str:
-    """What is shortest about ``trace``: all of it, or the way into its loop."""
+    """Describe the length of a trace or a lasso."""
     if trace.loop_start is None:
         return f"shortest trace {in_steps(len(trace))}"
     return (
@@ -100,7 +100,7 @@ def trace_text(machine: Machine, of: PropertyVerdict) -> list[str]:
     if of.trace is None:
         return [paragraph(f"{of.name}: there is no trace; {of.how}")]
     verb = "violates" if of.outcome is Outcome.VIOLATED else "reaches"
-    note = [] if of.note is None else ["", paragraph(f"Of the shortest runs: {of.note}.")]
+    note = [] if of.note is None else ["", paragraph(f"Note on this trace: {of.note}.")]
     cited = cited_rules(declared.doc) if declared is not None and is_bundled(declared.at.file) else []
     rules = [paragraph(each, indent="  ") for each in cited]
     return [paragraph(f"This run {verb} {of.name}{about}"), *rules, "", of.trace.table(WIDTH), *note]

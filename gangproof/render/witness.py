@@ -1,4 +1,4 @@
-"""What a witness shows: gangs and nodes with all that decides where a pod may run, and why the policy fails."""
+"""The gangs and nodes of a witness as text, and why the policy falls short on it."""
 
 from __future__ import annotations
 
@@ -10,15 +10,15 @@ from reference.cluster.node import Operator, Taint, TaintEffect, Toleration
 from solver_placement.comparison.witness import Witness
 
 
-def members(app: Application) -> str:
+def members(app: Application, system: str = "") -> str:
     """``driver: 1 x (vcore 1), executor: 3 x (vcore 2; only zone=a)``."""
-    return ", ".join(f"{g.name}: {g.min_member} x ({_group(g)})" for g in app.task_groups)
+    return ", ".join(f"{g.name}: {g.min_member} x ({_group(g, system)})" for g in app.task_groups)
 
 
-def free(cluster: Cluster, node: Node) -> str:
-    """What is free on ``node``, its taints, and those of its labels that a gang of ``cluster`` asks about."""
+def free(cluster: Cluster, node: Node, system: str | None = None) -> str:
+    """Return the free resources and taints of a node, and the labels that some gang selects on."""
     asked = {key for app in cluster.applications for g in app.task_groups for key in _keys(g.constraints)}
-    parts = [show_resources(cluster.free(node))]
+    parts = [show_resources(cluster.free(node), cluster.system if system is None else system)]
     parts += [f"{key}={value}" for key, value in sorted(node.labels.items()) if key in asked]
     parts += [f"taint {_taint(t)}" for t in node.taints if t.effect is not TaintEffect.PREFER_NO_SCHEDULE]
     if not node.schedulable:
@@ -27,7 +27,7 @@ def free(cluster: Cluster, node: Node) -> str:
 
 
 def reasons(witness: Witness) -> list[str]:
-    """Why the policy leaves out what the best placement admits, a line for each gang."""
+    """Return the reason for each gang that only the best placement admits."""
     return [
         f"{witness.policy} leaves out {gang}: {reason}"
         for gang, reason in witness.placement.pending.items()
@@ -35,8 +35,8 @@ def reasons(witness: Witness) -> list[str]:
     ]
 
 
-def _group(group: TaskGroup) -> str:
-    return "; ".join([show_resources(group.min_resource), *_constraints(group.constraints)])
+def _group(group: TaskGroup, system: str) -> str:
+    return "; ".join([show_resources(group.min_resource, system), *_constraints(group.constraints)])
 
 
 def _constraints(constraints: Constraints) -> Iterator[str]:

@@ -12,6 +12,7 @@ from gangproof.review.checks import Check
 from gangproof.review.placing import MAX_DETAILED_NODES, Placed, place
 from gangproof.review.subject import Subject, read
 from gangproof.systems import stand_in_caveats
+from model.notebook import Displayed
 from model.verdict import Outcome
 from reference.cluster import Application, Caveat, Cluster
 from reference.cluster.features import RULES, features
@@ -46,7 +47,7 @@ class Waiting:
 
 
 @dataclass(frozen=True, slots=True, repr=False)
-class Review:
+class Review(Displayed):
     """The content of the page. ``cautions`` concern the review as a whole."""
 
     subject: Subject
@@ -70,10 +71,7 @@ class Review:
     def __repr__(self) -> str:
         return f"<Review of {self.subject.title}>"
 
-    def _repr_html_(self) -> str:
-        from gangproof.review.page import fragment
-
-        return fragment(self)
+    _renderer = "gangproof.review.page:fragment"
 
 
 def review(

@@ -12,6 +12,7 @@ from gangproof.render.amounts import show_limit
 from gangproof.render.witness import members
 from gangproof.review.build import Review
 from gangproof.review.checks import Check
+from model.notebook import Displayed
 from model.verdict import Outcome
 from reference.cluster import Cluster, Queue, Resources
 from reference.cluster.settings import Settings
@@ -38,7 +39,7 @@ class Change:
 
 
 @dataclass(frozen=True, slots=True, repr=False)
-class Changes:
+class Changes(Displayed):
     """``settings`` are the differences of the inputs, ``effects`` those of the answers, regressions first."""
 
     before: Review
@@ -54,10 +55,7 @@ class Changes:
     def __repr__(self) -> str:
         return f"<Changes: {len(self.effects)}, of which regressions: {len(self.regressions)}>"
 
-    def _repr_html_(self) -> str:
-        from gangproof.review.page import fragment
-
-        return fragment(self.after, self)
+    _renderer = "gangproof.review.page:changes_fragment"
 
 
 def changes(before: Review, after: Review) -> Changes:

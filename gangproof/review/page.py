@@ -80,6 +80,11 @@ def fragment(review: Review, changed: Changes | None = None) -> str:
     return _filled("fragment.html.j2", review, changed)
 
 
+def changes_fragment(changed: Changes) -> str:
+    """For a notebook: the differences between two reviews."""
+    return fragment(changed.after, changed)
+
+
 def _filled(name: str, review: Review, changed: Changes | None, **more: object) -> str:
     template = environment("gangproof.review").get_template(name)
     return template.render(r=review, changed=changed, answers=list(answers(review)), ROWS=ROWS, **more)

@@ -41,7 +41,7 @@ def workers_of(backend: str, workers: int, address: str | None) -> AbstractConte
     """
     backends = {"loky": _loky, "ray": _ray, "dask": _dask}
     if backend not in backends:
-        raise SweepError(f"found the backend {backend!r}, expected one of {', '.join(backends)}")
+        raise SweepError(f"unknown backend {backend!r}; choose one of {', '.join(backends)}")
     return backends[backend](workers, address)
 
 

@@ -43,14 +43,14 @@ def read_grid(known: Sequence[Parameter], assignments: Sequence[str]) -> Grid:
     for assignment in assignments:
         name, equals, text = assignment.partition("=")
         if not equals:
-            raise ParameterError(f"expected NAME=VALUES, as in apps=1..4, found {assignment!r}")
+            raise ParameterError(f"{assignment!r} is not NAME=VALUES, such as apps=1..4")
         check_known(by_name, name)
         parameter = by_name[name]
         parts = [text] if tuple in parameter.kinds else text.split(",")
         more = [value_text(parameter.parse(each)) for part in parts for each in _expanded(name, part)]
         values[name] = tuple(dict.fromkeys([*values.get(name, ()), *more]))
     if (count := math.prod(map(len, values.values()))) > MOST_POINTS:
-        raise ParameterError(f"found a grid of {count:,} points, expected at most {MOST_POINTS:,}")
+        raise ParameterError(f"the grid has {count:,} points; the maximum is {MOST_POINTS:,}")
     return Grid(values)
 
 
@@ -60,7 +60,7 @@ def _expanded(name: str, text: str) -> Iterator[str]:
         return iter([text])
     first, last, step = map(int, found.groups("1"))
     if step == 0 or not 0 < len(range(first, last + 1, step)) <= MOST_POINTS:
-        raise ParameterError(f"{name}: found {text!r}, expected FIRST..LAST[..STEP] with 1 to {MOST_POINTS:,} values")
+        raise ParameterError(f"{name}: {text!r} is not a range FIRST..LAST[..STEP] with 1 to {MOST_POINTS:,} values")
     return map(str, range(first, last + 1, step))
 
 

@@ -28,7 +28,7 @@ class Journal:
         file.seek(0)
         header = file.read(len(_HEADER))
         if not _HEADER.startswith(header):
-            raise FileError(f"{path} exists and is not the results of a sweep; name another file")
+            raise FileError(f"{path} exists and is not a results file of sweep; name another file")
         *lines, torn = file.read().split(b"\n")
         self.points: Final = [self._point(line, number) for number, line in enumerate(lines, 2)]
         file.truncate(file.tell() - len(torn))
@@ -59,7 +59,7 @@ class Journal:
             and all(isinstance(v, str) for key in ("parameters", "properties") for v in found[key].values())
         ):
             shown = line[:40].decode(errors="replace")
-            raise FileError(f"{self._path}: line {number}: found {shown!r}, expected a point; delete the line")
+            raise FileError(f"{self._path}: line {number}: {shown!r} is not a result; delete the line")
         return Point(**found)
 
 

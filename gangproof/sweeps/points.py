@@ -33,7 +33,10 @@ class Options:
 
 @dataclass(frozen=True, slots=True)
 class Point:
-    """The answer at one point. ``properties``: the verdict of each. ``digest``: of the machine that was checked."""
+    """The verdict at one point: holds, violated, unknown, vacuous or invalid.
+
+    ``complete`` means that no limit was reached. ``digest`` identifies the machine that was checked.
+    """
 
     parameters: Mapping[str, str]
     verdict: str

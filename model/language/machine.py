@@ -23,6 +23,7 @@ from model.language.traps import check_code
 from model.language.types import LARGEST, Domain, EnumType, SortType, describe_domain, domain_type
 from model.language.variables import Initial, OneOf, Scalar, Table, Value, Variable, VariableBase
 from model.language.walking import conjunction
+from model.notebook import Displayed
 
 T = TypeVar("T")
 U = TypeVar("U")
@@ -79,7 +80,7 @@ class Cell:
 
 
 @dataclass(eq=False, repr=False)
-class Machine(DataDeclarations):
+class Machine(DataDeclarations, Displayed):
     """A spec: sorts, variables, actions, properties. ``parameters`` are its function's, filled in by the loader."""
 
     name: str
@@ -99,11 +100,6 @@ class Machine(DataDeclarations):
 
     def __repr__(self) -> str:
         return f"<Machine {self.name}>"
-
-    def _repr_html_(self) -> str:
-        from model.display import html  # loads the template engine, which only a notebook needs
-
-        return html(self)
 
     # ---- declarations
 

@@ -3,6 +3,7 @@
 import inspect
 import json
 import pickle
+import runpy
 from pathlib import Path
 
 import click
@@ -15,11 +16,11 @@ from gangproof.render.answers.schemas import schemas
 
 EXAMPLES = Path(__file__).parents[2] / "examples"
 OTHER_INPUTS = {"async-interface", "gang-conservation", "gang-log", "logs", "scenarios"}
+ALTERNATIVES = {"volcano-namespaces": "*.yaml", "volcano-weights": "*/"}
 CLUSTERS = [
-    str(folder.relative_to(EXAMPLES))
-    for example in sorted(gangproof.examples().keys() - OTHER_INPUTS)
-    for folder in sorted(each for each in (EXAMPLES / example).glob("[ab]*/") if each.name in ("before", "after"))
-    or [EXAMPLES / example]
+    str(path.relative_to(EXAMPLES))
+    for name in sorted(gangproof.examples().keys() - OTHER_INPUTS)
+    for path in (sorted((EXAMPLES / name).glob(ALTERNATIVES[name])) if name in ALTERNATIVES else [EXAMPLES / name])
 ]
 FUNCTIONS = {"list": ["list_specs"], "review": ["review_cluster"], "slice": ["check_slice"]}
 FUNCTIONS["simulate"] = ["simulate", "simulate_cluster"]
@@ -98,7 +99,7 @@ def test_spec_commands_agree(agree, tmp_path):
     run(["check", toy, "leak=true", "--trace-format", "itf", "--trace", str(trace)])
     assert gangproof.replay(toy, trace, leak=True).problem is None
     assert not gangproof.replay(toy, trace).disabled.enabled
-    assert gangproof.export(toy, "tla", output=tmp_path).files == (tmp_path / "toy.tla", tmp_path / "toy.cfg")
+    assert gangproof.export(toy, "tla", output=tmp_path).files == (tmp_path / "Toy.tla", tmp_path / "Toy.cfg")
 
 
 def test_a_keyword_goes_to_the_spec_first():
@@ -151,3 +152,9 @@ def test_the_schemas_are_current():
 def test_version(capsys):
     run(["--version"])
     assert gangproof.__version__ in capsys.readouterr().out.split()
+
+
+def test_the_reference_is_current():
+    """To update it, run ``python docs/site/api_reference.py``."""
+    generator = runpy.run_path(str(EXAMPLES.parent / "docs" / "site" / "api_reference.py"))
+    assert generator["page"]() == generator["PAGE"].read_text(encoding="utf-8")

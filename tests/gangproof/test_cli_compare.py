@@ -30,7 +30,7 @@ def test_the_text_of_several_policies_fits_80_columns(capsys: pytest.CaptureFixt
     out = capsys.readouterr().out
     assert max(map(len, out.splitlines())) <= 80
     assert "fragmented" in out
-    assert "The fewest nodes" in out
+    assert "Nodes that each policy needs" in out
 
 
 @pytest.mark.parametrize(

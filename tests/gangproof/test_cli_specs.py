@@ -111,8 +111,8 @@ def test_check_with_mutants(capsys: pytest.CaptureFixture[str], toy: str) -> Non
     assert (status, parsed["verdict"], parsed["vacuity"]["unbroken"]) == (4, "vacuous", ["slots_suffice"])
     assert run(["check", toy, "slots=2", "--vacuity"]) == 4
     text = capsys.readouterr().out
-    assert "VACUOUS: says nothing: slots_suffice." in text
-    assert "No mutant of any action breaks: slots_suffice." in text
+    assert "VACUOUS: not exercised: slots_suffice." in text
+    assert "No mutant violates: slots_suffice." in text
     assert max(len(line) for line in text.splitlines() if "/" not in line) <= 80
     status, parsed, _ = answer(capsys, "check", toy, "--vacuity", "--time-limit", "0.000001")
     assert (status, parsed["verdict"]) == (3, "unknown")

@@ -30,7 +30,7 @@ def test_many_values_never_taken_are_cut() -> None:
         "y = 1, 3, 5, 7, 9, 11, 13, 15, 17, 19, and 1 more (see --json)."
     )
     many = text_of(Unseen((), (*(odd(f"x{i}", 1) for i in range(12)), Taken("all", "range", 2, 2, ())), (), None))
-    assert "x9 = 1; and of 2 more variables, see --json." in many
+    assert "x9 = 1; and 2 more variables, see --json." in many
     assert "x10" not in many
 
 
@@ -39,9 +39,9 @@ def test_what_was_looked_at_in_part_is_told_of_that_part() -> None:
     part = Blocked("go", 9, 4, 8, conjuncts, ((0, 1),))
     whole = Blocked("go", 9, 9, 18, conjuncts, ((0, 1),))
     assert text_of(Unseen((part,), (), (), None)).endswith(
-        "Never together in the first 4 combinations of arguments: x > 0 and y > 0."
+        "Never true together in the first 4 combinations of arguments: x > 0 and y > 0."
     )
-    assert text_of(Unseen((whole,), (), (), None)).endswith("Never together: x > 0 and y > 0.")
+    assert text_of(Unseen((whole,), (), (), None)).endswith("Never true together: x > 0 and y > 0.")
 
 
 def test_a_table_fits_whatever_its_first_column_holds() -> None:

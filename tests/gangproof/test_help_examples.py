@@ -14,9 +14,16 @@ CONTEXT = click.Context(cli)
 COMMANDS = cli.list_commands(CONTEXT)
 
 
+@pytest.fixture(autouse=True)
+def narrow_terminal(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("COLUMNS", "80")
+
+
 def examples(name: str, capsys: pytest.CaptureFixture[str]) -> list[list[str]]:
     assert run([name, "--help"]) == 0
-    found = [shlex.split(line)[1:] for line in capsys.readouterr().out.rpartition("Example:\n")[2].splitlines()]
+    text = capsys.readouterr().out
+    assert max(map(len, text.splitlines())) <= 80
+    found = [shlex.split(line)[1:] for line in text.rpartition("Example:\n")[2].splitlines()]
     assert {each[0] for each in found} == {name}
     return found
 

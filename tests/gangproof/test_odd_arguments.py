@@ -39,7 +39,7 @@ def test_an_after_without_gangs_lists_them_as_absent(capsys: pytest.CaptureFixtu
 
 def test_an_objective_without_a_phase(capsys: pytest.CaptureFixture[str]) -> None:
     assert run(["place", str(EXAMPLE.parent / "openb-sample"), "--objective=fairness"]) == 0
-    assert "tell no two placements" in capsys.readouterr().out
+    assert "equally good" in capsys.readouterr().out
 
 
 def test_a_seed_beyond_32_bits() -> None:

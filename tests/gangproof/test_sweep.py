@@ -121,17 +121,17 @@ def test_a_worker_that_dies_is_told(toy: str, tmp_path: Path, capsys: Capture) -
 @pytest.mark.parametrize(
     ("words", "message"),
     [
-        ("apps", "expected NAME=VALUES"),
+        ("apps", "not NAME=VALUES"),
         ("app=1", "no parameter 'app'"),
-        ("apps=3..1", "found '3..1', expected FIRST..LAST"),
-        ("apps=1..3..0", "found '1..3..0'"),
+        ("apps=3..1", "'3..1' is not a range"),
+        ("apps=1..3..0", "'1..3..0' is not a range"),
         ("apps=1,", "expected int, found ''"),
         ("apps=1..999 quota=1..999", "998,001 points"),
         ("apps=1 --address=there", "needs --backend"),
         ("apps=1 --backend=dask", "pip install '.[dask]'"),
         ("apps=1 --plot=a.png", "end in .svg"),
         ("apps=1 --results=a --csv=a", "written twice"),
-        ("apps=1 --results=notes", "not the results of a sweep"),
+        ("apps=1 --results=notes", "not a results file"),
     ],
 )
 def test_mistakes(words: str, message: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: Capture) -> None:

@@ -41,11 +41,12 @@ def test_outputs_and_links_bear_out_the_text(path: Path) -> None:
 
 @pytest.mark.parametrize("path", NOTEBOOKS, ids=lambda path: path.stem)
 def test_notebook_uses_public_names_only(path: Path) -> None:
-    """No name with an underscore in front, and none that a module's ``__all__`` leaves out."""
+    """Only the API, the spec language and the sorts of a spec; no private name."""
     source = "\n".join(cell.source for cell in nbformat.read(path, as_version=4).cells if cell.cell_type == "code")
     assert "._" not in source
     for node in ast.walk(ast.parse(source)):
         if isinstance(node, ast.ImportFrom):
+            assert not re.match(r"reference|solver_placement|model(?!\.language$)", node.module)
             module = importlib.import_module(node.module)
             public = getattr(module, "__all__", [name for name in dir(module) if not name.startswith("_")])
             assert {each.name for each in node.names} <= set(public)

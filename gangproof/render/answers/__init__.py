@@ -30,7 +30,7 @@ WRITERS: Final = {
     "gangproof.api.slice.Refinement": ("slice", "specs:slice_answer"),
     "gangproof.api.specs.Catalogue": ("list", "specs:list_answer"),
     "gangproof.linting.Linted": ("lint", "lint:lint_answer"),
-    "gangproof.sweeps.run.Sweep": ("sweep", "specs:sweep_answer"),
+    "gangproof.sweeps.run.Sweep": ("sweep", "sweep:sweep_answer"),
     "model.prove.certificate.check.Checked": ("verify-certificate", "specs:certificate_answer"),
     "model.simulation.Simulation": ("simulate", "specs:walks_answer"),
 }

@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import TYPE_CHECKING, Any, Literal, TypedDict
 
-from gangproof.sweeps.points import Point
 from model.json_types import (
     CertificateJson,
     DivergenceJson,
@@ -31,7 +30,6 @@ if TYPE_CHECKING:
     from gangproof.api.replay import Replay
     from gangproof.api.slice import Refinement
     from gangproof.api.specs import Catalogue
-    from gangproof.sweeps.run import Sweep
     from model.explain.reach import Reached
     from model.prove.certificate import check as certificate
     from model.simulation import Simulation
@@ -278,20 +276,6 @@ class MutantsAnswer(TypedDict):
 def mutants_answer(result: MutantReport) -> MutantsAnswer:
     """Write the answer of ``mutants``."""
     return {"mutants": [each.to_json(trace=result.selected is not None) for each in result.trials]}
-
-
-class SweepAnswer(TypedDict):
-    """The points in the order of the grid. verdict is the worst one; reused points were read from --results."""
-
-    spec: str
-    verdict: str
-    reused: int
-    points: Sequence[Point]
-
-
-def sweep_answer(result: Sweep) -> SweepAnswer:
-    """Write the answer of ``sweep``."""
-    return {"spec": result.spec, "verdict": result.worst.verdict, "reused": result.reused, "points": result.points}
 
 
 class _ByEdition(TypedDict, total=False):

@@ -66,8 +66,8 @@ def test_a_lost_replacement_is_missed(tmp_path: Path, capsys: pytest.CaptureFixt
 def test_mistakes() -> None:
     head = '{"gangproof": "log/v1"}'
     for text, expected in (
-        ("{}", "line 1: no event of a simulated core"),
-        (f'{head}\n{{"by": "yunikorn", "event": "dance"}}', "line 2: no event of a simulated core: 'dance'"),
+        ("{}", "line 1: not an event of a simulation"),
+        (f'{head}\n{{"by": "yunikorn", "event": "dance"}}', "line 2: not an event of a simulation: 'dance'"),
         (
             f'{head}\n{{"by": "yunikorn", "event": "ask_placeholders", "application": []}}',
             "submit of .*, expected a name",
@@ -75,11 +75,11 @@ def test_mistakes() -> None:
     ):
         with pytest.raises(FileError, match=expected):
             simulated_logs.read(machine(), text.splitlines(), "log")
-    with pytest.raises(FileError, match="edition=seed"):
+    with pytest.raises(FileError, match="edition=design"):
         simulated_logs.read(build_spec("yunikorn", {"edition": Edition.CURRENT}), [head], "log")
 
 
 def test_the_log_of_another_policy_is_refused() -> None:
     head = '{"gangproof": "log/v1", "policy": "yunikorn-current"}'
-    with pytest.raises(FileError, match="'yunikorn-current', expected yunikorn"):
+    with pytest.raises(FileError, match="'yunikorn-current', not yunikorn"):
         simulated_logs.read(machine(), [head], "run.jsonl")

@@ -151,7 +151,7 @@ def test_the_command(capsys: pytest.CaptureFixture[str], tmp_path: Path) -> None
     file.write_text(json.dumps(itf(machine, trace)))
     assert run(["replay", "gang", "--trace", str(file)]) == 0
     out = capsys.readouterr().out
-    assert out.startswith("A RUN of gang: 6 steps\nstep  action")
+    assert out.startswith("VALID run of gang: 6 steps\nstep  action")
     assert run(["replay", "gang", "size=1", "--trace", str(file), "--json"]) == 1
     answer = json.loads(capsys.readouterr().out)
     jsonschema.validate(answer, json.loads((files("gangproof") / "schemas" / "replay.json").read_text()))
@@ -161,7 +161,7 @@ def test_the_command(capsys: pytest.CaptureFixture[str], tmp_path: Path) -> None
     file.write_text(json.dumps(edited))
     assert run(["replay", "gang", "--trace", str(file)]) == 1
     out = capsys.readouterr().out
-    said = "NO RUN of gang: step 1: timeout(app1) is not enabled"
+    said = "INVALID run of gang: step 1: timeout(app1) is not enabled"
     assert out.startswith(f"{said}\n\ntimeout(app1) is NOT enabled after step 0")
     assert "FAILS  state[app1] == PENDING" in out
     assert run(["replay", "coscheduling", "--trace", str(file)]) == 2
