@@ -30,6 +30,8 @@ _PLAIN_LEMMAS: Final = 1500
 _SHORT_LEMMAS: Final = 200
 _SHORT_WORK: Final = 50_000_000
 """The first turn of each learner, in lemmas and in z3's resource units. All double in every round."""
+_CHEAP_STATES: Final = 25_000
+"""With more states, guessing a lemma costs more than proving it, and `learn` gets fewer lemmas in a turn."""
 _GUESSED_FROM: Final = 100_000
 """States nearest to the start from which `learn` guesses, or a fifth of all if that is more: it keeps thousands of
 bits for each."""
@@ -60,13 +62,14 @@ class Inference:
         plain = self._plain(claims) if self._complete else None
         learner: Learner | None = None
         whole, short, share = None, None, 1
+        lemmas = _SHORT_LEMMAS * min(1, _CHEAP_STATES / min(len(self._states), _GUESSED_FROM))
         try:
             while whole is None and (learner is None or not learner.is_done):
                 whole = None if plain is None else plain.learn(_PLAIN_LEMMAS * share, self._progress)
                 learner = learner or self._short(claims)
                 to_the_end = plain is None or (whole is not None and most_atoms is not None)
                 turn = math.inf if to_the_end else share
-                short = learner.learn(self._progress, _SHORT_LEMMAS * turn, _SHORT_WORK * turn)
+                short = learner.learn(self._progress, lemmas * turn, _SHORT_WORK * turn)
                 share *= 2
             while plain is not None and whole is None and short is not None and short.blocked:
                 whole = plain.learn(_PLAIN_LEMMAS * share, self._progress)
