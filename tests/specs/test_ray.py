@@ -12,6 +12,7 @@ from samples import one_in
 from tables import assert_same_counts, found, load, rows, told, vacuous, violated
 
 import specs.ray
+from gangproof.cli import run
 from model.explore import explore
 from model.export.graph import merged_graphs
 from model.query import read_query
@@ -158,8 +159,9 @@ def test_a_bad_parameter_is_told(assignments: list[str], message: str) -> None:
 
 
 @pytest.mark.parametrize("edition", Edition)
-def test_the_page_of_life_cycles_shows_every_state(edition: Edition) -> None:
-    page = (Path(specs.ray.__file__).parent / f"ray.{edition.value}.life_cycle.md").read_text(encoding="utf-8")
+def test_the_page_of_life_cycles_shows_every_state(edition: Edition, capsys: pytest.CaptureFixture[str]) -> None:
+    assert run(["export", "ray", f"edition={edition.value}", "timers=free", "--to", "markdown"]) == 0
+    page = capsys.readouterr().out
     missing = {status for status in Status if f"status[instance1] = {status.name}" not in page}
     # 2.48 knows no instance on which Ray does not start in time.
     assert missing == ({Status.ALLOCATION_TIMEOUT} if edition is Edition.SEED else set())
