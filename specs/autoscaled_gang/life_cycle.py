@@ -96,5 +96,6 @@ def _declare(m: Machine, instance: Variable[Instance], source: Status, allowed: 
         )
 
     legal.__name__ = f"{source.name.lower()}_is_left_as_allowed"
-    legal.__doc__ = f"From {source.name} only to {' or '.join(state.name for state in allowed)} (R11)."
+    targets = " or ".join(each.name for each in allowed)
+    legal.__doc__ = f"{source.name} is followed only by {targets}.\n\nDesign rule: R11."
     m.step(legal)

@@ -75,14 +75,13 @@ def autoscaled_gang(
     kuberay: bool = False,
     spare_rows: int = 1,
 ) -> Machine:
-    """A gang queue over cloud instances; its order survives failed launches and refused drains, not vanished instances.
+    """A gang queue on autoscaled instances. Its order survives failed launches and refused drains, not lost instances.
 
-    ``apps`` gangs of ``size`` placeholders each; at most ``instances`` instances at a time, each with room for
-    ``capacity`` placeholders. ``vanish``: the cloud may take an instance away, and what it held is pending again.
-    ``retries``: how often a failed launch goes back to QUEUED before the row is given up. ``max_concurrent_launches``:
-    rows that may be REQUESTED at a time. ``kuberay``: Ray is not installed, it comes with the image. ``spare_rows``:
-    rows beyond ``instances``, for those that are TERMINATED: so the autoscaler keeps the maximum, not the sort's size.
-    ValueError for sizes that make no sense.
+    ``apps`` gangs of ``size`` placeholders run on at most ``instances`` instances that hold ``capacity`` placeholders
+    each. ``vanish``: an instance may be lost, and its placeholders become pending again. ``retries``: how often a
+    failed launch returns to QUEUED. ``max_concurrent_launches``: instances that may be REQUESTED at once. ``kuberay``:
+    Ray comes with the image and is not installed. ``spare_rows``: extra instance records for TERMINATED instances, so
+    that the autoscaler enforces the maximum and not the size of the sort. Raises ValueError for invalid sizes.
     """
     for name, value in (("apps", apps), ("size", size), ("instances", instances)):
         check_size(name, value, most=MOST)
@@ -140,26 +139,38 @@ def autoscaled_gang(
 
     @m.action
     def submit(a: App) -> None:
-        """The next application comes, with all of its placeholder asks (Y12, Y13)."""
+        """The next application is submitted with all of its placeholder asks.
+
+        Design rules: Y12, Y13.
+        """
         require(first(a, lambda b: app[b] == AppState.NEW))
         app[a] = AppState.ACCEPTED
 
     @m.action
     def allocate(a: App, i: Instance) -> None:
-        """A pending placeholder of a gets room on i, by the order of the queue (Y7, Y13), with FAIR by shares (Y6). A
-        node whose drain is only requested still takes it."""
+        """A pending placeholder of a is allocated on instance i, in queue order, or by share under FAIR. A node accepts
+        placeholders until it accepts a drain request.
+
+        Design rules: Y7, Y13, Y6.
+        """
         require(waits(a), next_by_policy(a), accepts(i), used(i) < capacity)
         placeholders[a, i] += 1
 
     @m.action
     def start(a: App) -> None:
-        """All placeholders of a are allocated: its gang runs, in their place (Y1)."""
+        """All placeholders of a are allocated, so its gang starts in their place.
+
+        Design rule: Y1.
+        """
         require(app[a] == AppState.ACCEPTED, reserved(a) == size)
         app[a] = AppState.RUNNING
 
     @m.action
     def finish(a: App) -> None:
-        """The gang is done and leaves its nodes (Y26)."""
+        """The gang finishes and frees its nodes.
+
+        Design rule: Y26.
+        """
         require(app[a] == AppState.RUNNING)
         app[a] = AppState.FINISHED
         for i in Instance:
@@ -169,21 +180,30 @@ def autoscaled_gang(
 
     @m.action
     def queue_instance(i: Instance) -> None:
-        """Pending placeholders fit nowhere, now or soon, and the maximum allows one more: a new row (R5, R9,
-        R11)."""
+        """The autoscaler queues a new instance, because pending placeholders exceed the present and expected capacity
+        and the maximum allows it.
+
+        Design rules: R5, R9, R11.
+        """
         require(gone(i), demand() > supply(), count_(~gone(j) for j in Instance) < instances)
         instance[i] = Status.QUEUED
 
     @m.action
     def request_launch(i: Instance) -> None:
-        """The cloud is asked for the instance; not for too many at a time (R11, R13)."""
+        """The autoscaler requests the instance from the cloud provider, within the limit on concurrent launches.
+
+        Design rules: R11, R13.
+        """
         require(instance[i] == Status.QUEUED)
         require(count_(instance[j] == Status.REQUESTED for j in Instance) < max_concurrent_launches)
         instance[i] = Status.REQUESTED
 
     @m.action
     def launched(i: Instance) -> None:
-        """The cloud lists the instance (R11, R15)."""
+        """The cloud provider lists the instance.
+
+        Design rules: R11, R15.
+        """
         require(instance[i] == Status.REQUESTED)
         instance[i] = Status.ALLOCATED
         failures[i] = 0
@@ -192,14 +212,20 @@ def autoscaled_gang(
 
         @m.action
         def launch_failed(i: Instance) -> None:
-            """The launch failed or took too long, which is seen later, and is tried again (R15)."""
+            """The launch failed or timed out, and the instance is queued for a retry.
+
+            Design rule: R15.
+            """
             require(instance[i] == Status.REQUESTED, failures[i] < retries)
             instance[i] = Status.QUEUED
             failures[i] += 1
 
     @m.action
     def launch_given_up(i: Instance) -> None:
-        """The launch failed once too often (R15)."""
+        """The launch failed and has no retries left.
+
+        Design rule: R15.
+        """
         require(instance[i] == Status.REQUESTED, failures[i] == retries)
         instance[i] = Status.ALLOCATION_FAILED
         failures[i] = 0
@@ -208,13 +234,19 @@ def autoscaled_gang(
 
         @m.action
         def install_ray(i: Instance) -> None:
-            """Ray is installed on the new instance (R11, R12)."""
+            """Ray is installed on the new instance.
+
+            Design rules: R11, R12.
+            """
             require(instance[i] == Status.ALLOCATED)
             instance[i] = Status.RAY_INSTALLING
 
     @m.action
     def ray_started(i: Instance) -> None:
-        """Ray reports the node: it takes placeholders from now on (R11, R12)."""
+        """Ray reports the node, which can now hold placeholders.
+
+        Design rules: R11, R12.
+        """
         require(instance[i] == (Status.ALLOCATED if kuberay else Status.RAY_INSTALLING))
         instance[i] = Status.RAY_RUNNING
 
@@ -222,8 +254,10 @@ def autoscaled_gang(
 
     @m.action
     def request_drain(i: Instance) -> None:
-        """The node was idle for too long, and pending placeholders do not need it: Ray is asked to leave (R5,
-        R11)."""
+        """The autoscaler requests a drain of an idle node that no pending placeholder needs.
+
+        Design rules: R5, R11.
+        """
         require(instance[i] == Status.RAY_RUNNING, used(i) == 0, demand() <= supply() - capacity)
         instance[i] = Status.RAY_STOP_REQUESTED
 
@@ -231,31 +265,46 @@ def autoscaled_gang(
 
         @m.action
         def drain_refused(i: Instance) -> None:
-            """The node is no longer idle when the request arrives (R14)."""
+            """The node refuses the drain request because it is no longer idle.
+
+            Design rule: R14.
+            """
             require(instance[i] == Status.RAY_STOP_REQUESTED, used(i) > 0)
             instance[i] = Status.RAY_RUNNING
 
     @m.action
     def drain_accepted(i: Instance) -> None:
-        """The node is still idle when the request arrives, and takes nothing from now on (R11)."""
+        """The idle node accepts the drain request and takes no more placeholders.
+
+        Design rule: R11.
+        """
         require(instance[i] == Status.RAY_STOP_REQUESTED, used(i) == 0)
         instance[i] = Status.RAY_STOPPING
 
     @m.action
     def ray_stopped(i: Instance) -> None:
-        """Ray has left the instance (R11)."""
+        """Ray stops on the instance.
+
+        Design rule: R11.
+        """
         require(instance[i] == Status.RAY_STOPPING)
         instance[i] = Status.RAY_STOPPED
 
     @m.action
     def terminate(i: Instance) -> None:
-        """The cloud is asked to take the instance back (R11)."""
+        """The autoscaler asks the cloud provider to terminate the instance.
+
+        Design rule: R11.
+        """
         require(instance[i] == Status.RAY_STOPPED)
         instance[i] = Status.TERMINATING
 
     @m.action
     def terminated(i: Instance) -> None:
-        """The cloud no longer lists the instance (R11)."""
+        """The cloud provider no longer lists the instance.
+
+        Design rule: R11.
+        """
         require(instance[i] == Status.TERMINATING)
         instance[i] = Status.TERMINATED
 
@@ -264,8 +313,10 @@ def autoscaled_gang(
 
         @m.action
         def instance_vanishes(i: Instance) -> None:
-            """The cloud takes the instance away unasked; all it held is pending again, also of a gang that runs
-            (R15)."""
+            """The instance is lost. Its placeholders become pending again, even those of a running gang.
+
+            Design rule: R15.
+            """
             require(among(instance[i], *IN_THE_CLOUD))
             for a in App:
                 with when((app[a] == AppState.RUNNING) & (placeholders[a, i] > 0)):
@@ -282,73 +333,111 @@ def autoscaled_gang(
 
         @m.step
         def no_later_application_overtakes() -> Expr:
-            """None takes a node while one that was submitted earlier waits for placeholders (Y7)."""
+            """No application gets a placeholder while an earlier one is waiting for placeholders.
+
+            Design rule: Y7.
+            """
             return all_(
                 implies((b < a) & waits(b) & waits(a), after(reserved(a)) <= reserved(a)) for a in App for b in App
             )
 
         @m.always
         def one_gang_is_reserved_at_a_time() -> Expr:
-            """No two applications hold a part of their gang: neither may be able to complete it (Y7)."""
+            """At most one gang is partly reserved. Two could block each other.
+
+            Design rule: Y7.
+            """
             return count_((reserved(a) > 0) & (reserved(a) < size) for a in App) <= 1
 
     @m.always
     def no_partial_gang_runs() -> Expr:
-        """A running application holds its whole gang (Y1)."""
+        """A running application holds its whole gang.
+
+        Design rule: Y1.
+        """
         return all_(implies(app[a] == AppState.RUNNING, reserved(a) == size) for a in App)
 
     @m.always
     def finished_applications_hold_nothing() -> Expr:
-        """A finished application left no placeholder behind (Y26)."""
+        """A finished application holds no placeholders.
+
+        Design rule: Y26.
+        """
         return all_(implies(app[a] == AppState.FINISHED, reserved(a) == 0) for a in App)
 
     @m.always
     def waiting_applications_are_not_stuck() -> Expr:
-        """While an application waits for placeholders, something can happen beside the loss of an instance (Y7,
-        Y10)."""
+        """While an application waits for placeholders, some action other than losing an instance is enabled.
+
+        Design rules: Y7, Y10.
+        """
         return implies(any_(waits(a) for a in App), m.any_enabled(but=unasked))
 
     @m.possible
     def every_gang_can_finish() -> Expr:
-        """Whatever happened, all applications can still finish, for the cluster scales up (Y10)."""
+        """From every reachable state, all applications can still finish.
+
+        Design rule: Y10.
+        """
         return all_(app[a] == AppState.FINISHED for a in App)
 
     # ---- properties of the instances
 
     @m.always
     def instance_capacity() -> Expr:
-        """No instance holds more than it has room for (R1)."""
+        """No instance exceeds its capacity.
+
+        Design rule: R1.
+        """
         return all_(used(i) <= capacity for i in Instance)
 
     @m.always
     def instances_within_maximum() -> Expr:
-        """No more instances than allowed, whatever state they are in (R9)."""
+        """The number of instances, in any state, does not exceed the maximum.
+
+        Design rule: R9.
+        """
         return count_(~gone(i) for i in Instance) <= instances
 
     @m.always
     def launches_within_limit() -> Expr:
-        """The cloud never works on more launches than allowed (R13)."""
+        """The number of concurrent launches does not exceed the limit.
+
+        Design rule: R13.
+        """
         return count_(instance[i] == Status.REQUESTED for i in Instance) <= max_concurrent_launches
 
     @m.always
     def placeholders_only_where_ray_runs() -> Expr:
-        """What holds a placeholder runs Ray, and no drain request was accepted there (R11, R14)."""
+        """Placeholders are only on instances that run Ray and have not accepted a drain request.
+
+        Design rules: R11, R14.
+        """
         return all_(implies(used(i) > 0, accepts(i)) for i in Instance)
 
     @m.always
     def drained_instances_are_idle() -> Expr:
-        """From an accepted drain request to the end, an instance holds nothing (R14)."""
+        """An instance that has accepted a drain request holds no placeholders.
+
+        Design rule: R14.
+        """
         draining = (Status.RAY_STOPPING, Status.RAY_STOPPED, Status.TERMINATING)
         return all_(implies(among(instance[i], *draining), used(i) == 0) for i in Instance)
 
     @m.always
     def terminated_instances_hold_nothing() -> Expr:
-        """Nothing is on an instance that is no more (R11)."""
+        """A terminated instance holds no placeholders.
+
+        Design rule: R11.
+        """
         return all_(implies(instance[i] == Status.TERMINATED, used(i) == 0) for i in Instance)
 
     @m.step
     def instances_are_queued_for_demand() -> Expr:
-        """A new row has a pending placeholder as its reason (R5)."""
+        """An instance is queued only while a placeholder is pending.
+
+        Design rule: R5.
+        """
         return all_(implies(gone(i) & ~after(gone(i)), demand() > 0) for i in Instance)
 
     declare_transitions(m, instance, kuberay=kuberay, retries=retries, vanish=vanish, again=apps > 1 or vanish)
@@ -357,26 +446,38 @@ def autoscaled_gang(
 
     @m.sometimes
     def every_application_finishes() -> Expr:
-        """All applications finish, and all instances are gone (Y1)."""
+        """In some run, all applications finish and all instances are gone.
+
+        Design rule: Y1.
+        """
         return all_(app[a] == AppState.FINISHED for a in App) & all_(gone(i) for i in Instance)
 
     if retries:
 
         @m.sometimes
         def a_failed_launch_is_retried() -> Expr:
-            """A launch is under way again after it failed: demand is packed all the same (R9)."""
+            """In some run, a failed launch is retried.
+
+            Design rule: R9.
+            """
             return any_((instance[i] == Status.REQUESTED) & (failures[i] > 0) for i in Instance)
 
     if apps > 1:
 
         @m.sometimes
         def a_drain_request_finds_a_busy_node() -> Expr:
-            """A placeholder was faster than the drain request: it will be refused (R14)."""
+            """In some run, a placeholder reaches a node before the drain request does.
+
+            Design rule: R14.
+            """
             return any_((instance[i] == Status.RAY_STOP_REQUESTED) & (used(i) > 0) for i in Instance)
 
         @m.sometimes
         def an_instance_terminates_while_an_application_waits() -> Expr:
-            """Scaling down and scaling up meet (R11)."""
+            """In some run, an instance is terminated while an application waits.
+
+            Design rule: R11.
+            """
             return any_(instance[i] == Status.TERMINATED for i in Instance) & any_(waits(a) for a in App)
 
     @m.terminal

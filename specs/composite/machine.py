@@ -28,15 +28,14 @@ def composite(
     failures: int = 1,
     changes: int = 1,
 ) -> Machine:
-    """Kubernetes' CompositePodGroup cycle: quorum, candidates inside candidates, rollback of a child, best placement.
+    """Kubernetes' CompositePodGroup cycle: quorum, nested placements, rollback and scoring.
 
-    ``children`` PodGroups of ``pods`` pods (one number, or one per child), each a gang of ``min_count``; ``min_groups``
-    of them are needed. ``middles``: so many CompositePodGroups stand between the root and the children, which are dealt
-    out to them in order; then ``min_groups`` of those are needed, each with ``middle_min`` children. Two numbers, of
-    each of both, are two levels of composites, from the top. ``slots``: pods that each rack has room for; racks are
-    dealt out to ``blocks`` in order. ``busy``: so many of the last racks are full at first. ``failures``: bindings that
-    may fail; ``changes``: how often the hierarchy may change while it waits for its cycle. ValueError for sizes that
-    make no sense.
+    ``children`` PodGroups have ``pods`` pods (one number, or one per child) and a minCount of ``min_count``;
+    ``min_groups`` of them are needed. ``middles``: CompositePodGroups between the root and the children, which are
+    assigned to them in order. Then ``min_groups`` of those are needed, each with ``middle_min`` children. Two numbers
+    for both give two levels of composites, from the top. ``slots``: the pods that each rack holds; racks are assigned
+    to ``blocks`` in order. ``busy``: how many of the last racks start full. ``failures``: bindings that may fail.
+    ``changes``: how often the hierarchy may change while it is queued. Raises ValueError for invalid sizes.
     """
     each = (pods,) * children if isinstance(pods, int) else tuple(pods)
     for name, value, least in (("children", children, 1), ("blocks", blocks, 1), ("min_count", min_count, 1)):
@@ -67,27 +66,39 @@ def composite(
 def _queue(m: Machine, t: Tree, changes: int) -> None:
     @m.action
     def create_pod(c: Child) -> None:
-        """The scheduler sees one more pod of a leaf group; an unschedulable root is tried again (K14)."""
+        """The scheduler observes another pod of a leaf group, and retries an unschedulable root.
+
+        Design rule: K14.
+        """
         require(t.seen[c] < t.pods[c], ~t.done)
         t.seen[c] += 1
         t.wake()
 
     @m.action
     def reach_quorum() -> None:
-        """minGroupCount children have seen minCount pods each: the root enters activeQ (K14)."""
+        """The root enters activeQ, because minGroupCount children have minCount observed pods each.
+
+        Design rule: K14.
+        """
         require(t.queue == Queue.OUTSIDE, ~t.done, t.has_quorum(), any_(t.seen[c] > t.placed(c) for c in Child))
         t.queue.next = Queue.ACTIVE
 
     @m.action
     def backoff_expires() -> None:
-        """The root was held back long enough (K8)."""
+        """The root's backoff expires.
+
+        Design rule: K8.
+        """
         require(t.queue == Queue.BACKOFF)
         t.queue.next = Queue.ACTIVE
 
     @m.action
     def pop_root() -> None:
-        """The root's cycle begins with all pods that are pending, and one snapshot for the whole hierarchy: pods that
-        come later are of the next cycle (K3, K15)."""
+        """The root's cycle begins with all pending pods and one snapshot for the whole hierarchy. Later pods wait for
+        the next cycle.
+
+        Design rules: K3, K15.
+        """
         require(t.queue == Queue.ACTIVE)
         t.queue.next = Queue.POPPED
         for c in Child:
@@ -99,15 +110,20 @@ def _queue(m: Machine, t: Tree, changes: int) -> None:
 
         @m.action
         def change_hierarchy() -> None:
-            """A group is added or taken away between the queue and the snapshot (K15)."""
+            """A group is added or removed after the root was queued and before the snapshot.
+
+            Design rule: K15.
+            """
             require(t.queue == Queue.ACTIVE, t.changes < changes)
             t.changes.next = t.changes + 1
             t.changed.next = True
 
         @m.action
         def stop_changed() -> None:
-            """The snapshot shows another hierarchy than the queue had: the cycle stops, the root is queued again
-            (K15)."""
+            """The hierarchy in the snapshot differs from the queued one, so the cycle stops and the root is requeued.
+
+            Design rule: K15.
+            """
             require(t.cycles(), t.changed)
             t.queue.next = Queue.ACTIVE
             t.changed.next = False
@@ -117,8 +133,10 @@ def _queue(m: Machine, t: Tree, changes: int) -> None:
 def _place(m: Machine, t: Tree) -> None:
     @m.action
     def try_block(b: Block) -> None:
-        """A block is the next candidate placement of the root; pods that are placed already leave no choice (K11,
-        K16)."""
+        """The scheduler tries a block as the root's placement. If pods are already placed, only their block is tried.
+
+        Design rules: K11, K16.
+        """
         require(t.cycles(), ~t.changed, ~t.is_trying(), t.outcome[b] == Outcome.UNTRIED)
         require(t.holds_placed(b))
         t.outcome[b] = Outcome.TRYING
@@ -127,8 +145,11 @@ def _place(m: Machine, t: Tree) -> None:
 
     @m.action
     def place_child(c: Child, r: Rack) -> None:
-        """The next child fits a rack of the block, none better: as many of its pods as have room are assumed in the
-        snapshot, also beyond minCount (K16, K17, K18, K20)."""
+        """The next child is placed in the best rack of the block. All of its pods that fit are assumed in the snapshot,
+        even beyond minCount.
+
+        Design rules: K16, K17, K18, K20.
+        """
         require(t.is_next(c), t.is_tried(r), t.fits(c, r), *t.settled())
         require(all_(~t.is_tried(q) | ~t.fits(c, q) | (t.fill(c, q) <= t.fill(c, r)) for q in Rack))
         t.proposed[c, r] = t.fill(c, r)
@@ -136,7 +157,10 @@ def _place(m: Machine, t: Tree) -> None:
 
     @m.action
     def fail_child(c: Child) -> None:
-        """The next child fits no rack of the block: nothing of it stays assumed (K17)."""
+        """The next child fits no rack of the block, and none of its pods stays assumed.
+
+        Design rule: K17.
+        """
         require(t.is_next(c), all_(~t.is_tried(r) | ~t.fits(c, r) for r in Rack), *t.settled())
         t.judged[c] = True
 
@@ -144,8 +168,11 @@ def _place(m: Machine, t: Tree) -> None:
 
         @m.action
         def revert_group(g: Middle, b: Block) -> None:
-            """Too few children of a composite below the root can still be placed: all that they were given in the block
-            is rolled back, and the rest of them is not judged (K17)."""
+            """A composite below the root can no longer place enough children. Its placements in the block are rolled
+            back and its other children are skipped.
+
+            Design rule: K17.
+            """
             require(t.outcome[b] == Outcome.TRYING, t.can_succeed(b), t.fails(g, b), ~t.is_rolled_back(g, b))
             for c in Child:
                 with when(t.is_below(c, g)):
@@ -156,7 +183,10 @@ def _place(m: Machine, t: Tree) -> None:
 
     @m.action
     def revert_block(b: Block) -> None:
-        """Too few children can still be placed: all that the block was tried for is rolled back (K17)."""
+        """The root can no longer place enough children, so all placements in the block are rolled back.
+
+        Design rule: K17.
+        """
         require(t.outcome[b] == Outcome.TRYING, ~t.can_succeed(b))
         t.outcome[b] = Outcome.INFEASIBLE
         for r in Rack:
@@ -165,7 +195,10 @@ def _place(m: Machine, t: Tree) -> None:
 
     @m.action
     def accept_block(b: Block) -> None:
-        """All children are judged and enough of them are placed: the block is feasible, and scored (K11, K18)."""
+        """All children are evaluated and enough are placed, so the block is feasible and is scored.
+
+        Design rules: K11, K18.
+        """
         require(t.outcome[b] == Outcome.TRYING, all_(t.judged[c] for c in Child), t.can_succeed(b))
         if t.levels.spares:
             require(all_(implies(t.fails(g, b), t.is_rolled_back(g, b)) for g in Middle))
@@ -175,7 +208,10 @@ def _place(m: Machine, t: Tree) -> None:
 def _decide(m: Machine, t: Tree) -> None:
     @m.action
     def decide_success(b: Block) -> None:
-        """The block with the highest score wins: what was found in it goes on to binding (K18, K19)."""
+        """The block with the highest score wins, and its placements proceed to binding.
+
+        Design rules: K18, K19.
+        """
         require(t.cycles(), t.all_tried(), t.outcome[b] == Outcome.FEASIBLE, t.score(b) > 0)
         require(all_((t.outcome[d] != Outcome.FEASIBLE) | (t.score(d) <= t.score(b)) for d in Block))
         won = sum_(t.score_of(c, b) for c in Child)
@@ -188,7 +224,10 @@ def _decide(m: Machine, t: Tree) -> None:
 
     @m.action
     def decide_unschedulable() -> None:
-        """No block is feasible, or nothing new is placed: the whole root is unschedulable (K19)."""
+        """The root is unschedulable, because no block is feasible or no new pod is placed.
+
+        Design rule: K19.
+        """
         require(t.cycles(), t.all_tried())
         require(all_((t.outcome[b] != Outcome.FEASIBLE) | (t.score(b) == 0) for b in Block))
         t.queue.next = ite(t.event_seen, Queue.BACKOFF, Queue.UNSCHEDULABLE)
@@ -198,7 +237,10 @@ def _decide(m: Machine, t: Tree) -> None:
 def _bind(m: Machine, t: Tree, failures: int, busy: int) -> None:
     @m.action
     def bind(c: Child, r: Rack) -> None:
-        """One assumed pod is bound, on its own (K19)."""
+        """One assumed pod is bound, independently of the others.
+
+        Design rule: K19.
+        """
         require(t.assumed[c, r] > 0)
         t.assumed[c, r] -= 1
         t.bound[c, r] += 1
@@ -207,8 +249,10 @@ def _bind(m: Machine, t: Tree, failures: int, busy: int) -> None:
 
         @m.action
         def bind_fails(c: Child, r: Rack) -> None:
-            """One binding fails, not during the root's next cycle: the pod is forgotten and the root is queued again
-            (K5)."""
+            """One binding fails outside the root's cycle. The pod is forgotten and the root is requeued.
+
+            Design rule: K5.
+            """
             require(t.assumed[c, r] > 0, t.failures < failures, ~t.cycles())
             t.failures.next = t.failures + 1
             t.assumed[c, r] -= 1
@@ -219,14 +263,20 @@ def _bind(m: Machine, t: Tree, failures: int, busy: int) -> None:
 
         @m.action
         def others_leave(r: Rack) -> None:
-            """Whoever filled the rack is gone, and its nodes are available to the root, which is tried again (K16)."""
+            """Other workloads leave the rack, and the root is retried.
+
+            Design rule: K16.
+            """
             require(t.busy[r] > 0)
             t.busy[r] = 0
             t.wake()
 
     @m.action
     def finish() -> None:
-        """minGroupCount children run with minCount pods each, and all ends (K14)."""
+        """The workload finishes, after minGroupCount children have run with minCount pods each.
+
+        Design rule: K14.
+        """
         require(~t.done, ~t.cycles(), t.runs(), all_(t.assumed[c, r] == 0 for c in Child for r in Rack))
         t.done.next = True
         t.queue.next = Queue.OUTSIDE

@@ -84,12 +84,12 @@ def coscheduling(
     scales: int = 0,
     timeouts: bool = True,
 ) -> Machine:
-    """Gangs at the Permit barrier of the scheduler-plugins and Koordinator: assumed pods wait for their gang.
+    """Coscheduling in scheduler-plugins and Koordinator: assumed pods wait at Permit for their gang.
 
-    ``size``: pods of each gang (one number, or one per gang), all of them needed. ``slots``: pods that the cluster has
-    room for. ``together``: gangs of a gang group, which are bound together or not at all. ``scales``: by how many pods
-    each gang may grow before it is bound. ``timeouts``: whether pods that wait at Permit are rejected after some time.
-    ValueError for sizes that make no sense.
+    ``size``: the pods of each gang (one number, or one per gang), all of them needed. ``slots``: the pods that the
+    cluster holds. ``together``: the gangs of a gang group, which are bound together or not at all. ``scales``: how many
+    pods each gang may add before it is bound. ``timeouts``: whether pods time out at Permit. Raises ValueError for
+    invalid sizes.
     """
     check_size("gangs", gangs, most=8)
     check_size("slots", slots, most=64)
@@ -105,7 +105,7 @@ def coscheduling(
 
     @m.action
     def create_pod(g: Gang) -> None:
-        """The owner of g creates one more pod, up to what it wants (kuberay#5205)."""
+        """The owner of g creates another pod, up to its desired count (kuberay#5205)."""
         require(p.pods[g] < p.wanted[g], p.state[g] != GangState.DONE)
         p.pods[g] += 1
 
@@ -113,14 +113,14 @@ def coscheduling(
 
         @m.action
         def scale_up(g: Gang) -> None:
-            """The owner of g wants one pod more, and says so in the PodGroup object (kuberay#5205)."""
+            """The owner of g raises its desired count by one and updates the PodGroup (kuberay#5205)."""
             require(p.wanted[g] < p.size[g], p.bound[g] == 0, p.state[g] != GangState.DONE, ~p.has_quorum(g))
             p.wanted[g] += 1
             p.min_member[g] += 1
 
     @m.action
     def schedule_pod(g: Gang) -> None:
-        """A pod of g gets a slot and waits at Permit; pods of different gangs come in any order
+        """A pod of g gets a slot and waits at Permit. Pods of different gangs come in any order
         (scheduler-plugins#117)."""
         require(p.is_active(g), p.used() < slots)
         p.waiting[g] += 1
@@ -128,27 +128,27 @@ def coscheduling(
 
     @m.action
     def fail_pod(g: Gang) -> None:
-        """A pod of g fits nowhere: PostFilter rejects all pods of the gang group that wait, and it backs off
+        """A pod of g fits nowhere. PostFilter rejects all waiting pods of its gang group, which backs off
         (scheduler-plugins#117, koordinator#872)."""
         require(p.is_active(g), p.used() == slots, ~p.has_quorum(g))
         p.reject(g)
 
     @m.action
     def backoff_expires(g: Gang) -> None:
-        """g may be tried again (scheduler-plugins#713)."""
+        """The backoff of g expires (scheduler-plugins#713)."""
         require(p.state[g] == GangState.BACKOFF)
         p.state[g] = GangState.ACTIVE
 
     @m.action
     def permit(g: Gang) -> None:
-        """minMember pods are assumed: all that wait are bound (scheduler-plugins#930)."""
+        """minMember pods are assumed, so all waiting pods are bound (scheduler-plugins#930)."""
         require(p.waiting[g] > 0, p.has_quorum(g))
         p.bound[g] += p.waiting[g]
         p.waiting[g] = 0
 
     @m.action
     def finish(g: Gang) -> None:
-        """The gang runs, to its end; gangs of its group that wait are bound before (koordinator#872)."""
+        """The gang runs and finishes, once no gang of its group is waiting at Permit (koordinator#872)."""
         require(p.bound[g] > 0, p.waiting[g] == 0, p.bound[g] == p.pods[g])
         require(all_(implies(p.team[b] == p.team[g], p.is_done(b) | (p.waiting[b] == 0)) for b in Gang))
         p.state[g] = GangState.DONE
@@ -165,17 +165,17 @@ def coscheduling(
 
         @m.possible
         def every_gang_can_finish() -> Expr:
-            """From every reachable state all gangs can run to their end (scheduler-plugins#117, koordinator#872)."""
+            """From every reachable state, all gangs can still finish (scheduler-plugins#117, koordinator#872)."""
             return all_(p.is_done(g) for g in Gang)
 
     @m.sometimes
     def a_gang_finishes() -> Expr:
-        """Some gang runs to its end (scheduler-plugins#117)."""
+        """In some run, a gang finishes (scheduler-plugins#117)."""
         return any_(p.is_done(g) for g in Gang)
 
     @m.terminal
     def all_gangs_are_done() -> Expr:
-        """Here a run may stop."""
+        """All gangs have finished."""
         return all_(p.is_done(g) for g in Gang)
 
     return m
@@ -184,38 +184,41 @@ def coscheduling(
 def _time_out(m: Machine, p: Plugin, permit: Callable[..., None]) -> None:
     @m.action
     def permit_times_out(g: Gang) -> None:
-        """Pods of g have waited for too long: those of its gang group that wait are rejected, and it backs off
+        """The Permit timeout of g expires. All waiting pods of its gang group are rejected, and it backs off
         (scheduler-plugins#713)."""
         require(p.waiting[g] > 0, ~p.has_quorum(g))
         p.reject(g)
 
     @m.leads_to(fairness=[weak(each(permit)), weak(each(permit_times_out))])
     def nobody_holds_slots_for_ever(g: Gang) -> tuple[Expr, Expr]:
-        """Pods that wait at Permit are bound or rejected at last, if timeouts fire (scheduler-plugins#713)."""
+        """Pods waiting at Permit are eventually bound or rejected, assuming that timeouts fire
+        (scheduler-plugins#713)."""
         return p.waiting[g] > 0, p.waiting[g] == 0
 
 
 def _declare_safety(m: Machine, p: Plugin, together: int) -> None:
     @m.always
     def slots_are_enough() -> Expr:
-        """No more pods are assumed or bound than there are slots: waiting pods hold theirs (scheduler-plugins#117)."""
+        """Assumed and bound pods, including those waiting at Permit, do not exceed the slots
+        (scheduler-plugins#117)."""
         return p.used() <= p.slots
 
     @m.always
     def assigned_is_true() -> Expr:
-        """The plugin counts the pods that are assumed or bound, and no others (scheduler-plugins#930)."""
+        """The plugin's count of assigned pods equals the number of assumed and bound pods (scheduler-plugins#930)."""
         return all_(p.assigned[g] == p.waiting[g] + p.bound[g] for g in Gang)
 
     @m.step
     def no_partial_gang_is_bound() -> Expr:
-        """When pods of a gang are bound, as many as its owner wants are (scheduler-plugins#930, kuberay#5205)."""
+        """Pods of a gang are bound only if the gang then has its owner's desired count (scheduler-plugins#930,
+        kuberay#5205)."""
         return all_(implies(after(p.bound[g]) > p.bound[g], after(p.bound[g]) >= p.wanted[g]) for g in Gang)
 
     if together > 1:
 
         @m.step
         def gang_groups_are_bound_together() -> Expr:
-            """When a gang is bound, all gangs of its group are complete (koordinator#872)."""
+            """A gang is bound only when all gangs of its group are complete (koordinator#872)."""
             return all_(
                 implies(
                     (after(p.bound[g]) > p.bound[g]) & (p.team[b] == p.team[g]),

@@ -34,10 +34,10 @@ class AppState(enum.Enum):
 
 
 def gang(apps: int = 2, size: int = 2, nodes: int = 2, capacity: int = 2, quota: int = 3) -> Machine:
-    """All-or-nothing reservation through placeholders, under one queue quota.
+    """All-or-nothing reservation with placeholders, under one queue quota.
 
-    ``apps`` gangs of ``size`` members each; ``nodes`` nodes for ``capacity`` members each; ``quota`` members in all.
-    ValueError for sizes that make no sense.
+    ``apps`` gangs of ``size`` members run on ``nodes`` nodes that hold ``capacity`` members each. The queue holds at
+    most ``quota`` members. Raises ValueError for invalid sizes.
     """
     for name, value in (("apps", apps), ("size", size), ("nodes", nodes)):
         check_size(name, value, most=MOST)
@@ -70,56 +70,83 @@ def gang(apps: int = 2, size: int = 2, nodes: int = 2, capacity: int = 2, quota:
 
     @m.action
     def submit(a: App) -> None:
-        """The application asks for its placeholders (Y1)."""
+        """The application requests its placeholders.
+
+        Design rule: Y1.
+        """
         require(state[a] == AppState.NEW)
         state[a] = AppState.PENDING
 
     @m.action
     def allocate(a: App, n: Node) -> None:
-        """The core binds the next placeholder of a to n; the last one lets the gang run (Y1)."""
+        """The core allocates the next placeholder of a on node n. The last one starts the gang.
+
+        Design rule: Y1.
+        """
         require(state[a] == AppState.PENDING, used(n) < capacity, total() < quota)
         state[a] = ite(reserved(a) + 1 == size, AppState.RUNNING, AppState.PENDING)
         placeholders[a, n] += 1
 
     @m.action
     def timeout(a: App) -> None:
-        """A partly reserved gang gives up and loses all (Y23)."""
+        """A partly reserved gang times out and releases its placeholders.
+
+        Design rule: Y23.
+        """
         require(state[a] == AppState.PENDING, reserved(a) > 0, reserved(a) < size)
         state[a] = AppState.KILLED
         clear(a)
 
     @m.action
     def replace(a: App, n: Node) -> None:
-        """A real pod takes the place of a placeholder (Y16)."""
+        """A real pod replaces a placeholder.
+
+        Design rule: Y16.
+        """
         require(state[a] == AppState.RUNNING, placeholders[a, n] > 0)
         placeholders[a, n] -= 1
         reals[a, n] += 1
 
     @m.action
     def finish(a: App) -> None:
-        """All real pods are done (Y26)."""
+        """All real pods finish.
+
+        Design rule: Y26.
+        """
         require(state[a] == AppState.RUNNING, reserved(a) == 0)
         state[a] = AppState.FINISHED
         clear(a)
 
     @m.always
     def node_capacity() -> Expr:
-        """No node holds more than it can (Y3: placeholders are scheduled like any ask)."""
+        """No node exceeds its capacity, counting placeholders and real pods.
+
+        Design rule: Y3.
+        """
         return all_(used(n) <= capacity for n in Node)
 
     @m.always
     def quota_never_exceeded() -> Expr:
-        """The queue never holds more than its quota (Y8)."""
+        """The queue never exceeds its quota.
+
+        Design rule: Y8.
+        """
         return total() <= quota
 
     @m.always
     def no_partial_gang_runs() -> Expr:
-        """A running gang holds all of its members (Y1)."""
+        """A running gang holds all of its members.
+
+        Design rule: Y1.
+        """
         return all_(implies(state[a] == AppState.RUNNING, held(a) == size) for a in App)
 
     @m.sometimes
     def every_app_finishes() -> Expr:
-        """All applications can finish (Y1)."""
+        """In some run, all applications finish.
+
+        Design rule: Y1.
+        """
         return all_(state[a] == AppState.FINISHED for a in App)
 
     @m.terminal

@@ -36,14 +36,14 @@ def kubernetes(
     memory: int = 0,
     needs: int | tuple[int, ...] = 1,
 ) -> Machine:
-    """Kubernetes' PodGroup cycle: gate, snapshot, PlacementFeasible, one decision, single bindings, preemption, latch.
+    """Kubernetes' PodGroup scheduling cycle: queueing, gang placement, binding, preemption and status.
 
-    ``groups`` gangs of ``pods`` pods, of which ``min_count`` have to be placed; ``nodes`` nodes for ``capacity`` pods
-    each. ``failures``: how many bindings may fail. ``misfits``: how many pods come with another schedulerName or
-    priority than their group. ``ranked``: each group is more important than those before it and may preempt them.
-    ``late``: a group may lose pods, by a failed binding or because evicted ones leave, while its own cycle runs.
-    ``memory``: units of a second resource that each node has, of which a pod takes its group's ``needs`` (one number,
-    or one per group); 0: nodes have one resource. ValueError for sizes that make no sense.
+    ``groups`` gangs have ``pods`` pods each, of which ``min_count`` must be placed, on ``nodes`` nodes that hold
+    ``capacity`` pods each. ``failures``: bindings that may fail. ``misfits``: pods whose schedulerName or priority
+    differs from their group's. ``ranked``: each group has a higher priority than the earlier ones and may preempt them.
+    ``late``: a group may lose pods during its own cycle, by a failed binding or an eviction. ``memory``: each node's
+    units of a second resource, or 0 for none; a pod takes its group's ``needs`` (one number, or one per group). Raises
+    ValueError for invalid sizes.
     """
     checked = scope(
         groups, pods, min_count, nodes, capacity, failures, misfits, ranked, late, cycle, edition, memory, needs
@@ -78,14 +78,20 @@ def _create(m: Machine, s: State, scope: Scope) -> None:
 
         @m.action
         def create_pod_group(g: PodGroup) -> None:
-            """The scheduler sees the PodGroup object (K2)."""
+            """The scheduler observes the PodGroup object.
+
+            Design rule: K2.
+            """
             require(~s.object[g])
             s.object[g] = True
 
     @m.action
     def create_pod(g: PodGroup) -> None:
-        """The scheduler sees one more pod of g, also after others are scheduled, or in place of an evicted one; an
-        unschedulable group is tried again (K2)."""
+        """The scheduler observes another pod of g, possibly late or as a replacement, and retries an unschedulable
+        group.
+
+        Design rule: K2.
+        """
         require(s.seen[g] < scope.pods, ~s.done[g])
         s.seen[g] += 1
         if gated:
@@ -98,7 +104,10 @@ def _create(m: Machine, s: State, scope: Scope) -> None:
 def _schedule_pods(m: Machine, s: State) -> None:
     @m.action
     def schedule_pod(g: PodGroup, n: Node) -> None:
-        """One pod is popped and gets a node, whatever becomes of its group (K1)."""
+        """One pod is popped and assigned a node, regardless of its group.
+
+        Design rule: K1.
+        """
         require(s.seen[g] > s.scheduled[g], *_has_capacity(s, g, n))
         s.assumed[g, n] += 1
         s.scheduled[g] += 1
@@ -113,13 +122,20 @@ def _has_capacity(s: State, g: PodGroup, n: Node) -> list[Expr]:
 def _gate(m: Machine, s: State, scope: Scope) -> None:
     @m.action
     def pre_enqueue(g: PodGroup) -> None:
-        """PreEnqueue lets g into activeQ: its object and enough pods are seen, one in the seed, minCount today (K2)."""
+        """PreEnqueue admits g to activeQ once its object and enough pods are observed: one in the design edition,
+        minCount in the current one.
+
+        Design rule: K2.
+        """
         require(s.queue[g] == Queue.OUTSIDE, s.object[g], s.seen[g] > s.scheduled[g], s.seen[g] >= scope.gate)
         s.queue[g] = Queue.ACTIVE
 
     @m.action
     def backoff_expires(g: PodGroup) -> None:
-        """g was held back long enough (K8)."""
+        """The backoff of g expires.
+
+        Design rule: K8.
+        """
         require(s.queue[g] == Queue.BACKOFF)
         s.queue[g] = Queue.ACTIVE
 
@@ -127,8 +143,11 @@ def _gate(m: Machine, s: State, scope: Scope) -> None:
 def _cycle(m: Machine, s: State) -> None:
     @m.action
     def pop(g: PodGroup) -> None:
-        """g's cycle begins: all of its pending pods, next to those that are scheduled, and one snapshot; nothing is
-        wrong with any of its pods (K3, K4, K6, K13)."""
+        """The cycle of a valid group g begins with one snapshot. It covers all pending pods and counts those already
+        scheduled.
+
+        Design rules: K3, K4, K6, K13.
+        """
         require(s.no_cycle(), s.comes_first(g), s.misfit[g] == Misfit.NONE)
         s.queue[g] = Queue.POPPED
         s.todo.next = s.seen[g] - s.scheduled[g]
@@ -141,7 +160,10 @@ def _cycle(m: Machine, s: State) -> None:
 
     @m.action
     def place_pod(g: PodGroup, n: Node) -> None:
-        """Filter and Score find n for the next pod, which is assumed in the snapshot (K9, K10)."""
+        """Filter and Score choose node n for the next pod, which is assumed in the snapshot.
+
+        Design rules: K9, K10.
+        """
         require(s.cycles(g), s.todo > 0, ~s.is_hopeless(g), *(s.has_room(g, n, r) for r in s.resources))
         s.proposed[g, n] += 1
         s.todo.next = s.todo - 1
@@ -150,7 +172,10 @@ def _cycle(m: Machine, s: State) -> None:
 
     @m.action
     def fail_pod(g: PodGroup) -> None:
-        """No node passes Filter for the next pod; PlacementFeasible is asked, no PostFilter runs (K9, K10)."""
+        """No node passes Filter for the next pod. PlacementFeasible runs, and PostFilter does not.
+
+        Design rules: K9, K10.
+        """
         require(s.cycles(g), s.todo > 0, ~s.is_hopeless(g), all_(~s.fits(g, n) for n in Node))
         s.todo.next = s.todo - 1
         if s.edition is Edition.SEED:
@@ -163,8 +188,11 @@ def _decide(m: Machine, s: State, scope: Scope) -> None:
 
     @m.action
     def decide_success(g: PodGroup) -> None:
-        """minCount is met: all proposed pods are assumed at once and go on to binding, today by way of Permit; pods
-        that are left return to the queue (K5, K21)."""
+        """minCount is met. All proposed pods are assumed at once and proceed to binding, through Permit in the current
+        edition. The rest return to the queue.
+
+        Design rules: K5, K21.
+        """
         require(s.cycles(g), s.todo == 0, s.is_feasible(g), s.proposals(g) > 0, ~s.simulates())
         s.queue[g] = ite(s.seen[g] > s.scheduled[g] + s.proposals(g), leftovers, Queue.OUTSIDE)
         if s.waiting is not None:
@@ -181,8 +209,11 @@ def _decide(m: Machine, s: State, scope: Scope) -> None:
 
     @m.action
     def decide_unschedulable(g: PodGroup) -> None:
-        """Nothing is found, not even by preemption: nothing of g is bound; it waits for an event, or backs off if one
-        came during the cycle (K7, K10, K21)."""
+        """No placement is found, even with preemption. The cycle binds nothing, and g waits for an event, or backs off
+        if one arrived during the cycle.
+
+        Design rules: K7, K10, K21.
+        """
         require(s.failed(g))
         if scope.preempts:
             require(s.simulates() | ~any_(_may_preempt(s, g, v) for v in PodGroup))
@@ -198,8 +229,11 @@ def _may_preempt(s: State, g: PodGroup, v: PodGroup) -> Expr:
 def _preempt(m: Machine, s: State, scope: Scope) -> None:
     @m.action
     def post_filter(g: PodGroup, v: PodGroup) -> None:
-        """PodGroupPostFilter: the cycle failed and is simulated anew, without the pods of a less important v;
-        not while earlier victims are leaving (K7)."""
+        """PodGroupPostFilter simulates the failed cycle without the pods of a lower-priority group v, unless earlier
+        victims are still terminating.
+
+        Design rule: K7.
+        """
         require(s.failed(g), ~s.simulates(), s.is_eligible(), s.is_candidate(g, v), s.priority[v] < s.priority[g])
         s.candidate[v] = True
         s.todo.next = s.queued
@@ -211,8 +245,11 @@ def _preempt(m: Machine, s: State, scope: Scope) -> None:
 
     @m.action
     def preempt(g: PodGroup) -> None:
-        """Without the candidate g fits: its pods are asked to leave and g is nominated. Nothing binds; g backs off
-        (K8, K21)."""
+        """g fits without the candidate, so the candidate's pods are evicted and g is nominated. Nothing is bound, and g
+        backs off.
+
+        Design rules: K8, K21.
+        """
         require(s.cycles(g), s.todo == 0, s.is_feasible(g), s.proposals(g) > 0, s.simulates())
         for v in PodGroup:
             with when(s.candidate[v] & (s.running(v) > 0)):
@@ -225,8 +262,10 @@ def _preempt(m: Machine, s: State, scope: Scope) -> None:
 
     @m.action
     def victims_leave(v: PodGroup) -> None:
-        """The evicted pods of v are gone; new ones may be created in their place. Room is free, also for what is left
-        of v (K7)."""
+        """The evicted pods of v terminate and free their nodes. Replacements may be created.
+
+        Design rule: K7.
+        """
         require(s.disrupted[v], s.binding(v) == 0, _may_lose_pods(s, v, scope))
         s.wake()
         s.disrupted[v] = False
@@ -239,7 +278,10 @@ def _preempt(m: Machine, s: State, scope: Scope) -> None:
 def _validate(m: Machine, s: State, scope: Scope) -> Callable[..., None]:
     @m.action
     def create_misfit(g: PodGroup) -> None:
-        """A pod of g is seen that has another schedulerName, or another priority (K13)."""
+        """The scheduler observes a pod of g with a different schedulerName or priority.
+
+        Design rule: K13.
+        """
         require(s.seen[g] < scope.pods, ~s.done[g], s.misfits < scope.misfits)
         s.seen[g] += 1
         wrong = choose(Misfit)
@@ -253,7 +295,10 @@ def _validate(m: Machine, s: State, scope: Scope) -> Callable[..., None]:
 
     @m.action
     def reject_invalid(g: PodGroup) -> None:
-        """The pods of g do not agree: no cycle, SchedulerError, and back to the queue (K13, K21)."""
+        """The pods of g disagree, so the group gets SchedulerError and is requeued without a cycle.
+
+        Design rules: K13, K21.
+        """
         require(s.no_cycle(), s.comes_first(g), s.misfit[g] != Misfit.NONE)
         s.queue[g] = Queue.BACKOFF
         latched = s.condition[g] == Condition.SCHEDULED
@@ -261,7 +306,10 @@ def _validate(m: Machine, s: State, scope: Scope) -> Callable[..., None]:
 
     @m.action
     def replace_misfit(g: PodGroup) -> None:
-        """The owner replaces the odd pod by one like the others (K13)."""
+        """The owner replaces the mismatched pod with a matching one.
+
+        Design rule: K13.
+        """
         require(s.misfit[g] != Misfit.NONE)
         s.misfit[g] = Misfit.NONE
 
@@ -285,7 +333,10 @@ def _forget(s: State, g: PodGroup, n: Node, scope: Scope) -> None:
 def _bind(m: Machine, s: State, scope: Scope) -> None:
     @m.action
     def bind(g: PodGroup, n: Node) -> None:
-        """One assumed pod of g is bound, on its own (K5)."""
+        """One assumed pod of g is bound, independently of the others.
+
+        Design rule: K5.
+        """
         require(s.permitted(g, n) > 0)
         s.assumed[g, n] -= 1
         s.bound[g, n] += 1
@@ -294,7 +345,10 @@ def _bind(m: Machine, s: State, scope: Scope) -> None:
 
         @m.action
         def bind_fails(g: PodGroup, n: Node) -> None:
-            """PreBind or Bind fails: that one pod is forgotten, and its group is queued again (K5)."""
+            """PreBind or Bind fails for one pod. The pod is forgotten and its group is requeued.
+
+            Design rule: K5.
+            """
             require(s.permitted(g, n) > 0, s.failures < scope.failures, _may_lose_pods(s, g, scope))
             s.failures.next = s.failures + 1
             _forget(s, g, n, scope)
@@ -304,8 +358,11 @@ def _bind(m: Machine, s: State, scope: Scope) -> None:
 
         @m.action
         def permit_times_out(g: PodGroup, n: Node) -> None:
-            """A pod that Permit held back, for fewer than minCount were left, has waited too long: it is forgotten, and
-            its group is queued again (K5)."""
+            """A pod times out at Permit, where it waited because its group fell below minCount. The pod is forgotten
+            and its group is requeued.
+
+            Design rule: K5.
+            """
             # Minutes: it does not fall into the milliseconds of a cycle, least of all again and again
             require(waiting[g, n] > 0, ~s.cycles(g))
             waiting[g, n] -= 1
@@ -313,7 +370,10 @@ def _bind(m: Machine, s: State, scope: Scope) -> None:
 
     @m.action
     def finish(g: PodGroup) -> None:
-        """minCount pods of g are bound, and the workload starts, and runs to its end. Room is free (K1)."""
+        """With minCount pods bound, the workload of g runs, finishes and frees its nodes.
+
+        Design rule: K1.
+        """
         require(s.running(g) >= scope.min_count, s.binding(g) == 0, ~s.cycles(g), ~s.disrupted[g])
         if scope.cycle is Cycle.POD_GROUP:
             s.wake(but=g)

@@ -27,13 +27,13 @@ def kueue(
     preemptors: int = 1,
     repaired: bool = False,
 ) -> Machine:
-    """Kueue's preemption for fair sharing.
+    """Kueue's preemption for fair sharing within a cohort.
 
-    ``nominal`` and ``weight`` of each ClusterQueue; ``queue``, ``size`` and ``priority`` of each workload.
-    ``strategy``: which fair sharing strategies are configured. ``sticky_head``, ``preemptor_first`` and
-    ``weightless_alike``: whether a preemptor stays the head of its ClusterQueue, whether it goes before the others'
-    heads, and whether shares with weight 0 are equal. ``preemptors`` of different ClusterQueues have preemptions issued
-    in one cycle. ``repaired`` mends what the findings show. ValueError for sizes that make no sense.
+    ``nominal`` and ``weight`` describe each ClusterQueue; ``queue``, ``size`` and ``priority`` each workload.
+    ``strategy``: the configured fair sharing strategies. ``sticky_head``: a preemptor stays the head of its
+    ClusterQueue. ``preemptor_first``: it goes before the other heads. ``weightless_alike``: all shares with weight 0
+    are equal. ``preemptors``: how many ClusterQueues may preempt in one cycle. ``repaired`` applies the fixes that the
+    findings suggest. Raises ValueError for invalid sizes.
     """
     check_each("nominal", nominal, len(nominal), "queue", least=0, most=16)
     check_each("weight", weight, len(nominal), "queue", least=0, most=16)
@@ -48,7 +48,7 @@ def kueue(
 
     @m.action
     def create(w: Workload) -> None:
-        """A workload is submitted; those that were inadmissible are tried again."""
+        """A workload is submitted, and inadmissible workloads are retried."""
         require(~c.created[w], c.stage == Stage.IDLE, c.none_is_issued())
         c.created[w] = True
         for v in Workload:
@@ -56,7 +56,7 @@ def kueue(
 
     @m.action
     def admit(w: Workload) -> None:
-        """w fits, and no head that fits goes first (kueue#3405)."""
+        """Workload w is admitted: it fits, and no other head that fits is ahead of it (kueue#3405)."""
         require(c.stage == Stage.IDLE, c.is_head(w), c.fits(w), c.none_is_issued())
         require(all_(implies((v != w) & c.is_head(v) & c.fits(v), ~c.goes_first(v, w)) for v in Workload))
         c.admitted[w] = True
@@ -70,7 +70,7 @@ def kueue(
 
     @m.action
     def start_preemption(w: Workload) -> None:
-        """No head fits: the scheduler looks for targets, for one that nobody goes before."""
+        """No head fits, so the scheduler looks for preemption targets for the first one."""
         require(c.stage == Stage.IDLE, c.is_head(w), all_(~(c.is_head(v) & c.fits(v)) for v in Workload))
         if preemptors > 1:
             require(~c.issued[w], sum_(ite(c.issued[v], 1, 0) for v in Workload) < preemptors)
@@ -82,34 +82,35 @@ def kueue(
 
         @m.action
         def take_own_target(t: Workload) -> None:
-            """A less important workload of the preemptor's own ClusterQueue becomes a target: its share sinks."""
+            """A lower-priority workload in the preemptor's ClusterQueue becomes a target, which lowers that queue's
+            share."""
             require(c.stage == Stage.TARGETS, c.is_too_much(), c.admitted[t], ~c.target[t], c.is_own_target(t))
             c.target[t] = True
 
     @m.action
     def take_fair_target(t: Workload) -> None:
-        """A workload of another ClusterQueue, which borrows, becomes a target: a strategy allows it (kueue#3779,
-        kueue#7101)."""
+        """A workload in another, borrowing ClusterQueue becomes a target, as a fair sharing strategy allows
+        (kueue#3779, kueue#7101)."""
         require(c.stage == Stage.TARGETS, c.is_too_much(), c.admitted[t], ~c.target[t], c.borrows(t))
         require(c.is_fair_target(t))
         c.target[t] = True
 
     @m.action
     def targets_are_enough() -> None:
-        """The preemptor fits without the targets."""
+        """The preemptor fits once the targets are removed."""
         require(c.stage == Stage.TARGETS, ~c.is_too_much())
         c.stage.next = Stage.FILL_BACK
 
     @m.action
     def give_up(w: Workload) -> None:
-        """There are no further targets, and the preemptor does not fit: it waits for a change."""
+        """No candidates remain and the preemptor does not fit, so it waits for a change."""
         require(c.stage == Stage.TARGETS, c.preemptor[w], c.is_too_much())
         require(all_(~(c.admitted[t] & ~c.target[t] & c.is_candidate(t)) for t in Workload))
         _give_up(c, w)
 
     @m.action
     def fill_back(t: Workload) -> None:
-        """fillBackWorkloads: a target is given back, for the preemptor fits beside it (kueue#14543)."""
+        """fillBackWorkloads spares a target, because the preemptor fits without evicting it (kueue#14543)."""
         require(c.stage == Stage.FILL_BACK, c.target[t], c.fits_beside(t))
         c.target[t] = False
 
@@ -117,8 +118,8 @@ def kueue(
 
         @m.action
         def reject_targets(w: Workload) -> None:
-            """With what was given back the share of the preemptor's ClusterQueue is too high for the targets that are
-            left, or for a place that it took from its own: nobody is preempted (kueue#14543)."""
+            """After fill-back, the share of the preemptor's ClusterQueue is too high to justify the remaining targets,
+            or a place taken within that queue. No workload is preempted (kueue#14543)."""
             require(
                 c.stage == Stage.FILL_BACK, c.preemptor[w], all_(~(c.target[t] & c.fits_beside(t)) for t in Workload)
             )
@@ -135,9 +136,9 @@ def kueue(
 def _preempt(m: Machine, c: Cohort, repaired: bool) -> None:
     @m.action
     def preempt(w: Workload) -> None:
-        """No target can be given back: all are evicted. The preemptor is not admitted yet, but stays the head
-        (kueue#6929, kueue#13662). With two preemptors in a cycle the second only if its targets are none of the
-        first's (kueue#2596)."""
+        """No target can be spared, so all are evicted. The preemptor stays the head and is not admitted yet. A second
+        preemptor in the cycle proceeds only if its targets do not overlap the first's (kueue#6929, kueue#13662,
+        kueue#2596)."""
         require(c.stage == Stage.FILL_BACK, c.preemptor[w], all_(~(c.target[t] & c.fits_beside(t)) for t in Workload))
         if repaired:
             require(c.stays_fair() & c.is_no_easy_target())
@@ -160,8 +161,8 @@ def _preempt(m: Machine, c: Cohort, repaired: bool) -> None:
 def _end_cycle(m: Machine, c: Cohort) -> None:
     @m.action
     def leave_out(w: Workload) -> None:
-        """The second preemptor's targets overlap with the first's, or it would not fit beside that one: it is left out
-        in this cycle (kueue#2596)."""
+        """The second preemptor is skipped in this cycle, because its targets overlap the first's or both would not fit
+        (kueue#2596)."""
         require(c.stage == Stage.FILL_BACK, c.preemptor[w], all_(~(c.target[t] & c.fits_beside(t)) for t in Workload))
         require(~c.goes_with_others())
         c.preemptor[w] = False
@@ -171,7 +172,7 @@ def _end_cycle(m: Machine, c: Cohort) -> None:
 
     @m.action
     def end_cycle() -> None:
-        """What was issued is done: the targets are evicted, the preemptors stay the heads (kueue#2596)."""
+        """The cycle ends: the targets are evicted, and the preemptors stay the heads (kueue#2596)."""
         require((c.stage == Stage.IDLE) | (c.stage == Stage.ENDING), ~c.none_is_issued())
         c.stage.next = Stage.IDLE
         for t in Workload:

@@ -18,13 +18,13 @@ def declare(m: Machine, c: Cohort) -> None:
 
     @m.always
     def quota_never_exceeded() -> Expr:
-        """Admitted workloads use no more than the quota of the cohort (kueue#804)."""
+        """Admitted workloads do not exceed the cohort's quota (kueue#804)."""
         return sum_(ite(c.admitted[w], c.size[w], 0) for w in Workload) <= c.total
 
     @m.step
     def nominal_quota_has_precedence() -> Expr:
-        """No workload is admitted by borrowing while a head that fits would not borrow; one that has
-        preempted for its place may be (kueue#3405)."""
+        """No workload is admitted by borrowing while another head fits without borrowing, unless it has already
+        preempted for its place (kueue#3405)."""
         return all_(
             implies(
                 ~c.admitted[w] & after(c.admitted[w]) & c.would_borrow(w) & ~c.sticky[w],
@@ -35,15 +35,15 @@ def declare(m: Machine, c: Cohort) -> None:
 
     @m.step
     def victims_are_allowed_in_the_end() -> Expr:
-        """What the strategies demand of the victims in another ClusterQueue holds for all that are preempted together,
-        not only while they were gathered (kueue#14543)."""
+        """The fair sharing strategies allow the final set of victims in other ClusterQueues, not only each victim when
+        it was selected (kueue#14543)."""
         return implies(any_(chosen(t) for t in Workload), c.stays_fair())
 
     if c.has_ranks:
 
         @m.step
         def own_victims_are_less_important() -> Expr:
-            """Within its own ClusterQueue a workload has only those of lower priority preempted (kueue#3210)."""
+            """Within its own ClusterQueue, a workload preempts only workloads of lower priority (kueue#3210)."""
             return all_(
                 implies(
                     chosen(t) & c.preemptor[w] & (c.queue[t] == c.queue[w]),
@@ -55,8 +55,8 @@ def declare(m: Machine, c: Cohort) -> None:
 
     @m.step
     def no_useless_victim() -> Expr:
-        """Nobody is preempted whom the preemptor fits beside, and nobody for preemptors that do not fit together all
-        the same (kueue#2596)."""
+        """Every victim is needed, and the preemptors of a cycle fit together once their victims are gone
+        (kueue#2596)."""
         needed = all_(implies(chosen(t), ~c.fits_beside(t)) for t in Workload)
         if c.preemptors == 1:
             return needed
@@ -64,7 +64,7 @@ def declare(m: Machine, c: Cohort) -> None:
 
     @m.sometimes
     def a_workload_is_to_be_preempted() -> Expr:
-        """Targets are found that are enough (kueue#7101)."""
+        """In some run, the scheduler finds enough preemption targets (kueue#7101)."""
         return (c.stage == Stage.FILL_BACK) & any_(c.target[t] for t in Workload)
 
     def at_rest() -> Expr:
@@ -72,11 +72,11 @@ def declare(m: Machine, c: Cohort) -> None:
 
     @m.terminal
     def all_are_at_rest() -> Expr:
-        """Here a run may stop: every workload is admitted, or can neither be admitted nor preempt."""
+        """Every workload is admitted, or can neither be admitted nor preempt."""
         return at_rest()
 
     @m.eventually(fairness=[m.progress()])
     def preemption_comes_to_rest() -> Expr:
-        """Nobody preempts each other for ever: every run comes to rest (kueue#14543, kueue#3779, kueue#7101,
-        kueue#6774)."""
+        """Preemption eventually stops: workloads do not preempt each other forever (kueue#14543, kueue#3779,
+        kueue#7101, kueue#6774)."""
         return at_rest()

@@ -25,11 +25,10 @@ def predicate_cache(
     room: int = 1,
     repaired: bool = False,
 ) -> Machine:
-    """Volcano's cache of predicate errors: node errors that tasks with one key share within a session.
+    """Volcano's predicate error cache: within a session, tasks with the same key share node errors.
 
-    ``cache``: predicateErrorCacheEnable; ``workers``: also the number of GPU nodes; ``room``: pods of a node.
-    ``repaired``: errors are kept for each pod template, whatever the annotation says.
-    ValueError for sizes that make no sense.
+    ``cache``: predicateErrorCacheEnable. ``workers``: the number of workers, and of GPU nodes. ``room``: pods per node.
+    ``repaired``: errors are cached per pod template, regardless of the annotation. Raises ValueError for invalid sizes.
     """
     checked = scope(workload, constraint, annotation, edition, cache, jobs, workers, room, first, repaired)
     m = Machine("predicate_cache", doc="Volcano's cache of predicate errors")
@@ -46,7 +45,10 @@ def predicate_cache(
 def _session(m: Machine, s: State) -> None:
     @m.action
     def open_session() -> None:
-        """A session begins: a new cache, and every job that has nothing bound is to be tried (T4)."""
+        """A session opens with an empty cache, and will try every job that has no bound pods.
+
+        Design rule: T4.
+        """
         require(~s.session, any_(s.phase[j] == Phase.PENDING for j in Job))
         s.session.next = True
         for j in Job:
@@ -56,13 +58,19 @@ def _session(m: Machine, s: State) -> None:
 
     @m.action
     def pop_job(j: Job) -> None:
-        """The next job's turn: a statement begins (T4)."""
+        """The next job is popped, and a statement begins.
+
+        Design rule: T4.
+        """
         require(s.session, s.turn.is_none(), s.phase[j] == Phase.PENDING)
         s.turn.next = j
 
     @m.action
     def close_session() -> None:
-        """Every job has been tried; the others get another try in the next session (T4)."""
+        """The session closes after trying every job. Jobs that failed are retried in the next session.
+
+        Design rule: T4.
+        """
         require(s.session, s.turn.is_none(), all_(s.phase[j] != Phase.PENDING for j in Job))
         s.session.next = False
         for j in Job:
@@ -78,7 +86,10 @@ def _place(m: Machine, s: State, checked: Scope, first: First, room: int) -> Non
 
     @m.action
     def pop_task(j: Job, r: Replica) -> None:
-        """The next task; master or worker, their order is not said (T3)."""
+        """The next task is popped. The order of master and workers is unspecified.
+
+        Design rule: T3.
+        """
         require(s.turn == j, s.task.is_none(), s.waiting(j, r) > 0)
         if first is not First.ANY:
             require(comes_first(j, r))
@@ -86,9 +97,11 @@ def _place(m: Machine, s: State, checked: Scope, first: First, room: int) -> Non
 
     @m.action
     def check_node(j: Job, r: Replica, n: Node) -> None:
-        """The predicate is asked: nodeSelector and required affinity, both, and whether there is room. An error is
-        kept under the key of the task; a node with an error under that key is refused without asking. Nodes are
-        checked in parallel, so in any order (T1, T4)."""
+        """The predicate checks nodeSelector, required affinity and free room. An error is cached under the task's key,
+        and a node with a cached error is refused without a check. Nodes are checked in any order.
+
+        Design rules: T1, T4.
+        """
         require(s.turn == j, s.task == r, s.checked[n] == Checked.NOT_YET)
         fits = (s.suits[r, n] == 1) & (s.used(n) < room)
         answer = ite(fits, Checked.FITS, Checked.FAILED)
@@ -101,7 +114,10 @@ def _place(m: Machine, s: State, checked: Scope, first: First, room: int) -> Non
 
     @m.action
     def allocate(j: Job, r: Replica, n: Node) -> None:
-        """The statement puts the task on one of the nodes that are left; scores are not modelled (T6)."""
+        """The statement places the task on a feasible node. Scores are not modelled.
+
+        Design rule: T6.
+        """
         require(s.turn == j, s.task == r, s.all_checked(), s.checked[n] == Checked.FITS)
         s.placed[j, r, n] += 1
         _next_task(s)
@@ -110,7 +126,10 @@ def _place(m: Machine, s: State, checked: Scope, first: First, room: int) -> Non
 def _statement(m: Machine, s: State, may_fail: bool) -> None:
     @m.action
     def commit(j: Job) -> None:
-        """The job is ready, all of its pods have a node: they are bound (T3)."""
+        """All pods of the job have a node, so they are bound.
+
+        Design rule: T3.
+        """
         require(s.turn == j, s.task.is_none(), s.is_whole(j))
         s.phase[j] = Phase.BOUND
         s.turn.next = None
@@ -119,7 +138,10 @@ def _statement(m: Machine, s: State, may_fail: bool) -> None:
 
         @m.action
         def discard(j: Job) -> None:
-            """No node is left for a task: the statement is undone, the job stays Pending (T3)."""
+            """A task has no feasible node. The statement is discarded and the job stays Pending.
+
+            Design rule: T3.
+            """
             require(s.turn == j, ~s.task.is_none(), s.all_checked())
             require(all_(s.checked[n] != Checked.FITS for n in Node))
             s.phase[j] = Phase.TRIED
@@ -131,8 +153,10 @@ def _statement(m: Machine, s: State, may_fail: bool) -> None:
 def _finish(m: Machine, s: State) -> object:
     @m.action
     def finish(j: Job) -> None:
-        """A job ends. Within a session nobody would see it, as a session has a snapshot: so it happens between two
-        (T4)."""
+        """A job finishes. This is modelled between sessions, because a session sees only its snapshot.
+
+        Design rule: T4.
+        """
         require(~s.session, s.phase[j] == Phase.BOUND)
         s.phase[j] = Phase.DONE
         _release(s, j)

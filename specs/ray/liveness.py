@@ -44,12 +44,16 @@ def declare_liveness(m: Machine, s: State) -> None:
 
     @m.leads_to(fairness=[*assumed.loops(), *assumed.often("terminate_instance", "termination_timed_out")])
     def released_instances_leave(i: Instance) -> tuple[Expr, Expr]:
-        """What Ray has left, or never reached, is terminated, if the cloud does so at last (R11, R15)."""
+        """An instance on which Ray stopped or never started is eventually terminated, assuming that the cloud provider
+        eventually complies.
+
+        Design rules: R11, R15.
+        """
         return among(s.status[i], *TO_TERMINATE, Status.TERMINATING), s.status[i] == Status.TERMINATED
 
     @m.leads_to(fairness=[*assumed.loops(), *assumed.often("launch_instance", "request_timed_out", "request_given_up")])
     def requests_are_answered(i: Instance) -> tuple[Expr, Expr]:
-        """A requested row gets an instance or is given up (ray#65694)."""
+        """A requested instance is eventually allocated or given up (ray#65694)."""
         ends = (Status.ALLOCATED, Status.ALLOCATION_FAILED, Status.TERMINATED)
         return s.status[i] == Status.REQUESTED, among(s.status[i], *ends)
 
@@ -62,6 +66,9 @@ def declare_liveness(m: Machine, s: State) -> None:
 
         @m.leads_to(fairness=[*assumed.loops(), *assumed.often(*moves, *unsticks, *drains)])
         def pending_jobs_run() -> tuple[Expr, Expr]:
-            """While jobs wait, one runs at last, if the cloud, the installer and Ray succeed sometimes, and a job is
-            placed sometimes where it may be, before instance or node are lost (R5, R9)."""
+            """If jobs are pending, one eventually runs. This assumes that launches, installs and Ray starts eventually
+            succeed, and that a job is eventually placed before its node is lost.
+
+            Design rules: R5, R9.
+            """
             return s.pending > 0, s.busy() > 0

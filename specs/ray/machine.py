@@ -49,16 +49,18 @@ def ray(
     types: int = 1,
     max_nodes: int = 0,
 ) -> Machine:
-    """Ray's autoscaler v2: instance life cycle, reconcile loop, and a cloud that fails in every way it can.
+    """Ray's autoscaler v2: the instance life cycle and reconcile loop, with an unreliable cloud provider.
 
-    ``instances``: rows, of which ``max_workers`` may be in use by intention; ``jobs``: each takes a whole node;
-    ``retries``: launches that may time out before a row is given up; ``late_launches``: how many of those may still
-    come; ``upscaling_speed``: whole nodes per running node, 0 for one a loop. What may happen: rows time out
-    (``timers``), instances ``vanish``, Ray nodes ``crash``, somebody ``drains`` them, Ray may ``late_start``,
-    ``errors`` abort a loop, the user may ``reconfigure`` the maximum and call ``request_resources`` for up to so many
-    nodes. ``split``: the world moves while a loop works on its snapshot. ``repaired``: what README.md's findings would
-    have. ``types``: worker groups, each with its rows, ``min_workers`` and ``max_workers``; ``max_nodes`` of all of
-    them together, 0 for no such limit. ValueError for sizes that make no sense.
+    ``instances``: instance records, of which the autoscaler aims to use at most ``max_workers``. ``jobs``: jobs that
+    take a whole node each. ``retries``: launch timeouts before an instance is given up. ``late_launches``: how many of
+    those launches may still succeed. ``upscaling_speed``: launches per running node, or 0 for one per loop. ``types``:
+    worker groups, each with its own records, ``min_workers`` and ``max_workers``. ``max_nodes``: the limit across
+    groups, or 0 for none.
+
+    Optional events: ``timers`` expire, instances ``vanish``, Ray nodes ``crash``, an operator ``drains`` them, Ray has
+    a ``late_start``, ``errors`` abort a loop, and the user may ``reconfigure`` the maximum or call
+    ``request_resources`` for up to that many nodes. ``split``: the cluster changes while a loop works on its snapshot.
+    ``repaired`` applies the fixes that the findings suggest. Raises ValueError for invalid sizes.
     """
     scope = Scope(
         edition,
@@ -84,7 +86,7 @@ def ray(
         types,
         max_nodes,
     )
-    m = Machine("ray", doc="Ray's autoscaler v2: rows of instances, reconciled with a cloud and the GCS")
+    m = Machine("ray", doc="Ray's autoscaler v2: instance records, reconciled with the cloud and the GCS")
     s = State(m, scope)
     m.attach(s)
     declare_world(m, s)
@@ -138,7 +140,10 @@ def _loop(m: Machine, s: State) -> None:
 
     @m.action
     def next_phase() -> None:
-        """Everything that this phase has to do is done: the next one, or a pause after the last (R5)."""
+        """The current phase has no work left. The loop moves to the next phase, or pauses after the last.
+
+        Design rule: R5.
+        """
         require(phases.done())
         s.loop.next = phases.following(phases.order)
         s.choose_none()
@@ -147,7 +152,10 @@ def _loop(m: Machine, s: State) -> None:
 
         @m.action
         def abort_loop() -> None:
-            """An error: the rest of the loop is left out, whatever it was to be (R6)."""
+            """An error aborts the rest of the loop.
+
+            Design rule: R6.
+            """
             require(s.loop != Loop.REST)
             s.loop.next = Loop.REST
             s.choose_none()

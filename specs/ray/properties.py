@@ -40,7 +40,8 @@ def _is_left_as_published(m: Machine, source: Status, s: State, targets: tuple[S
         )
 
     legal.__name__ = f"{source.name.lower()}_is_left_as_published"
-    legal.__doc__ = f"From {source.name} only to {' or '.join(x.name for x in allowed)} (R11)."
+    targets = " or ".join(each.name for each in allowed)
+    legal.__doc__ = f"{source.name} is followed only by {targets}.\n\nDesign rule: R11."
     m.step(legal)
 
 
@@ -51,7 +52,10 @@ def _enters(s: State, i: Instance, *statuses: Status) -> Expr:
 def _rows(m: Machine, s: State) -> None:
     @m.step
     def new_rows_begin_as_published() -> Expr:
-        """A new row begins as ALLOCATED, QUEUED or TERMINATING (R10)."""
+        """A new instance record starts as ALLOCATED, QUEUED or TERMINATING.
+
+        Design rule: R10.
+        """
         return all_(
             implies(
                 (s.status[i] == Status.ABSENT) & (after(s.status[i]) != Status.ABSENT),
@@ -62,13 +66,19 @@ def _rows(m: Machine, s: State) -> None:
 
     @m.step
     def subscribers_are_told() -> Expr:
-        """A row enters a state that asks a subscriber for something only together with the order (R5, R11)."""
+        """When a record enters a state that needs a subscriber to act, the subscriber is notified in the same step.
+
+        Design rules: R5, R11.
+        """
         told = (Order.ASKED, Order.FORCED)
         return all_(implies(_enters_active(s, i), among(after(s.order[i]), *told)) for i in Instance)
 
     @m.always
     def instances_belong_to_rows() -> Expr:
-        """What a row's place knows of the cloud, the row names (R16)."""
+        """A record has a cloud instance only in the states that allow one.
+
+        Design rule: R16.
+        """
         return all_(implies(s.cloud[i], among(s.status[i], *HAS_CLOUD_INSTANCE)) for i in Instance)
 
 
@@ -83,7 +93,10 @@ def _enters_active(s: State, i: Instance) -> Expr:
 def _loop(m: Machine, s: State) -> None:
     @m.step
     def sync_is_passive() -> Expr:
-        """The sync phase asks nobody for anything (R4, R5)."""
+        """The sync phase sends no requests.
+
+        Design rules: R4, R5.
+        """
         asked = (Order.ASKED, Order.FORCED)
         return implies(
             s.loop == Loop.SYNC,
@@ -94,7 +107,10 @@ def _loop(m: Machine, s: State) -> None:
 
         @m.step
         def only_loops_move_rows() -> Expr:
-            """Between two loops, whatever happens, no row moves: the next sync sees it (R15)."""
+            """No record changes state between loops. The next sync observes what happened.
+
+            Design rule: R15.
+            """
             return implies(
                 (s.loop == Loop.REST) & (after(s.loop) == Loop.REST),
                 all_(after(s.status[i]) == s.status[i] for i in Instance),
@@ -104,15 +120,20 @@ def _loop(m: Machine, s: State) -> None:
 
         @m.always
         def snapshot_is_of_one_age() -> Expr:
-            """Jobs that run and jobs that wait, in the snapshot, are no more than there are (R4, R18)."""
+            """The running and pending jobs in the snapshot do not exceed the total number of jobs.
+
+            Design rules: R4, R18.
+            """
             return s.seen_pending + count_(s.seen_node[i] == Node.BUSY for i in Instance) <= s.scope.jobs
 
         if s.scope.jobs < s.scope.all_nodes and not (s.scope.min_workers or s.scope.request_resources):
 
             @m.step
             def queued_for_a_job_that_may_be() -> Expr:
-                """No row is queued where as many rows as there may be jobs count already, whatever the snapshot says:
-                there is no job for its node (R5, R18)."""
+                """No instance is queued when there is already one for every possible job, whatever the snapshot shows.
+
+                Design rules: R5, R18.
+                """
                 return all_(
                     implies(
                         (s.status[i] == Status.ABSENT) & (after(s.status[i]) == Status.QUEUED),
@@ -123,14 +144,17 @@ def _loop(m: Machine, s: State) -> None:
 
     @m.always
     def releases_before_launches() -> Expr:
-        """When launches are decided, the cloud has been asked to take back all that is done with (ray#63766)."""
+        """Termination of all stopped and failed instances is requested before launches are decided (ray#63766)."""
         return implies(s.loop == Loop.LAUNCH, all_(~among(s.status[i], *TO_TERMINATE) for i in Instance))
 
 
 def _limits(m: Machine, s: State) -> None:
     @m.step
     def queued_within_maximum() -> Expr:
-        """A row is queued only while the rows of its group that count are fewer than the group's maximum (R1, R9)."""
+        """An instance is queued only while its worker group is below its maximum.
+
+        Design rules: R1, R9.
+        """
         return all_(
             implies((s.status[i] == Status.ABSENT) & (after(s.status[i]) == Status.QUEUED), s.counted_of(i) < s.most)
             for i in Instance
@@ -140,7 +164,10 @@ def _limits(m: Machine, s: State) -> None:
 
         @m.step
         def queued_within_maximum_of_all() -> Expr:
-            """A row is queued only while all rows that count are fewer than the maximum of the cluster (R9)."""
+            """An instance is queued only while the cluster is below its maximum.
+
+            Design rule: R9.
+            """
             return all_(
                 implies(
                     (s.status[i] == Status.ABSENT) & (after(s.status[i]) == Status.QUEUED),
@@ -151,7 +178,10 @@ def _limits(m: Machine, s: State) -> None:
 
     @m.step
     def queued_for_a_need() -> Expr:
-        """A row is queued only if jobs, minimum or request_resources need more than there is (R5)."""
+        """An instance is queued only if jobs, min_workers or request_resources need more instances.
+
+        Design rule: R5.
+        """
         return all_(
             implies(
                 (s.status[i] == Status.ABSENT) & (after(s.status[i]) == Status.QUEUED),
@@ -162,19 +192,25 @@ def _limits(m: Machine, s: State) -> None:
 
     @m.always
     def launches_within_concurrency() -> Expr:
-        """No more launches are under way than max_concurrent_launches (R13)."""
+        """The launches in progress do not exceed max_concurrent_launches.
+
+        Design rule: R13.
+        """
         return s.requested() <= s.scope.max_concurrent_launches
 
     @m.always
     def launches_within_speed() -> Expr:
-        """One loop launches no more than upscaling_speed allows (R13)."""
+        """One loop launches no more instances than upscaling_speed allows.
+
+        Design rule: R13.
+        """
         return implies(s.loop == Loop.LAUNCH, all_(s.chosen_of(i) <= s.launch_limit(i) for i in Instance))
 
 
 def _nodes(m: Machine, s: State) -> None:
     @m.always
     def running_rows_have_a_node() -> Expr:
-        """The scheduler finds a Ray node for each row that is RAY_RUNNING (ray#63424)."""
+        """The scheduler finds a Ray node for every RAY_RUNNING record (ray#63424)."""
         return implies(
             s.loop == Loop.SCALE,
             all_(implies(s.status[i] == Status.RAY_RUNNING, s.seen_node[i] != Node.NONE) for i in Instance),
@@ -182,8 +218,10 @@ def _nodes(m: Machine, s: State) -> None:
 
     @m.step
     def needed_nodes_are_not_idle() -> Expr:
-        """A node that can refuse is asked to drain only if it is idle, and minimum, request_resources and jobs can do
-        without it (R5)."""
+        """An idle drain is requested only for an idle node that jobs, min_workers and request_resources do not need.
+
+        Design rule: R5.
+        """
         return all_(
             implies(
                 _enters(s, i, Status.RAY_STOP_REQUESTED) & (after(s.order[i]) == Order.ASKED),
@@ -194,15 +232,17 @@ def _nodes(m: Machine, s: State) -> None:
 
     @m.always
     def terminated_instances_are_idle() -> Expr:
-        """No job runs on an instance that the cloud was asked to terminate (ray#34019)."""
+        """No job runs on an instance whose termination was requested (ray#34019)."""
         return all_(implies(s.status[i] == Status.TERMINATING, s.node[i] != Node.BUSY) for i in Instance)
 
     if not s.scope.repaired:
 
         @m.step
         def every_choice_moves_a_row() -> Expr:
-            """What the scheduler chooses to drain moves to RAY_STOP_REQUESTED; no edge leads from there to itself (R5,
-            R11)."""
+            """Every node that the scheduler chooses to drain enters RAY_STOP_REQUESTED from another state.
+
+            Design rules: R5, R11.
+            """
             chosen = (s.loop == Loop.SCALE) & (after(s.chosen) > s.chosen)
             return implies(chosen, any_(_enters(s, i, Status.RAY_STOP_REQUESTED) for i in Instance))
 
@@ -210,7 +250,10 @@ def _nodes(m: Machine, s: State) -> None:
 
         @m.step
         def idle_termination_keeps_minimum() -> Expr:
-            """After a node was found idle for too long, at least min_workers rows are left that stay (R1, R5)."""
+            """After an idle drain is requested, at least min_workers instances remain that are not leaving.
+
+            Design rules: R1, R5.
+            """
             return all_(
                 implies(
                     _enters(s, i, Status.RAY_STOP_REQUESTED) & (after(s.order[i]) == Order.ASKED),
@@ -223,17 +266,26 @@ def _nodes(m: Machine, s: State) -> None:
 def _reachable(m: Machine, s: State) -> None:
     @m.possible
     def everything_can_end() -> Expr:
-        """From every state the cluster can become empty, with nothing to do (R5)."""
+        """From every reachable state, the cluster can still become empty with no pending jobs.
+
+        Design rule: R5.
+        """
         return (s.pending == 0) & all_(s.status[i] == Status.ABSENT for i in Instance) & (s.extra == 0)
 
     @m.sometimes
     def the_maximum_runs() -> Expr:
-        """All that the configuration allows and jobs need is running, and works (R9)."""
+        """In some run, the cluster scales up as far as the configuration allows and the jobs need, and runs a job.
+
+        Design rule: R9.
+        """
         return (s.running() == min(s.scope.all_nodes, s.scope.jobs)) & (s.busy() >= 1)
 
     @m.sometimes
     def a_drain_finds_a_job() -> Expr:
-        """A job was faster than the request to drain: it will be refused (R14)."""
+        """In some run, a job reaches a node before the drain request does.
+
+        Design rule: R14.
+        """
         return any_(
             (s.order[i] == Order.ASKED) & (s.status[i] == Status.RAY_STOP_REQUESTED) & (s.node[i] == Node.BUSY)
             for i in Instance
@@ -243,14 +295,20 @@ def _reachable(m: Machine, s: State) -> None:
 
         @m.sometimes
         def a_launch_is_tried_again() -> Expr:
-            """A launch is under way for a row whose first one timed out (R11)."""
+            """In some run, a launch that timed out is retried.
+
+            Design rule: R11.
+            """
             return any_((s.status[i] == Status.REQUESTED) & (s.tries[i] > 0) for i in Instance)
 
     if s.scope.request_resources:
 
         @m.sometimes
         def a_request_is_granted() -> Expr:
-            """All nodes that request_resources asked for run, and no job waits or runs (R19)."""
+            """In some run, all nodes asked for by request_resources are running while there are no jobs.
+
+            Design rule: R19.
+            """
             return (
                 (s.constraint > s.scope.types * s.scope.min_workers)
                 & (s.running() >= s.constraint)

@@ -16,7 +16,7 @@ def declare_stuck(m: Machine, s: State) -> Actions:
 
         @m.action
         def ray_node_missing(i: Instance) -> None:
-            """The GCS no longer knows the row's node: it has stopped (ray#63424)."""
+            """The GCS no longer lists the instance's node, so the record becomes RAY_STOPPED (ray#63424)."""
             waits = (Status.RAY_RUNNING, Status.RAY_STOP_REQUESTED, Status.RAY_STOPPING)
             require(s.loop == Loop.STUCK, among(s.status[i], *waits), s.seen_node[i] == Node.NONE)
             s.status[i] = Status.RAY_STOPPED
@@ -57,7 +57,7 @@ def _requests_time_out(m: Machine, s: State) -> None:
 
         @m.action
         def request_timed_out(i: Instance) -> None:
-            """The launch takes too long: the row is queued again. The old request may still succeed, later."""
+            """The launch times out and the instance is queued again. The old request may still succeed later."""
             require(_stuck(s, i, Status.REQUESTED), s.tries[i] < s.scope.retries)
             s.status[i] = Status.QUEUED
             s.tries[i] += 1
@@ -65,7 +65,7 @@ def _requests_time_out(m: Machine, s: State) -> None:
 
     @m.action
     def request_given_up(i: Instance) -> None:
-        """The launch took too long once too often."""
+        """The launch times out and has no retries left."""
         require(_stuck(s, i, Status.REQUESTED), s.tries[i] == s.scope.retries)
         give_up(i)
         s.status[i] = Status.ALLOCATION_FAILED
@@ -85,7 +85,8 @@ def _others_time_out(m: Machine, s: State, first: Actions) -> None:
 
         @m.action
         def allocation_timed_out(i: Instance) -> None:
-            """Ray does not start on the instance: 2.60 marks the row, 2.48 terminates at once (kuberay#4226)."""
+            """Ray does not start in time. Ray 2.60 marks the record ALLOCATION_TIMEOUT; 2.48 terminates the instance at
+            once (kuberay#4226)."""
             require(stuck(i, Status.ALLOCATED))
             s.status[i] = Status.ALLOCATION_TIMEOUT if s.scope.current else Status.TERMINATING
             s.order[i] = Order.NONE if s.scope.current else Order.ASKED
@@ -94,21 +95,21 @@ def _others_time_out(m: Machine, s: State, first: Actions) -> None:
 
         @m.action
         def install_timed_out(i: Instance) -> None:
-            """The installer takes too long."""
+            """The installation times out."""
             require(stuck(i, Status.RAY_INSTALLING))
             s.status[i] = Status.RAY_INSTALL_FAILED
             s.order[i] = Order.NONE
 
     @m.action
     def drain_timed_out(i: Instance) -> None:
-        """The node neither drains nor refuses: the row is taken to run on."""
+        """The drain request times out, and the record returns to RAY_RUNNING."""
         require(stuck(i, Status.RAY_STOP_REQUESTED))
         s.status[i] = Status.RAY_RUNNING
         s.order[i] = Order.NONE
 
     @m.action
     def termination_timed_out(i: Instance) -> None:
-        """The instance is still listed long after the cloud was asked to terminate it."""
+        """The termination times out: the cloud provider still lists the instance."""
         require(stuck(i, Status.TERMINATING))
         s.status[i] = Status.TERMINATION_FAILED
         s.order[i] = Order.NONE
@@ -122,7 +123,10 @@ def declare_scale(m: Machine, s: State) -> Actions:
 
     @m.action
     def queue_instance(i: Instance) -> None:
-        """Minimum, request_resources or jobs need one more, and the maximum allows it: a new row (R1, R5, R9, R10)."""
+        """A new instance is queued, because jobs, min_workers or request_resources need it and the maximum allows it.
+
+        Design rules: R1, R5, R9, R10.
+        """
         require(s.loop == Loop.SCALE, s.status[i] == Status.ABSENT)
         if s.scope.types == 1:
             require(s.counted() < s.most, s.counted() < s.needed())
@@ -134,8 +138,10 @@ def declare_scale(m: Machine, s: State) -> Actions:
 
     @m.action
     def terminate_idle(i: Instance) -> None:
-        """The node was idle for too long, and none of minimum, request_resources and jobs needs it: Ray is asked to
-        drain (R5, R10, R11)."""
+        """The autoscaler requests a drain of an idle node that jobs, min_workers and request_resources do not need.
+
+        Design rules: R5, R10, R11.
+        """
         require(s.loop == Loop.SCALE, s.status[i] == Status.RAY_RUNNING, s.seen_node[i] == Node.IDLE)
         require(s.needed() < s.counted() - s.chosen)
         if s.scope.types > 1:
@@ -180,7 +186,7 @@ def _terminate_over_maximum(m: Machine, s: State) -> Actions:
 
     @m.action
     def terminate_unstarted(i: Instance) -> None:
-        """More rows than the maximum: this one's instance does not run Ray yet (ray#50868)."""
+        """The cluster exceeds its maximum, so an instance that does not run Ray yet is terminated (ray#50868)."""
         require(over(), among(s.status[i], *unstarted))
         s.status[i] = Status.TERMINATING
         s.order[i] = Order.ASKED
@@ -195,7 +201,11 @@ def _terminate_over_maximum(m: Machine, s: State) -> Actions:
 
     @m.action
     def drain_over_maximum(i: Instance) -> None:
-        """More rows than the maximum, and all run Ray: idle ones go first, but a busy node cannot refuse (R1, R5)."""
+        """The cluster exceeds its maximum and all instances run Ray, so a node is drained. Idle nodes go first, and a
+        busy node cannot refuse.
+
+        Design rules: R1, R5.
+        """
         require(over(), s.status[i] == Status.RAY_RUNNING, all_(~among(s.status[j], *first) for j in Instance))
         idle = s.seen_node[i] == Node.IDLE
         require(idle | all_((s.status[j] != Status.RAY_RUNNING) | (s.seen_node[j] != Node.IDLE) for j in Instance))
@@ -216,8 +226,10 @@ def declare_terminate(m: Machine, s: State) -> Actions:
 
     @m.action
     def terminate(i: Instance) -> None:
-        """Ray has stopped, or never started, or the cloud has failed to terminate the instance before: it is asked to
-        (R11, R16)."""
+        """The autoscaler requests termination, because Ray stopped or never started, or an earlier termination failed.
+
+        Design rules: R11, R16.
+        """
         require(s.loop == Loop.TERMINATE, among(s.status[i], *TO_TERMINATE))
         s.status[i] = Status.TERMINATING
         s.order[i] = Order.ASKED
@@ -230,7 +242,10 @@ def declare_launch(m: Machine, s: State) -> Actions:
 
     @m.action
     def launch(i: Instance) -> None:
-        """The cloud is asked for an instance; not for too many at once (R11, R13, R16)."""
+        """The autoscaler requests an instance from the cloud provider, within the launch limits.
+
+        Design rules: R11, R13, R16.
+        """
         require(s.loop == Loop.LAUNCH, s.status[i] == Status.QUEUED)
         require(s.requested() < s.scope.max_concurrent_launches, s.chosen_of(i) < s.launch_limit(i))
         s.status[i] = Status.REQUESTED
@@ -245,7 +260,10 @@ def declare_install(m: Machine, s: State) -> None:
 
     @m.action
     def install(i: Instance) -> None:
-        """The instance has booted: the installer is told. With KubeRay the pod brings Ray along (R11, R12)."""
+        """The installer is started on a booted instance. With KubeRay, the pod starts Ray itself.
+
+        Design rules: R11, R12.
+        """
         require(s.loop == Loop.INSTALL, s.status[i] == Status.ALLOCATED)
         s.status[i] = Status.RAY_INSTALLING
         s.order[i] = Order.ASKED

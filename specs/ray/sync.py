@@ -17,8 +17,10 @@ def declare_begin(m: Machine, s: State) -> None:
 
     @m.action
     def begin_loop() -> None:
-        """Five seconds are over: the inputs are read. Rows that have ended are history; their places are free for new
-        ones (R4, R5)."""
+        """A loop begins (every five seconds) and reads its inputs. Records that have ended are removed.
+
+        Design rules: R4, R5.
+        """
         require(s.loop == Loop.REST)
         s.loop.next = Loop.SYNC
         s.read_inputs()
@@ -35,7 +37,10 @@ def declare_sync(m: Machine, s: State) -> Actions:
 def _cloud(m: Machine, s: State) -> Actions:
     @m.action
     def allocated(i: Instance) -> None:
-        """The cloud has an instance that no row names: a requested row of its type gets it (R11)."""
+        """An unassigned cloud instance is assigned to a requested record of its type.
+
+        Design rule: R11.
+        """
         lost = s.order[i] == Order.NONE  # or it has come: rows are alike, so it may as well come for such a one
         others = all_((s.status[j] != Status.REQUESTED) | (s.order[j] != Order.NONE) for j in Instance)
         if s.scope.types > 1:
@@ -52,7 +57,10 @@ def _cloud(m: Machine, s: State) -> Actions:
 
     @m.action
     def launch_failed(i: Instance) -> None:
-        """The cloud has reported that the launch failed, and no instance is there to take instead (R15)."""
+        """The cloud provider has reported a failed launch, and no unassigned instance can take its place.
+
+        Design rule: R15.
+        """
         require(s.loop == Loop.SYNC, s.status[i] == Status.REQUESTED)
         require(s.seen_extra_for(i) == 0, s.order[i] == Order.FAILED)
         s.status[i] = Status.ALLOCATION_FAILED
@@ -61,7 +69,10 @@ def _cloud(m: Machine, s: State) -> Actions:
 
     @m.action
     def terminated(i: Instance) -> None:
-        """The cloud no longer lists the instance: asked for or not, the row is over (R11)."""
+        """The cloud provider no longer lists the instance, so its record becomes TERMINATED.
+
+        Design rule: R11.
+        """
         require(s.loop == Loop.SYNC, s.has_cloud(i), ~s.seen_cloud[i])
         s.status[i] = Status.TERMINATED
         s.order[i] = Order.NONE
@@ -71,7 +82,10 @@ def _cloud(m: Machine, s: State) -> Actions:
 
         @m.action
         def adopt(i: Instance) -> None:
-            """An instance that nobody waits for gets a row of its own (R4)."""
+            """A cloud instance that no request is waiting for gets a record of its own.
+
+            Design rule: R4.
+            """
             require(s.loop == Loop.SYNC, s.status[i] == Status.ABSENT, s.seen_extra > 0, s.requested() == 0)
             s.status[i] = Status.ALLOCATED
             s.name_extra(i)
@@ -90,7 +104,10 @@ def _count_late(s: State, i: Instance) -> None:
 def _ray_nodes(m: Machine, s: State) -> Actions:
     @m.action
     def ray_running(i: Instance) -> None:
-        """The GCS lists a Ray node on the instance that runs (R11)."""
+        """The GCS lists a running Ray node on the instance.
+
+        Design rule: R11.
+        """
         require(s.loop == Loop.SYNC, s.seen_cloud[i], s.seen_up(i), among(s.status[i], *BEFORE_RUNNING))
         s.status[i] = Status.RAY_RUNNING
         s.order[i] = Order.NONE
@@ -99,7 +116,10 @@ def _ray_nodes(m: Machine, s: State) -> Actions:
 
     @m.action
     def ray_stopping(i: Instance) -> None:
-        """The GCS says that the node drains (R11)."""
+        """The GCS reports that the node is draining.
+
+        Design rule: R11.
+        """
         require(s.loop == Loop.SYNC, s.seen_cloud[i], s.seen_node[i] == Node.DRAINING)
         require(among(s.status[i], *before_stopping))
         s.status[i] = Status.RAY_STOPPING
@@ -107,7 +127,10 @@ def _ray_nodes(m: Machine, s: State) -> Actions:
 
     @m.action
     def ray_stopped(i: Instance) -> None:
-        """The GCS says that the node is dead (R11, R17)."""
+        """The GCS reports that the node is dead.
+
+        Design rules: R11, R17.
+        """
         require(s.loop == Loop.SYNC, s.seen_cloud[i], s.seen_node[i] == Node.DEAD, among(s.status[i], *BEFORE_STOPPED))
         s.status[i] = Status.RAY_STOPPED
         s.order[i] = Order.NONE
@@ -118,14 +141,20 @@ def _ray_nodes(m: Machine, s: State) -> Actions:
 def _errors(m: Machine, s: State) -> Actions:
     @m.action
     def termination_failed(i: Instance) -> None:
-        """The cloud has reported that it did not terminate the instance (R15)."""
+        """The cloud provider has reported that the termination failed.
+
+        Design rule: R15.
+        """
         require(s.loop == Loop.SYNC, s.seen_cloud[i], s.status[i] == Status.TERMINATING, s.order[i] == Order.FAILED)
         s.status[i] = Status.TERMINATION_FAILED
         s.order[i] = Order.NONE
 
     @m.action
     def drain_rejected(i: Instance) -> None:
-        """RayStopper has reported that the node refused: it runs on (R14)."""
+        """RayStopper has reported that the node refused the drain, so it keeps running.
+
+        Design rule: R14.
+        """
         require(s.loop == Loop.SYNC, s.seen_cloud[i], s.seen_up(i))
         require(s.status[i] == Status.RAY_STOP_REQUESTED, s.order[i] == Order.FAILED)
         s.status[i] = Status.RAY_RUNNING
@@ -136,7 +165,10 @@ def _errors(m: Machine, s: State) -> Actions:
 
         @m.action
         def install_failed(i: Instance) -> None:
-            """The installer has reported that Ray cannot be installed (R15)."""
+            """The installer has reported a failure.
+
+            Design rule: R15.
+            """
             require(s.loop == Loop.SYNC, s.seen_cloud[i], s.seen_node[i] == Node.NONE)
             require(s.status[i] == Status.RAY_INSTALLING, s.order[i] == Order.FAILED)
             s.status[i] = Status.RAY_INSTALL_FAILED

@@ -34,20 +34,26 @@ def _asked(s: State, i: Instance, status: Status) -> Expr:
 def _jobs(m: Machine, s: State) -> None:
     @m.action
     def submit_job() -> None:
-        """A job waits for a node: a task, an actor, or a gang of one node (R18, R19)."""
+        """A job is submitted and waits for a node. It stands for a task, an actor or a one-node gang.
+
+        Design rules: R18, R19.
+        """
         require(_outside(s), s.pending + s.busy() < s.scope.jobs)
         s.pending.next = s.pending + 1
 
     @m.action
     def place_job(i: Instance) -> None:
-        """Ray puts a job on an idle node; the autoscaler never does (R2)."""
+        """Ray places a job on an idle node. The autoscaler never places jobs.
+
+        Design rule: R2.
+        """
         require(_outside(s), s.pending > 0, s.node[i] == Node.IDLE)
         s.pending.next = s.pending - 1
         s.node[i] = Node.BUSY
 
     @m.action
     def finish_job(i: Instance) -> None:
-        """A job ends, and its node is idle."""
+        """A job finishes, and its node becomes idle."""
         require(_outside(s), s.node[i] == Node.BUSY)
         s.node[i] = Node.IDLE
 
@@ -58,7 +64,10 @@ def _users(m: Machine, s: State) -> None:
 
         @m.action
         def request_resources() -> None:
-            """The user asks for a cluster of some size, whatever is pending; the last call counts (R4, R19)."""
+            """The user requests a cluster size, independent of pending jobs. Only the last call counts.
+
+            Design rules: R4, R19.
+            """
             size = choose(range(s.scope.request_resources + 1), "size")
             require(s.loop == Loop.REST, size != s.constraint)
             s.constraint.next = size
@@ -67,7 +76,10 @@ def _users(m: Machine, s: State) -> None:
 
         @m.action
         def change_max_workers() -> None:
-            """The user changes the maximum of the worker group while all is running (R1, R4)."""
+            """The user changes the maximum of the worker group while the cluster runs.
+
+            Design rules: R1, R4.
+            """
             to = choose(range(s.scope.min_workers, s.scope.max_workers + 1), "to")
             require(s.loop == Loop.REST, to != s.most)
             s.most.next = to
@@ -76,14 +88,17 @@ def _users(m: Machine, s: State) -> None:
 def _launches(m: Machine, s: State) -> None:
     @m.action
     def launch_instance(i: Instance) -> None:
-        """The cloud has created the instance; no row names it yet (R16)."""
+        """The cloud provider creates the instance, which no record refers to yet.
+
+        Design rule: R16.
+        """
         require(_asked(s, i, Status.REQUESTED))
         s.order[i] = Order.NONE
         s.add_extra(i)
 
     @m.action
     def fail_launch(i: Instance) -> None:
-        """The cloud refuses the launch and says so: of several asked for at once, some may come and some not."""
+        """The cloud provider reports a failed launch. Other launches of the same batch may succeed."""
         require(_asked(s, i, Status.REQUESTED))
         s.order[i] = Order.FAILED
 
@@ -91,8 +106,10 @@ def _launches(m: Machine, s: State) -> None:
 
         @m.action
         def lose_order(i: Instance) -> None:
-            """What the subscriber was told comes to nothing, and nobody says so: a launch, an installation, a drain or
-            a termination (R15)."""
+            """A launch, install, drain or termination request is silently lost.
+
+            Design rule: R15.
+            """
             require(_outside(s), among(s.order[i], Order.ASKED, Order.FORCED))
             s.order[i] = Order.NONE
 
@@ -100,7 +117,7 @@ def _launches(m: Machine, s: State) -> None:
 
         @m.action
         def launch_late() -> None:
-            """The cloud creates an instance that the autoscaler had given up."""
+            """The cloud provider creates an instance that the autoscaler had given up on."""
             require(_outside(s), s.late > 0)
             s.late.next = s.late - 1
             s.extra.next = s.extra + 1
@@ -109,7 +126,10 @@ def _launches(m: Machine, s: State) -> None:
 def _ray(m: Machine, s: State) -> None:
     @m.action
     def start_ray(i: Instance) -> None:
-        """Ray starts on the instance and tells the GCS: installed, or, with KubeRay, with the pod (R12)."""
+        """Ray starts on the instance, through the installer or the KubeRay pod, and registers with the GCS.
+
+        Design rule: R12.
+        """
         begins = s.status[i] == (Status.ALLOCATED if s.scope.kuberay else Status.RAY_INSTALLING)
         require(_outside(s), s.cloud[i], s.node[i] == Node.NONE, begins)
         if not s.scope.kuberay:
@@ -121,7 +141,7 @@ def _ray(m: Machine, s: State) -> None:
 
         @m.action
         def start_ray_late(i: Instance) -> None:
-            """Ray starts although the autoscaler has stopped waiting for it."""
+            """Ray starts after the autoscaler has stopped waiting for it."""
             given_up = (Status.ALLOCATION_TIMEOUT, Status.RAY_INSTALL_FAILED, Status.TERMINATING)
             require(_outside(s), s.cloud[i], s.node[i] == Node.NONE, among(s.status[i], *given_up))
             s.node[i] = Node.IDLE
@@ -130,7 +150,7 @@ def _ray(m: Machine, s: State) -> None:
 
         @m.action
         def fail_install(i: Instance) -> None:
-            """Ray cannot be installed, after three attempts."""
+            """The installation fails after three attempts."""
             require(_asked(s, i, Status.RAY_INSTALLING))
             s.order[i] = Order.FAILED
 
@@ -138,7 +158,10 @@ def _ray(m: Machine, s: State) -> None:
 def _drains(m: Machine, s: State) -> None:
     @m.action
     def accept_drain(i: Instance) -> None:
-        """The node is idle when the request to drain arrives, or is not asked; what runs there waits again (R14)."""
+        """The node accepts the drain, because it is idle or the drain is forced. A job on it becomes pending again.
+
+        Design rule: R14.
+        """
         idle = (s.order[i] == Order.ASKED) & (s.node[i] == Node.IDLE)
         forced = (s.order[i] == Order.FORCED) & s.up(i)
         require(_outside(s), s.status[i] == Status.RAY_STOP_REQUESTED, idle | forced)
@@ -148,13 +171,16 @@ def _drains(m: Machine, s: State) -> None:
 
     @m.action
     def refuse_drain(i: Instance) -> None:
-        """The node is no longer idle when the request to drain arrives (R14)."""
+        """The node refuses the drain request because it is no longer idle.
+
+        Design rule: R14.
+        """
         require(_asked(s, i, Status.RAY_STOP_REQUESTED), s.node[i] == Node.BUSY)
         s.order[i] = Order.FAILED
 
     @m.action
     def stop_ray(i: Instance) -> None:
-        """A node that drains is done."""
+        """A draining node stops."""
         require(_outside(s), s.node[i] == Node.DRAINING)
         s.node[i] = Node.DEAD
 
@@ -162,7 +188,7 @@ def _drains(m: Machine, s: State) -> None:
 
         @m.action
         def drain_unasked(i: Instance) -> None:
-            """Somebody else drains the node: the cloud's notice of a preemption, or an operator."""
+            """A preemption notice or an operator drains the node."""
             require(_outside(s), s.up(i))
             _requeue(s, i)
             s.node[i] = Node.DRAINING
@@ -171,7 +197,10 @@ def _drains(m: Machine, s: State) -> None:
 def _terminations(m: Machine, s: State) -> None:
     @m.action
     def terminate_instance(i: Instance) -> None:
-        """The cloud takes the instance back (R16)."""
+        """The cloud provider terminates the instance.
+
+        Design rule: R16.
+        """
         require(_asked(s, i, Status.TERMINATING))
         _requeue(s, i)
         s.order[i] = Order.NONE
@@ -180,7 +209,7 @@ def _terminations(m: Machine, s: State) -> None:
 
     @m.action
     def fail_termination(i: Instance) -> None:
-        """The cloud refuses to terminate the instance and says so."""
+        """The cloud provider reports a failed termination."""
         require(_asked(s, i, Status.TERMINATING))
         s.order[i] = Order.FAILED
 
@@ -190,7 +219,7 @@ def _losses(m: Machine, s: State) -> None:
 
         @m.action
         def lose_instance(i: Instance) -> None:
-            """The cloud takes the instance away unasked."""
+            """The instance is lost without a termination request."""
             require(_outside(s), s.cloud[i])
             _requeue(s, i)
             s.order[i] = Order.NONE
@@ -201,14 +230,17 @@ def _losses(m: Machine, s: State) -> None:
 
         @m.action
         def kill_ray(i: Instance) -> None:
-            """Ray dies on the instance."""
+            """Ray crashes on the instance."""
             require(_outside(s), s.up(i))
             _requeue(s, i)
             s.node[i] = Node.DEAD
 
         @m.action
         def forget_node(i: Instance) -> None:
-            """The GCS forgets a dead node (R17)."""
+            """The GCS forgets a dead node.
+
+            Design rule: R17.
+            """
             require(_outside(s), s.node[i] == Node.DEAD)
             s.node[i] = Node.NONE
 

@@ -29,8 +29,11 @@ def declare_events(m: Machine, s: State, events: Events) -> list[Callable[..., A
 def _quotas(m: Machine, s: State) -> None:
     @m.action
     def change_quota(n: Namespace, k: Quota) -> None:
-        """A ResourceQuota comes, goes, or says another weight, 0 here for none or an invalid one. The cache follows;
-        a session that is open does not (V1, V2, V3)."""
+        """A ResourceQuota is created, deleted or given a new weight (0 means missing or invalid). The cache sees the
+        change, and an open session does not.
+
+        Design rules: V1, V2, V3.
+        """
         require(s.left["quota_changes"] > 0)
         s.left["quota_changes"].next = s.left["quota_changes"] - 1
         s.quota[n, k] = choose(range(HEAVIEST + 1), "weight")
@@ -39,7 +42,7 @@ def _quotas(m: Machine, s: State) -> None:
 def _drains(m: Machine, s: State) -> Callable[..., Any]:
     @m.action
     def drain_node(q: Queue, n: Namespace, j: Job) -> None:
-        """A node of one unit is taken away, and with it a task (volcano#5805)."""
+        """A one-unit node is removed, together with its task (volcano#5805)."""
         require(s.session == Session.CLOSED, s.left["drains"] > 0, s.bound[q, n, j] > 0)
         s.left["drains"].next = s.left["drains"] - 1
         s.down.next = s.down + 1
@@ -47,7 +50,7 @@ def _drains(m: Machine, s: State) -> Callable[..., Any]:
 
     @m.action
     def return_node() -> None:
-        """A node is back (volcano#5805)."""
+        """A removed node returns (volcano#5805)."""
         require(s.session == Session.CLOSED, s.down > 0)
         s.down.next = s.down - 1
 
@@ -57,7 +60,7 @@ def _drains(m: Machine, s: State) -> Callable[..., Any]:
 def _scale_ups(m: Machine, s: State) -> None:
     @m.action
     def policy_arrives(q: Queue, n: Namespace, j: Job) -> None:
-        """A job grows by one task that it needs: the scheduler's cache hears of the new PodGroup (volcano#6010)."""
+        """A job grows by one required task, and the scheduler's cache receives the updated PodGroup (volcano#6010)."""
         require(s.session == Session.CLOSED, s.left["scale_ups"] > 0)
         require(s.phase[q, n, j] == Phase.INQUEUE, ~s.policy[q, n, j])
         s.left["scale_ups"].next = s.left["scale_ups"] - 1
@@ -65,7 +68,8 @@ def _scale_ups(m: Machine, s: State) -> None:
 
     @m.action
     def pod_arrives(q: Queue, n: Namespace, j: Job) -> None:
-        """Then of the new pod; in the current edition perhaps of the pod first (volcano#6010)."""
+        """The cache receives the new pod. In the current edition it may arrive before the updated PodGroup
+        (volcano#6010)."""
         require(s.session == Session.CLOSED, ~s.pods[q, n, j])
         if s.is_today:
             early = sum_(ite(s.pods[p, k, i] & ~s.policy[p, k, i], 1, 0) for p in Queue for k in Namespace for i in Job)
@@ -78,9 +82,12 @@ def _scale_ups(m: Machine, s: State) -> None:
 def _bind_failures(m: Machine, s: State) -> None:
     @m.action
     def commit_fails(q: Queue, n: Namespace, j: Job) -> None:
-        """The bind of one task fails at commit. The design says nothing of it; here all of the statement is undone. In
-        the current edition only the failed operation is, and its task is on no list until the next session. The job is
-        pushed back, there only if it has tasks on its list (V4, volcano#2462)."""
+        """Binding one task fails at commit. The design does not cover this, so the whole statement is undone and the
+        job is requeued. The current edition undoes only the failed operation, drops its task until the next session,
+        and requeues the job only if it has other pending tasks (volcano#2462).
+
+        Design rule: V4.
+        """
         require(s.left["bind_failures"] > 0)
         if s.slow:
             require(s.piped[q, n, j] == 0)
@@ -100,8 +107,7 @@ def _bind_failures(m: Machine, s: State) -> None:
 def _slow_ends(m: Machine, s: State) -> Callable[..., Any]:
     @m.action
     def finish_slowly(q: Queue, n: Namespace, j: Job) -> None:
-        """A ready job ends, but its tasks take their time to go: a session sees them as releasing
-        (volcano#5044)."""
+        """A ready job finishes, but its tasks terminate slowly, so a session sees them as releasing (volcano#5044)."""
         require(s.session == Session.CLOSED, s.phase[q, n, j] == Phase.RUNNING, s.is_ready(q, n, j))
         require(s.left["slow_ends"] > 0)
         s.left["slow_ends"].next = s.left["slow_ends"] - 1
@@ -111,13 +117,16 @@ def _slow_ends(m: Machine, s: State) -> Callable[..., Any]:
 
     @m.action
     def gone() -> None:
-        """They are gone; the next session sees it (volcano#5044)."""
+        """The releasing tasks are gone, which the next session sees (volcano#5044)."""
         require(s.session == Session.CLOSED, s.going > 0)
         s.going.next = 0
 
     @m.action
     def pipeline(q: Queue, n: Namespace, j: Job) -> None:
-        """Nothing is free for a task, but something will be: the statement promises it that (V4, volcano#5044)."""
+        """The statement pipelines a task onto resources that are being released (volcano#5044).
+
+        Design rule: V4.
+        """
         require(s.turn[q, n, j], s.placed(q, n, j) < s.goal(q, n, j), ~s.fits(q, n), s.will_fit(q))
         s.piped[q, n, j] += 1
         s.in_queue[q] += 1
@@ -125,8 +134,11 @@ def _slow_ends(m: Machine, s: State) -> Callable[..., Any]:
 
     @m.action
     def end_pipelined(q: Queue, n: Namespace, j: Job) -> None:
-        """The job would have minAvailable tasks, but some of them only later: nothing is bound, and the job is not
-        pushed back. In the current edition the statement is neither committed nor discarded (V4, volcano#5044)."""
+        """The job reaches minAvailable only with pipelined tasks, so nothing is bound and the job is not requeued. The
+        current edition neither commits nor discards the statement (volcano#5044).
+
+        Design rule: V4.
+        """
         require(s.turn[q, n, j], s.placed(q, n, j) == s.goal(q, n, j), s.piped[q, n, j] > 0)
         if not s.is_today:
             s.undo(q, n, j)

@@ -38,11 +38,12 @@ def volcano(
     bind_failures: int = 0,
     slow_ends: int = 0,
 ) -> Machine:
-    """Volcano's allocate action: proportion, namespace fair share, DRF, gangs, statements.
+    """Volcano's allocate action with the proportion, namespace fair share, DRF and gang plugins.
 
-    ``jobs``: of each namespace in each queue; ``minimum``: minAvailable of their ``size`` tasks; size, weights and
-    memory: one number, or one for each. ``repaired`` mends what the findings show. The last five say how often each
-    event happens. Layouts other than grid bring their own numbers. ValueError for sizes that make no sense.
+    ``jobs``: jobs per namespace and queue, each with ``size`` tasks and a minAvailable of ``minimum``. Size, weights
+    and memory take one number, or one for each. ``repaired`` applies the fixes that the findings suggest. The last five
+    parameters limit how often each event happens. Layouts other than grid set their own numbers. Raises ValueError for
+    invalid sizes.
     """
     sizes = Sizes(
         queues,
@@ -89,8 +90,11 @@ def volcano(
 def _session(m: Machine, s: State, events: Events) -> None:
     @m.action
     def open_session() -> None:
-        """A session begins with a snapshot: what is bound, what each namespace weighs: the highest of its quotas,
-        and 1 if none is valid (V2, V3)."""
+        """A session opens with a snapshot of the bound tasks and namespace weights. A namespace's weight is the highest
+        among its quotas, or 1 if none is valid.
+
+        Design rules: V2, V3.
+        """
         require(s.session == Session.CLOSED)
         require(any_(s.wants(q, n, j) for q in Queue for n in Namespace for j in Job))
         s.session.next = Session.OPEN
@@ -109,7 +113,10 @@ def _session(m: Machine, s: State, events: Events) -> None:
 
     @m.action
     def close_session() -> None:
-        """No job is left that may be popped (V4)."""
+        """The session closes, because no job is left to pop.
+
+        Design rule: V4.
+        """
         require(s.session == Session.OPEN, ~s.someone_has_the_turn())
         require(all_(~s.is_candidate(q, n, j) for q in Queue for n in Namespace for j in Job))
         s.session.next = Session.OVER if s.scope.static else Session.CLOSED
@@ -123,9 +130,11 @@ def _session(m: Machine, s: State, events: Events) -> None:
 def _statement(m: Machine, s: State) -> None:
     @m.action
     def pop_job(q: Queue, n: Namespace, j: Job) -> None:
-        """The turn goes to a queue that is not overused, there to the namespace with the smallest share by weight,
-        there to the first job. All three were pushed back after the last turn, so each order is that of now (V4, V5,
-        V6, V7)."""
+        """The scheduler picks a queue that is not overused, then its namespace with the lowest weighted share, then
+        that namespace's first job. The order is recomputed for every turn.
+
+        Design rules: V4, V5, V6, V7.
+        """
         require(s.session == Session.OPEN, ~s.someone_has_the_turn())
         require(s.is_in_line(q, n, j), ~s.is_overused(q))
         require(s.queue_is_first(q, n))
@@ -136,7 +145,10 @@ def _statement(m: Machine, s: State) -> None:
 
     @m.action
     def allocate(q: Queue, n: Namespace, j: Job) -> None:
-        """The statement places a task; it goes on until the job is ready, and is one task for a job that is (V4)."""
+        """The statement places a task. It continues until the job is ready; a job that is already ready gets one task.
+
+        Design rule: V4.
+        """
         require(s.turn[q, n, j], s.placed(q, n, j) < s.goal(q, n, j), s.fits(q, n))
         if s.loses:
             require(s.has_task(q, n, j))
@@ -146,8 +158,10 @@ def _statement(m: Machine, s: State) -> None:
 
     @m.action
     def commit(q: Queue, n: Namespace, j: Job) -> None:
-        """The job is ready: what the statement placed is bound; the job, its namespace and its queue are pushed back
-        (V4, V6)."""
+        """The job is ready, so the statement's tasks are bound. The job, its namespace and its queue are requeued.
+
+        Design rules: V4, V6.
+        """
         require(s.turn[q, n, j], s.placed(q, n, j) == s.goal(q, n, j))
         if s.slow:
             require(s.piped[q, n, j] == 0)
@@ -160,8 +174,11 @@ def _statement(m: Machine, s: State) -> None:
 
         @m.action
         def discard(q: Queue, n: Namespace, j: Job) -> None:
-            """A task does not fit, or in the current edition none is left on the list: the statement is undone, and the
-            job is not pushed back in this session (V4)."""
+            """A task does not fit or, in the current edition, no task is left. The statement is discarded, and the job
+            is not retried in this session.
+
+            Design rule: V4.
+            """
             require(s.turn[q, n, j], s.placed(q, n, j) < s.goal(q, n, j))
             require(~s.fits(q, n) | ~s.has_task(q, n, j) if s.loses else ~s.fits(q, n))
             if s.slow:
@@ -174,13 +191,19 @@ def _statement(m: Machine, s: State) -> None:
 def _life(m: Machine, s: State) -> Callable[..., Any]:
     @m.action
     def submit(q: Queue, n: Namespace, j: Job) -> None:
-        """A job is created; a later session takes it from its queue (V4)."""
+        """A job is submitted to its queue for a later session.
+
+        Design rule: V4.
+        """
         require(s.session == Session.CLOSED, s.phase[q, n, j] == Phase.NEW)
         s.phase[q, n, j] = Phase.INQUEUE
 
     @m.action
     def finish(q: Queue, n: Namespace, j: Job) -> None:
-        """A ready job ends, with all its tasks, and leaves room for later rounds (V4)."""
+        """A ready job finishes and frees the resources of all its tasks.
+
+        Design rule: V4.
+        """
         require(s.session == Session.CLOSED, s.phase[q, n, j] == Phase.RUNNING, s.is_ready(q, n, j))
         s.phase[q, n, j] = Phase.DONE
         s.forget(q, n, j, s.bound[q, n, j])

@@ -33,14 +33,19 @@ def declare(m: Machine, s: State, events: Events, life: Life | None) -> None:
 def _declare_resources(m: Machine, s: State) -> None:
     @m.always
     def cluster_capacity() -> Expr:
-        """No more units, and no more memory, are taken than there are, for shares are parts of what is there (V7)."""
+        """Allocated units and memory do not exceed the cluster's capacity.
+
+        Design rule: V7.
+        """
         enough = s.used() <= s.scope.capacity
         return enough & (s.memory_used() <= s.scope.memory_capacity) if s.scope.memory_capacity else enough
 
     @m.always
     def usage_is_conserved() -> Expr:
-        """What proportion counts for a queue, and drf for a namespace in it, u of u/w, is the sum of what jobs have
-        there (V7)."""
+        """The usage that proportion records for a queue, and drf for a namespace in it, equals the sum over their jobs.
+
+        Design rule: V7.
+        """
         return all_(
             (s.in_queue[q] == sum_(s.in_namespace[q, n] for n in Namespace))
             & all_(s.in_namespace[q, n] == sum_(s.placed(q, n, j) for j in Job) for n in Namespace)
@@ -49,8 +54,11 @@ def _declare_resources(m: Machine, s: State) -> None:
 
     @m.step
     def no_overused_queue_gets_more() -> Expr:
-        """A queue that has all that it deserves gets no turn, as in the three cases; in the current edition none gets a
-        task beyond it (V10)."""
+        """A queue that has its deserved share gets no turn. In the current edition, no queue gets a task beyond that
+        share.
+
+        Design rule: V10.
+        """
         turns = all_(
             implies(after(s.turn[q, n, j]) & ~s.turn[q, n, j], ~s.is_overused(q))
             for q in Queue
@@ -72,8 +80,11 @@ def _declare_resources(m: Machine, s: State) -> None:
 def _declare_gangs(m: Machine, s: State) -> None:
     @m.step
     def no_partial_gang_is_bound() -> Expr:
-        """Whenever tasks of a job are bound, at least minAvailable of the pods that are known run then (V4,
-        volcano#2462, volcano#6010)."""
+        """Tasks of a job are bound only if at least minAvailable of its known pods are then bound (volcano#2462,
+        volcano#6010).
+
+        Design rule: V4.
+        """
         return all_(
             implies(
                 after(s.bound[q, n, j]) > s.bound[q, n, j],
@@ -86,8 +97,11 @@ def _declare_gangs(m: Machine, s: State) -> None:
 
     @m.always
     def statements_are_committed_or_discarded() -> Expr:
-        """Nothing is placed, and nothing promised, but by the statement of the job that has the turn: a round ends with
-        its tasks bound, or given back (V4, volcano#268, volcano#5044)."""
+        """Only the job that has the turn holds tentative or pipelined tasks. Every turn ends with its tasks bound or
+        released (volcano#268, volcano#5044).
+
+        Design rule: V4.
+        """
         return all_(
             implies(~s.turn[q, n, j], s.placed(q, n, j) == s.bound[q, n, j])
             for q in Queue
@@ -97,7 +111,10 @@ def _declare_gangs(m: Machine, s: State) -> None:
 
     @m.sometimes
     def a_job_gets_ready() -> Expr:
-        """minAvailable tasks of some job run (V4)."""
+        """In some run, a job runs minAvailable tasks.
+
+        Design rule: V4.
+        """
         return any_(
             (s.phase[q, n, j] == Phase.RUNNING) & s.is_ready(q, n, j) for q in Queue for n in Namespace for j in Job
         )
@@ -118,10 +135,11 @@ def _declare_orders(m: Machine, s: State, events: Events) -> None:
 
         @m.step
         def turns_follow_namespace_shares() -> Expr:
-            """No turn goes to a namespace while another one of the queue, with a job that may be popped, has less:
-            u1/w1 < u2/w2, by what is bound at that moment. So many pods of one user don't keep back the few of
-            another. In the edition that shipped one of any queue is another, and has what is bound in all (V5, V6, V7,
-            V11)."""
+            """No namespace gets a turn while another namespace of the queue has an eligible job and a lower ratio of
+            bound tasks to weight. The shipped edition compares namespaces across all queues.
+
+            Design rules: V5, V6, V7, V11.
+            """
             return all_(
                 implies(
                     gets_turn(q, n, j) & may_be_next(q, k),
@@ -137,8 +155,11 @@ def _declare_orders(m: Machine, s: State, events: Events) -> None:
 
         @m.step
         def turns_follow_queue_shares() -> Expr:
-            """No turn goes to a queue while another one with a job that may be popped, in the edition that shipped with
-            one of the namespace that has the turn, has a smaller part of what it deserves (V10)."""
+            """No queue gets a turn while another queue has an eligible job and a smaller fraction of its deserved
+            share. The shipped edition considers only jobs of the namespace that has the turn.
+
+            Design rule: V10.
+            """
             return all_(
                 implies(gets_turn(q, n, j), s.queue_is_first(q, n)) for q in Queue for n in Namespace for j in Job
             )
@@ -147,7 +168,10 @@ def _declare_orders(m: Machine, s: State, events: Events) -> None:
 
         @m.step
         def ready_jobs_come_last() -> Expr:
-            """No job that is ready gets a turn while a gang of its namespace that is not ready may be popped (V4)."""
+            """No ready job gets a turn while its namespace has an eligible job that is not ready.
+
+            Design rule: V4.
+            """
             return all_(
                 implies(gets_turn(q, n, j) & s.is_ready(q, n, j), s.is_ready(q, n, i) | ~s.is_candidate(q, n, i))
                 for q in Queue
@@ -160,7 +184,7 @@ def _declare_orders(m: Machine, s: State, events: Events) -> None:
 
         @m.step
         def broken_gangs_come_first() -> Expr:
-            """No job of which nothing runs gets a turn while a gang of its namespace that lost a task may be popped
+            """No job without bound tasks gets a turn while its namespace has an eligible gang that lost a task
             (volcano#5805)."""
             return all_(
                 implies(
@@ -177,18 +201,27 @@ def _declare_orders(m: Machine, s: State, events: Events) -> None:
 def _declare_weights(m: Machine, s: State) -> None:
     @m.always
     def weights_are_positive() -> Expr:
-        """Whatever the quotas say, no namespace weighs less than 1 (V1)."""
+        """Every namespace has a weight of at least 1.
+
+        Design rule: V1.
+        """
         return all_(s.weight[n] >= 1 for n in Namespace)
 
     @m.step
     def the_highest_quota_counts() -> Expr:
-        """A session begins with the highest weight of each namespace's quotas (V2)."""
+        """A session opens with the highest weight among each namespace's quotas.
+
+        Design rule: V2.
+        """
         opens = (s.session != Session.OPEN) & (after(s.session) == Session.OPEN)
         return implies(opens, all_(after(s.weight[n]) == s.highest_quota(n) for n in Namespace))
 
     @m.step
     def a_session_keeps_its_weights() -> Expr:
-        """Within a session no weight changes (V3)."""
+        """Weights do not change during a session.
+
+        Design rule: V3.
+        """
         return implies(s.session == Session.OPEN, all_(after(s.weight[n]) == s.weight[n] for n in Namespace))
 
 
@@ -197,21 +230,28 @@ def _declare_progress(m: Machine, s: State, life: Life | None) -> None:
 
         @m.terminal
         def session_is_over() -> Expr:
-            """The one session is over (V10)."""
+            """The only session has closed.
+
+            Design rule: V10.
+            """
             return s.session == Session.OVER
 
         @m.eventually(fairness=[m.progress()])
         def the_session_ends() -> Expr:
-            """Every run ends with the session. What each namespace has then, in the design's three cases, is in the
-            table of the README (V10)."""
+            """The session eventually closes. The spec's README lists the resulting shares for the design's three cases.
+
+            Design rule: V10.
+            """
             return s.session == Session.OVER
 
         return
 
     @m.step
     def no_job_that_fits_is_left_out() -> Expr:
-        """When a session closes, no gang is left whose queue is not overused and whose minAvailable fits what is
-        free: rounds go on until then (V4, volcano#5044)."""
+        """When a session closes, no waiting gang fits the free resources, unless its queue is overused (volcano#5044).
+
+        Design rule: V4.
+        """
         closes = (s.session == Session.OPEN) & (after(s.session) != Session.OPEN)
         return implies(
             closes,
@@ -225,12 +265,18 @@ def _declare_progress(m: Machine, s: State, life: Life | None) -> None:
 
     @m.terminal
     def all_done() -> Expr:
-        """Every job has ended: until then a next round begins (V4)."""
+        """Every job has finished.
+
+        Design rule: V4.
+        """
         return all_(s.phase[q, n, j] == Phase.DONE for q in Queue for n in Namespace for j in Job)
 
     @m.possible
     def all_jobs_can_end() -> Expr:
-        """From every reachable state all jobs can still end (V4)."""
+        """From every reachable state, all jobs can still finish.
+
+        Design rule: V4.
+        """
         return all_(s.phase[q, n, j] == Phase.DONE for q in Queue for n in Namespace for j in Job)
 
     fairness = [m.progress(), strong(each(life.finish))]
@@ -238,6 +284,9 @@ def _declare_progress(m: Machine, s: State, life: Life | None) -> None:
 
     @m.leads_to(fairness=fairness)
     def every_submitted_job_ends(q: Queue, n: Namespace, j: Job) -> tuple[Expr, Expr]:
-        """Every job that is submitted runs and ends, if the scheduler goes on, what is ready ends at last and
-        nodes that are away come back: round after round each job gets its minMember (V4)."""
+        """Every submitted job eventually runs and finishes, assuming that the scheduler keeps running, ready jobs
+        finish and removed nodes return.
+
+        Design rule: V4.
+        """
         return s.phase[q, n, j] == Phase.INQUEUE, s.phase[q, n, j] == Phase.DONE

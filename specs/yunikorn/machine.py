@@ -53,11 +53,11 @@ def yunikorn(
     recovery: Recovery = by_edition(current=Recovery.KEPT),
     repaired: bool = by_edition(current=False),
 ) -> Machine:
-    """YuniKorn's gang scheduling: as its design document of 2020/21 has it, or core and shim as in today's code.
+    """YuniKorn's gang scheduling: the design document of 2020/21, or the current core and shim.
 
-    `specs.yunikorn.seed.machine.yunikorn_seed` and `specs.yunikorn.current.machine.yunikorn_current` say what the
-    parameters mean. ValueError for sizes that make no sense, and for a
-    parameter that the edition does not have.
+    The parameters are described in `specs.yunikorn.seed.machine.yunikorn_seed` and
+    `specs.yunikorn.current.machine.yunikorn_current`. Raises ValueError for invalid sizes, and for a parameter that the
+    edition does not have.
     """
     own = of_edition(yunikorn, locals())
     del own[EDITION]

@@ -1,4 +1,4 @@
-"""What of the PodGroup cycle decides nodes and gangs: a small machine, meant for any number of groups and nodes.
+"""The slice of `kubernetes`: the part of the PodGroup cycle that decides node usage and gangs.
 
 A cycle proposes nodes for pods of one group, one by one, and takes them on the nodes at once; it ends with a decision
 for all of them, or gives all of them back.
@@ -23,7 +23,7 @@ def kubernetes_slice(
         check_size(name, value)
     check_size("min_count", min_count, most=pods)
     check_size("failures", failures, least=0)
-    m = Machine("kubernetes_slice", doc="What of the PodGroup cycle decides nodes and gangs")
+    m = Machine("kubernetes_slice", doc="The part of the PodGroup cycle that decides node usage and gangs")
     m.sort(PodGroup, groups, symmetric=True)
     m.sort(Node, nodes, symmetric=True)
     count = range(pods + 1)
@@ -43,20 +43,29 @@ def kubernetes_slice(
 
     @m.action
     def pop(g: PodGroup) -> None:
-        """A cycle begins, if none runs (K4)."""
+        """A cycle begins, if no other is running.
+
+        Design rule: K4.
+        """
         require(all_(~cycle[b] for b in PodGroup))
         cycle[g] = True
 
     @m.action
     def place_pod(g: PodGroup, n: Node) -> None:
-        """The cycle proposes n, which has room, for one more pod (K9)."""
+        """The cycle proposes node n, which has room, for another pod.
+
+        Design rule: K9.
+        """
         require(cycle[g], scheduled[g] + proposals(g) < pods, node_used[n] < capacity)
         proposed[g, n] += 1
         node_used[n] += 1
 
     @m.action
     def decide_success(g: PodGroup) -> None:
-        """minCount is met: all proposed pods are assumed, at once (K5, K10)."""
+        """minCount is met, and all proposed pods are assumed at once.
+
+        Design rules: K5, K10.
+        """
         require(cycle[g], proposals(g) > 0, scheduled[g] + proposals(g) >= min_count)
         cycle[g] = False
         scheduled[g] += proposals(g)
@@ -66,7 +75,10 @@ def kubernetes_slice(
 
     @m.action
     def give_up(g: PodGroup) -> None:
-        """No success: nothing that was proposed is kept (K7, K8)."""
+        """The cycle fails and its proposals are discarded.
+
+        Design rules: K7, K8.
+        """
         require(cycle[g])
         cycle[g] = False
         for n in Node:
@@ -75,7 +87,10 @@ def kubernetes_slice(
 
     @m.action
     def bind(g: PodGroup, n: Node) -> None:
-        """One assumed pod is bound, on its own (K5)."""
+        """One assumed pod is bound, independently of the others.
+
+        Design rule: K5.
+        """
         require(assumed[g, n] > 0)
         assumed[g, n] -= 1
         bound[g, n] += 1
@@ -84,7 +99,10 @@ def kubernetes_slice(
 
         @m.action
         def bind_fails(g: PodGroup, n: Node) -> None:
-            """The binding of one pod fails: it is forgotten (K5)."""
+            """The binding of one pod fails, and the pod is forgotten.
+
+            Design rule: K5.
+            """
             require(assumed[g, n] > 0, failed < failures)
             assumed[g, n] -= 1
             scheduled[g] -= 1
@@ -93,7 +111,10 @@ def kubernetes_slice(
 
     @m.action
     def leave(g: PodGroup) -> None:
-        """All pods of g are gone: its workload is done, or they were evicted (K1, K7)."""
+        """All pods of g leave, because they finished or were evicted.
+
+        Design rules: K1, K7.
+        """
         require(placed(g) > 0, all_(assumed[g, n] == 0 for n in Node))
         scheduled[g] = 0
         for n in Node:
@@ -102,45 +123,65 @@ def kubernetes_slice(
 
     @m.always
     def node_capacity() -> Expr:
-        """No node has more pods than it has room for, proposed ones too (K9)."""
+        """No node exceeds its capacity, counting proposed pods.
+
+        Design rule: K9.
+        """
         return all_(sum_(proposed[g, n] + assumed[g, n] + bound[g, n] for g in PodGroup) <= capacity for n in Node)
 
     @m.always
     def no_partial_gang_runs() -> Expr:
-        """Of a group of which some pods have a node at least minCount have one, but for bindings that failed (K5, K7,
-        K10)."""
+        """If any pod of a group has a node, at least minCount do, except for failed bindings.
+
+        Design rules: K5, K7, K10.
+        """
         return all_(implies(placed(g) > 0, placed(g) + failed >= min_count) for g in PodGroup)
 
     @m.step
     def decision_is_atomic() -> Expr:
-        """Whenever pods of a group are given nodes, at least minCount have one afterwards (K5, K7, K10)."""
+        """Pods of a group are assigned nodes only if at least minCount of its pods then have one.
+
+        Design rules: K5, K7, K10.
+        """
         return all_(implies(after(placed(g)) > placed(g), after(placed(g)) >= min_count) for g in PodGroup)
 
     @m.always
     def only_a_cycle_proposes() -> Expr:
-        """One cycle runs at a time, and where none runs nothing is proposed (K4)."""
+        """At most one cycle runs at a time, and only its group has proposed pods.
+
+        Design rule: K4.
+        """
         return all_(implies(cycle[g] & cycle[b], g == b) for g in PodGroup for b in PodGroup) & all_(
             implies(~cycle[g], proposed[g, n] == 0) for g in PodGroup for n in Node
         )
 
     @m.always
     def groups_do_not_grow() -> Expr:
-        """No group has more pods placed and proposed than it has (K3)."""
+        """The placed and proposed pods of a group do not exceed its size.
+
+        Design rule: K3.
+        """
         return all_(scheduled[g] + proposals(g) <= pods for g in PodGroup)
 
     @m.always
     def node_usage_is_conserved() -> Expr:
-        """What a node counts as used is what is proposed, assumed or bound there (K9)."""
+        """A node's recorded usage equals its proposed, assumed and bound pods.
+
+        Design rule: K9.
+        """
         return all_(node_used[n] == sum_(proposed[g, n] + assumed[g, n] + bound[g, n] for g in PodGroup) for n in Node)
 
     @m.always
     def scheduled_count_is_true() -> Expr:
-        """The number of scheduled pods that the cache keeps is that of assumed and bound ones (kubernetes#140306)."""
+        """The cache's count of scheduled pods equals the number of assumed and bound pods (kubernetes#140306)."""
         return all_(scheduled[g] == placed(g) for g in PodGroup)
 
     @m.sometimes
     def a_whole_group_is_bound() -> Expr:
-        """All pods of some group are bound (K1)."""
+        """In some run, all pods of a group are bound.
+
+        Design rule: K1.
+        """
         return any_(sum_(bound[g, n] for n in Node) == pods for g in PodGroup)
 
     return m

@@ -30,12 +30,12 @@ def volcano_reclaim(
     preempt: bool = False,
     repaired: bool = False,
 ) -> Machine:
-    """Volcano's reclaim: a queue that has less than it deserves evicts tasks of others, by statements.
+    """Volcano's reclaim action: a queue below its deserved share evicts tasks of other queues.
 
-    ``jobs``: of each queue; ``minimum``: minAvailable of their ``size`` tasks; ``room``: units of a node; ``width``:
-    units of a task, one number or one for each queue; ``gang``: whether the gang plugin is asked for victims.
-    ``preempt``: that action runs before reclaim, and of the jobs of a queue each has a higher priority than the last.
-    ``repaired`` mends what the findings show. ValueError for sizes that make no sense.
+    ``jobs``: jobs per queue, each with ``size`` tasks and a minAvailable of ``minimum``. ``room``: units per node.
+    ``width``: units per task (one number, or one per queue). ``gang``: whether the gang plugin filters victims.
+    ``preempt``: the preempt action runs before reclaim, and each job of a queue has a higher priority than the previous
+    one. ``repaired`` applies the fixes that the findings suggest. Raises ValueError for invalid sizes.
     """
     check_size("queues", queues, most=3)
     check_size("jobs", jobs, most=3)
@@ -66,20 +66,21 @@ def _jobs(m: Machine, s: State) -> Callable[..., Any]:
 
     @m.action
     def submit(q: Queue, j: Job) -> None:
-        """A job is created; its PodGroup is Pending (volcano#569)."""
+        """A job is submitted, and its PodGroup is Pending (volcano#569)."""
         require(s.stage == Stage.CLOSED, s.phase[q, j] == Phase.NEW)
         s.phase[q, j] = Phase.PENDING
 
     @m.action
     def finish(q: Queue, j: Job) -> None:
-        """A job that was left alone for a whole session ends; sooner or later it does (volcano#377)."""
+        """A job that was undisturbed for a whole session finishes. This is assumed to happen eventually
+        (volcano#377)."""
         require(s.calm[q, j])
         s.calm[q, j] = False
         end(q, j)
 
     @m.action
     def finish_early(q: Queue, j: Job) -> None:
-        """A job that has just got or lost tasks ends; nothing says that it ever does (volcano#377)."""
+        """A job that has just gained or lost tasks finishes. This is not assumed to happen (volcano#377)."""
         require(s.stage == Stage.CLOSED, ~s.calm[q, j], s.is_settled(q, j))
         end(q, j)
 
@@ -101,7 +102,10 @@ def _session(m: Machine, s: State) -> None:
 
     @m.action
     def open_session() -> None:
-        """A session begins with a snapshot, and with enqueue: Pending PodGroups line up (V4)."""
+        """A session opens with a snapshot, and the enqueue action lists the Pending PodGroups.
+
+        Design rule: V4.
+        """
         require(s.stage == Stage.CLOSED)
         require(any_((s.phase[q, j] == Phase.PENDING) | (s.phase[q, j] == Phase.INQUEUE) for q in Queue for j in Job))
         start(s, Stage.ENQUEUE, lambda q, j: s.phase[q, j] == Phase.PENDING)
@@ -111,7 +115,10 @@ def _session(m: Machine, s: State) -> None:
 
     @m.action
     def start_allocate() -> None:
-        """Jobs that have pending tasks line up for allocate (V4)."""
+        """The allocate action begins with the jobs that have pending tasks.
+
+        Design rule: V4.
+        """
         require(s.is_over(Stage.ENQUEUE))
         start(s, Stage.ALLOCATE, s.wants)
 
@@ -119,20 +126,23 @@ def _session(m: Machine, s: State) -> None:
 
         @m.action
         def start_preempt() -> None:
-            """Allocate is over; the jobs that starve line up for preempt (volcano#3291)."""
+            """The preempt action begins with the starving jobs (volcano#3291)."""
             require(s.is_over(Stage.ALLOCATE))
             start(s, Stage.PREEMPT, starves)
 
     @m.action
     def start_reclaim() -> None:
-        """The actions before it are over; the jobs that starve line up for reclaim (volcano#3869)."""
+        """The reclaim action begins with the starving jobs (volcano#3869)."""
         require(s.is_over(Stage.PREEMPT if s.rules.preempt else Stage.ALLOCATE))
         start(s, Stage.RECLAIM, starves if s.rules.needs is Needs.STARVING else s.wants)
 
     @m.action
     def close_session() -> None:
-        """What was bound runs from now on. What was only allocated or pipelined is forgotten; repaired, it keeps its
-        place (V4, volcano#4947)."""
+        """The session closes, and bound tasks start running. Tasks that were only allocated or pipelined are forgotten;
+        the repaired variant keeps their places (volcano#4947).
+
+        Design rule: V4.
+        """
         require(s.is_over(Stage.RECLAIM))
         s.stage.next = Stage.CLOSED
         for q in Queue:
@@ -149,15 +159,18 @@ def _session(m: Machine, s: State) -> None:
 def _turns(m: Machine, s: State) -> None:
     @m.action
     def enqueue(q: Queue, j: Job) -> None:
-        """The PodGroup gets Inqueue, however full the cluster is, as it names no minResources (volcano#569)."""
+        """The PodGroup becomes Inqueue however full the cluster is, because it has no minResources (volcano#569)."""
         require(s.stage == Stage.ENQUEUE, s.is_next(q, j), s.is_first(q))
         s.phase[q, j] = Phase.INQUEUE
         s.line[q, j] = Line.OUT
 
     @m.action
     def pop_job(q: Queue, j: Job) -> None:
-        """The turn of the first job in the queue with the least share: a statement begins. Allocate chooses the queue
-        anew each time; preempt and reclaim stay with it until it has no job left (V4, volcano#4947)."""
+        """A statement begins for the first job of the queue with the lowest share. Allocate picks the queue anew for
+        each job; preempt and reclaim finish one queue first (volcano#4947).
+
+        Design rule: V4.
+        """
         require(s.stage != Stage.ENQUEUE, s.nobody_has_the_turn(), s.is_next(q, j))
         require(s.serving[q] | (s.is_first(q) & all_(~(s.serving[p] & s.is_busy(p)) for p in Queue)))
         s.turn[q, j] = True
@@ -170,7 +183,7 @@ def _turns(m: Machine, s: State) -> None:
 def _nodes(m: Machine, s: State) -> list[Callable[..., Any]]:
     @m.action
     def terminated(q: Queue, j: Job, n: Node) -> None:
-        """An evicted task is gone; its controller makes a new one, which is pending (volcano#377)."""
+        """An evicted task terminates, and its controller creates a pending replacement (volcano#377)."""
         require(s.stage == Stage.CLOSED, s.releasing[q, j, n] > 0)
         s.releasing[q, j, n] -= 1
 
@@ -179,8 +192,10 @@ def _nodes(m: Machine, s: State) -> list[Callable[..., Any]]:
 
     @m.action
     def bind(q: Queue, j: Job) -> None:
-        """All pipelined tasks of a job find the room that was kept for them: they are allocated together, and bound
-        (V4, volcano#4947)."""
+        """All pipelined tasks of a job are bound together, in the room that was kept for them (volcano#4947).
+
+        Design rule: V4.
+        """
         require(s.stage == Stage.CLOSED, any_(s.pipelined[q, j, n] > 0 for n in Node))
         require(all_(s.units(q, s.pipelined[q, j, n]) <= s.idle(n) for n in Node))
         for n in Node:

@@ -21,24 +21,25 @@ def declare(m: Machine, s: State, fair: list[Callable[..., Any]]) -> None:
 def _declare_safety(m: Machine, s: State) -> None:
     @m.terminal
     def all_done() -> Expr:
-        """Every job has ended, and nobody evicts any more (volcano#377)."""
+        """Every job has finished (volcano#377)."""
         return all_(s.phase[q, j] == Phase.DONE for q in Queue for j in Job)
 
     @m.always
     def node_capacity() -> Expr:
-        """No node holds more tasks than it has room for, those that go included: what was freed is not given away
-        before it is free (volcano#540)."""
+        """No node exceeds its capacity, counting terminating tasks (volcano#540)."""
         return all_(s.idle(n) >= 0 for n in Node)
 
     @m.always
     def room_is_promised_once() -> Expr:
-        """No more tasks wait for a node than it will have room for (volcano#540)."""
+        """The tasks pipelined onto a node fit its future idle resources (volcano#540)."""
         return all_(s.future_idle(n) >= 0 for n in Node)
 
     @m.always
     def no_partial_gang_runs() -> Expr:
-        """Of every job nothing runs, or at least minAvailable tasks do: rounds bind so many, and victims leave so many,
-        as gang is one of those that choose (V4, V9)."""
+        """Every job has either no bound tasks or at least minAvailable, even after evictions.
+
+        Design rules: V4, V9.
+        """
         return all_((s.bound(q, j) == 0) | (s.bound(q, j) >= s.minimum) for q in Queue for j in Job)
 
 
@@ -57,8 +58,11 @@ def _declare_evictions(m: Machine, s: State) -> None:
 
     @m.step
     def victims_are_chosen_by_every_plugin() -> Expr:
-        """A victim's job keeps minAvailable tasks, and its queue had more than it deserves, or in preempt its job has a
-        lower priority in the same queue: the intersection of what the plugins that are asked choose (V9)."""
+        """Every enabled plugin allows each victim: its job keeps minAvailable tasks, and either its queue exceeded its
+        deserved share or, in preempt, its job has a lower priority in the same queue.
+
+        Design rule: V9.
+        """
         return all_(
             implies(is_chosen(p, i, n), (s.ready(p, i) > s.minimum if s.rules.gang else True) & gives_way(p, i))
             for p in Queue
@@ -70,7 +74,7 @@ def _declare_evictions(m: Machine, s: State) -> None:
 
         @m.step
         def only_starving_jobs_reclaim() -> Expr:
-            """Nobody is evicted for a job that has minAvailable tasks (volcano#3869)."""
+            """No task is evicted for a job that has minAvailable tasks (volcano#3869)."""
             return implies(
                 any_(is_chosen(p, i, n) for p in Queue for i in Job for n in Node),
                 all_(implies(s.turn[q, j], s.is_starving(q, j)) for q in Queue for j in Job),
@@ -78,13 +82,13 @@ def _declare_evictions(m: Machine, s: State) -> None:
 
     @m.step
     def no_eviction_while_a_node_fits() -> Expr:
-        """Nobody is evicted while some node has, or will have, room for the task (volcano#5520)."""
+        """No task is evicted while some node has, or will have, room for the pending task (volcano#5520)."""
         chosen = any_(is_chosen(p, i, n) for p in Queue for i in Job for n in Node)
         return all_(implies(chosen & s.turn[q, j], ~s.some_node_fits(q)) for q in Queue for j in Job)
 
     @m.step
     def evictions_let_a_gang_start() -> Expr:
-        """Tasks are evicted only if the job that they go for has minAvailable tasks then (volcano#3673)."""
+        """Tasks are evicted only if the job that evicts them then has minAvailable tasks (volcano#3673)."""
         return implies(
             any_(goes(p, i, n) for p in Queue for i in Job for n in Node),
             any_(s.turn[q, j] & s.is_pipelined(q, j) for q in Queue for j in Job),
@@ -92,8 +96,8 @@ def _declare_evictions(m: Machine, s: State) -> None:
 
     @m.step
     def evictions_are_needed() -> Expr:
-        """When tasks are evicted, no more are to leave than those that wait for room can need: one for each, or for a
-        wider task as many of the narrowest as make its room (volcano#540)."""
+        """No more tasks are evicted than the pipelined tasks need: one for each, or for a larger task as many of the
+        smallest as make room for it (volcano#540)."""
         return implies(
             any_(goes(p, i, n) for p in Queue for i in Job for n in Node),
             sum_(after(s.releasing[q, j, n]) for q in Queue for j in Job for n in Node)
@@ -102,8 +106,8 @@ def _declare_evictions(m: Machine, s: State) -> None:
 
     @m.step
     def no_statement_is_discarded_while_a_node_fits() -> Expr:
-        """A starving job's turn ends without success only where no node has, or will have, room for one more of its
-        tasks, or where its queue may reclaim no more (volcano#3291, volcano#5520)."""
+        """A starving job's turn fails only if no node has or will have room for another of its tasks, or its queue may
+        not reclaim more (volcano#3291, volcano#5520)."""
         return all_(
             implies(
                 s.turn[q, j] & ~after(s.turn[q, j]) & s.is_starving(q, j),
@@ -115,16 +119,15 @@ def _declare_evictions(m: Machine, s: State) -> None:
 
     @m.sometimes
     def a_task_is_evicted() -> Expr:
-        """A statement with a victim is committed: reclaim starts for a queue that lacks what it deserves
-        (volcano#569)."""
+        """In some run, a statement with a victim is committed (volcano#569)."""
         return any_(s.releasing[q, j, n] > 0 for q in Queue for j in Job for n in Node)
 
 
 def _declare_enqueue(m: Machine, s: State) -> None:
     @m.always
     def a_lacking_queue_is_let_in() -> Expr:
-        """No PodGroup is kept Pending while its queue has less than it deserves: reclaim looks at Inqueue ones only
-        (volcano#569)."""
+        """No PodGroup stays Pending while its queue is below its deserved share, because reclaim considers only Inqueue
+        PodGroups (volcano#569)."""
         return all_(
             implies((s.stage == Stage.RECLAIM) & s.lacks(q), s.phase[q, j] != Phase.PENDING) for q in Queue for j in Job
         )
@@ -133,7 +136,7 @@ def _declare_enqueue(m: Machine, s: State) -> None:
 def _declare_progress(m: Machine, s: State, fair: list[Callable[..., Any]]) -> None:
     @m.possible
     def all_jobs_can_end() -> Expr:
-        """From every reachable state all jobs can still end (volcano#377)."""
+        """From every reachable state, all jobs can still finish (volcano#377)."""
         return all_(s.phase[q, j] == Phase.DONE for q in Queue for j in Job)
 
     # Progress ends a session. Each session disables what happens between two, so that needs strong fairness.
@@ -141,6 +144,6 @@ def _declare_progress(m: Machine, s: State, fair: list[Callable[..., Any]]) -> N
 
     @m.leads_to(fairness=fairness)
     def every_job_ends(q: Queue, j: Job) -> tuple[Expr, Expr]:
-        """Every job that is submitted ends at last, if scheduler and nodes go on, and a job that is left alone ends. So
-        evictions don't go on forever (volcano#377, volcano#561, volcano#4947)."""
+        """Every submitted job eventually finishes, so evictions do not go on forever. This assumes that the scheduler
+        and nodes keep running and undisturbed jobs finish (volcano#377, volcano#561, volcano#4947)."""
         return s.phase[q, j] == Phase.PENDING, s.phase[q, j] == Phase.DONE

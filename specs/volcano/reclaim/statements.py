@@ -44,15 +44,22 @@ def may_pipeline(s: State, q: Queue, n: Node) -> Expr:
 def _placing(m: Machine, s: State) -> tuple[_Action, _Action]:
     @m.action
     def allocate(q: Queue, j: Job, n: Node) -> None:
-        """Allocate gives a task idle room, whatever its queue deserves. Until the job is ready; a job that was gets one
-        more (V4)."""
+        """Allocate places a task on idle resources, regardless of its queue's deserved share. It continues until the
+        job is ready; a job that is already ready gets one task.
+
+        Design rule: V4.
+        """
         require(s.turn[q, j], s.stage == Stage.ALLOCATE, s.goes_on(q, j), s.fits_now(q, n))
         s.tentative[q, j, n] += 1
 
     @m.action
     def pipeline(q: Queue, j: Job, n: Node) -> None:
-        """A task is promised a node that will have room: in allocate if none has room now, else that of its victims if
-        it has any. Reclaim skips a node without reclaimees; repaired, it does not (V4, volcano#5520)."""
+        """A task is pipelined onto a node that will have room: in allocate if no node has room now, otherwise on its
+        victims' node if it has victims. Reclaim skips nodes without reclaimees, except in the repaired variant
+        (volcano#5520).
+
+        Design rule: V4.
+        """
         require(s.turn[q, j], s.goes_on(q, j), s.fits(q, n), may_pipeline(s, q, n))
         s.piped[q, j, n] += 1
         s.clearing[n] = False
@@ -76,9 +83,13 @@ def _evict(s: State, q: Queue, j: Job, p: Queue, i: Job, n: Node) -> None:
 def _reclaiming(m: Machine, s: State) -> _Action:
     @m.action
     def evict(q: Queue, j: Job, p: Queue, i: Job, n: Node) -> None:
-        """A victim for a starving job whose queue deserves more: a task of another queue that every plugin gives, on a
-        node that does not fit. Gang gives those beyond minAvailable, capacity those of a queue that has more than it
-        deserves. Repaired, no other node fits either (V9, volcano#5520)."""
+        """Reclaim selects a victim for a starving job whose queue is below its deserved share. The victim is in another
+        queue, on a node without room, and every plugin allows it: gang allows tasks beyond minAvailable, and capacity
+        allows tasks of queues above their share. The repaired variant also requires that no other node has room
+        (volcano#5520).
+
+        Design rule: V9.
+        """
         require(s.turn[q, j], s.stage == Stage.RECLAIM, p != q, s.may_claim(q), victims.may_be_given(s, p, i, n))
         if s.queues > 2 and s.room > 1:
             require(victims.is_last_queue(s, p, n))
@@ -92,8 +103,12 @@ def _reclaiming(m: Machine, s: State) -> _Action:
 def _preempting(m: Machine, s: State) -> _Action:
     @m.action
     def preempt(q: Queue, j: Job, i: Job, n: Node) -> None:
-        """A victim in the starving job's own queue, on a node that does not fit: priority gives tasks of lower jobs,
-        gang those beyond minAvailable, and the lowest goes first. Repaired, no other node fits either (V9)."""
+        """Preempt selects a victim in the starving job's own queue, on a node without room. Priority allows tasks of
+        lower-priority jobs, lowest first, and gang allows tasks beyond minAvailable. The repaired variant also requires
+        that no other node has room.
+
+        Design rule: V9.
+        """
         require(s.turn[q, j], s.stage == Stage.PREEMPT, i != j, s.comes_before(q, j, i))
         _evict(s, q, j, q, i, n)
 
@@ -102,8 +117,8 @@ def _preempting(m: Machine, s: State) -> _Action:
 
         @m.action
         def pipeline_alone(q: Queue, j: Job, n: Node) -> None:
-            """Preempt's second pass, within each job that starved: its tasks are equal, so it finds no victim, but it
-            pipelines and commits each task that needs none, whether or not the gang can start (volcano#3291)."""
+            """Preempt's second pass runs within each job that starved. It finds no victim among equal tasks, but
+            pipelines and commits each task that needs none, even if the gang cannot start (volcano#3291)."""
             require(s.line[q, j] != Line.OUT, s.serving[q], s.nobody_has_the_turn(), ~s.has_line(q))
             require(s.pending(q, j) > 0, s.fits(q, n))
             require(all_(implies((i != j) & (s.line[q, i] == Line.SECOND_PASS), s.pending(q, i) == 0) for i in Job))
@@ -125,8 +140,11 @@ def _ending(m: Machine, s: State, has_step: Callable[[Queue, Job, Node], Expr]) 
 
     @m.action
     def commit(q: Queue, j: Job) -> None:
-        """The job has minAvailable tasks, pipelined ones included: victims are evicted, and its tasks keep their
-        places. If allocate made it ready they are bound, and it lines up again for the rest (V4)."""
+        """The job has minAvailable tasks, counting pipelined ones, so its victims are evicted and its tasks keep their
+        places. If allocate made the job ready, the tasks are bound and the job is requeued for the rest.
+
+        Design rule: V4.
+        """
         require(s.turn[q, j], s.is_pipelined(q, j), s.has_placed(q, j), ~(s.goes_on(q, j) & s.some_node_fits(q)))
         with when((s.stage == Stage.ALLOCATE) & s.is_ready(q, j)):
             s.line[q, j] = ite(s.pending(q, j) > 0, Line.WAITS, Line.OUT)
@@ -143,8 +161,11 @@ def _ending(m: Machine, s: State, has_step: Callable[[Queue, Job, Node], Expr]) 
 
     @m.action
     def discard(q: Queue, j: Job) -> None:
-        """Nothing more can be had and it is not enough: the statement is undone, nobody is evicted, and the job has no
-        other turn in this action (V4)."""
+        """The job cannot get enough tasks. The statement is discarded, no task is evicted, and the job gets no further
+        turn in this action.
+
+        Design rule: V4.
+        """
         require(s.turn[q, j], s.is_starving(q, j) | ~s.has_placed(q, j), all_(~has_step(q, j, n) for n in Node))
         with when(s.stage == Stage.ALLOCATE):
             for n in Node:

@@ -1,4 +1,4 @@
-"""What of Volcano's allocate action decides capacity and gangs: small, and meant for any number of queues and jobs.
+"""The slice of `volcano`: the part of the allocate action that decides capacity and gangs.
 
 A statement places tasks of one job, one by one, and takes their units at once; it is committed with minAvailable tasks,
 or discarded.
@@ -27,7 +27,7 @@ def volcano_slice(
         check_size(name, value)
     check_size("minimum", minimum, most=size)
     check_size("drains", drains, least=0)
-    m = Machine("volcano_slice", doc="What of Volcano's allocate action decides capacity and gangs")
+    m = Machine("volcano_slice", doc="The part of Volcano's allocate action that decides capacity and gangs")
     m.sort(Queue, queues, symmetric=True)
     m.sort(Job, jobs, symmetric=True)
     count, units = range(size + 1), range(capacity + 1)
@@ -40,13 +40,19 @@ def volcano_slice(
 
     @m.action
     def pop_job(q: Queue, j: Job) -> None:
-        """A statement for j begins, if none is open (V4)."""
+        """A statement begins for job j, if no other is open.
+
+        Design rule: V4.
+        """
         require(all_(~turn[p, i] for p in Queue for i in Job))
         turn[q, j] = True
 
     @m.action
     def allocate(q: Queue, j: Job) -> None:
-        """The statement places one more task, where the cluster has room (V4)."""
+        """The statement places another task, if the cluster has room.
+
+        Design rule: V4.
+        """
         require(turn[q, j], bound[q, j] + tentative[q, j] < size, used < capacity)
         tentative[q, j] += 1
         in_queue[q] += 1
@@ -54,7 +60,10 @@ def volcano_slice(
 
     @m.action
     def commit(q: Queue, j: Job) -> None:
-        """The job is ready: all that the statement placed is bound (V4)."""
+        """The job is ready, so the statement's tasks are bound.
+
+        Design rule: V4.
+        """
         require(turn[q, j], bound[q, j] + tentative[q, j] >= minimum)
         turn[q, j] = False
         bound[q, j] += tentative[q, j]
@@ -62,7 +71,10 @@ def volcano_slice(
 
     @m.action
     def discard(q: Queue, j: Job) -> None:
-        """The statement is undone (V4)."""
+        """The statement is discarded.
+
+        Design rule: V4.
+        """
         require(turn[q, j])
         turn[q, j] = False
         in_queue[q] -= tentative[q, j]
@@ -71,7 +83,10 @@ def volcano_slice(
 
     @m.action
     def finish(q: Queue, j: Job) -> None:
-        """A job ends, with all its tasks (V4)."""
+        """A job finishes with all its tasks.
+
+        Design rule: V4.
+        """
         require(bound[q, j] >= minimum)
         in_queue[q] -= bound[q, j]
         used.next -= bound[q, j]
@@ -81,7 +96,7 @@ def volcano_slice(
 
         @m.action
         def drain_node(q: Queue, j: Job) -> None:
-            """A node is taken away, and with it a task (volcano#5805)."""
+            """A node is removed, together with its task (volcano#5805)."""
             require(bound[q, j] > 0, drained < drains)
             bound[q, j] -= 1
             in_queue[q] -= 1
@@ -90,25 +105,36 @@ def volcano_slice(
 
     @m.always
     def cluster_capacity() -> Expr:
-        """No more units are taken than there are (V7)."""
+        """Allocated units do not exceed the cluster's capacity.
+
+        Design rule: V7.
+        """
         return sum_(bound[q, j] + tentative[q, j] for q in Queue for j in Job) <= capacity
 
     @m.always
     def no_partial_gang_is_bound() -> Expr:
-        """Of a job of which some tasks are bound at least minAvailable are, but for those that were drained (V4,
-        volcano#2462)."""
+        """If any task of a job is bound, at least minAvailable are, except for drained tasks (volcano#2462).
+
+        Design rule: V4.
+        """
         return all_(implies(bound[q, j] > 0, bound[q, j] + drained >= minimum) for q in Queue for j in Job)
 
     @m.step
     def only_ready_jobs_are_committed() -> Expr:
-        """Whenever tasks of a job are bound, at least minAvailable of them are then (V4, volcano#2462)."""
+        """Tasks of a job are bound only if at least minAvailable are then bound (volcano#2462).
+
+        Design rule: V4.
+        """
         return all_(
             implies(after(bound[q, j]) > bound[q, j], after(bound[q, j]) >= minimum) for q in Queue for j in Job
         )
 
     @m.always
     def statements_are_committed_or_discarded() -> Expr:
-        """Nothing is placed but by the statement of the job that has the turn, and one job has it (V4, volcano#268)."""
+        """At most one job has the turn, and only that job has tentative tasks (volcano#268).
+
+        Design rule: V4.
+        """
         return all_(implies(~turn[q, j], tentative[q, j] == 0) for q in Queue for j in Job) & all_(
             implies(turn[q, j] & turn[p, i], (p == q) & (i == j))
             for q in Queue
@@ -119,8 +145,11 @@ def volcano_slice(
 
     @m.always
     def usage_is_conserved() -> Expr:
-        """What proportion counts for a queue is the sum of what its jobs have; what is used of the cluster is what all
-        queues count, and what all jobs have (V7)."""
+        """The usage that proportion records for a queue equals the sum over its jobs. The cluster's usage equals the
+        sum over all queues, and over all jobs.
+
+        Design rule: V7.
+        """
         return (
             all_(in_queue[q] == sum_(bound[q, j] + tentative[q, j] for j in Job) for q in Queue)
             & (used == sum_(in_queue[q] for q in Queue))
@@ -129,12 +158,18 @@ def volcano_slice(
 
     @m.always
     def jobs_do_not_grow() -> Expr:
-        """No job has more tasks placed than it has (V4)."""
+        """The placed tasks of a job do not exceed its size.
+
+        Design rule: V4.
+        """
         return all_(bound[q, j] + tentative[q, j] <= size for q in Queue for j in Job)
 
     @m.sometimes
     def a_whole_job_runs() -> Expr:
-        """All tasks of some job are bound (V4)."""
+        """In some run, all tasks of a job are bound.
+
+        Design rule: V4.
+        """
         return any_(bound[q, j] == size for q in Queue for j in Job)
 
     return m

@@ -46,8 +46,11 @@ def declare_cycle(m: Machine, s: State) -> None:
 
     @m.action
     def allocate_placeholder(a: App, p: Member, n: Node) -> None:
-        """A placeholder ask is scheduled like any ask, one by one: no gate waits until the whole gang fits. The first
-        one starts the timer; with the last one, all of placeholderAsk, the application runs (Y3, Y8, Y9, Y13, Y22)."""
+        """A placeholder is allocated like any other ask, without waiting until the whole gang fits. The first one
+        starts the timer, and the last one makes the application Running.
+
+        Design rules: Y3, Y8, Y9, Y13, Y22.
+        """
         require(s.placeholder[a, p] == Placeholder.PENDING, ~s.over(a), s.fits_node(n, scope.placeholder_size))
         require(*s.fits_queues(a, scope.placeholder))
         if scope.max_apps:
@@ -67,9 +70,11 @@ def declare_cycle(m: Machine, s: State) -> None:
 
         @m.action
         def replace_on_same_node(a: App, p: Member, n: Node) -> None:
-            """A real ask finds a placeholder of its task group that nobody wants back, and its node takes the pod: the
-            ask is parked behind it, and the shim is asked to release it. The state of the application is not looked at
-            (Y14, Y15, Y16, Y17)."""
+            """A real ask claims an unreleased placeholder of its task group, on a node that accepts the pod. The ask is
+            parked behind the placeholder, which the shim is asked to release. The application's state is not checked.
+
+            Design rules: Y14, Y15, Y16, Y17.
+            """
             require(s.real_asks.of(a, p) > 0, s.placed[a, p, n], s.mark[a, p] == Reason.NONE, s.serves(n))
             require(~s.over(a))
             s.real_asks.take(a, p)
@@ -81,9 +86,11 @@ def declare_cycle(m: Machine, s: State) -> None:
 
             @m.action
             def replace_on_other_node(a: App, p: Member, n: Node, k: Node) -> None:
-                """No placeholder's node takes the pod (ports, affinity, a cordon), but another node does, which has
-                none of them: it has the pod from now on, before the confirmation; the queue does not count it yet (Y16,
-                Y17, Y18)."""
+                """No placeholder's node accepts the real pod (ports, affinity or a cordon), so it goes to a node
+                without such a placeholder. That node counts the pod before the confirmation, and the queue does not.
+
+                Design rules: Y16, Y17, Y18.
+                """
                 require(s.real_asks.of(a, p) > 0, s.placed[a, p, n], s.mark[a, p] == Reason.NONE, n != k)
                 require(s.fits_node(k, scope.real_size), ~s.over(a), ~has_free_placeholder(s, a, p, k))
                 s.real_asks.take(a, p)
@@ -96,8 +103,10 @@ def declare_cycle(m: Machine, s: State) -> None:
 
         @m.action
         def cancel_smaller_placeholder(a: App, p: Member) -> None:
-            """A real ask is larger than the placeholder, so no placeholder of the group can be used: it is released
-            as timed out (Y16, Y24)."""
+            """A real ask is larger than the group's placeholders, so a placeholder is released as timed out.
+
+            Design rules: Y16, Y24.
+            """
             require(s.real_asks.of(a, p) > 0, s.placeholder[a, p] == Placeholder.ALLOCATED, s.mark[a, p] == Reason.NONE)
             s.mark[a, p] = Reason.TIMEOUT
             s.release[a, p] = Reason.TIMEOUT
@@ -106,7 +115,10 @@ def declare_cycle(m: Machine, s: State) -> None:
 
         @m.action
         def allocate_real(a: App, n: Node) -> None:
-            """The normal path, once by the counters of the group no placeholder is left (Y16)."""
+            """A real ask is allocated normally, because the group's counters show no placeholder left.
+
+            Design rule: Y16.
+            """
             g = s.groups.chosen()
             require(s.real_asks[a, g] > 0, ~s.can_replace(a, g), ~s.over(a), s.fits_node(n, scope.real_size))
             require(*s.fits_queues(a, scope.real))
@@ -254,7 +266,10 @@ def declare_confirmations(m: Machine, s: State) -> None:
 
         @m.action
         def confirm_on_same_node(a: App, p: Member, n: Node) -> None:
-            """The real pod takes the place of its placeholder; what it does not need goes back (Y18, Y19)."""
+            """The real pod replaces its placeholder, and any surplus resources are freed.
+
+            Design rules: Y18, Y19.
+            """
             require(handled(s, a, p, Reason.REPLACED), s.placed[a, p, n], s.linked[a, p, n])
             move_by_replacement(s, a)
             swap_on_same_node(s, a, p, n)
@@ -263,7 +278,10 @@ def declare_confirmations(m: Machine, s: State) -> None:
 
             @m.action
             def confirm_on_other_node(a: App, p: Member, n: Node, k: Node) -> None:
-                """The placeholder leaves its node; the real pod is on the other one already (Y18, Y19)."""
+                """The placeholder leaves its node. The real pod is already on the other node.
+
+                Design rules: Y18, Y19.
+                """
                 require(handled(s, a, p, Reason.REPLACED), s.placed[a, p, n], s.linked[a, p, k], n != k)
                 move_by_replacement(s, a)
                 swap(s, a, p)
@@ -278,34 +296,40 @@ def declare_confirmations(m: Machine, s: State) -> None:
 
             @m.action
             def confirm_without_real_pod(a: App, p: Member, n: Node) -> None:
-                """The node of the real pod is gone, and the pod no longer parked: the placeholder is removed, if the
-                core gets over that nothing replaces it (YUNIKORN-3379)."""
+                """A replacement is confirmed after the real pod's node was removed. The placeholder is removed, unless
+                the missing real pod crashes the core (YUNIKORN-3379)."""
                 replaced_by_nothing(s, a, p, n, s.has_link(a, p) if scope.repaired else True)
 
     @m.action
     def confirm_removal(a: App, p: Member, n: Node) -> None:
-        """A placeholder that nothing replaces is gone. With the last one an application that fails has failed, one
-        that resumes is Accepted, and one that is done completes (Y25, Y26)."""
+        """A placeholder is removed without a replacement. After the last one, a Failing application becomes Failed, a
+        Resuming one Accepted, and a finished one completes.
+
+        Design rules: Y25, Y26.
+        """
         removed(s, a, p, n)
 
     if scope.deletions:
 
         @m.action
         def confirm_ask_removal(a: App, p: Member) -> None:
-            """The pod of a pending placeholder is gone, and so is its ask; the counters of the group do not change
-            (Y25)."""
+            """A pending placeholder's ask is removed because its pod is gone. The group's counters do not change.
+
+            Design rule: Y25.
+            """
             ask_removed(s, a, p, nothing_else(s, a) & (s.allocated(a) == 0))
 
     if scope.can_time_out or scope.duplicates:
 
         @m.action
         def ignore_confirmation(a: App, p: Member) -> None:
-            """The core has no such placeholder: it is gone already, or its ask was dropped (YUNIKORN-528)."""
+            """The core ignores a confirmation for a placeholder that is already gone or whose ask was dropped
+            (YUNIKORN-528)."""
             found_no_more(s, a, p, s.placeholder[a, p] == Placeholder.ALLOCATED)
 
     @m.action
     def node_step(n: Node) -> None:
-        """The second step of a removal: the node gives the units back (YUNIKORN-1712)."""
+        """Second step of a removal: the node frees the resources (YUNIKORN-1712)."""
         require(s.is_due(n))
         s.node_used[n] -= s.due_node[n]
         s.due_node[n] = 0
@@ -314,8 +338,8 @@ def declare_confirmations(m: Machine, s: State) -> None:
 
     @m.action
     def queue_step(a: App) -> None:
-        """The third step of a removal: so does the queue, which was looked up before the application could leave it
-        (YUNIKORN-1993)."""
+        """Third step of a removal: the queue frees the resources. The queue was looked up before the application could
+        leave it (YUNIKORN-1993)."""
         require(s.due_queue[a] > 0, s.no_node_due())
         for q in Queue:
             with when(s.in_leaf(a, q)):
@@ -327,9 +351,9 @@ def declare_confirmations(m: Machine, s: State) -> None:
 
         @m.action
         def ask_step(a: App) -> None:
-            """After a removal that is no timeout the placeholder's ask goes, too: with nothing left an application that
-            is Accepted completes, and one that is Completing stays so (YUNIKORN-724). Where a placeholder timeout has
-            dropped all asks there is none to go, and the application stays what it is."""
+            """After a removal other than a timeout, the placeholder's ask is removed too. An Accepted application with
+            nothing left becomes Completing, and a Completing one stays so. If a placeholder timeout already dropped all
+            asks, the state does not change (YUNIKORN-724)."""
             require(s.due_ask[a], s.due_queue[a] == 0, s.no_node_due())
             done = idle_for_good(s, a) & (s.allocated(a) == 0) & (s.core[a] != Core.COMPLETING)
             move(s, a, ite(done, by_complete(s.core[a]), s.core[a]))
@@ -342,8 +366,11 @@ def declare_pods(m: Machine, s: State) -> None:
 
     @m.action
     def finish_pod(a: App, n: Node) -> None:
-        """A real pod ends. With nothing allocated and nothing pending the application completes, after a while;
-        placeholders, and pods parked behind them, do not count (Y20)."""
+        """A real pod finishes. With nothing allocated or pending, the application completes after a delay. Placeholders
+        and pods parked behind them do not count.
+
+        Design rule: Y20.
+        """
         require(s.reals[a, n] > 0, ~s.removing(), ~s.over(a))
         move(s, a, ite(ends_with_last_pod(s, a), by_complete(s.core[a]), s.core[a]))
         s.reals[a, n] -= 1
@@ -357,6 +384,9 @@ def declare_expiry(m: Machine, s: State) -> None:
 
     @m.action
     def expire(a: App) -> None:
-        """Days later a terminated application is forgotten (Y28)."""
+        """A terminated application expires, days later.
+
+        Design rule: Y28.
+        """
         require(among(s.core[a], *OVER[:-1]))
         s.core[a] = Core.EXPIRED

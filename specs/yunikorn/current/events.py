@@ -54,8 +54,8 @@ def declare_events(m: Machine, s: State) -> None:
 def _declare_deletion(m: Machine, s: State) -> None:
     @m.action
     def delete_placeholder_pod(a: App, p: Member) -> None:
-        """Somebody deletes the pod of a placeholder. The shim tells the core, which may be allocating it
-        (YUNIKORN-677, YUNIKORN-1205, YUNIKORN-1337)."""
+        """A placeholder's pod is deleted. The shim notifies the core, which may be allocating it (YUNIKORN-677,
+        YUNIKORN-1205, YUNIKORN-1337)."""
         require(s.deletions > 0, among(s.task[a, p], Task.SCHEDULING, Task.ALLOCATED, Task.BOUND))
         s.deletions.next -= 1
         s.task[a, p] = Task.COMPLETED
@@ -65,7 +65,7 @@ def _declare_deletion(m: Machine, s: State) -> None:
 def _declare_bind_failure(m: Machine, s: State) -> None:
     @m.action
     def fail_to_bind(a: App, p: Member) -> None:
-        """The pod of an allocated placeholder cannot be bound: the task fails, and the core takes the allocation back
+        """An allocated placeholder's pod cannot be bound. The task fails, and the core releases the allocation
         (YUNIKORN-2884, YUNIKORN-3316)."""
         require(s.bind_failures > 0, s.task[a, p] == Task.ALLOCATED)
         s.bind_failures.next -= 1
@@ -76,8 +76,7 @@ def _declare_bind_failure(m: Machine, s: State) -> None:
 def _declare_preemption(m: Machine, s: State) -> None:
     @m.action
     def preempt_placeholder(a: App, p: Member) -> None:
-        """A placeholder is the victim of an ask elsewhere; nobody preempts what is released or preempted already
-        (YUNIKORN-3188)."""
+        """A placeholder that is not yet released or preempted is preempted for another ask (YUNIKORN-3188)."""
         require(s.preemptions > 0, s.placeholder[a, p] == Placeholder.ALLOCATED, s.mark[a, p] == Reason.NONE)
         s.preemptions.next -= 1
         s.mark[a, p] = Reason.PREEMPTED
@@ -90,7 +89,7 @@ def _declare_node_removal(m: Machine, s: State) -> None:
 
     @m.action
     def remove_node(n: Node) -> None:
-        """A node goes: the scheduling cycle no longer sees it, and its allocations are removed one by one
+        """A node's removal begins. Scheduling skips the node, and its allocations are removed one by one
         (YUNIKORN-2171)."""
         require(s.node_removals > 0, s.serves(n), ~s.removing())
         s.node_removals.next -= 1
@@ -98,8 +97,8 @@ def _declare_node_removal(m: Machine, s: State) -> None:
 
     @m.action
     def remove_placeholder_of_node(a: App, p: Member, n: Node) -> None:
-        """A placeholder on the node is removed. A real pod parked behind it on this node is pending again; one on
-        another node is allocated at once (YUNIKORN-854)."""
+        """A placeholder on the node is removed. A real pod parked behind it becomes pending if it is on this node, and
+        is allocated at once if it is on another (YUNIKORN-854)."""
         require(s.leaving[n], s.placed[a, p, n])
         here = s.linked[a, p, n]
         elsewhere = s.has_link(a, p) & ~here
@@ -124,7 +123,7 @@ def _declare_node_removal(m: Machine, s: State) -> None:
 
     @m.action
     def remove_real_pod_of_node(a: App, n: Node) -> None:
-        """A real pod on the node is removed: it has failed (YUNIKORN-2171)."""
+        """A real pod on the node is removed and counts as failed (YUNIKORN-2171)."""
         require(s.leaving[n], s.reals[a, n] > 0)
         move(s, a, ite(ends_with_last_pod(s, a), by_complete(s.core[a]), s.core[a]))
         s.reals[a, n] -= 1
@@ -140,8 +139,8 @@ def _declare_node_removal(m: Machine, s: State) -> None:
 
         @m.action
         def unpark_real_pod_of_node(a: App, p: Member, n: Node) -> None:
-            """A real pod that is parked on the node, its placeholder elsewhere: its ask is pending again; the
-            placeholder stays released (YUNIKORN-854)."""
+            """A real pod parked on the node, with its placeholder elsewhere, becomes pending again. The placeholder
+            stays released (YUNIKORN-854)."""
             require(s.leaving[n], s.linked[a, p, n], ~s.placed[a, p, n])
             s.linked[a, p, n] = False
             s.real_asks.add(a, p, 1)
@@ -149,7 +148,7 @@ def _declare_node_removal(m: Machine, s: State) -> None:
 
     @m.action
     def node_removed(n: Node) -> None:
-        """Nothing is left on the node: the root queue's maximum shrinks, and not before (YUNIKORN-2171)."""
+        """The node is empty, and only now does the root queue's maximum shrink (YUNIKORN-2171)."""
         require(s.leaving[n], s.on_node(n) == 0)
         s.leaving[n] = False
         s.lost[n] = True
@@ -161,8 +160,8 @@ def _declare_app_removal(m: Machine, s: State) -> None:
 
     @m.action
     def remove_application(a: App) -> None:
-        """The shim kills an application: asks, then allocations are removed, real ones and placeholders, which count as
-        timed out; their asks do not (YUNIKORN-567, YUNIKORN-2926, YUNIKORN-3380)."""
+        """The shim kills an application. Its asks are removed, then its allocations. Allocated placeholders count as
+        timed out, and pending ones do not (YUNIKORN-567, YUNIKORN-2926, YUNIKORN-3380)."""
         require(s.app_removals > 0, among(s.shim[a], Shim.ACCEPTED, Shim.RESERVING, Shim.RUNNING))
         require(~s.removing(), ~s.over(a), s.updates[a].is_empty())
         s.app_removals.next -= 1
@@ -218,7 +217,7 @@ def _declare_app_removal(m: Machine, s: State) -> None:
 def _declare_config_update(m: Machine, s: State) -> None:
     @m.action
     def update_configuration() -> None:
-        """The configuration is read anew: it has one unit more for the user, which counts at once (YUNIKORN-2012)."""
+        """The configuration is reloaded, and the user's limit rises by one unit at once (YUNIKORN-2012)."""
         require(s.config_updates > 0)
         s.config_updates.next -= 1
         s.limit.next = s.limit + 1
@@ -227,7 +226,7 @@ def _declare_config_update(m: Machine, s: State) -> None:
 def _declare_autoscaler(m: Machine, s: State) -> None:
     @m.action
     def tell_autoscaler() -> None:
-        """The autoscaler is told for which asks nodes are wanted: those for which the queues have head room, what one
-        leaf takes of the parent's being lost to the others (YUNIKORN-3148)."""
+        """The core reports to the autoscaler the pending asks that fit the queues' headroom. Leaf queues share their
+        parent's headroom (YUNIKORN-3148)."""
         asks = sum_(s.outstanding(q) for q in Queue)
         s.wanted.next = least(asks, s.scope.quota - s.parent_used)

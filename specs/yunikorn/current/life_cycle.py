@@ -64,7 +64,10 @@ def declare_life_cycles(m: Machine, s: State) -> None:
 
     @m.step
     def new_is_left_as_published() -> Expr:
-        """From New to Accepted, Rejected, Failing or Resuming (Y13)."""
+        """New is followed only by Accepted, Rejected, Failing or Resuming.
+
+        Design rule: Y13.
+        """
         return leaves(Core.NEW)
 
     if not scope.oversized:
@@ -72,7 +75,7 @@ def declare_life_cycles(m: Machine, s: State) -> None:
 
     @m.step
     def shim_follows_its_table() -> Expr:
-        """An application of the shim goes from state to state as its table has it (YUNIKORN-1704)."""
+        """An application in the shim changes state only as the shim's transition table allows (YUNIKORN-1704)."""
         return all_(
             implies(
                 after(s.shim[a]) != s.shim[a],
@@ -99,37 +102,49 @@ def _declare_core(m: Machine, s: State, leaves: Callable[..., Expr]) -> None:
 
     @m.step
     def accepted_is_left_as_published() -> Expr:
-        """From Accepted to Running, Completing, Failing or Resuming (Y13, Y23)."""
+        """Accepted is followed only by Running, Completing, Failing or Resuming.
+
+        Design rules: Y13, Y23.
+        """
         return leaves(Core.ACCEPTED)
 
     @m.step
     def running_is_left_as_published() -> Expr:
-        """From Running to Completing or Failing (Y20)."""
+        """Running is followed only by Completing or Failing.
+
+        Design rule: Y20.
+        """
         return leaves(Core.RUNNING)
 
     @m.step
     def completing_is_left_as_published() -> Expr:
-        """From Completing to Running or Completed (Y21)."""
+        """Completing is followed only by Running or Completed.
+
+        Design rule: Y21.
+        """
         return leaves(Core.COMPLETING)
 
     if scope.can_time_out and scope.style is Style.SOFT:
 
         @m.step
         def resuming_is_left_as_published() -> Expr:
-            """From Resuming to Accepted (YUNIKORN-582)."""
+            """Resuming is followed only by Accepted (YUNIKORN-582)."""
             return leaves(Core.RESUMING)
 
     if scope.can_time_out and scope.style is Style.HARD:
 
         @m.step
         def failing_is_left_as_published() -> Expr:
-            """From Failing to Failed (Y27)."""
+            """Failing is followed only by Failed.
+
+            Design rule: Y27.
+            """
             return leaves(Core.FAILING)
 
     @m.step
     def task_follows_its_table() -> Expr:
-        """The task of a placeholder goes from state to state as its table has it; one that is completed stays so,
-        also if it is allocated then (YUNIKORN-677)."""
+        """A placeholder's task changes state only as its transition table allows. A Completed task stays Completed,
+        even if it is allocated later (YUNIKORN-677)."""
         return all_(
             implies(
                 after(s.task[a, p]) != s.task[a, p],

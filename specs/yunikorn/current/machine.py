@@ -1,4 +1,4 @@
-"""YuniKorn gang scheduling as its code has it in 2026: core and shim, and the messages between them.
+"""YuniKorn gang scheduling as implemented in 2026: core and shim, and the messages between them.
 
 README.md beside this file lists what is modelled, and what differs from the design of 2020/21 (the seed edition).
 Rules Y1 to Y30 are those of the design document; YUNIKORN-1900 and the like are reports of the YuniKorn project.
@@ -60,14 +60,14 @@ def yunikorn_current(
     recovery: Recovery = Recovery.KEPT,
     repaired: bool = False,
 ) -> Machine:
-    """YuniKorn's gang scheduling as its code has it: core and shim with messages between them, Soft and Hard timeouts.
+    """YuniKorn's gang scheduling as implemented: core and shim exchange messages, with Soft and Hard timeouts.
 
-    ``size``: placeholders of each gang; ``groups``: task groups that they are of, in turn; ``reals``: real pods that
-    come of each group; ``placeholder`` and ``real``: units of one of them. ``memory``: that of a node, a second
-    resource, with what one of them takes of it; 0: not modelled. ``leaf_quota``, ``max_apps`` (maxapplications) and
-    ``user_limit``: 0 for none. The parameters from ``duplicates`` to ``config_updates`` say how often the environment
-    may do something; with each of ``config_updates`` the user may have one unit more. ValueError for sizes that make no
-    sense.
+    ``size``: placeholders per gang, assigned in turn to ``groups`` task groups. ``reals``: real pods per task group.
+    ``placeholder`` and ``real``: the units of one such pod. ``memory``: a node's units of a second resource, or 0 for
+    none; ``placeholder_memory`` and ``real_memory`` are what the pods take of it. ``leaf_quota``, ``max_apps``
+    (maxapplications) and ``user_limit`` are 0 for no limit. The parameters from ``duplicates`` to ``config_updates``
+    limit how often each event happens. Each configuration update raises the user's limit by one unit. Raises ValueError
+    for invalid sizes.
     """
     scope = Scope(
         apps,
@@ -103,7 +103,7 @@ def yunikorn_current(
         recovery,
         repaired,
     )
-    m = Machine("yunikorn", doc="YuniKorn gang scheduling, as its code has it in 2026")
+    m = Machine("yunikorn", doc="YuniKorn gang scheduling, as implemented in 2026")
     s = State(m, scope)
     m.attach(s)
     declare_submission(m, s)

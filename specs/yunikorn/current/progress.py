@@ -29,28 +29,38 @@ def declare_progress(m: Machine, s: State) -> None:
 
     @m.sometimes
     def every_real_pod_runs() -> Expr:
-        """All real pods of an application run at once (Y1)."""
+        """In some run, all real pods of an application run at the same time.
+
+        Design rule: Y1.
+        """
         return any_(s.running_pods(a) == s.scope.all_reals for a in App)
 
     @m.sometimes
     def an_application_completes() -> Expr:
-        """Some application comes to its end, after it replaced a placeholder unless its pods are too large for that
-        (Y16, Y21)."""
+        """In some run, an application completes, having replaced a placeholder unless its pods are too large for one.
+
+        Design rules: Y16, Y21.
+        """
         least = 1 if s.scope.replaceable else 0
         return any_((s.core[a] == Core.COMPLETED) & (s.replaced[a] >= least) for a in App)
 
     @m.possible
     def every_application_can_end() -> Expr:
-        """From every reachable state all applications can reach an end (Y21, YUNIKORN-1337)."""
+        """From every reachable state, all applications can still terminate (YUNIKORN-1337).
+
+        Design rule: Y21.
+        """
         return all_(s.over(a) for a in App)
 
     if s.scope.room_for_a_gang:
 
         @m.always
         def no_starving_gangs() -> Expr:
-            """In no reachable state is a placeholder timeout all that can still happen, but for what others do, while
-            an application waits for placeholders that there would be room for without the other applications (Y7,
-            Y11)."""
+            """An application that would fit alone never waits for placeholders with only a placeholder timeout or an
+            external event left to happen.
+
+            Design rules: Y7, Y11.
+            """
             waits = any_((s.core[a] == Core.ACCEPTED) & (s.pending_placeholders(a) > 0) & ~s.over(a) for a in App)
             room = s.total >= s.scope.gang
             if s.scope.user_limit:
@@ -59,9 +69,11 @@ def declare_progress(m: Machine, s: State) -> None:
 
     @m.leads_to(fairness=[m.progress()])
     def every_admitted_gang_is_decided(a: App) -> tuple[Expr, Expr]:
-        """An application that is Accepted, and has placeholders asked for or allocated, runs, fails or times out at
-        last, if only a run never stops while something can happen. Or somebody else has decided: all its placeholders
-        are taken away, or it is removed (Y1, Y23, YUNIKORN-1161)."""
+        """An Accepted application with pending or allocated placeholders eventually runs, fails or times out, unless it
+        or all its placeholders are removed. This assumes that enabled actions keep running (YUNIKORN-1161).
+
+        Design rules: Y1, Y23.
+        """
         placeholders = s.pending_placeholders(a) + s.allocated(a)
         decided = among(s.core[a], Core.RUNNING, Core.RESUMING, Core.FAILING, Core.FAILED)
         if s.scope.adversary:
@@ -72,5 +84,8 @@ def declare_progress(m: Machine, s: State) -> None:
 
     @m.leads_to(fairness=[m.progress()])
     def every_real_ask_is_served(a: App) -> tuple[Expr, Expr]:
-        """A pending real ask is parked or allocated at last, or its application ends (Y16, YUNIKORN-1242)."""
+        """A pending real ask is eventually parked or allocated, unless its application terminates (YUNIKORN-1242).
+
+        Design rule: Y16.
+        """
         return s.real_asks[a] > 0, s.real_asks[a] == 0

@@ -27,27 +27,29 @@ def declare_usage(m: Machine, s: State) -> None:
 
     @m.always
     def node_usage_is_what_is_on_it() -> Expr:
-        """A node counts the units of what is on it, and what a removal has still to take off it (YUNIKORN-1712,
+        """A node's recorded usage equals its allocations, plus resources that a removal has yet to free (YUNIKORN-1712,
         YUNIKORN-854)."""
         return all_(s.node_used[n] == s.on_node(n) + s.due_node[n] for n in Node)
 
     @m.always
     def queue_usage_is_what_its_applications_hold() -> Expr:
-        """A leaf queue and its parent count what applications hold, and what a removal has still to give back
-        (YUNIKORN-567, YUNIKORN-1993)."""
+        """The recorded usage of each leaf queue and the parent equals their applications' allocations, plus resources
+        that a removal has yet to free (YUNIKORN-567, YUNIKORN-1993)."""
         return all_(
             s.leaf_used[q] == sum_(ite(s.in_leaf(a, q), s.holds(a) + s.due_queue[a], 0) for a in App) for q in Queue
         ) & (s.parent_used == sum_(s.leaf_used[q] for q in Queue))
 
     @m.always
     def user_usage_is_what_applications_hold() -> Expr:
-        """The user's usage, placeholders too, is what the applications hold (YUNIKORN-3380)."""
+        """The user's recorded usage equals the applications' allocations, including placeholders (YUNIKORN-3380)."""
         return s.user_used == sum_(s.holds(a) for a in App)
 
     @m.always
     def node_capacity() -> Expr:
-        """No node has more than its capacity, of units and of memory, real pods that are parked on it included
-        (Y18)."""
+        """No node exceeds its capacity in units or memory, counting parked real pods.
+
+        Design rule: Y18.
+        """
         units = all_(s.node_used[n] <= scope.capacity for n in Node)
         return units & all_(s.memory_used(n) <= scope.memory for n in Node) if scope.memory else units
 
@@ -55,13 +57,16 @@ def declare_usage(m: Machine, s: State) -> None:
 
         @m.always
         def lost_nodes_are_empty() -> Expr:
-            """Nothing is allocated or parked on a node that is gone (YUNIKORN-854)."""
+            """Nothing is allocated or parked on a removed node (YUNIKORN-854)."""
             return all_(implies(s.lost[n], s.on_node(n) == 0) for n in Node)
 
     @m.always
     def quota_on_every_level() -> Expr:
-        """No leaf, parent or root queue has more than its maximum; the root's is the size of all nodes (Y5, Y11,
-        YUNIKORN-2171)."""
+        """No leaf, parent or root queue exceeds its maximum. The root's maximum is the total capacity of the nodes
+        (YUNIKORN-2171).
+
+        Design rules: Y5, Y11.
+        """
         return (
             all_(s.leaf_used[q] <= (scope.leaf_quota or scope.quota) for q in Queue)
             & (s.parent_used <= scope.quota)
@@ -72,8 +77,8 @@ def declare_usage(m: Machine, s: State) -> None:
 
         @m.always
         def user_within_limit() -> Expr:
-            """The applications of a user have no more than the limit that the configuration has for the user, in all
-            leaf queues together (YUNIKORN-1920, YUNIKORN-2012)."""
+            """A user's applications, across all leaf queues, do not exceed the user's configured limit (YUNIKORN-1920,
+            YUNIKORN-2012)."""
             configured: Expr = scope.user_limit + scope.config_updates - s.config_updates
             return s.user_used <= configured
 
@@ -81,7 +86,7 @@ def declare_usage(m: Machine, s: State) -> None:
 
         @m.step
         def nodes_are_wanted_for_head_room() -> Expr:
-            """What the autoscaler is told fits the head room of the parent queue (YUNIKORN-3148)."""
+            """The demand reported to the autoscaler fits the parent queue's headroom (YUNIKORN-3148)."""
             return implies(after(s.wanted) > s.wanted, s.parent_used + after(s.wanted) <= scope.quota)
 
 
@@ -93,8 +98,11 @@ def declare_placeholders(m: Machine, s: State) -> None:
 
         @m.always
         def parked_pod_has_its_placeholder() -> Expr:
-            """A real pod is parked behind one allocated placeholder, which is released for it (Y17, Y19,
-            YUNIKORN-854)."""
+            """A parked real pod is linked to one allocated placeholder, which is being released for replacement
+            (YUNIKORN-854).
+
+            Design rules: Y17, Y19.
+            """
             return all_(
                 implies(
                     s.has_link(a, p), (s.placeholder[a, p] == Placeholder.ALLOCATED) & (s.mark[a, p] == Reason.REPLACED)
@@ -106,12 +114,12 @@ def declare_placeholders(m: Machine, s: State) -> None:
 
     @m.always
     def core_does_not_crash() -> Expr:
-        """No confirmation finds the core without what it takes for granted (YUNIKORN-528, YUNIKORN-3379)."""
+        """No confirmation crashes the core (YUNIKORN-528, YUNIKORN-3379)."""
         return ~s.crashed
 
     @m.step
     def confirmations_are_not_echoed() -> Expr:
-        """Of a placeholder that the shim says is gone the shim is not told (YUNIKORN-2025)."""
+        """The core sends no release for a placeholder that the shim has reported as gone (YUNIKORN-2025)."""
         return all_(
             implies(
                 among(s.confirm[a, p], Reason.TIMEOUT, Reason.PREEMPTED)
@@ -127,7 +135,7 @@ def declare_placeholders(m: Machine, s: State) -> None:
 
         @m.step
         def victims_are_preempted_once() -> Expr:
-            """Each preemption takes a placeholder that nobody wants back yet (YUNIKORN-3003)."""
+            """Each preemption takes a placeholder that is not already being released (YUNIKORN-3003)."""
             return implies(
                 after(s.preemptions) < s.preemptions,
                 any_(
@@ -139,7 +147,10 @@ def declare_placeholders(m: Machine, s: State) -> None:
 
     @m.step
     def released_for_one_reason() -> Expr:
-        """A placeholder that is released or preempted keeps that reason until it is gone (Y19, YUNIKORN-3188)."""
+        """A released or preempted placeholder keeps its release reason until it is gone (YUNIKORN-3188).
+
+        Design rule: Y19.
+        """
         restarts = False if not scope.restarts else after(s.restarts) != s.restarts
         return all_(
             implies(
@@ -152,8 +163,11 @@ def declare_placeholders(m: Machine, s: State) -> None:
 
     @m.always
     def group_counters_add_up() -> Expr:
-        """Of the placeholders that a task group asked for each is pending, allocated, replaced or timed out. What was
-        pending when its application was removed is not counted (Y15, YUNIKORN-2953)."""
+        """Every placeholder that a task group requested is pending, allocated, replaced or timed out, unless its
+        application was removed (YUNIKORN-2953).
+
+        Design rule: Y15.
+        """
         return all_(
             s.removed[a] | (s.count[a, g] == counted(s, a, g) + s.pending_placeholders(a, g))
             for a in App
@@ -162,8 +176,8 @@ def declare_placeholders(m: Machine, s: State) -> None:
 
     @m.step
     def placeholders_that_go_are_counted() -> Expr:
-        """An allocated placeholder that goes is replaced or timed out, also if all go with their application
-        (YUNIKORN-2926)."""
+        """An allocated placeholder that is removed is counted as replaced or timed out, even when its application is
+        removed (YUNIKORN-2926)."""
         restarts = False if not scope.restarts else after(s.restarts) != s.restarts
         return all_(
             implies(after(s.allocated(a, g)) < s.allocated(a, g), after(counted(s, a, g)) >= counted(s, a, g))
@@ -174,7 +188,10 @@ def declare_placeholders(m: Machine, s: State) -> None:
 
     @m.always
     def real_pods_are_counted_once() -> Expr:
-        """Every real pod is in the shim, pending, parked, allocated or has ended (Y16, Y29)."""
+        """Every real pod is exactly one of: not yet submitted, pending, parked, allocated or ended.
+
+        Design rules: Y16, Y29.
+        """
         return all_(
             s.unsubmitted[a] + s.real_asks[a] + s.parked(a) + s.running_pods(a) + s.ended[a] == scope.all_reals
             for a in App
@@ -182,7 +199,7 @@ def declare_placeholders(m: Machine, s: State) -> None:
 
     @m.always
     def gone_pods_are_released() -> Expr:
-        """The core has no placeholder allocation whose pod is gone, but for one that a message will take away
+        """The core keeps a placeholder whose pod is gone only while a message that will remove it is in flight
         (YUNIKORN-677)."""
         return all_(
             implies(
@@ -206,8 +223,11 @@ def declare_gangs(m: Machine, s: State) -> None:
 
     @m.step
     def real_pods_wait_for_the_gang() -> Expr:
-        """The shim submits a real pod only when every placeholder is bound or was, or the reservation has timed out or
-        lost a placeholder (Y1, Y14, YUNIKORN-1197)."""
+        """The shim submits a real pod only after every placeholder was bound, or the reservation timed out or lost a
+        placeholder (YUNIKORN-1197).
+
+        Design rules: Y1, Y14.
+        """
         gone = (Task.COMPLETED, Task.FAILED)
         return all_(
             implies(
@@ -221,28 +241,34 @@ def declare_gangs(m: Machine, s: State) -> None:
 
     @m.always
     def running_application_has_its_gang() -> Expr:
-        """An application with a real pod allocated is Running, and one that is Accepted has none (Y14, Y20,
-        YUNIKORN-582, YUNIKORN-1900)."""
+        """An application with an allocated real pod is Running, unless it is Failing or was removed (YUNIKORN-582,
+        YUNIKORN-1900).
+
+        Design rules: Y14, Y20.
+        """
         return all_(
             implies(s.running_pods(a) > 0, among(s.core[a], Core.RUNNING, Core.FAILING) | s.removed[a]) for a in App
         )
 
     @m.always
     def running_applications_are_counted() -> Expr:
-        """The queue's running applications are those that are Running (YUNIKORN-1919)."""
+        """The queue's count of running applications equals the number of Running applications (YUNIKORN-1919)."""
         return s.running_apps == count_(s.core[a] == Core.RUNNING for a in App)
 
     if s.scope.max_apps:
 
         @m.always
         def running_applications_within_limit() -> Expr:
-            """No more applications run than maxapplications, those counted that are Accepted and hold something
+            """Running applications, plus Accepted ones with an allocation, do not exceed maxapplications
             (YUNIKORN-1986)."""
             return count_((s.core[a] == Core.RUNNING) | s.allocating[a] for a in App) <= s.scope.max_apps
 
     @m.step
     def accepted_application_keeps_its_placeholders() -> Expr:
-        """An Accepted application completes only when no placeholder of it is allocated (Y20, YUNIKORN-1205)."""
+        """An Accepted application becomes Completing only when it has no allocated placeholder (YUNIKORN-1205).
+
+        Design rule: Y20.
+        """
         return all_(
             implies(
                 (s.core[a] != Core.COMPLETING) & (after(s.core[a]) == Core.COMPLETING) & ~after(s.removed[a]),
@@ -253,13 +279,18 @@ def declare_gangs(m: Machine, s: State) -> None:
 
     @m.always
     def completing_application_is_idle() -> Expr:
-        """A completing application has nothing pending, and no real pod allocated or parked (Y20, YUNIKORN-1900)."""
+        """A Completing application has no pending ask and no allocated or parked real pod (YUNIKORN-1900).
+
+        Design rule: Y20.
+        """
         return all_(implies(s.core[a] == Core.COMPLETING, s.idle(a) & (s.parked(a) == 0)) for a in App)
 
     @m.always
     def no_pod_outlives_its_application() -> Expr:
-        """The shim has no placeholder pod of an application that has completed, failed or was killed (Y26, Y27,
-        YUNIKORN-521)."""
+        """The shim keeps no placeholder pod of a completed, failed or killed application (YUNIKORN-521).
+
+        Design rules: Y26, Y27.
+        """
         return all_(
             implies(
                 among(s.shim[a], Shim.COMPLETED, Shim.FAILED, Shim.KILLING, Shim.KILLED),
@@ -271,13 +302,19 @@ def declare_gangs(m: Machine, s: State) -> None:
 
     @m.step
     def ends_are_final() -> Expr:
-        """A terminated application only expires (Y27, YUNIKORN-1555)."""
+        """A terminated application can only expire (YUNIKORN-1555).
+
+        Design rule: Y27.
+        """
         return all_(implies(among(s.core[a], *OVER), among(after(s.core[a]), s.core[a], Core.EXPIRED)) for a in App)
 
     @m.always
     def terminal_holds_nothing() -> Expr:
-        """What has left its queue has nothing allocated, pending or parked, and no timer (Y26, YUNIKORN-574,
-        YUNIKORN-724)."""
+        """An application that has left its queue has nothing allocated, pending or parked, and no running timer
+        (YUNIKORN-574, YUNIKORN-724).
+
+        Design rule: Y26.
+        """
         return all_(
             implies(
                 s.over(a),
@@ -297,12 +334,15 @@ def declare_admission(m: Machine, s: State) -> None:
 
     @m.terminal
     def all_over() -> Expr:
-        """Every application is over, and every real pod has ended."""
+        """Every application has terminated."""
         return all_(s.over(a) for a in App)
 
     @m.always
     def oversized_gangs_are_rejected() -> Expr:
-        """An application whose placeholderAsk is larger than a maximum on its path is not accepted (Y5)."""
+        """An application is rejected if its placeholderAsk exceeds a maximum on its queue path, and only then.
+
+        Design rule: Y5.
+        """
         return all_(
             implies(
                 s.core[a] != Core.NEW,
@@ -317,7 +357,7 @@ def declare_rejection(m: Machine, s: State) -> None:
 
     @m.leads_to(fairness=[m.progress()])
     def rejected_application_fails(a: App) -> tuple[Expr, Expr]:
-        """The pods of a rejected application fail; they do not wait (YUNIKORN-1704)."""
+        """The pods of a rejected application eventually fail instead of waiting (YUNIKORN-1704)."""
         return s.core[a] == Core.REJECTED, s.shim[a] == Shim.FAILED
 
 
@@ -328,24 +368,37 @@ def declare_timeouts(m: Machine, s: State) -> None:
 
         @m.always
         def only_placeholders_time_out() -> Expr:
-            """Soft: the placeholder timeout takes no real pod, neither allocated nor pending (Y23, Y24)."""
+            """In Soft style, the placeholder timeout removes no real pod, allocated or pending.
+
+            Design rules: Y23, Y24.
+            """
             return all_(~s.real_timed_out[a] for a in App)
 
     if s.scope.can_time_out:
 
         @m.always
         def reservation_ends_with_its_time() -> Expr:
-            """Once the timeout is heard of nothing is reserved any more, also after a restart (Y23, YUNIKORN-3332)."""
+            """The shim stops reserving once it learns of the timeout, and does not resume after a restart
+            (YUNIKORN-3332).
+
+            Design rule: Y23.
+            """
             return all_(implies(s.late[a] & s.updates[a].is_empty(), s.shim[a] != Shim.RESERVING) for a in App)
 
     @m.always
     def no_reservation_beside_real_pods() -> Expr:
-        """Placeholders are reserved only as long as no real pod was started (Y12, YUNIKORN-686)."""
+        """The shim reserves placeholders only while no real pod is running (YUNIKORN-686).
+
+        Design rule: Y12.
+        """
         return all_(implies(s.shim[a] == Shim.RESERVING, s.running_pods(a) == 0) for a in App)
 
     if s.scope.style is Style.HARD:
 
         @m.always
         def failing_application_asks_for_nothing() -> Expr:
-            """An application that fails has no placeholder ask left to be scheduled (Y24, YUNIKORN-577)."""
+            """A Failing application has no pending placeholder ask (YUNIKORN-577).
+
+            Design rule: Y24.
+            """
             return all_(implies(s.core[a] == Core.FAILING, s.pending_placeholders(a) == 0) for a in App)

@@ -49,9 +49,12 @@ def declare_restart(m: Machine, s: State) -> None:
 
     @m.action
     def restart() -> None:
-        """Core and shim start anew, with the pods that are bound. What was pending is asked for again; what was on its
-        way, or only marked, is forgotten. A reservation is gone on with, and its lost placeholders created again,
-        unless a real pod was started or its time is over (Y29, YUNIKORN-686, YUNIKORN-1161, YUNIKORN-3332)."""
+        """Core and shim restart and recover the bound pods. Pending asks are resubmitted; messages in flight and
+        release marks are lost. A reservation continues and recreates its lost placeholders, unless a real pod has
+        started or it has timed out (YUNIKORN-686, YUNIKORN-1161, YUNIKORN-3332).
+
+        Design rule: Y29.
+        """
         restarted(s)
 
 

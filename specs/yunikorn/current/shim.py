@@ -14,8 +14,10 @@ def declare_submission(m: Machine, s: State) -> None:
 
     @m.action
     def submit_application(a: App) -> None:
-        """The first pod of an application, with task groups, makes the shim submit it, with its placeholderAsk (Y1,
-        Y2, Y4)."""
+        """The shim sees the first pod with task groups, and submits the application with its placeholderAsk.
+
+        Design rules: Y1, Y2, Y4.
+        """
         require(s.shim[a] == Shim.NEW, all_(implies(b < a, s.shim[b] != Shim.NEW) for b in App))
         s.shim[a] = Shim.SUBMITTED
 
@@ -23,14 +25,20 @@ def declare_submission(m: Machine, s: State) -> None:
 
         @m.action
         def reject_application(a: App) -> None:
-            """The placeholderAsk is larger than the least maximum on the path to the root (Y5)."""
+            """The core rejects the application, because its placeholderAsk exceeds a maximum on its queue path.
+
+            Design rule: Y5.
+            """
             require(s.shim[a] == Shim.SUBMITTED, s.core[a] == Core.NEW)
             s.core[a] = Core.REJECTED
             s.shim[a] = Shim.REJECTED
 
         @m.action
         def fail_rejected_application(a: App) -> None:
-            """The pods of a rejected application fail (Y5)."""
+            """The pods of a rejected application fail.
+
+            Design rule: Y5.
+            """
             require(s.shim[a] == Shim.REJECTED)
             s.shim[a] = Shim.FAILED
             s.ended[a] += s.unsubmitted[a]
@@ -40,7 +48,10 @@ def declare_submission(m: Machine, s: State) -> None:
 
         @m.action
         def accept_application(a: App) -> None:
-            """The core takes the application into its queue, and the shim hears of it (Y5)."""
+            """The core adds the application to its queue and notifies the shim.
+
+            Design rule: Y5.
+            """
             require(s.shim[a] == Shim.SUBMITTED)
             s.shim[a] = Shim.ACCEPTED
 
@@ -58,7 +69,10 @@ def declare_reservation(m: Machine, s: State) -> None:
 
     @m.action
     def try_reserve(a: App) -> None:
-        """No real pod was submitted yet: the shim creates the placeholder pods that are missing (Y12)."""
+        """The shim creates the missing placeholder pods, because no real pod has been submitted yet.
+
+        Design rule: Y12.
+        """
         require(s.shim[a] == Shim.ACCEPTED)
         s.shim[a] = Shim.RESERVING
         for p in Member:
@@ -66,8 +80,11 @@ def declare_reservation(m: Machine, s: State) -> None:
 
     @m.action
     def ask_for_placeholders(a: App) -> None:
-        """While it reserves the shim submits placeholders only, all that it has; the first ask makes the application
-        Accepted (Y12, Y13, Y30)."""
+        """While reserving, the shim submits all its placeholders and no real pod. The first ask makes the application
+        Accepted.
+
+        Design rules: Y12, Y13, Y30.
+        """
         require(s.shim[a] == Shim.RESERVING, any_(s.task[a, p] == Task.PENDING for p in Member), ~s.over(a))
         if not scope.async_asks:
             for g in s.groups.each():
@@ -85,8 +102,11 @@ def declare_reservation(m: Machine, s: State) -> None:
 
         @m.action
         def take_ask(a: App, p: Member) -> None:
-            """The ask of one placeholder reaches the core. A new or a completing application goes on with it; one that
-            is over takes no ask, so the task fails (Y12, Y13, Y21)."""
+            """A placeholder's ask reaches the core. A New or Completing application moves on; a terminated one refuses
+            the ask, and the task fails.
+
+            Design rules: Y12, Y13, Y21.
+            """
             require(s.asked[a, p], ~s.removing())
             # that a reservation takes asks when its time is up is a finding
             refused = s.over(a) | s.late[a] if scope.repaired else s.over(a)
@@ -98,7 +118,8 @@ def declare_reservation(m: Machine, s: State) -> None:
 
     @m.action
     def hear_allocation(a: App, p: Member) -> None:
-        """A placeholder was allocated. If its pod is gone by now the allocation is given back (YUNIKORN-677)."""
+        """The shim learns that a placeholder was allocated, and releases the allocation if the pod is already gone
+        (YUNIKORN-677)."""
         require(s.told[a, p])
         s.told[a, p] = False
         gone = among(s.task[a, p], Task.COMPLETED, Task.FAILED)
@@ -107,19 +128,28 @@ def declare_reservation(m: Machine, s: State) -> None:
 
     @m.action
     def bind_placeholder(a: App, p: Member) -> None:
-        """The pod of a placeholder is bound to its node (Y3)."""
+        """A placeholder's pod is bound to its node.
+
+        Design rule: Y3.
+        """
         require(s.task[a, p] == Task.ALLOCATED)
         s.task[a, p] = Task.BOUND
 
     @m.action
     def reservation_done(a: App) -> None:
-        """As many placeholders are bound as each task group has members: the application runs (Y1, Y15)."""
+        """Every task group has all its placeholders bound, so the application runs in the shim.
+
+        Design rules: Y1, Y15.
+        """
         require(s.shim[a] == Shim.RESERVING, all_(s.task[a, p] == Task.BOUND for p in Member))
         s.shim[a] = Shim.RUNNING
 
     @m.action
     def ask_for_real_pod(a: App) -> None:
-        """A running application submits real pods, and no others; a completing one runs again (Y1, Y14, Y21, Y30)."""
+        """A running application submits a real pod. A Completing application returns to Running.
+
+        Design rules: Y1, Y14, Y21, Y30.
+        """
         g = s.groups.chosen()
         require(s.shim[a] == Shim.RUNNING, s.unsubmitted[a, g] > 0, s.updates[a].is_empty(), ~s.over(a))
         if s.groups.several:
@@ -140,8 +170,11 @@ def declare_messages(m: Machine, s: State) -> None:
 
     @m.action
     def hear_release(a: App, p: Member) -> None:
-        """The core wants a placeholder back: its pod is deleted, and the core told when it is gone. A reservation that
-        loses a placeholder goes on without the rest (Y17, Y24, Y25)."""
+        """The shim receives a placeholder's release, deletes the pod and then confirms. A reservation that loses a
+        placeholder stops waiting for the rest.
+
+        Design rules: Y17, Y24, Y25.
+        """
         require(s.release[a, p] != Reason.NONE, ~s.told[a, p])
         if not scope.reordered:
             require(heard(a))
@@ -155,13 +188,19 @@ def declare_messages(m: Machine, s: State) -> None:
 
         @m.action
         def hear_resuming(a: App) -> None:
-            """The placeholders timed out, Soft: a reservation is given up (Y23)."""
+            """The shim learns of a Soft placeholder timeout and abandons the reservation.
+
+            Design rule: Y23.
+            """
             s.updates[a].receive(state=Core.RESUMING)
             s.shim[a] = ite(s.shim[a] == Shim.RESERVING, Shim.RESUMING, s.shim[a])
 
         @m.action
         def resumed(a: App) -> None:
-            """All placeholder pods are gone: the real ones are submitted (Y23)."""
+            """All placeholder pods are gone, so the real pods can be submitted.
+
+            Design rule: Y23.
+            """
             require(s.shim[a] == Shim.RESUMING)
             require(all_(among(s.task[a, p], Task.COMPLETED, Task.FAILED) for p in Member))
             s.shim[a] = Shim.RUNNING
@@ -170,8 +209,11 @@ def declare_messages(m: Machine, s: State) -> None:
 
         @m.action
         def hear_failed(a: App) -> None:
-            """The application fails: first Failing, then Failed; pods that were not submitted fail with it, and what is
-            left of placeholder pods is deleted (Y23, Y27)."""
+            """The shim learns that the application is Failing, then Failed. Unsubmitted pods fail, and the remaining
+            placeholder pods are deleted.
+
+            Design rules: Y23, Y27.
+            """
             message = s.updates[a].receive()
             require(among(message.state, Core.FAILING, Core.FAILED))
             active = among(s.shim[a], Shim.SUBMITTED, Shim.ACCEPTED, Shim.RESERVING, Shim.RUNNING)
@@ -182,8 +224,11 @@ def declare_messages(m: Machine, s: State) -> None:
 
     @m.action
     def hear_completed(a: App) -> None:
-        """The application is done, and what is left of placeholder pods is deleted; a pod that comes now belongs to a
-        new one (Y21, Y26, Y27, Y28)."""
+        """The shim learns that the application is Completed and deletes the remaining placeholder pods. A later pod
+        belongs to a new application.
+
+        Design rules: Y21, Y26, Y27, Y28.
+        """
         s.updates[a].receive(state=Core.COMPLETED)
         clean_up(s, a, s.shim[a] == Shim.RUNNING)
         s.shim[a] = ite(s.shim[a] == Shim.RUNNING, Shim.COMPLETED, s.shim[a])
@@ -208,7 +253,7 @@ def declare_duplicates(m: Machine, s: State) -> None:
 
     @m.action
     def confirm_again(a: App, p: Member) -> None:
-        """A confirmation is sent twice: a pod that ends, and is then deleted, says so both times (YUNIKORN-528)."""
+        """The shim sends a confirmation twice: when the pod terminates and when it is deleted (YUNIKORN-528)."""
         require(s.duplicates > 0, s.task[a, p] == Task.COMPLETED, s.confirm[a, p] == Reason.NONE)
         require(s.placeholder[a, p] == Placeholder.GONE)
         s.duplicates.next -= 1
@@ -216,7 +261,11 @@ def declare_duplicates(m: Machine, s: State) -> None:
 
     @m.action
     def release_again(a: App, p: Member) -> None:
-        """A release is sent twice: the placeholder timeout releases what is released already, too (Y24)."""
+        """The core sends a release twice, because the placeholder timeout also covers placeholders that are already
+        released.
+
+        Design rule: Y24.
+        """
         require(s.duplicates > 0, s.placeholder[a, p] == Placeholder.ALLOCATED, s.mark[a, p] != Reason.NONE)
         require(s.release[a, p] == Reason.NONE)
         s.duplicates.next -= 1
@@ -224,7 +273,10 @@ def declare_duplicates(m: Machine, s: State) -> None:
 
     @m.action
     def tell_again(a: App, p: Member) -> None:
-        """An allocation is told twice: the core tells of those that it has taken over from the shim, too (Y29)."""
+        """The core reports an allocation twice, because it also reports allocations that it recovered from the shim.
+
+        Design rule: Y29.
+        """
         require(s.duplicates > 0, s.placeholder[a, p] == Placeholder.ALLOCATED, ~s.told[a, p])
         s.duplicates.next -= 1
         s.told[a, p] = True

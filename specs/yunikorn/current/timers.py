@@ -20,8 +20,11 @@ def declare_timers(m: Machine, s: State) -> None:
 
     @m.action
     def completing_timeout(a: App) -> None:
-        """After its time in Completing the application completes, but for placeholders that are left: they are
-        released, and the last confirmation completes it (Y21, Y24, Y26)."""
+        """The Completing timer expires and the application completes. If placeholders remain, they are released first,
+        and the last confirmation completes it.
+
+        Design rules: Y21, Y24, Y26.
+        """
         require(s.completing_timer[a])
         if scope.timers is not Timers.FREE:
             require(s.quiet())
@@ -48,8 +51,10 @@ def _declare_placeholder_timeout(m: Machine, s: State) -> None:
 
         @m.action
         def placeholder_timer_expires(a: App) -> None:
-            """The time is up; the handler waits for the application's lock. It is too late now to clear the timer
-            (Y22)."""
+            """The placeholder timer fires and can no longer be cancelled. Its handler waits for the application's lock.
+
+            Design rule: Y22.
+            """
             require(s.placeholder_timer[a] == Timer.ON)
             if scope.timers is not Timers.FREE:
                 require(s.quiet())
@@ -57,9 +62,12 @@ def _declare_placeholder_timeout(m: Machine, s: State) -> None:
 
     @m.action
     def placeholder_timeout(a: App) -> None:
-        """The handler. Of a running or completing application what is left of the placeholders is released; its state
-        stays. Any other application, thought to have nothing but placeholders, resumes (Soft) or fails (Hard), and
-        everything that it has allocated or pending is released, as one message each (Y23, Y24)."""
+        """The timeout handler runs. A Running or Completing application releases its remaining placeholders and keeps
+        its state. Any other is assumed to hold only placeholders: it resumes (Soft) or fails (Hard), and its
+        allocations and asks are released in one message each.
+
+        Design rules: Y23, Y24.
+        """
         keeps = time_is_up(s, a)
         count_timed_out(s, a, keeps, lambda g: asks_at_timeout(s, a, g))
         if not scope.repaired or scope.style is Style.HARD:

@@ -44,13 +44,12 @@ def yunikorn_seed(
 ) -> Machine:
     """YuniKorn's gang scheduling design: placeholders, replacement, timeout, completion, quotas in a hierarchy.
 
-    ``size``: members of each gang (one number, or one per application); ``capacity``: units of each node, likewise.
-    ``leaf_quota``: quota of each of two leaves; 0 means as much as the parent's. The defaults are the document's own
-    rules: queues with FAIR sorting refuse gangs, and a gang starts to reserve when all of it fits. ValueError for
-    sizes that make no sense.
+    ``size``: members per gang (one number, or one per application). ``capacity``: units per node, likewise.
+    ``leaf_quota``: the quota of each of two leaf queues, or 0 for the parent's. The defaults follow the design: FAIR
+    queues reject gangs, and a gang starts to reserve only when all of it fits. Raises ValueError for invalid sizes.
     """
     checked = scope(apps, size, nodes, capacity, quota, leaf_quota, queues)
-    m = Machine("yunikorn", doc="YuniKorn gang scheduling, as the design document of 2020/21 has it")
+    m = Machine("yunikorn", doc="YuniKorn gang scheduling, as in the design document of 2020/21")
     s = State(m, checked)
     m.attach(s)
     declare_ends(m, s)
@@ -91,7 +90,10 @@ def _is_next_to_submit(s: State, a: App) -> Expr:
 def _refuse_gangs(m: Machine, s: State) -> None:
     @m.action
     def reject_fair(a: App) -> None:
-        """A queue with FAIR sorting refuses every application with a placeholderAsk (Y6)."""
+        """A queue with FAIR sorting rejects an application that has a placeholderAsk.
+
+        Design rule: Y6.
+        """
         require(_is_next_to_submit(s, a))
         s.state[a] = AppState.REJECTED
 
@@ -99,7 +101,10 @@ def _refuse_gangs(m: Machine, s: State) -> None:
 def _refuse_oversized(m: Machine, s: State) -> None:
     @m.action
     def reject_oversized(a: App) -> None:
-        """The placeholderAsk is larger than a quota on the path: it could never be honoured (Y5)."""
+        """The core rejects the application, because its placeholderAsk exceeds a quota on its queue path.
+
+        Design rule: Y5.
+        """
         require(_is_next_to_submit(s, a), ~s.fits_empty_queues(a))
         s.state[a] = AppState.REJECTED
 
@@ -107,8 +112,11 @@ def _refuse_oversized(m: Machine, s: State) -> None:
 def _submit(m: Machine, s: State) -> None:
     @m.action
     def submit(a: App) -> None:
-        """The application, whose placeholderAsk is its size, and the asks of all its placeholders reach the core; the
-        first ask makes it Accepted (Y4, Y12, Y13)."""
+        """The application and all its placeholder asks reach the core, and it becomes Accepted. Its placeholderAsk is
+        its size.
+
+        Design rules: Y4, Y12, Y13.
+        """
         require(_is_next_to_submit(s, a), s.fits_empty_queues(a))
         s.state[a] = AppState.ACCEPTED
         s.asks[a] = s.size[a]
@@ -133,8 +141,11 @@ def _reserve(m: Machine, s: State, policy: Policy, gate: Gate) -> None:
 
     @m.action
     def allocate_placeholder(a: App, n: Node) -> None:
-        """The core binds a placeholder of a to n, as it would any ask; the application stays Accepted. Its first one
-        waits until the gate lets it start; that stops nobody else (Y3, Y8, Y9, Y13)."""
+        """The core allocates a placeholder of a on node n like any other ask, and a stays Accepted. The first
+        placeholder waits for the admission gate, without blocking other applications.
+
+        Design rules: Y3, Y8, Y9, Y13.
+        """
         require(s.state[a] == AppState.ACCEPTED, s.asks[a] > 0, s.timed_out(a) == 0)
         require(s.used(n) < s.capacity[n], s.fits_leaf(a, 1), comes_first(a))
         if s.hierarchy:
@@ -148,9 +159,12 @@ def _reserve(m: Machine, s: State, policy: Policy, gate: Gate) -> None:
 def _replace(m: Machine, s: State, checked: Scope) -> None:
     @m.action
     def replace(a: App, n: Node) -> None:
-        """The shim asks for a real pod, the originator or another, once all placeholders are allocated. The
-        core marks a placeholder on n and parks the ask behind it; it releases nothing yet. An application that waits
-        runs again. Every placeholder may get its real pod, no more are asked for (Y1, Y10, Y14, Y16, Y17, Y21)."""
+        """Once all placeholders are allocated, the shim asks for a real pod, at most one for each placeholder. The core
+        marks a placeholder on n and parks the ask behind it, without releasing it yet. A Waiting application returns to
+        Running.
+
+        Design rules: Y1, Y10, Y14, Y16, Y17, Y21.
+        """
         require(among(s.state[a], AppState.ACCEPTED, AppState.RUNNING, AppState.WAITING))
         require(s.asks[a] == 0, s.placeholders[a, n] > 0)
         s.placeholders[a, n] -= 1
@@ -159,7 +173,10 @@ def _replace(m: Machine, s: State, checked: Scope) -> None:
 
     @m.action
     def confirm_on_same_node(a: App, n: Node) -> None:
-        """The shim confirms: the placeholder goes, the real pod takes its place, in one update (Y18)."""
+        """The shim confirms the release, and the real pod replaces the placeholder in one update.
+
+        Design rule: Y18.
+        """
         require(s.replacing[a, n] > 0)
         s.replacing[a, n] -= 1
         s.released[a] += 1
@@ -170,8 +187,11 @@ def _replace(m: Machine, s: State, checked: Scope) -> None:
 
         @m.action
         def confirm_on_other_node(a: App, n: Node, other: Node) -> None:
-            """The shim confirms, but n does not take the real pod (ports, affinity, a cordon: any reason that is not
-            modelled); another node has room (Y18)."""
+            """The shim confirms the release. Node n refuses the real pod (for example for ports, affinity or a cordon),
+            and another node takes it.
+
+            Design rule: Y18.
+            """
             require(s.replacing[a, n] > 0, n != other, s.used(other) < s.capacity[other])
             s.replacing[a, n] -= 1
             s.released[a] += 1
@@ -182,8 +202,11 @@ def _replace(m: Machine, s: State, checked: Scope) -> None:
 
         @m.action
         def confirm_unschedulable(a: App, n: Node) -> None:
-            """The shim confirms, n does not take the real pod and no other node has room: the ask is pending again
-            (Y18)."""
+            """The shim confirms the release. Node n refuses the real pod and no other node has room, so the ask is
+            pending again.
+
+            Design rule: Y18.
+            """
             require(s.replacing[a, n] > 0, s.no_other_node_has_room(n))
             s.replacing[a, n] -= 1
             s.released[a] += 1
@@ -193,7 +216,10 @@ def _replace(m: Machine, s: State, checked: Scope) -> None:
 
             @m.action
             def replace_pending(a: App, n: Node) -> None:
-                """The next cycle of an ask that became unschedulable: it is parked behind a placeholder again (Y16)."""
+                """A real ask that became unschedulable is parked behind another placeholder.
+
+                Design rule: Y16.
+                """
                 require(s.real_asks[a] > 0, s.placeholders[a, n] > 0)
                 s.real_asks[a] -= 1
                 s.placeholders[a, n] -= 1
@@ -203,8 +229,10 @@ def _replace(m: Machine, s: State, checked: Scope) -> None:
 def _schedule_without_placeholder(m: Machine, s: State) -> None:
     @m.action
     def allocate_real(a: App, n: Node) -> None:
-        """The normal cycle, for a real ask with no unreleased placeholder left: one that became unschedulable, or a
-        late one (Y16)."""
+        """A pending real ask is allocated normally, because no unreleased placeholder is left.
+
+        Design rule: Y16.
+        """
         require(s.real_asks[a] > 0, s.unreleased(a) == 0)
         require(s.used(n) < s.capacity[n], s.fits_leaf(a, 1))
         if s.hierarchy:
@@ -217,8 +245,10 @@ def _schedule_without_placeholder(m: Machine, s: State) -> None:
 def _finish(m: Machine, s: State) -> None:
     @m.action
     def finish_pod(a: App, n: Node) -> None:
-        """A real pod on n ends. With nothing else allocated or pending the application waits; placeholders do not count
-        (Y20)."""
+        """A real pod on n finishes. With no other real pod allocated or pending, the application becomes Waiting.
+
+        Design rule: Y20.
+        """
         require(s.state[a] == AppState.RUNNING, s.reals[a, n] > 0)
         idle = (s.running(a) == 1) & (s.parked(a) == 0) & (s.real_asks[a] == 0)
         s.state[a] = ite(idle, AppState.WAITING, AppState.RUNNING)
@@ -226,7 +256,10 @@ def _finish(m: Machine, s: State) -> None:
 
     @m.action
     def complete(a: App) -> None:
-        """The waiting time is over and no placeholder is left: the application leaves its queue (Y21, Y26, Y27)."""
+        """The waiting time expires with no placeholder left, so the application completes and leaves its queue.
+
+        Design rules: Y21, Y26, Y27.
+        """
         require(s.state[a] == AppState.WAITING, s.allocated(a) == 0)
         s.state[a] = AppState.COMPLETED
         s.late[a] = False
@@ -235,7 +268,11 @@ def _finish(m: Machine, s: State) -> None:
 def _clean_up(m: Machine, s: State, timers: Timers) -> None:
     @m.action
     def ask_late(a: App) -> None:
-        """An ask for a real pod that was on its way when the clean-up began: a waiting application runs again (Y21)."""
+        """A real ask that was in flight when the clean-up began arrives, and the Waiting application returns to
+        Running.
+
+        Design rule: Y21.
+        """
         require(s.state[a] == AppState.WAITING, s.late[a])
         s.late[a] = False
         s.real_asks[a] += 1
@@ -243,8 +280,11 @@ def _clean_up(m: Machine, s: State, timers: Timers) -> None:
 
     @m.action
     def clean_up(a: App) -> None:
-        """The waiting time is over and placeholders are left: they are marked for release. The application completes
-        only when the shim has confirmed all; the document says so once and the opposite once (Y21, Y24, Y26)."""
+        """The waiting time expires, and the remaining placeholders are marked for release. The application completes
+        only after the shim confirms them all; the design contradicts itself on this point.
+
+        Design rules: Y21, Y24, Y26.
+        """
         require(s.state[a] == AppState.WAITING, s.unreleased(a) > 0)
         if timers is not Timers.FREE:
             require(s.no_message_in_flight())
@@ -253,8 +293,11 @@ def _clean_up(m: Machine, s: State, timers: Timers) -> None:
 
     @m.action
     def confirm_release(a: App, n: Node) -> None:
-        """The shim confirms the release of a timed-out placeholder, after the releases of asks; the last one of an
-        Accepted application makes it Killed (Y25, Y26, Y27)."""
+        """The shim confirms a timed-out placeholder's release, after the releases of asks. The last confirmation makes
+        an Accepted application Killed.
+
+        Design rules: Y25, Y26, Y27.
+        """
         require(s.releasing[a, n] > 0, s.asks[a] == 0)
         last = (s.state[a] == AppState.ACCEPTED) & (s.timed_out(a) == 1)
         s.state[a] = ite(last, AppState.KILLED, s.state[a])
@@ -265,8 +308,11 @@ def _clean_up(m: Machine, s: State, timers: Timers) -> None:
 def _time_out(m: Machine, s: State, timers: Timers) -> Callable[..., Any]:
     @m.action
     def placeholder_timeout(a: App) -> None:
-        """Time is up, counted from the first allocation, for an Accepted application with part of its placeholders:
-        all are marked for release (Y22, Y23, Y24)."""
+        """The timeout, counted from the first allocation, expires for a partly reserved Accepted application. All its
+        placeholders are marked for release.
+
+        Design rules: Y22, Y23, Y24.
+        """
         require(s.state[a] == AppState.ACCEPTED, s.asks[a] > 0, s.timed_out(a) == 0)
         require(s.allocated(a) > 0, s.allocated(a) < s.size[a])
         if timers is Timers.SLOW:
@@ -275,7 +321,10 @@ def _time_out(m: Machine, s: State, timers: Timers) -> Callable[..., Any]:
 
     @m.action
     def confirm_ask_release(a: App) -> None:
-        """The shim confirms the release of a pending placeholder ask of an application that timed out (Y24, Y25)."""
+        """The shim confirms the release of a timed-out application's pending placeholder ask.
+
+        Design rules: Y24, Y25.
+        """
         require(s.asks[a] > 0, s.timed_out(a) > 0)
         s.asks[a] -= 1
         s.released[a] += 1

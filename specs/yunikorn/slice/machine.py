@@ -1,4 +1,4 @@
-"""What of YuniKorn's design decides quotas, nodes and gangs: a small machine, meant for any number of applications.
+"""The slice of `yunikorn`: the part of the design that decides quotas, nodes and gangs.
 
 It is the seed edition without order, gates, timers and messages: each action touches one application.
 """
@@ -29,7 +29,7 @@ def yunikorn_slice(
     sizes = {"apps": apps, "size": size, "nodes": nodes, "capacity": capacity, "queues": queues}
     for name, value in {**sizes, "leaf_quota": leaf_quota, "quota": quota}.items():
         check_size(name, value)
-    m = Machine("yunikorn_slice", doc="What of YuniKorn's design decides quotas, nodes and gangs")
+    m = Machine("yunikorn_slice", doc="The part of YuniKorn's design that decides quotas, nodes and gangs")
     m.sort(App, apps, symmetric=True)
     m.sort(Node, nodes, symmetric=True)
     m.sort(Queue, queues, symmetric=True)
@@ -45,20 +45,29 @@ def yunikorn_slice(
 def _allocate(m: Machine, s: State) -> None:
     @m.action
     def reject(a: App) -> None:
-        """The application is not taken, for its size or by the policy of its queue (Y5, Y6)."""
+        """The application is rejected, because of its size or its queue's policy.
+
+        Design rules: Y5, Y6.
+        """
         require(s.life[a] == Life.NEW)
         s.life[a] = Life.OVER
 
     @m.action
     def submit(a: App) -> None:
-        """The asks of all placeholders reach the core (Y4, Y12, Y13)."""
+        """All placeholder asks reach the core.
+
+        Design rules: Y4, Y12, Y13.
+        """
         require(s.life[a] == Life.NEW)
         s.life[a] = Life.ACCEPTED
         s.asks[a] = s.size
 
     @m.action
     def allocate_placeholder(a: App, n: Node, q: Queue) -> None:
-        """A placeholder is bound as any ask, where node, leaf and parent have room (Y3, Y8)."""
+        """A placeholder is allocated like any other ask, if the node, leaf queue and parent queue have room.
+
+        Design rules: Y3, Y8.
+        """
         require(s.life[a] == Life.ACCEPTED, s.asks[a] > 0)
         take(s, a, n, q)
         s.asks[a] -= 1
@@ -68,14 +77,20 @@ def _allocate(m: Machine, s: State) -> None:
 def _replace(m: Machine, s: State, nodes: int) -> None:
     @m.action
     def replace(a: App, n: Node) -> None:
-        """A real pod is parked behind a placeholder; it was asked for just now, or is pending (Y14, Y16, Y17)."""
+        """A new real ask is parked behind a placeholder.
+
+        Design rules: Y14, Y16, Y17.
+        """
         require(among(s.life[a], Life.ACCEPTED, Life.RUNNING), s.asks[a] == 0, s.placeholders[a, n] > 0)
         s.placeholders[a, n] -= 1
         s.parked[a, n] += 1
 
     @m.action
     def replace_pending(a: App, n: Node) -> None:
-        """A real ask that is pending is parked behind a placeholder (Y16)."""
+        """A pending real ask is parked behind a placeholder.
+
+        Design rule: Y16.
+        """
         require(s.real_asks[a] > 0, s.placeholders[a, n] > 0)
         s.real_asks[a] -= 1
         s.placeholders[a, n] -= 1
@@ -83,7 +98,10 @@ def _replace(m: Machine, s: State, nodes: int) -> None:
 
     @m.action
     def confirm_on_same_node(a: App, n: Node) -> None:
-        """The placeholder goes, the real pod takes its place (Y18)."""
+        """The real pod replaces the placeholder.
+
+        Design rule: Y18.
+        """
         require(s.parked[a, n] > 0)
         s.parked[a, n] -= 1
         s.reals[a, n] += 1
@@ -93,7 +111,10 @@ def _replace(m: Machine, s: State, nodes: int) -> None:
 
         @m.action
         def confirm_on_other_node(a: App, n: Node, other: Node) -> None:
-            """The placeholder goes, another node takes the real pod (Y18)."""
+            """The placeholder is released, and another node takes the real pod.
+
+            Design rule: Y18.
+            """
             require(s.parked[a, n] > 0, n != other, s.node_used[other] < s.capacity)
             s.parked[a, n] -= 1
             s.reals[a, other] += 1
@@ -103,7 +124,10 @@ def _replace(m: Machine, s: State, nodes: int) -> None:
 
     @m.action
     def confirm_unschedulable(a: App, n: Node, q: Queue) -> None:
-        """The placeholder goes, and the real pod is pending again (Y18)."""
+        """The placeholder is released, and the real ask is pending again.
+
+        Design rule: Y18.
+        """
         require(s.parked[a, n] > 0)
         give_back(s, a, n, q)
         s.parked[a, n] -= 1
@@ -111,7 +135,10 @@ def _replace(m: Machine, s: State, nodes: int) -> None:
 
     @m.action
     def allocate_real(a: App, n: Node, q: Queue) -> None:
-        """A real ask without a placeholder is scheduled as any other (Y16)."""
+        """A real ask without a placeholder is allocated normally.
+
+        Design rule: Y16.
+        """
         require(s.real_asks[a] > 0)
         take(s, a, n, q)
         s.real_asks[a] -= 1
@@ -120,7 +147,10 @@ def _replace(m: Machine, s: State, nodes: int) -> None:
 
     @m.action
     def ask_late(a: App) -> None:
-        """An ask for one more real pod, in place of a member that ended (Y21)."""
+        """Another real pod is requested in place of a member that finished.
+
+        Design rule: Y21.
+        """
         require(s.life[a] == Life.RUNNING, s.held(a) + s.real_asks[a] < s.size)
         s.real_asks[a] += 1
 
@@ -128,32 +158,48 @@ def _replace(m: Machine, s: State, nodes: int) -> None:
 def _end(m: Machine, s: State) -> None:
     @m.action
     def finish_pod(a: App, n: Node, q: Queue) -> None:
-        """A real pod ends (Y20)."""
+        """A real pod finishes.
+
+        Design rule: Y20.
+        """
         require(s.life[a] == Life.RUNNING, s.reals[a, n] > 0)
         give_back(s, a, n, q)
         s.reals[a, n] -= 1
 
     @m.action
     def complete(a: App) -> None:
-        """Nothing is allocated or pending any more: the application is over (Y21, Y26)."""
+        """The application completes, because nothing is allocated or pending.
+
+        Design rules: Y21, Y26.
+        """
         require(s.life[a] == Life.RUNNING, s.held(a) == 0, s.real_asks[a] == 0)
         s.life[a] = Life.OVER
 
     @m.action
     def time_out(a: App) -> None:
-        """A gang of which a part is allocated gives up (Y22, Y23)."""
+        """A partly allocated gang times out.
+
+        Design rules: Y22, Y23.
+        """
         require(s.life[a] == Life.ACCEPTED, s.asks[a] > 0, s.held(a) > 0)
         s.life[a] = Life.TIMED_OUT
 
     @m.action
     def release_ask(a: App) -> None:
-        """A pending placeholder ask of such a gang is released (Y24, Y25)."""
+        """A pending placeholder ask of a timed-out gang is released.
+
+        Design rules: Y24, Y25.
+        """
         require(s.life[a] == Life.TIMED_OUT, s.asks[a] > 0)
         s.asks[a] -= 1
 
     @m.action
     def release(a: App, n: Node, q: Queue) -> None:
-        """A placeholder is released, of such a gang after its asks; with the last one it is over (Y24, Y25, Y26)."""
+        """A placeholder is released. A timed-out gang releases its asks first, and terminates with its last
+        placeholder.
+
+        Design rules: Y24, Y25, Y26.
+        """
         require(among(s.life[a], Life.RUNNING, Life.TIMED_OUT), s.asks[a] == 0, s.placeholders[a, n] > 0)
         s.life[a] = ite((s.life[a] == Life.TIMED_OUT) & (s.held(a) == 1), Life.OVER, s.life[a])
         give_back(s, a, n, q)

@@ -12,19 +12,28 @@ def declare(m: Machine, s: State) -> None:
 
     @m.always
     def node_capacity() -> Expr:
-        """No node holds more than it can (Y3, Y18)."""
+        """No node exceeds its capacity.
+
+        Design rules: Y3, Y18.
+        """
         return all_(sum_(s.units(a, n) for a in App) <= s.capacity for n in Node)
 
     @m.always
     def quota_never_exceeded() -> Expr:
-        """No leaf queue holds more than its quota, nor do all together hold more than their parent's (Y5, Y8, Y11)."""
+        """No leaf queue exceeds its quota, and together they do not exceed their parent's.
+
+        Design rules: Y5, Y8, Y11.
+        """
         everything = sum_(s.units(a, n) for a in App for n in Node)
         return all_(sum_(s.counted[a, q] for a in App) <= s.leaf_quota for q in Queue) & (everything <= s.quota)
 
     @m.always
     def no_partial_gang_runs() -> Expr:
-        """No application runs, or has a real pod asked for, parked or allocated, before all its placeholders have been
-        allocated (Y1, Y14)."""
+        """No application runs, or has a pending, parked or allocated real pod, before all its placeholders are
+        allocated.
+
+        Design rules: Y1, Y14.
+        """
         return all_(
             implies(
                 (s.life[a] == Life.RUNNING) | (s.asked(a) > 0),
@@ -35,13 +44,19 @@ def declare(m: Machine, s: State) -> None:
 
     @m.always
     def real_pods_run() -> Expr:
-        """An application with a real pod allocated is Running, or Waiting (Y20)."""
+        """An application with an allocated real pod is Running or Waiting.
+
+        Design rule: Y20.
+        """
         return all_(implies(sum_(s.reals[a, n] for n in Node) > 0, s.life[a] == Life.RUNNING) for a in App)
 
     @m.always
     def gangs_are_reserved_whole() -> Expr:
-        """Of an accepted application for which no real pod was asked yet every member is pending or allocated: asks run
-        out only when the whole gang has its placeholders (Y1, Y14, Y19)."""
+        """Until an accepted application asks for a real pod, each of its members has a pending or allocated
+        placeholder.
+
+        Design rules: Y1, Y14, Y19.
+        """
         return all_(
             implies(
                 (s.life[a] == Life.ACCEPTED) & (s.asked(a) == 0),
@@ -52,26 +67,38 @@ def declare(m: Machine, s: State) -> None:
 
     @m.always
     def gangs_do_not_grow() -> Expr:
-        """No application has more pending and allocated than its gang has members; one that is over, or not submitted,
-        has nothing (Y10, Y26)."""
+        """An application's pending and allocated pods do not exceed its gang size. It has none before submission or
+        after termination.
+
+        Design rules: Y10, Y26.
+        """
         return all_(
             s.asks[a] + s.held(a) + s.real_asks[a] <= ite(among(s.life[a], Life.NEW, Life.OVER), 0, s.size) for a in App
         )
 
     @m.always
     def gangs_that_time_out_end() -> Expr:
-        """An application that timed out is over when its last placeholder is gone (Y26)."""
+        """A timed-out application terminates when its last placeholder is released.
+
+        Design rule: Y26.
+        """
         return all_(implies(s.life[a] == Life.TIMED_OUT, s.held(a) > 0) for a in App)
 
     @m.always
     def node_usage_is_conserved() -> Expr:
-        """What a node counts as used is what it holds (Y18)."""
+        """A node's recorded usage equals its allocations.
+
+        Design rule: Y18.
+        """
         return all_(s.node_used[n] == sum_(s.units(a, n) for a in App) for n in Node)
 
     @m.always
     def queue_usage_is_conserved() -> Expr:
-        """What a leaf counts is what it counts for its applications, which is what they hold; what the parent counts is
-        what its leaves count, and what all applications hold (Y8, Y11)."""
+        """A leaf queue's recorded usage equals its applications' allocations. The parent's equals the sum over its
+        leaves, and over all applications.
+
+        Design rules: Y8, Y11.
+        """
         return (
             all_(s.leaf_used[q] == sum_(s.counted[a, q] for a in App) for q in Queue)
             & all_(s.held(a) == sum_(s.counted[a, q] for q in Queue) for a in App)
@@ -81,10 +108,13 @@ def declare(m: Machine, s: State) -> None:
 
     @m.sometimes
     def a_whole_gang_runs() -> Expr:
-        """All members of some gang are real pods, and run (Y1)."""
+        """In some run, all members of a gang run as real pods.
+
+        Design rule: Y1.
+        """
         return any_(sum_(s.reals[a, n] for n in Node) == s.size for a in App)
 
     @m.terminal
     def all_over() -> Expr:
-        """Every application is over."""
+        """Every application has terminated."""
         return all_(s.life[a] == Life.OVER for a in App)
