@@ -260,7 +260,7 @@ def explained(cluster: Cluster) -> Explanation:
             worker(min_resource=Resources({GPU: 1000})),
             {Kind.NODE_CAPACITY},
             f"{GPU} on nodes: the gang needs 2 (largest pod 1); 0 free, at most 0 on one node",
-            f"more {GPU} on nodes, or more such nodes",
+            f"add nodes with {GPU}, or use larger ones",
         ),
     ],
     ids=lambda value: "-".join(sorted(k.name for k in value)) if isinstance(value, set) else None,
