@@ -162,6 +162,15 @@ def reduce_with_caveats(cluster: Cluster, known: frozenset[Feature], who: str) -
             users[feature].append(app.name)
     if Feature.POD_AFFINITY in lost and repelling_terms(cluster):
         users[Feature.POD_AFFINITY] = []
+    if Feature.COMPOSITE in lost:
+        # Nothing is lost if a composite needs all its children and has no topology.
+        users[Feature.COMPOSITE] = [
+            app.name
+            for app in cluster.applications
+            if any(each.topology or each.min_children < len(each.children) for each in app.composites)
+        ]
+        if not users[Feature.COMPOSITE]:
+            del users[Feature.COMPOSITE]
     caveats = (Caveat(f.value, _note(f, who), gang) for f, gangs in users.items() for gang in gangs or [""])
     return _without(cluster, lost), tuple(caveats)
 

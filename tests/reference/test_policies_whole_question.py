@@ -242,12 +242,12 @@ def test_kubernetes_places_each_group_in_a_domain_of_its_own() -> None:
     assert asked("kubernetes", together).admitted == ()
 
 
-def test_volcano_says_what_its_jobs_cannot() -> None:
+def test_volcano_gives_task_groups_their_own_domains_unless_domains_cross() -> None:
     near = (TopologyConstraint(("rack",)),)
     app = gang("app", "root.a", 2, 2)
     apart = replace(app, task_groups=tuple(replace(group, topology=near) for group in app.task_groups))
     placement = asked("volcano", Cluster(racks(1, 1, 1, 1), QUEUE, (apart,)))
-    assert placement.pending["app"].startswith("Volcano cannot express a separate domain for one task group")
+    assert placement.admitted == ("app",)
     crossing = tuple(Node(f"n{i}", units(2), {"zone": f"z{i // 2}", "rack": f"r{i % 2}"}) for i in range(4))
     zone, rack = (
         replace(gang(key, "root.a", 4, submitted=i), topology=(TopologyConstraint((key,)),))

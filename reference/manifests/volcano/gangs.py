@@ -107,7 +107,7 @@ class VolcanoGangs:
             if not _is_preemptable(pod) and pod.full_name in running:
                 running[pod.full_name] = replace(running[pod.full_name], preemptable=False)
         if status.state is not GangState.FINISHED and (status.state, group.phase) != (GangState.RUNNING, "Running"):
-            self.statuses.append(_status(status.name, group, parts))
+            self.statuses.append(_status(status.name, group, parts, composites))
             self._note_namespace_queue(status.name, group)
 
     def _note_namespace_queue(self, gang: str, group: PodGroup) -> None:
@@ -155,7 +155,8 @@ def _is_preemptable(pod: Pod) -> bool:
     return not stated or bool(parse_bool(stated))
 
 
-def _status(name: str, group: PodGroup, parts: Sequence[Part]) -> PodGroupStatus:
+def _status(name: str, group: PodGroup, parts: Sequence[Part], composites: Sequence[CompositeGroup]) -> PodGroupStatus:
+    sliced = {child: each.name for each in composites for child in each.children}
     waiting = [(part.name, pod) for part in parts for pod in part.pods if pod.is_waiting]
     existing = sorted((pair for pair in waiting if not pair[1].is_template), key=lambda pair: _uid(pair[1]))
     owner = group.pods[0].workload if group.pods else None
@@ -164,7 +165,7 @@ def _status(name: str, group: PodGroup, parts: Sequence[Part]) -> PodGroupStatus
         name,
         group.phase,
         tuple(sorted(group.role_minima.items())),
-        tuple(sorted((part.name, _role(part, group)) for part in parts)),
+        tuple(sorted((part.name, _role(part, group, sliced.get(part.name, ""))) for part in parts)),
         tuple(PendingPod(part, pod_index(pod.name), pod.created or 0, pod.nominated_node) for part, pod in existing),
         tuple(sorted({part for part, pod in waiting if not _is_preemptable(pod)})),
         is_delayed and all(pod.is_template for pod in group.pods),
@@ -172,8 +173,9 @@ def _status(name: str, group: PodGroup, parts: Sequence[Part]) -> PodGroupStatus
     )
 
 
-def _role(part: Part, group: PodGroup) -> str:
-    if (name := part.role or part.name) in group.role_minima:
+def _role(part: Part, group: PodGroup, whole: str) -> str:
+    """``whole`` is the part that a slice was cut from."""
+    if (name := whole or part.role or part.name) in group.role_minima:
         return name
     return next((pod.annotations.raw.get(TASK) or pod.labels.raw.get(TASK, "") for pod in part.pods), "")
 

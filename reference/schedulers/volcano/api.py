@@ -86,6 +86,16 @@ class TaskSpec:
     """Orders tasks of equal priority: the index in the pod's name, then its creation time."""
     nominated: str = ""
     """status.nominatedNodeName."""
+    sub_job: str = ""
+
+
+@dataclass(frozen=True, slots=True)
+class SubJob:
+    """A partition or sub-group that needs its own HyperNode. The job needs ``min_available`` of its tasks."""
+
+    name: str
+    min_available: int
+    network_topology: NetworkTopology
 
 
 @dataclass(frozen=True, slots=True)
@@ -107,6 +117,7 @@ class JobSpec:
     """The requests of pods with scheduling gates. They are no tasks here, but count as demand of the queue."""
     unready: Resources = NOTHING
     """Likewise, those of the pending pods of a job that is short of pods."""
+    sub_jobs: tuple[SubJob, ...] = ()
 
 
 @dataclass(frozen=True, slots=True)

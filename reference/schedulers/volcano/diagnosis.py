@@ -100,6 +100,8 @@ class Diagnosis:
             return self._over_quota(job)
         if failure.code is ReasonCode.NO_TOPOLOGY_DOMAIN:
             text = "no HyperNode within the highest tier allowed can hold all pending pods of the job"
+            if job.spec.sub_jobs:
+                text = "the HyperNodes within the highest tiers allowed cannot hold the job and each of its partitions"
             return Reason(text, failure.code)
         if failure.code is ReasonCode.PREDICATE_CACHE:
             return Reason(
@@ -197,7 +199,7 @@ class Diagnosis:
         """Return the jobs that would lose pods if ``action`` were configured."""
         session = self._session
         cost = len(self._snapshot.pods) * (job.min_available - job.ready_task_num)
-        if cost > self._budget or (action == "preempt" and job.spec.network_topology):
+        if cost > self._budget or (action == "preempt" and (job.spec.network_topology or job.spec.sub_jobs)):
             return []
         self._budget -= cost
         statement = (Preemption(session, job.queue) if action == "preempt" else Reclamation(session)).attempt(job)
@@ -215,7 +217,7 @@ class Diagnosis:
                 return f"reclaimable is false on {sample([queue.name for queue in others])}"
             if not self._may_reclaim(job):
                 return "its queue may not reclaim beyond its deserved share"
-        elif job.spec.network_topology:
+        elif job.spec.network_topology or job.spec.sub_jobs:
             return "a job with a networkTopology does not preempt"
         elif not outranks:
             return "preempt finds no job of lower priority in its queue"

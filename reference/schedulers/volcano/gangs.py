@@ -10,11 +10,11 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from typing import Final
 
-from reference.cluster import Application, Cluster, Node
+from reference.cluster import Application, Cluster, Node, TaskGroup
 from reference.cluster.settings.volcano import TIER_LABEL
 from reference.schedulers.domains import Keys, together
 from reference.schedulers.names import pod_name
-from reference.schedulers.volcano.api import HyperNode, JobSpec, NetworkTopology, TaskSpec, TopologyMode
+from reference.schedulers.volcano.api import HyperNode, JobSpec, NetworkTopology, SubJob, TaskSpec, TopologyMode
 
 Domains = tuple[frozenset[str], ...]
 """The names of the nodes in each domain, none of them empty."""
@@ -83,14 +83,14 @@ def _own_network(levels: Sequence[str], nodes: Sequence[Node]) -> Network:
 
 def why_inexpressible(app: Application, network: Network) -> str | None:
     """What of the gang Volcano's jobs cannot say, or None."""
-    if len(app.task_groups) > 1 and any(together(group.topology) for group in app.task_groups):
-        return "a separate domain for one task group, because networkTopology applies to the whole job"
-    keys = required_keys(app)
     is_alone = sum(group.most for group in app.task_groups) == 1
-    if keys and not is_alone and any(group.min_resource.is_zero() for group in app.task_groups):
-        return "a domain for pods without requests, because backfill places them anywhere"
-    if keys and keys not in network.tiers:
-        return f"domains of {', '.join(keys)} that do not form a tier of one HyperNode tree"
+    parts = [(_job_keys(app, network), app.task_groups)]
+    parts += [(together(group.topology), (group,)) for group in _separate_groups(app, network)]
+    for keys, groups in parts:
+        if keys and not is_alone and any(group.min_resource.is_zero() for group in groups):
+            return "a domain for pods without requests, because backfill places them anywhere"
+        if keys and keys not in network.tiers:
+            return f"domains of {', '.join(keys)} that do not form a tier of one HyperNode tree"
     return None
 
 
@@ -112,17 +112,37 @@ def job_of(app: Application, queue: str, network: Network) -> JobSpec:
         priority=app.priority,
         min_resources=app.placeholder_ask,
         network_topology=topology_of(app, network),
+        sub_jobs=sub_jobs_of(app, network),
     )
 
 
 def topology_of(app: Application, network: Network) -> NetworkTopology | None:
     """Hard where something is required; a job has one mode, and in that one, too, lower tiers are tried first. A wish
     for one task group is one for the job. Labels without a tier allow no HyperNode."""
-    keys = required_keys(app)
-    if keys:
-        return NetworkTopology(TopologyMode.HARD, network.tiers.get(keys, 0), keys)
-    wishes = [each for near in (app.topology, *(g.topology for g in app.task_groups)) for each in near]
+    if keys := _job_keys(app, network):
+        return _hard(keys, network)
+    wishes = [each for each in app.all_topology if not each.required]
     return NetworkTopology(TopologyMode.SOFT) if wishes and network.hyper_nodes else None
+
+
+def sub_jobs_of(app: Application, network: Network) -> tuple[SubJob, ...]:
+    """Return a sub-job for each task group that needs a domain of its own."""
+    groups = _separate_groups(app, network)
+    return tuple(SubJob(each.name, each.min_member, _hard(together(each.topology), network)) for each in groups)
+
+
+def _hard(keys: Keys, network: Network) -> NetworkTopology:
+    return NetworkTopology(TopologyMode.HARD, network.tiers.get(keys, 0), keys)
+
+
+def _separate_groups(app: Application, network: Network) -> list[TaskGroup]:
+    if len(app.task_groups) == 1 and (required_keys(app) in network.tiers or not together(app.topology)):
+        return []
+    return [group for group in app.task_groups if together(group.topology)]
+
+
+def _job_keys(app: Application, network: Network) -> Keys:
+    return together(app.topology) if _separate_groups(app, network) else required_keys(app)
 
 
 def required_keys(app: Application) -> Keys:
@@ -137,13 +157,16 @@ def _tasks(app: Application) -> Iterator[TaskSpec]:
     more = [(group, i) for group in app.task_groups for i in range(group.min_member, group.most)]
     for group, i in (*least, *more):
         name = pod_name(app.name, group.name, i)
-        yield TaskSpec(name, group.min_resource, group.name, group.constraints, neighbours=group.neighbours)
+        yield TaskSpec(
+            name, group.min_resource, group.name, group.constraints, neighbours=group.neighbours, sub_job=group.name
+        )
 
 
 def _named(cluster: Cluster) -> Iterator[Keys]:
     apps = sorted(cluster.applications, key=lambda app: (app.submitted, app.name))
     for app in apps:
         yield required_keys(app)
+        yield from (together(group.topology) for group in app.task_groups if len(app.task_groups) > 1)
     for topology in cluster.topologies:
         for level in topology.levels:
             yield topology.down_to(level)

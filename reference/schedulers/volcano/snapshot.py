@@ -31,7 +31,7 @@ from reference.schedulers.volcano.api import (
     TaskStatus,
     TopologyMode,
 )
-from reference.schedulers.volcano.gangs import namespace_of, network_of, topology_of, why_inexpressible
+from reference.schedulers.volcano.gangs import namespace_of, network_of, sub_jobs_of, topology_of, why_inexpressible
 from reference.schedulers.volcano.installation import installation, own_settings
 from reference.schedulers.volcano.options import Options
 from reference.schedulers.volcano.scheduler import Scheduler
@@ -142,6 +142,7 @@ class Snapshot:
             whole.min_resources if self.settings else whole.placeholder_ask,
             self._phase(gang, stored, placed.total()),
             topology_of(rest, self._network) if rest else None,
+            sub_jobs=sub_jobs_of(rest, self._network) if rest else (),
         )
         if stored and stored.has_topology and spec.network_topology is None:
             spec = replace(spec, network_topology=NetworkTopology(TopologyMode.HARD))
@@ -226,6 +227,7 @@ class Snapshot:
                     neighbours=group.neighbours,
                     order=(pod.index, pod.created, rank),
                     nominated=pod.nominated,
+                    sub_job=group.name,
                 )
 
     def _count_running_applications(self) -> None:

@@ -6,7 +6,14 @@ from dataclasses import replace
 
 from reference.cluster import Application, Cluster
 from reference.schedulers.volcano import Scheduler
-from reference.schedulers.volcano.gangs import NO_NETWORK, network_of, required_keys, topology_of, why_inexpressible
+from reference.schedulers.volcano.gangs import (
+    NO_NETWORK,
+    network_of,
+    required_keys,
+    sub_jobs_of,
+    topology_of,
+    why_inexpressible,
+)
 
 
 class LiveNetwork:
@@ -48,7 +55,8 @@ class LiveNetwork:
         refused = {}
         for name, app in self._gangs.items():
             job = scheduler.jobs[name]
-            job.spec = replace(job.spec, network_topology=topology_of(app, self._network))
+            topology, sub_jobs = topology_of(app, self._network), sub_jobs_of(app, self._network)
+            job.spec = replace(job.spec, network_topology=topology, sub_jobs=sub_jobs)
             reason = None if job.ready_task_num else why_inexpressible(app, self._network)
             if reason and any(node.labels.keys() >= set(required_keys(app)) for node in nodes):
                 refused[name] = f"Volcano cannot express {reason}"

@@ -12,9 +12,10 @@ from dataclasses import dataclass
 from reference.cluster import Neighbours, ReasonCode
 from reference.framework.neighbourhood import company
 from reference.schedulers.volcano.actions.turns import Turns, tasks_in_order
-from reference.schedulers.volcano.api import Failure, Job, PodGroupPhase, Shape, Task, TaskStatus
+from reference.schedulers.volcano.api import Failure, Job, PodGroupPhase, Shape, SubJob, Task, TaskStatus
 from reference.schedulers.volcano.hypernodes import TOP
 from reference.schedulers.volcano.nodes import NodeInfo
+from reference.schedulers.volcano.plugins.plugin import Score
 from reference.schedulers.volcano.session import Session
 from reference.schedulers.volcano.statement import Operation, Statement, StepKind
 
@@ -64,15 +65,16 @@ def _take_turn(session: Session, job: Job, tasks: list[Task]) -> bool:
 
 def _statement_for(session: Session, job: Job, tasks: list[Task]) -> Statement | None:
     gradients = session.gradients(job)
-    if gradients is None:
+    if gradients is None and not (job.spec.sub_jobs and session.topology):
         return _place(session, job, tasks, TOP)
-    return _place_in_best_domain(session, job, tasks, gradients)
+    return _place_in_best_domain(session, job, tasks, [[TOP]] if gradients is None else gradients)
 
 
 @dataclass(slots=True)
 class _Solution:
     operations: list[Operation]
     left: list[Task]
+    score: Score
 
 
 def _place_in_best_domain(
@@ -81,26 +83,23 @@ def _place_in_best_domain(
     """Hard topology: every domain of a tier is tried and undone; what was done in the best of them is done again. A
     higher tier is tried only if no domain of the lower ones will do."""
     topology = session.topology
+    assert topology is not None
     for names in gradients:
         solutions: dict[str, _Solution] = {}
         for name in names:
             job.fit_errors.clear()
             left = list(tasks)
             statement = Statement(session)
-            while left:  # turn by turn, as the one job that there is, until it is ready
-                part = _place(session, job, left, name)
-                if part is None or not part.operations:
-                    break
-                statement.take_over(part)
-                if session.job_ready(job):
-                    break
-            if statement.operations and (session.job_ready(job) or session.job_pipelined(job)):
-                solutions[name] = _Solution(list(statement.operations), left)
+            if job.spec.sub_jobs:
+                score = _place_sub_jobs(session, job, left, name, statement)
+            else:
+                score = topology.hyper_node_score(job.tasks.values(), name)
+                _place_until_ready(session, job, left, name, statement)
+            if score is not None and statement.operations and (session.job_ready(job) or session.job_pipelined(job)):
+                solutions[name] = _Solution(list(statement.operations), left, score)
             statement.discard()
-        if solutions and topology is not None:
-            # each is scored on its own: what a domain gets does not depend on which others there are
-            scores = {name: topology.hyper_node_score(job, name) for name in solutions}
-            best = min(solutions, key=lambda name: (-scores[name], name))
+        if solutions:
+            best = min(solutions, key=lambda name: (-solutions[name].score, name))
             statement = Statement(session)
             statement.recover(solutions[best].operations)
             tasks[:] = solutions[best].left
@@ -114,9 +113,80 @@ def _place_in_best_domain(
     return None
 
 
-def _place(session: Session, job: Job, tasks: list[Task], domain: str) -> Statement | None:
-    """Place tasks in a domain until the job is ready; tasks that were looked at leave the list. None, and nothing
-    done, if the job is neither ready nor would be once what runs down is gone."""
+def _place_until_ready(session: Session, job: Job, tasks: list[Task], domain: str, statement: Statement) -> None:
+    while tasks and (part := _place(session, job, tasks, domain)) and part.operations:
+        statement.take_over(part)
+        if session.job_ready(job):
+            break
+
+
+def _place_sub_jobs(session: Session, job: Job, tasks: list[Task], domain: str, statement: Statement) -> Score | None:
+    """Place each sub-job in its own HyperNode below ``domain``, then the job's other tasks.
+
+    A job that is ready gets one more task. Returns the sum of the sub-jobs' scores, or None if one does not fit.
+    """
+    waiting: dict[str, list[Task]] = {each.name: [] for each in job.spec.sub_jobs}
+    placed: dict[str, list[Task]] = {name: [] for name in waiting}
+    others: list[Task] = []
+    for task in tasks:
+        waiting.get(task.spec.sub_job, others).append(task)
+    for task in job.tasks.values():
+        if task.node and task.spec.sub_job in placed:
+            placed[task.spec.sub_job].append(task)
+
+    def add(sub_job: SubJob, count: int) -> Score | None:
+        own = waiting[sub_job.name]
+        if (best := _best_for_sub_job(session, sub_job, own, placed[sub_job.name], domain, count)) is None:
+            return None
+        statement.recover(best.operations)
+        placed[sub_job.name] += [op.task for op in best.operations]
+        own[:] = best.left
+        return best.score
+
+    total: Score = 0
+    for each in job.spec.sub_jobs:
+        if (missing := each.min_available - len(placed[each.name])) > 0:
+            if (score := add(each, missing)) is None:
+                return None
+            total += score
+
+    def is_done() -> bool:
+        return bool(statement.operations) and session.job_ready(job)
+
+    while others and not is_done() and (part := _place(session, job, others, domain, 1)):
+        statement.take_over(part)
+    for each in job.spec.sub_jobs:
+        while not is_done() and add(each, 1) is not None:
+            pass
+    left = {task.name for own in (others, *waiting.values()) for task in own}
+    tasks[:] = [task for task in tasks if task.name in left]
+    return total
+
+
+def _best_for_sub_job(
+    session: Session, sub_job: SubJob, tasks: list[Task], placed: list[Task], domain: str, count: int
+) -> _Solution | None:
+    topology = session.topology
+    assert topology is not None
+    for names in topology.sub_job_gradients(sub_job, domain, placed) if tasks else ():
+        solutions, job = [], tasks[0].job
+        for name in names:
+            job.fit_errors.clear()
+            left, score = list(tasks), topology.hyper_node_score((*placed, *tasks), name)
+            if trial := _place(session, job, left, name, count):
+                solutions.append(_Solution(list(trial.operations), left, score))
+                trial.discard()
+        job.fit_errors.clear()
+        if solutions:
+            return max(solutions, key=lambda each: each.score)
+    return None
+
+
+def _place(session: Session, job: Job, tasks: list[Task], domain: str, count: int = 0) -> Statement | None:
+    """Place tasks in a domain until the job is ready, or exactly ``count`` of them. Tried tasks leave the list.
+
+    Returns None and changes nothing if too few fit, even once terminating pods are gone.
+    """
     statement = Statement(session)
     errors = ErrorCache(session, tasks)
     near = job.allocated_hyper_node
@@ -155,9 +225,9 @@ def _place(session: Session, job: Job, tasks: list[Task], domain: str) -> Statem
             statement.pipeline(task, node)
         if topology is not None:
             near = session.hyper_nodes.common(near, session.hyper_nodes.of_node(node.name))
-        if session.job_ready(job):
+        if len(statement.operations) == count if count else session.job_ready(job):
             break
-    if session.job_ready(job) or session.job_pipelined(job):
+    if len(statement.operations) == count if count else session.job_ready(job) or session.job_pipelined(job):
         return statement
     statement.discard()
     return None

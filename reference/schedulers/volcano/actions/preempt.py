@@ -26,7 +26,7 @@ def preempt(session: Session) -> None:
     """Preempt queue by queue. As upstream, a job with a networkTopology never preempts."""
     starving: dict[str, list[Job]] = {}
     for job in starving_jobs(session):
-        if job.spec.network_topology is None:
+        if job.spec.network_topology is None and not job.spec.sub_jobs:
             starving.setdefault(job.queue, []).append(job)
     for queue in sorted(starving, key=session.queue_key):
         preemption, line = Preemption(session, queue), Jobs(session)

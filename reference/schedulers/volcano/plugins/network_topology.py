@@ -1,20 +1,21 @@
 """network-topology-aware: keep a job in the lowest and fullest HyperNode that holds it, and pack other pods.
 
-Of equal HyperNodes the first by name is taken; upstream picks one at random. Subgroups are not modelled.
+Of equal HyperNodes the first by name is taken; upstream picks one at random.
 """
 # float: upstream's scores are floats; they only order nodes and HyperNodes that fit
 
 from __future__ import annotations
 
+import functools
 from collections import Counter
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from typing import TYPE_CHECKING
 
 from reference.cluster import total
 from reference.framework.node_state import short_of
 from reference.framework.scores import MAX_SCORE
 from reference.schedulers.volcano.amounts import Amounts, change
-from reference.schedulers.volcano.api import Job, Task
+from reference.schedulers.volcano.api import Job, SubJob, Task
 from reference.schedulers.volcano.hypernodes import TOP
 from reference.schedulers.volcano.nodes import NodeInfo
 from reference.schedulers.volcano.options import PACK_OTHER_PODS
@@ -63,6 +64,13 @@ class NetworkTopologyAware(Plugin):
         kept = [[n for n in names if self._may_hold(n, job) and self._has_labels(n, labels)] for names in found]
         return [names for names in kept if names]
 
+    def sub_job_gradients(self, sub_job: SubJob, root: str, placed: Sequence[Task]) -> list[list[str]]:
+        """Return the HyperNodes below ``root`` to try for a sub-job that already has the tasks ``placed``."""
+        tree, wanted = self._tree, sub_job.network_topology
+        allocated = functools.reduce(tree.common, (tree.holding(task.node)[0] for task in placed), "")
+        found = tree.gradients(root, wanted.highest_tier_allowed or 0, allocated)
+        return [[name for name in names if self._has_labels(name, wanted.labels)] for names in found]
+
     def _has_labels(self, name: str, labels: tuple[str, ...]) -> bool:
         return all(label in info.node.labels for label in labels for info in self._tree.nodes(name))
 
@@ -80,9 +88,9 @@ class NetworkTopologyAware(Plugin):
         totals = self._of(name)
         return fullness(request, totals.allocatable, totals.free, self._weights)
 
-    def hyper_node_score(self, job: Job, name: str) -> Score:
-        """Return how full the HyperNode would be with all tasks of the job."""
-        return self._fullness(name, total(task.resreq for task in job.tasks.values())) * self._scale
+    def hyper_node_score(self, tasks: Iterable[Task], name: str) -> Score:
+        """Return how full the HyperNode would be with all tasks of a job or sub-job."""
+        return self._fullness(name, total(task.resreq for task in tasks)) * self._scale
 
     def has_batch_order(self, task: Task, near: str) -> bool:
         if self._tree.is_empty:
