@@ -18,7 +18,7 @@ from __future__ import annotations
 import math
 import re
 from collections.abc import Callable, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from decimal import Decimal
 from pathlib import Path
 from typing import Final
@@ -28,6 +28,7 @@ from reference.manifests.metadata import texts
 from reference.manifests.notices import Notices
 from reference.manifests.objects import unread
 from reference.manifests.quantity import INT64_MAX, QuantityError, parse_quantity
+from reference.manifests.templates import at
 from reference.parsing.document import Field, ManifestError, embedded_json, yaml_fields
 from reference.parsing.files import find_files, format_of, read_text
 from reference.parsing.reading import read_documents
@@ -50,6 +51,7 @@ _TPUS: Final = {
     "tpu7x": ("v7x", 2),
 }
 """The generation and the cores per chip of each GKE accelerator."""
+_EMBEDDED: Final = {"RayJob": "rayClusterSpec", "RayService": "rayClusterConfig"}
 _EXPECTED: Final = "a RayCluster (kind), a cluster YAML (available_node_types) or the JSON of a request"
 
 
@@ -70,6 +72,8 @@ class RayFiles:
 
     cluster: RayNodes | None = None
     request: Field | None = None
+    embedded: Field | None = None
+    """The cluster spec of a RayJob or RayService. It is used if there is no other cluster."""
     notices: Notices = field(default_factory=Notices)
 
     @property
@@ -92,6 +96,8 @@ def read_files(paths: Sequence[Path | str], arithmetic: Arithmetic = DOUBLES) ->
         for root in read_documents(path, text.encode()) if is_json else yaml_fields(text, file):
             for each in _items(root):
                 _take(each, found, arithmetic)
+    if found.cluster is None and found.embedded is not None:
+        found.cluster = _Reader(arithmetic, found.notices).ray_cluster(found.embedded, found.embedded)
     for text, file in statuses:
         if found.cluster is None:
             raise ManifestError("the text of ray status alone", "a RayCluster or cluster YAML beside it", file)
@@ -112,7 +118,12 @@ def _take(root: Field, found: RayFiles, arithmetic: Arithmetic) -> None:
     if members.get("kind") == "RayCluster" or "available_node_types" in members:
         if found.cluster is not None:
             raise root.error("one cluster", f"a second one (first at {found.cluster.source.location})")
-        found.cluster = reader.ray_cluster(root) if "kind" in members else reader.cluster_yaml(root)
+        if "kind" in members:
+            found.cluster = reader.ray_cluster(root, root.need("spec", "the cluster's spec"))
+        else:
+            found.cluster = reader.cluster_yaml(root)
+    elif (key := _EMBEDDED.get(str(members.get("kind")))) and (spec := at(root, "spec", key)):
+        found.embedded = spec
     elif "kind" in members:
         found.notices.add(root, f"skipping unsupported kind {members['kind']!r}", "other kind")
     elif found.request is not None:
@@ -127,8 +138,7 @@ class _Reader:
 
     # KubeRay
 
-    def ray_cluster(self, root: Field) -> RayNodes:
-        spec = root.need("spec", "the cluster's spec")
+    def ray_cluster(self, root: Field, spec: Field) -> RayNodes:
         unread(spec, self._notices, "a RayCluster", "headGroupSpec", "workerGroupSpecs", "autoscalerOptions",
                "enableInTreeAutoscaling", "rayVersion")  # fmt: skip
         if not spec.optional("enableInTreeAutoscaling", Field.boolean, False):
@@ -138,8 +148,8 @@ class _Reader:
         idle = float(options.optional("idleTimeoutSeconds", _count, 60)) if options else 60.0
         head = spec.need("headGroupSpec", "the head's group")
         unread(head, self._notices, "headGroupSpec", "rayStartParams", "template", "resources", "labels")
-        types = {HEAD: NodeTypeConfig(HEAD, self._resources(head), 1, labels=_labels(head))}
-        instances = [self._node(types[HEAD], 0, is_head=True)]
+        types = {HEAD: NodeTypeConfig(HEAD, self._resources(head), 1, labels=self._type_labels(head))}
+        instances = [self._node(replace(types[HEAD], labels=_labels(head)), 0, is_head=True)]
         for group in spec.list_of("workerGroupSpecs"):
             unread(group, self._notices, "a worker group", "groupName", "replicas", "minReplicas", "maxReplicas",
                    "numOfHosts", "idleTimeoutSeconds", "priority", "resources", "labels", "rayStartParams", "template",
@@ -159,14 +169,21 @@ class _Reader:
                 self._resources(group),
                 min(limit * hosts, _MOST),
                 min(least * hosts, _MOST),
-                _labels(group),
+                self._type_labels(group),
                 group.optional("priority", lambda f: f.integer(-INT64_MAX, INT64_MAX), 0),
                 group.optional("idleTimeoutSeconds", lambda f: float(_count(f)), None),
             )
             types[kind.name] = kind
-            instances += [self._node(kind, number) for number in range(min(there * hosts, _MOST))]
+            started = replace(kind, labels=_labels(group))
+            instances += [self._node(started, number) for number in range(min(there * hosts, _MOST))]
         most = sum(kind.max_workers for kind in types.values() if kind.name != HEAD)
         return RayNodes(types, most + 1, idle, tuple(instances), root)
+
+    def _type_labels(self, group: Field) -> dict[str, str]:
+        if group.get("labels") is None and _labels(group):
+            text = "the autoscaler ignores the labels in rayStartParams: use the group's top-level labels"
+            self._notices.add(group, text, text)
+        return group.optional("labels", Field.string_map, {})
 
     def _node(self, kind: NodeTypeConfig, number: int, is_head: bool = False) -> Instance:
         name = "head" if is_head else f"{kind.name}-{number}"
@@ -192,6 +209,10 @@ class _Reader:
         stated = group.get("resources")
         if stated is not None:
             found.update((name, self._quantity(each)) for name, each in stated.members())
+        if "CPU" not in found:
+            raise group.invalid(
+                "the autoscaler fails for a group without CPUs: set num-cpus or a cpu limit"
+            )
         return {name: amount for name, amount in found.items() if amount}
 
     def _container(self, group: Field) -> dict[str, Amount]:
@@ -278,7 +299,7 @@ class _Reader:
 
 
 def _labels(group: Field) -> dict[str, str]:
-    """The ``labels`` of a group, else those of its rayStartParams, written ``key=value,key=value``."""
+    """Return the labels of a group's running nodes: its ``labels``, or else those of its rayStartParams."""
     own = group.get("labels")
     if own is not None:
         return own.string_map()

@@ -81,7 +81,7 @@ def test_a_ray_cluster(tmp_path: Path) -> None:
     assert shown(request) == {
         "headgroup": "0..1 memory=1.07374e+09",
         "a": "2..6 CPU=2 GPU=2 memory=2.14748e+09 zone:z idle 9 priority 5",
-        "b": "0..2 CPU=3 GPU=1 X=2 memory=100 disk:ssd zone:y",
+        "b": "0..2 CPU=3 GPU=1 X=2 memory=100",
         "c": "0..1 CPU=2 GPU=0.5",
     }
     assert (request.max_num_nodes, request.idle_timeout_s) == (10, 60.0)
