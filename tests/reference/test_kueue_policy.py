@@ -195,3 +195,51 @@ def test_the_validator_checks_reservations(
     placement = Placement((Assignment("default/w", "main", node, 3),), ("default/w",), flavors=reserved)
     broken = {each.rule for each in validate(run(*queues, waiting("w", 3)).cluster, placement)}
     assert broken == (set() if is_valid else {Rule.FLAVOR})
+
+
+def job(name: str, pods: int, labels: Object | None = None, **spec: Any) -> Object:
+    metadata = {"name": name, "labels": {"kueue.x-k8s.io/queue-name": "q"} if labels is None else labels}
+    own = {"parallelism": pods, "suspend": labels is None, "template": {"spec": pod_spec({"cpu": 1}, **spec)}}
+    return {"apiVersion": "batch/v1", "kind": "Job", "metadata": metadata, "spec": own}
+
+
+def codes(result: PolicyRun) -> dict[str, ReasonCode]:
+    return {name.partition("/")[2]: Reason.of(why).code for name, why in result.placement.pending.items()}
+
+
+def test_a_new_job_goes_to_the_default_local_queue() -> None:
+    default = kueue_object("LocalQueue", "default", {"clusterQueue": "q"})
+    assert codes(run(*queue("q", {"a": 4}), default, job("j", 6, {}))) == {"j": ReasonCode.QUOTA}
+
+
+def test_a_job_that_a_resource_quota_stops_still_takes_its_quota() -> None:
+    limit = {"apiVersion": "v1", "kind": "ResourceQuota", "metadata": {"name": "rq"}, "spec": {"hard": {"pods": 2}}}
+    objects = [*queue("q", {"a": 4}), limit]
+    assert codes(run(*objects, job("i", 4), job("j", 1))) == {"i": ReasonCode.QUOTA, "j": ReasonCode.QUOTA_HELD}
+    assert [each.subject for each in run(*objects, job("i", 2), job("j", 2)).caveats] == ["ResourceQuota"]
+
+
+def test_a_missing_priority_class_stops_a_job() -> None:
+    known = kueue_object("WorkloadPriorityClass", "high", {}) | {"value": 9}
+    labels = {"kueue.x-k8s.io/queue-name": "q", "kueue.x-k8s.io/priority-class": "typo"}
+    assert codes(run(*queue("q", {"a": 4}), known, job("j", 1, labels))) == {"j": ReasonCode.MISSING_OBJECT}
+
+
+def test_another_scheduler_is_a_caveat() -> None:
+    result = run(*queue("q", {"a": 4}), job("j", 1, schedulerName="volcano"))
+    assert [each.subject for each in result.caveats] == ["spec.schedulerName"]
+
+
+@pytest.mark.parametrize("section", ["labels", "annotations"])
+def test_nothing_replaces_a_lost_pod_of_a_bare_pod_group(section: str) -> None:
+    workload, pod = admitted(2)
+    pod["metadata"] = {"name": "old-0", "labels": {"kueue.x-k8s.io/queue-name": "q"}}
+    pod["metadata"].setdefault(section, {})["kueue.x-k8s.io/pod-group-name"] = "old"
+    assert codes(run(*queue("q", {"a": 4}), workload, pod)) == {"old": ReasonCode.SHORT_OF_PODS}
+
+
+def test_admitted_pods_preempt_a_pod_of_negative_priority() -> None:
+    spec = pod_spec({"cpu": 4}, nodeName="b1", priority=-1)
+    balloon = {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "balloon"}, "spec": spec}
+    placement = run(*queue("q", {"b": 4}), balloon, waiting("w", 4)).placement
+    assert (placement.admitted, [each.victim for each in placement.evictions]) == (("default/w",), ["default/balloon"])

@@ -24,9 +24,10 @@ from reference.cluster.flavor_quota import QuotaNode, infer_assignment, quota_tr
 from reference.cluster.flavors import Flavors
 from reference.cluster.settings.kueue import PodSet, PodSetAssignment, ResourceFlavor, TopologyRequest, Workload
 from reference.manifests.admission import admitted
-from reference.manifests.builder import ClusterBuilder, replicas
+from reference.manifests.builder import ClusterBuilder, replicas, short_of_pods
 from reference.manifests.fields import pod_caveats
 from reference.manifests.gangs import Part, levels_down_to, split_by_shape, workload_parts
+from reference.manifests.kubernetes.resource_quotas import within_quotas
 from reference.manifests.kueue.admission import read_assignment
 from reference.manifests.kueue.queue_specs import stop_policy
 from reference.manifests.kueue.queues import GROUP, Flavor, KueueQueues
@@ -43,6 +44,8 @@ QUEUE_NAME: Final = "kueue.x-k8s.io/queue-name"
 PRIORITY_CLASS: Final = "kueue.x-k8s.io/priority-class"
 MIN_PARALLELISM: Final = "kueue.x-k8s.io/job-min-parallelism"
 POD_GROUP: Final = "kueue.x-k8s.io/pod-group-name"
+WORKLOAD: Final = "kueue.x-k8s.io/workload"
+_PREBUILT: Final = "kueue.x-k8s.io/prebuilt-workload-name"
 POD_GROUP_SIZE: Final = "kueue.x-k8s.io/pod-group-total-count"
 _TOPOLOGY_ANNOTATIONS: Final = {
     "kueue.x-k8s.io/podset-required-topology": "required",
@@ -82,14 +85,12 @@ class KueueGangs:
                 pod.hold = None  # Kueue resumes a job when it admits it
 
         def named(pod: Pod) -> str | None:
-            stated = pod.annotations.first("kueue.x-k8s.io/workload") or pod.label(
-                "kueue.x-k8s.io/prebuilt-workload-name"
-            )
+            stated = pod.annotations.first(WORKLOAD) or pod.label(_PREBUILT) or pod.annotation(_PREBUILT)
             if stated is not None and f"{pod.namespace}/{stated.string()}" in groups.objects:
                 return stated.string()
-            return pod.labels.raw.get(POD_GROUP)
+            return _pod_group(pod)
 
-        members, rest = groups.sort(pods, named)
+        members, rest = groups.sort(self._within_resource_quotas(pods), named)
         for name, own in members.items():
             with self.builder.isolated(groups.objects.get(name) or own[0], name, own):
                 if name in groups.objects:
@@ -105,6 +106,18 @@ class KueueGangs:
                     for pod in (one for each in own for one in replicas(each)):
                         self._implied(pod.full_name, [pod])
 
+    def _within_resource_quotas(self, pods: Sequence[Pod]) -> Sequence[Pod]:
+        """Only admitted jobs create pods, so each job is checked alone, and competition among them is a caveat."""
+        together = {pod.namespace for pod in within_quotas(self.builder, pods) if _is_over_quota(pod)}
+        result = [pod for pod in pods if pod.namespace not in together]
+        for own in by_workload(pod for pod in pods if pod.namespace in together).values():
+            result += within_quotas(self.builder, own)
+        allowed = [pod for pod in result if pod.namespace in together and not pod.hold]
+        for namespace in {pod.namespace for pod in within_quotas(self.builder, allowed) if _is_over_quota(pod)}:
+            text = f"a ResourceQuota of namespace {namespace} has no room for all its jobs: admitted ones may lack pods"
+            self.builder.notices.caveats[Caveat("ResourceQuota", text)] = None
+        return result
+
     def _stored(self, each: Object, pods: list[Pod]) -> None:
         spec, builder, admission = each.spec, self.builder, each.status.get("admission")
         local = spec.optional("queueName", Field.string, "")
@@ -114,6 +127,7 @@ class KueueGangs:
         assignments = _by_name(section(each.status, "admission").list_of("podSetAssignments"))
         reclaimable = _by_name(each.status.list_of("reclaimablePods"))
         pod_sets: _PodSets = []
+        requested: dict[str, tuple[int, int]] = {}
         for pod_set in spec.need("podSets", "a list of pod sets").elements():
             name, size = pod_set.optional("name", Field.name, "main"), whole_number(pod_set.get("count"), 1)
             if any(name == other.name for other, _ in pod_sets):
@@ -122,6 +136,7 @@ class KueueGangs:
             least = size if fewest is None else fewest.integer(1, max(size, 1), f"1 to {size}, the count")
             if name in reclaimable:
                 size = max(size - whole_number(reclaimable[name].get("count"), 0), 0)
+            requested[name] = size, min(least, size)
             if name in assignments:
                 size = min(size, whole_number(assignments[name].get("count"), size))
             least = size if admission else min(least, size)
@@ -140,6 +155,11 @@ class KueueGangs:
         condition = each.condition("QuotaReserved")
         workload = replace(
             workload,
+            # After an eviction it asks for its original size again, and partial admission applies.
+            pod_sets=tuple(
+                replace(own, count=requested[own.name][0], min_count=requested[own.name][1])
+                for own in workload.pod_sets
+            ),
             reserved_at=(timestamp(condition.get("lastTransitionTime")) if condition else None) or each.created or 0,
             is_evicted=each.has_condition("Evicted"),
             uid=each.metadata.optional("uid", Field.string, ""),
@@ -153,7 +173,7 @@ class KueueGangs:
             header,
             parts,
             pods,
-            hold=hold or _awaited(each),
+            hold=hold or _awaited(each) or _lost_pods(members, sum(part.size for part in parts)),
             holds_quota=held is not None,
             finished=is_finished,
             message=condition.optional("message", Field.string, "") if condition and admission is None else "",
@@ -235,9 +255,19 @@ class KueueGangs:
         pod_sets = [(part, _topology_request(part.pods[0])) for part in parts]
         header, parts, implied = self._gang(name, queue, priority, pod_sets, {} if is_running else None)
         implied, hold = self._queued(replace(implied, reserved_at=first.created or 0), queue, local, first.namespace)
+        if named and not is_running:
+            hold = hold or self._missing_class(named.string())
         source = workload.source if workload else first
         status = builder.add(source, header, parts, pods, minimum=minimum, hold=hold, holds_quota=is_running)
         self._record(implied, status)
+
+    def _missing_class(self, name: str) -> Reason | None:
+        """A class counts as missing only if the input has others."""
+        known = {each.name for each in self.builder.index.of(GROUP, "WorkloadPriorityClass")}
+        if not known or name in known:
+            return None
+        text = f"WorkloadPriorityClass {name} does not exist, so Kueue creates no Workload"
+        return Reason(text, ReasonCode.MISSING_OBJECT, name=name)
 
     def _gang(
         self, name: str, queue: str, priority: int, pod_sets: _PodSets, held: Mapping[str, Field] | None
@@ -279,8 +309,10 @@ class KueueGangs:
 
     def _pod_set(self, part: Part, request: Field | None) -> PodSet:
         shape, wanted = part.shape, None
-        # Without any Topology in the input, the labels alone define the domains.
-        if request is not None and self.builder.topologies:
+        flavors = self.builder.index.of(GROUP, "ResourceFlavor")
+        # If the input lacks the flavors or their Topologies, the labels alone define the domains.
+        is_known = self.builder.topologies or (flavors and not any(each.spec.get("topologyName") for each in flavors))
+        if request is not None and is_known:
             keys = ("required", "preferred", "podSetSliceRequiredTopology", "podSetGroupName")
             required, preferred, sliced, group = (request.optional(key, Field.string, "") for key in keys)
             if required or preferred or sliced or request.get("unconstrained"):
@@ -330,6 +362,22 @@ class KueueGangs:
         if size == part.size or not part.size:
             return [replace(part, topology=(*part.topology, *near))], None
         return slice_part(part, Slices(size, -(-part.least // size), near), self.builder.notices, request)
+
+
+def _pod_group(pod: Pod) -> str | None:
+    """Kueue 0.18 moved the name from a label to an annotation."""
+    return pod.labels.raw.get(POD_GROUP) or pod.annotations.raw.get(POD_GROUP)
+
+
+def _is_over_quota(pod: Pod) -> bool:
+    return pod.hold is not None and "quota" in pod.hold.details
+
+
+def _lost_pods(pods: Sequence[Pod], size: int) -> Reason | None:
+    """No controller replaces a failed or deleted pod of a group of bare pods."""
+    present = sum(pod.is_active or pod.state is PodState.SUCCEEDED for pod in pods)
+    is_bare = bool(pods) and all(_pod_group(pod) and not pod.owners and not pod.is_template for pod in pods)
+    return short_of_pods(present, size) if is_bare and present < size else None
 
 
 def _by_name(entries: list[Field]) -> dict[str, Field]:

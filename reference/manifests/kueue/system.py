@@ -7,6 +7,7 @@ from dataclasses import replace
 from typing import TYPE_CHECKING, Final
 
 from reference.cluster import (
+    Caveat,
     Queue,
     QueueTree,
 )
@@ -15,9 +16,10 @@ from reference.manifests.builder import ClusterBuilder
 from reference.manifests.kubernetes.pod_groups import read_gangs
 from reference.manifests.kubernetes.system import KUBERNETES
 from reference.manifests.kueue.configuration import read_configuration
-from reference.manifests.kueue.gangs import QUEUE_NAME, KueueGangs
+from reference.manifests.kueue.gangs import QUEUE_NAME, WORKLOAD, KueueGangs
 from reference.manifests.kueue.queues import GROUP, read_kueue_queues
-from reference.manifests.pods import Pod
+from reference.manifests.metadata import is_stored
+from reference.manifests.pods import DEFAULT_SCHEDULER, Pod
 from reference.manifests.queue_system import Groups, QueueSystem, System
 from reference.manifests.queue_tree import without_use_of
 from reference.manifests.topologies import read_topologies
@@ -40,7 +42,16 @@ _KINDS: Final = (
 
 def _claims(collection: Collection) -> Callable[[Pod], bool]:
     groups = Groups(collection.index.of(GROUP, "Workload"))
-    return lambda pod: bool(pod.label(QUEUE_NAME) or groups.owning(pod) or "kueue.x-k8s.io/workload" in pod.annotations)
+    defaulted = {each.namespace for each in collection.index.of(GROUP, "LocalQueue") if each.name == "default"}
+
+    def claims(pod: Pod) -> bool:
+        if pod.label(QUEUE_NAME) or groups.owning(pod) or WORKLOAD in pod.annotations:
+            return True
+        # The webhooks put every new job of the namespace into its LocalQueue "default".
+        source = pod.workload.source.field if pod.workload else pod.source
+        return pod.namespace in defaulted and pod.is_waiting and not is_stored(source)
+
+    return claims
 
 
 def _waiting(collection: Collection) -> int:
@@ -71,7 +82,11 @@ def _read(builder: ClusterBuilder, pods: Sequence[Pod]) -> None:
             builder.queues = QueueTree(replace(root, children=(*root.children, Queue(UNMANAGED))))
         return UNMANAGED
 
-    read_gangs(builder, [pod for pod in pods if pod not in managed], unmanaged, claimed=managed)
+    profiles = read_gangs(builder, [pod for pod in pods if pod not in managed], unmanaged, claimed=managed)
+    for pod in pods:
+        if pod.is_waiting and pod.scheduler not in ("", DEFAULT_SCHEDULER, *profiles):
+            text = f"the scheduler {pod.scheduler} and its queues are not modelled: kube-scheduler places its pods"
+            notices.caveat(pod.source, Caveat("spec.schedulerName", text))
 
 
 KUEUE: Final = QueueSystem(

@@ -16,6 +16,7 @@ from reference.cluster import (
     QueueTree,
     Reason,
     ReasonCode,
+    RunningPod,
     TaskGroup,
 )
 from reference.cluster.flavors import with_flavors
@@ -39,7 +40,7 @@ def bind(cluster: Cluster, run: Admission, victims: Collection[str]) -> Schedule
         if cluster.topologies and cluster.settings.kueue
         else cluster.nodes,
         queues=QueueTree(_unlimited(cluster.queues.root)),
-        running=tuple(pod for pod in cluster.running if pod.name not in victims),
+        running=tuple(_as_pod(pod, run) for pod in cluster.running if pod.name not in victims),
     )
     left = {app.name: app for app in cluster.applications if app.name not in run.released}
     restarted = {each.name: each.definition for each in cluster.statuses if each.name in run.released}
@@ -52,6 +53,13 @@ def bind(cluster: Cluster, run: Admission, victims: Collection[str]) -> Schedule
     statuses = tuple(each for each in cluster.statuses if each.name not in run.workloads)
     result = kubernetes.schedule(replace(after, applications=tuple(gangs), statuses=statuses))
     return replace(result, placement=pods.merged(result.placement, left))
+
+
+def _as_pod(pod: RunningPod, run: Admission) -> RunningPod:
+    """kube-scheduler sees the priority of the pod, not that of its Workload."""
+    workload = run.workloads.get(pod.application or pod.name)
+    own = (each for each in workload.spec.pod_sets if pod.task_group in each.task_groups) if workload else ()
+    return next((replace(pod, priority=each.pod_priority) for each in own), pod)
 
 
 def _unlimited(queue: Queue) -> Queue:
@@ -84,7 +92,7 @@ class _Pods:
                 bound = (pod.node for pod in self._bound.get(app.name, ()) if pod.task_group in pod_set.task_groups)
                 in_domains |= self._split([groups[n] for n in names if n in groups], assignment.domains, bound)
         priority = max((each.pod_priority for each in workload.spec.pod_sets), default=0)
-        app = replace(app, priority=priority, can_preempt=app.can_preempt and priority > 0)
+        app = replace(app, priority=priority)
         if not in_domains and (app.all_topology or app.composites or app.min_members):
             is_complete = len(groups) == len(app.task_groups)
             return replace(app, task_groups=tuple(groups.values()), composites=app.composites if is_complete else ())

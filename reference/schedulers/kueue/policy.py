@@ -66,10 +66,11 @@ def _admit(cluster: Cluster, withdrawn: Mapping[str, str]) -> Admission:
     flavors, skipped = state.flavors, {*withdrawn, *(each.name for each in state.holders())}
     managed = (app for app in cluster.applications if app.queue in flavors.queues or not cluster.settings.kueue)
     waiting = list(map(flavors.workload, managed))
-    # Kueue does not look at scheduling gates, and finds a wrong namespace only when the Workload has its turn.
+    # Kueue ignores scheduling gates and ResourceQuotas, and finds a wrong namespace only in the Workload's turn.
     for name, hold in cluster.on_hold().items():
-        if name in flavors.workloads and hold.code in (ReasonCode.GATED, ReasonCode.REJECTED):
-            waiting.append(flavors.workloads[name])
+        held = flavors.workloads.get(name)
+        if held and (hold.code is ReasonCode.GATED or "quota" in hold.details or not held.namespace_matches):
+            waiting.append(held)
     run = Admission(state, sorted((each for each in waiting if each.name not in skipped), key=lambda each: each.name))
     run.run()
     return run

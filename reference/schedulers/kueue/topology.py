@@ -14,6 +14,7 @@ from reference.framework.scores import HOSTNAME
 Path = tuple[str, ...]
 """A domain, as its label values from the widest level down."""
 Admission = tuple[PodSetAssignment, ...]
+_NOT_READY = ("node.kubernetes.io/not-ready", "node.kubernetes.io/unreachable")
 
 
 class _Leaves:
@@ -30,7 +31,8 @@ class _Leaves:
         free = cluster.free_by_node()
         for node in cluster.nodes:
             labels = {HOSTNAME: node.name, **node.labels}
-            if node.schedulable and labels.items() >= set(flavor.node_labels) and labels.keys() >= set(flavor.levels):
+            is_ready = node.schedulable and not any(taint.key in _NOT_READY for taint in node.taints)
+            if is_ready and labels.items() >= set(flavor.node_labels) and labels.keys() >= set(flavor.levels):
                 path = tuple(labels[level] for level in flavor.levels)
                 self.of_node[node.name] = self.of_host[labels[HOSTNAME]] = path
                 self.capacity[path].update({PODS: 2**31, **free[node.name]})
