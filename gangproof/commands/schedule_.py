@@ -32,7 +32,6 @@ def command(paths: tuple[str, ...], as_json: bool, **options: Any) -> int:
     """
     from gangproof.api.schedule import Scheduled
     from gangproof.render.placement import refusals_text
-    from gangproof.render.ray import ray_text
     from gangproof.render.schedule import schedule_text
 
     result = gangproof.schedule(paths, **options)
@@ -42,6 +41,8 @@ def command(paths: tuple[str, ...], as_json: bool, **options: Any) -> int:
     elif isinstance(result, Scheduled):
         click.echo(schedule_text(result, options["options"].get("edition")))
     else:
+        from gangproof.render.ray import ray_text
+
         click.echo(ray_text(result.reply, result.seconds))
     if isinstance(result, Scheduled) and result.refusals:
         warn([refusals_text(result.refusals)])

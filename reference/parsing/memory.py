@@ -5,6 +5,9 @@ from __future__ import annotations
 import contextlib
 import gc
 from collections.abc import Iterator
+from typing import Final
+
+_MANY: Final = 100_000
 
 
 @contextlib.contextmanager
@@ -16,4 +19,8 @@ def collector_paused() -> Iterator[None]:
         yield
     finally:
         if was_enabled:
+            if gc.get_count()[0] > _MANY and not gc.get_freeze_count():
+                # This moves the new objects to the oldest generation without a scan.
+                gc.freeze()
+                gc.unfreeze()
             gc.enable()
