@@ -13,6 +13,7 @@ from __future__ import annotations
 from importlib import import_module
 from typing import TYPE_CHECKING, Final
 
+from gangproof import _aliases
 from gangproof.errors import UserError
 from gangproof.shadowing import explain_shadowing
 
@@ -54,6 +55,8 @@ if TYPE_CHECKING:
     )
 
     __version__: str
+
+_aliases.install()
 
 __all__ = [
     "Application", "Cluster", "CompositeGroup", "Node", "NodeType", "Outcome", "Queue", "QueueTree", "Resources",

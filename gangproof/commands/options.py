@@ -60,7 +60,7 @@ objective_option = click.option(
 )
 
 
-class Seconds(click.ParamType):
+class Seconds(click.ParamType):  # type: ignore[type-arg]  # not generic in click 8.2
     """A positive, finite number of seconds: ``nan`` and ``inf`` would be no limit at all."""
 
     name = "seconds"
@@ -72,7 +72,7 @@ class Seconds(click.ParamType):
         raise click.BadParameter(f"{value!r} is not a positive number of seconds.", ctx, param)
 
 
-class Count(click.ParamType):
+class Count(click.ParamType):  # type: ignore[type-arg]  # not generic in click 8.2
     """An integer in a range."""
 
     name = "n"

@@ -4,8 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 from fractions import Fraction
-from typing import TYPE_CHECKING, Any, TypedDict, cast
+from typing import Any, TypedDict, cast
 
+from gangproof.api.review import Reviewed
 from gangproof.fixes.report import ProblemJson, fixes_json
 from gangproof.render.answers.lint import FindingJson, findings_json
 from gangproof.render.answers.placement import (
@@ -21,16 +22,13 @@ from gangproof.render.gap import GapJson
 from gangproof.review.advisories import Advisory
 from gangproof.review.build import Review
 from gangproof.review.checks import Check
-from gangproof.review.difference import Change
+from gangproof.review.difference import Change, Changes
 from model.json_types import VerdictJson
 from reference.cluster import Caveat
 from reference.manifests import System
 from solver_placement import Status
 from solver_placement.explain import Outlook
 from solver_placement.verification import Question
-
-if TYPE_CHECKING:
-    from gangproof.api.review import Reviewed
 
 
 class EventJson(TypedDict):
@@ -171,6 +169,12 @@ def review_answer(result: Reviewed) -> ReviewAnswer:
 def review_json(review: Review) -> dict[str, Any]:
     """Return the JSON of one review."""
     answer: dict[str, Any] = plain(_review(review))
+    return answer
+
+
+def changes_json(changed: Changes) -> dict[str, Any]:
+    """Return the JSON of a comparison of two reviews."""
+    answer: dict[str, Any] = plain(review_answer(Reviewed(changed.after, changed)))
     return answer
 
 
