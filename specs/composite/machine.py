@@ -49,7 +49,7 @@ def composite(
     check_size("busy", busy, least=0, most=len(slots))
     check_each("pods", each, children, "child", least=min_count, most=16)
     if len(slots) % blocks:
-        raise ValueError(f"slots has the same number of racks for each of {blocks} blocks, found {len(slots)}")
+        raise ValueError(f"slots must give the same number of racks to each of {blocks} blocks, found {len(slots)}")
     m = Machine("composite", doc="Kubernetes CompositePodGroup scheduling, alpha in 1.37")
     t = Tree(m, each, min_count, composites, blocks, slots, busy, failures, changes)
     m.attach(t)

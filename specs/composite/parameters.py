@@ -50,13 +50,13 @@ def levels(children: int, min_groups: int, middles: int | tuple[int, ...], middl
     check_size("the number of levels in middles", len(sizes), least=0, most=MOST_LEVELS)
     if len(least) != (len(sizes) or 1):
         raise ValueError(
-            f"middle_min has a number for each level of middles, of which there are {len(sizes)}; found {len(least)}"
+            f"middle_min needs a number for each of the {len(sizes)} levels of middles; found {len(least)}"
         )
     for level, (size, below) in enumerate(itertools.pairwise((*sizes, children)), 1):
         check_size("middles", size, most=below)
         if below % size:
             what = "children" if level == len(sizes) else "the next level of middles"
-            raise ValueError(f"middles divides {what}, which is {below}; found {size}")
+            raise ValueError(f"middles must divide {what}, which is {below}; found {size}")
     widths = [n // m for m, n in itertools.pairwise((*sizes, children))] or [1]
     for wanted, width in zip(least, widths, strict=True):
         check_size("middle_min", wanted, most=width)

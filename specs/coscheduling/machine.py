@@ -98,7 +98,7 @@ def coscheduling(
     sizes = (size,) * gangs if isinstance(size, int) else tuple(size)
     check_each("size", sizes, gangs, "gang", least=scales + 1, most=16)
     if gangs % together:
-        raise ValueError(f"together divides gangs, which is {gangs}; found {together}")
+        raise ValueError(f"together must divide gangs, which is {gangs}; found {together}")
     m = Machine("coscheduling", doc="Gangs at the Permit barrier")
     p = Plugin(m, sizes, slots, together, scales)
     m.attach(p)

@@ -109,5 +109,5 @@ def scope(
     )
     if min_count > found.room:
         what = "nodes x capacity" if found.room == nodes * capacity else "the pods that nodes have memory for"
-        raise ValueError(f"min_count is at most {what}, which is {found.room}; found {min_count}")
+        raise ValueError(f"min_count must be at most {what}, which is {found.room}; found {min_count}")
     return found

@@ -148,7 +148,7 @@ def scope(
         for name, value, usual in (("constraint", constraint, Constraint.SELECTOR), ("first", first, First.ANY)):
             if value is not usual:
                 raise ValueError(
-                    f"{name} is for workload=training: expected {usual.value} with workload={workload.value}, "
+                    f"{name} requires workload=training: expected {usual.value} with workload={workload.value}, "
                     f"found {value.value}"
                 )
     cpu, big = Machines("cpu1", _CPU), Machines("big1", _BIG, gpus=1)

@@ -79,17 +79,17 @@ class Scope:
         check_size("request_resources", self.request_resources, least=0, most=self.max_nodes or most_nodes)
         if self.max_nodes and self.max_nodes < self.types * self.min_workers:
             raise ValueError(
-                f"max_nodes is at least types x min_workers, which is {self.types * self.min_workers}; "
+                f"max_nodes must be at least types x min_workers, which is {self.types * self.min_workers}; "
                 f"found {self.max_nodes}"
             )
         if self.types > 1 and (self.late_launches or self.reconfigure or self.split):
-            raise ValueError("types=2 is for late_launches=0, reconfigure=false and split=false")
+            raise ValueError("types=2 requires late_launches=0, reconfigure=false and split=false")
         if self.max_nodes and self.types == 1:
-            raise ValueError("max_nodes is for types=2: with one type max_workers is the maximum of the cluster too")
+            raise ValueError("max_nodes requires types=2: with one type, max_workers is also the cluster maximum")
         if self.late_launches and self.timers is not Timers.FREE:
-            raise ValueError("late_launches is for timers=free: with others no launch is given up that may still come")
+            raise ValueError("late_launches requires timers=free: otherwise no launch can succeed after its timeout")
         if self.split and self.timers is Timers.FREE:
-            raise ValueError("split is for timers=off or slow: with free ones nothing bounds what comes unread")
+            raise ValueError("split requires timers=off or slow: with free timers, unread events are unbounded")
 
     @property
     def all_nodes(self) -> int:

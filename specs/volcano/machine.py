@@ -68,11 +68,13 @@ def volcano(
     for name, value in counts.items():
         check_size(name, value, least=0, most=2)
         if value and checked.static:
-            raise ValueError(f"{name} is for layout=grid, as layout={layout.value} is one session; found {value}")
+            raise ValueError(f"{name} requires layout=grid, as layout={layout.value} is one session; found {value}")
     if quota_changes and edition is Edition.CURRENT:
-        raise ValueError(f"quota_changes is 0 with edition=current, which has no weights; found {quota_changes}")
+        raise ValueError(f"quota_changes must be 0 with edition=current, which has no weights; found {quota_changes}")
     if slow_ends and memory_capacity:
-        raise ValueError(f"slow_ends is for memory_capacity=0: what runs down has units only; found {memory_capacity}")
+        raise ValueError(
+            f"slow_ends requires memory_capacity=0: releasing tasks have only units; found {memory_capacity}"
+        )
     events = Events(**counts)
     m = Machine("volcano", doc="Volcano's allocate action with namespace fair share")
     s = State(m, checked, edition, repaired, events)

@@ -147,12 +147,12 @@ def scope(layout: Layout, edition: Edition, sizes: Sizes) -> Scope:
     check_size("memory_capacity", g.memory_capacity, least=0)
     memories = _each("memory", g.memory, g.namespaces, "namespace", least=0)
     if any(memories) != (g.memory_capacity > 0):
-        raise ValueError(f"memory and memory_capacity go together, found {g.memory} and {g.memory_capacity}")
+        raise ValueError(f"memory and memory_capacity must be set together, found {g.memory} and {g.memory_capacity}")
     if any(memories) and g.queues > 1:
-        raise ValueError(f"memory is for queues=1: queues share units only; found queues={g.queues}")
+        raise ValueError(f"memory requires queues=1: queues share units only; found queues={g.queues}")
     weights = _each("namespace_weight", g.namespace_weight, g.namespaces, "namespace")
     if edition is Edition.CURRENT and set(weights) != {1}:
-        raise ValueError(f"namespace_weight is 1 with edition=current, which has no such weights; found {weights}")
+        raise ValueError(f"namespace_weight must be 1 with edition=current, which has no such weights; found {weights}")
     dealt = iter(tasks)
     return Scope(
         g.capacity,
@@ -187,7 +187,7 @@ def _each(
 ) -> tuple[int, ...]:
     values = (value,) * count if isinstance(value, int) else tuple(value)
     if len(values) != count:
-        raise ValueError(f"{name} is one integer, or one per {what} ({count}), found {len(values)}")
+        raise ValueError(f"{name} must be one integer, or one per {what} ({count}), found {len(values)}")
     for each in values:
         check_size(name, each, least=least, most=most)
     return values

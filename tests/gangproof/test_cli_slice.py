@@ -18,11 +18,11 @@ def test_the_command_tells_of_a_slice(capsys: pytest.CaptureFixture[str]) -> Non
         "All 2,439 steps compared; 1,023 leave the slice unchanged. 1,700 states, 61 for\n  the slice.\n"
     )
     assert re.search(r"^pop_job +pop_job$", text, re.MULTILINE)
-    assert re.search(r"^tried +a job may be popped as often as it likes$", text, re.MULTILINE)
+    assert re.search(r"^tried +a job may be popped any number of times$", text, re.MULTILINE)
     assert run(["slice", "gang"]) == 2
     assert "gang has no slice" in capsys.readouterr().err
     assert run(["slice", "volcano", "layout=case1"]) == 2
-    assert "the slice of volcano is for layout=grid, found case1" in capsys.readouterr().err
+    assert "the slice of volcano requires layout=grid, found case1" in capsys.readouterr().err
     assert run(["slice", "volcano", "edition=current", "bind_failures=1"]) == 1
     text = capsys.readouterr().out
     assert text.startswith("VIOLATED: volcano does not refine volcano_slice queues=2")

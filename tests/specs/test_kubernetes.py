@@ -172,7 +172,7 @@ def test_a_group_may_nominate_the_node_of_a_less_important_one() -> None:
     [
         ("kubernetes", ["groups=9"], "groups is an integer from 1 to 8, found 9"),
         ("kubernetes", ["min_count=4"], "min_count is an integer from 1 to 3, found 4"),
-        ("kubernetes", ["nodes=1"], "min_count is at most nodes x capacity, which is 1; found 2"),
+        ("kubernetes", ["nodes=1"], "min_count must be at most nodes x capacity, which is 1; found 2"),
         ("kubernetes", ["needs=2"], "needs of group 1 is an integer from 1 to 1, found 2"),
         (
             "kubernetes",
@@ -183,10 +183,14 @@ def test_a_group_may_nominate_the_node_of_a_less_important_one() -> None:
         ("composite", ["pods=1"], "pods of child 1 is an integer from 2 to 16, found 1"),
         ("composite", ["middles=1,1,1"], "the number of levels in middles is an integer from 0 to 2, found 3"),
         ("composite", ["middles=3"], "middles is an integer from 1 to 2, found 3"),
-        ("composite", ["children=4", "middles=2,3"], "middles divides the next level of middles, which is 3; found 2"),
+        (
+            "composite",
+            ["children=4", "middles=2,3"],
+            "middles must divide the next level of middles, which is 3; found 2",
+        ),
         ("composite", ["children=4", "middles=1,2"], "min_groups is an integer from 1 to 1, found 2"),
-        ("composite", ["middles=1,2", "middle_min=1,1,1"], "middle_min has a number for each level of middles"),
-        ("composite", ["blocks=3"], "slots has the same number of racks for each of 3 blocks, found 4"),
+        ("composite", ["middles=1,2", "middle_min=1,1,1"], "middle_min needs a number for each of the 2 levels"),
+        ("composite", ["blocks=3"], "slots must give the same number of racks to each of 3 blocks, found 4"),
         (
             "composite",
             ["children=8", "slots=" + ",".join(["2"] * 13)],
@@ -200,7 +204,7 @@ def test_a_group_may_nominate_the_node_of_a_less_important_one() -> None:
         ("composite", ["slots=-1,2,2,2"], "slots of rack 1 is an integer from 0 to 16, found -1"),
         ("composite", ["failures=-1"], "failures is an integer from 0 to 8, found -1"),
         ("coscheduling", ["together=3"], "together is an integer from 1 to 2, found 3"),
-        ("coscheduling", ["gangs=3", "together=2"], "together divides gangs, which is 3; found 2"),
+        ("coscheduling", ["gangs=3", "together=2"], "together must divide gangs, which is 3; found 2"),
         ("coscheduling", ["size=2,2,2"], "size has a number for each gang, of which there are 2; found 3 numbers"),
         ("coscheduling", ["slots=-1"], "slots is an integer from 1 to 64, found -1"),
         ("kueue", ["size=1,2"], "size has a number for each workload, of which there are 4; found 2 numbers"),

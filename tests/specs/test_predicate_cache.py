@@ -137,8 +137,8 @@ def test_sizes_that_make_no_sense(assignment: str) -> None:
 @pytest.mark.parametrize(
     ("assignments", "message"),
     [
-        ("workload=tfjob constraint=both", "constraint is for workload=training: expected selector .*, found both"),
-        ("workload=daemonset first=master", "first is for workload=training: expected any .*, found master"),
+        ("workload=tfjob constraint=both", "constraint requires workload=training: expected selector .*, found both"),
+        ("workload=daemonset first=master", "first requires workload=training: expected any .*, found master"),
     ],
 )
 def test_what_another_workload_would_not_heed(assignments: str, message: str) -> None:

@@ -143,13 +143,13 @@ def test_a_finding_is_shown_by_its_parameters(parameters: str, name: str, last: 
         (["types=2", "max_workers=1", "max_nodes=3"], "ray: max_nodes is an integer from 0 to 2, found 3"),
         (
             ["types=2", "max_workers=1", "min_workers=1", "max_nodes=1"],
-            "max_nodes is at least types x min_workers, which is 2; found 1",
+            "max_nodes must be at least types x min_workers, which is 2; found 1",
         ),
-        (["types=2", "max_workers=1", "reconfigure=true"], "types=2 is for late_launches=0, reconfigure=false"),
-        (["max_nodes=1"], "max_nodes is for types=2"),
+        (["types=2", "max_workers=1", "reconfigure=true"], "types=2 requires late_launches=0, reconfigure=false"),
+        (["max_nodes=1"], "max_nodes requires types=2"),
         (["retries=-1"], "ray: retries is an integer from 0 to 9, found -1"),
-        (["late_launches=1"], "late_launches is for timers=free"),
-        (["split=true", "timers=free"], "split is for timers=off or slow"),
+        (["late_launches=1"], "late_launches requires timers=free"),
+        (["split=true", "timers=free"], "split requires timers=off or slow"),
         (["edition=2.48"], "ray: edition: expected seed|design|current, found '2.48'"),
     ],
 )

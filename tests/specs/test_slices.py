@@ -293,18 +293,18 @@ def test_a_view_that_sees_too_little_is_told() -> None:
 @pytest.mark.parametrize(
     ("spec", "scope", "message"),
     [
-        ("yunikorn", "edition=current", "the slice of yunikorn is for edition=seed, found current"),
+        ("yunikorn", "edition=current", "the slice of yunikorn requires edition=design, found current"),
         ("yunikorn", "size=2,3", "a slice has one size for all; found (2, 3)"),
         ("yunikorn", "capacity=2,3", "a slice has one capacity for all; found (2, 3)"),
         (
             "kubernetes",
             "cycle=pod_by_pod misfits=0",
-            "the slice of kubernetes is for cycle=pod_group, found pod_by_pod",
+            "the slice of kubernetes requires cycle=pod_group, found pod_by_pod",
         ),
-        ("kubernetes", "memory=2", "the slice of kubernetes is for nodes with one resource, memory=0, found 2"),
-        ("kubernetes", "late=true pods=2 misfits=0", "the slice of kubernetes is for late=false, found true"),
-        ("volcano", "layout=case1", "the slice of volcano is for layout=grid, found case1"),
-        ("volcano", "slow_ends=1", "the slice of volcano is for slow_ends=0, found 1"),
+        ("kubernetes", "memory=2", "the slice of kubernetes requires nodes with one resource, memory=0, found 2"),
+        ("kubernetes", "late=true pods=2 misfits=0", "the slice of kubernetes requires late=false, found true"),
+        ("volcano", "layout=case1", "the slice of volcano requires layout=grid, found case1"),
+        ("volcano", "slow_ends=1", "the slice of volcano requires slow_ends=0, found 1"),
     ],
 )
 def test_a_scope_that_a_slice_does_not_have_is_refused(spec: str, scope: str, message: str) -> None:

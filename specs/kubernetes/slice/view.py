@@ -15,12 +15,12 @@ from specs.kubernetes.state import Node, PodGroup, State
 
 def _scale(full: Mapping[str, Any]) -> dict[str, Any]:
     if full["cycle"] is not Cycle.POD_GROUP:
-        raise ValueError(f"the slice of kubernetes is for cycle=pod_group, found {full['cycle'].value}")
+        raise ValueError(f"the slice of kubernetes requires cycle=pod_group, found {full['cycle'].value}")
     if full["late"]:
         # Decisions that count pods which are gone leave it; small sizes have none of them.
-        raise ValueError("the slice of kubernetes is for late=false, found true")
+        raise ValueError("the slice of kubernetes requires late=false, found true")
     if full["memory"]:
-        raise ValueError(f"the slice of kubernetes is for nodes with one resource, memory=0, found {full['memory']}")
+        raise ValueError(f"the slice of kubernetes requires nodes with one resource, memory=0, found {full['memory']}")
     return {name: full[name] for name in ("groups", "pods", "min_count", "nodes", "capacity", "failures")}
 
 
@@ -63,29 +63,29 @@ SLICE: Final = Slice(
         "decision_is_atomic": ("decision_is_atomic",),
     },
     removed={
-        "object": "a group may be popped as soon as nothing else is",
-        "seen": "all pods of a group are there",
-        "misfit": "as if any group could be popped",
-        "misfits": "as if any group could be popped",
-        "condition": "it is told, and decides nothing",
-        "done": "a group that is done may come again",
-        "nominated": "nodes are kept free for nobody",
+        "object": "any group may be popped when no cycle runs",
+        "seen": "all pods exist from the start",
+        "misfit": "any group may be popped",
+        "misfits": "any group may be popped",
+        "condition": "it is only reported, and affects no decision",
+        "done": "a finished group may be submitted again",
+        "nominated": "no node is reserved for a preemptor",
         "disrupted": "any group may leave",
-        "snapshot": "what it says is no less than what is used now",
-        "counted": "what is scheduled now decides",
-        "queued": "all pods of a group are there",
-        "todo": "all pods of a group are there",
-        "leaving": "nobody is preempted on purpose",
+        "snapshot": "it never shows less than the current usage",
+        "counted": "the current count is used instead",
+        "queued": "all pods exist from the start",
+        "todo": "all pods exist from the start",
+        "leaving": "preemption is not modelled",
         "judged": "a cycle may give up at any time",
         "event_seen": "there is no queue",
-        "create_pod_group": "nobody asks for it",
-        "create_pod": "all pods of a group are there",
-        "create_misfit": "all pods of a group are there",
+        "create_pod_group": "nothing in the slice reads it",
+        "create_pod": "all pods exist from the start",
+        "create_misfit": "all pods exist from the start",
         "pre_enqueue": "there is no queue",
         "backoff_expires": "there is no queue",
         "reject_invalid": "there is no queue",
-        "replace_misfit": "as if any group could be popped",
+        "replace_misfit": "any group may be popped",
         "fail_pod": "a pod that finds no node is not proposed",
-        "preempt": "the simulation of PodGroupPostFilter proposes nothing; who is asked to leave may do so at any time",
+        "preempt": "the simulation in PodGroupPostFilter proposes nothing, and victims may leave at any time",
     },
 )

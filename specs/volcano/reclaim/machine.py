@@ -46,7 +46,7 @@ def volcano_reclaim(
     widths = (width,) * queues if isinstance(width, int) else width
     check_each("width", widths, queues, "queue", most=room)
     if preempt and jobs == 1:
-        raise ValueError("jobs is 2 or 3 with preempt=true, which evicts other jobs of the same queue; found 1")
+        raise ValueError("jobs must be 2 or 3 with preempt=true, which evicts other jobs of the same queue; found 1")
     m = Machine("volcano_reclaim", doc="Volcano's reclaim across queues")
     s = State(m, jobs, size, minimum, nodes, room, widths, Rules(gang, claims, needs, preempt, repaired))
     m.attach(s)

@@ -15,10 +15,10 @@ from specs.volcano.slice.machine import Job, volcano_slice
 
 def _scale(full: Mapping[str, Any]) -> dict[str, Any]:
     if full["layout"] is not Layout.GRID:
-        raise ValueError(f"the slice of volcano is for layout=grid, found {full['layout'].value}")
+        raise ValueError(f"the slice of volcano requires layout=grid, found {full['layout'].value}")
     for name in ("scale_ups", "slow_ends", "memory_capacity"):
         if full[name]:
-            raise ValueError(f"the slice of volcano is for {name}=0, found {full[name]}")
+            raise ValueError(f"the slice of volcano requires {name}=0, found {full[name]}")
     names = ("queues", "size", "minimum", "capacity", "drains")
     return {**{name: full[name] for name in names}, "jobs": full["namespaces"] * full["jobs"]}
 
@@ -62,19 +62,19 @@ SLICE: Final = Slice(
     },
     removed={
         "session": "a job may be popped, and end, at any time",
-        "phase": "a job that is done may come again",
-        "tried": "a job may be popped as often as it likes",
-        "in_namespace": "namespaces only have to do with whose turn it is",
-        "weight": "weights only have to do with whose turn it is",
-        "quota": "weights only have to do with whose turn it is",
-        "quota_changes_left": "weights only have to do with whose turn it is",
+        "phase": "a finished job may be submitted again",
+        "tried": "a job may be popped any number of times",
+        "in_namespace": "namespaces affect only the order of turns",
+        "weight": "weights affect only the order of turns",
+        "quota": "weights affect only the order of turns",
+        "quota_changes_left": "weights affect only the order of turns",
         "bind_failures_left": "a statement may be undone at any time",
-        "lost": "a task may be tried as often as it likes",
-        "down": "nodes that are away leave less room",
-        "open_session": "it sets the counts of the queues to what they are",
+        "lost": "a task may be tried any number of times",
+        "down": "removed nodes only reduce the room",
+        "open_session": "it only recomputes the queues' usage",
         "close_session": "a job may be popped, and end, at any time",
-        "submit": "all jobs are there",
-        "change_quota": "weights only have to do with whose turn it is",
-        "return_node": "nodes that are away leave less room",
+        "submit": "all jobs exist from the start",
+        "change_quota": "weights affect only the order of turns",
+        "return_node": "removed nodes only reduce the room",
     },
 )

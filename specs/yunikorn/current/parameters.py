@@ -107,13 +107,11 @@ class Scope:
         memories = (self.memory, self.placeholder_memory, self.real_memory)
         if any(memories) and not all(memories):
             found = ", ".join(map(str, memories))
-            raise ValueError(f"memory, placeholder_memory and real_memory go together; found {found}")
+            raise ValueError(f"memory, placeholder_memory and real_memory must be set together; found {found}")
         if self.config_updates and not self.user_limit:
-            raise ValueError(
-                f"config_updates raise the user_limit, of which there is none; found {self.config_updates}"
-            )
+            raise ValueError(f"config_updates requires a user_limit to raise; found {self.config_updates}")
         if self.leaf_quota > self.quota:
-            raise ValueError(f"leaf_quota is at most quota, which is {self.quota}; found {self.leaf_quota}")
+            raise ValueError(f"leaf_quota must be at most quota, which is {self.quota}; found {self.leaf_quota}")
 
     @property
     def placeholder_size(self) -> Size:

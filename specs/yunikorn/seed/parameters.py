@@ -93,9 +93,11 @@ def scope(
     check_size("leaf_quota", leaf_quota, least=0)
     hierarchy = queues is Queues.TWO_LEAVES
     if leaf_quota > quota:
-        raise ValueError(f"leaf_quota is at most quota, which is {quota}; found {leaf_quota}")
+        raise ValueError(f"leaf_quota must be at most quota, which is {quota}; found {leaf_quota}")
     if leaf_quota and not hierarchy:
-        raise ValueError(f"leaf_quota is for queues=two_leaves; with one leaf, quota is the leaf's; found {leaf_quota}")
+        raise ValueError(
+            f"leaf_quota requires queues=two_leaves; with one leaf, quota is the leaf's; found {leaf_quota}"
+        )
     return Scope(
         _each("size", size, apps, "application"),
         _each("capacity", capacity, nodes, "node"),
@@ -109,7 +111,7 @@ def scope(
 def _each(name: str, value: int | Sequence[int], count: int, what: str) -> tuple[int, ...]:
     values = (value,) * count if isinstance(value, int) else tuple(value)
     if len(values) != count:
-        raise ValueError(f"{name} is one integer, or one per {what} ({count}), found {len(values)}")
+        raise ValueError(f"{name} must be one integer, or one per {what} ({count}), found {len(values)}")
     for each in values:
         check_size(name, each)
     return values

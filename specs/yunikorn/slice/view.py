@@ -16,7 +16,7 @@ from specs.yunikorn.slice.state import Life
 
 def _scale(full: Mapping[str, Any]) -> dict[str, Any]:
     if full["edition"] is not Edition.SEED:
-        raise ValueError(f"the slice of yunikorn is for edition=seed, found {full['edition'].value}")
+        raise ValueError(f"the slice of yunikorn requires edition=design, found {full['edition'].value}")
     leaves = 2 if full["queues"] is Queues.TWO_LEAVES else 1
     return {
         "apps": full["apps"],
@@ -83,8 +83,8 @@ SLICE: Final = Slice(
         "terminal_holds_nothing": ("gangs_do_not_grow",),
     },
     removed={
-        "late": "whether one more ask may come: in the slice it may as long as a member has ended",
-        "released": "how many placeholders are gone: what is left of a gang is counted instead",
-        "clean_up": "marking placeholders of a waiting application for release: they stay allocated until then",
+        "late": "a late ask may arrive whenever a member has finished",
+        "released": "the remaining placeholders are counted instead",
+        "clean_up": "it only marks placeholders, which stay allocated until their release",
     },
 )
