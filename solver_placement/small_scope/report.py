@@ -1,4 +1,4 @@
-"""The results as a page: counts, smallest witnesses, and what they decide."""
+"""Renders the results as docs/small-scope.md."""
 
 from __future__ import annotations
 
@@ -11,53 +11,44 @@ from solver_placement.small_scope.world import Gang, Group, Machine, Member, Wor
 RESULTS = Path(__file__).with_name("results.json")
 """What ``python -m solver_placement.small_scope`` wrote last."""
 
-_HEAD = """# All small worlds
+_HEAD = """# All small clusters
 
-Where exactly does a policy miss a gang that could be placed? Every cluster and workload up to a size is enumerated, one
-for each that only names tell apart, and what can be placed at all is found by trying everything
-([truth.py](../solver_placement/small_scope/truth.py)). A policy goes by names and by age where nothing else tells two
-nodes, pods or gangs apart, so each world is played under every order of its nodes, gangs, groups and pods. **always**:
-it reaches the most gangs in every order; **sometimes**: in some orders only; **never**: in none. Counted are the worlds
-in which some gang can be placed.
+This page shows where each policy misses a gang that could be placed. Every cluster and workload up to a small size is
+enumerated, up to renaming, and [solved exhaustively](../solver_placement/small_scope/truth.py). Policies break ties by
+name and age, so each case runs under every order of its nodes, gangs, groups and pods. Only cases in which some gang
+fits are counted.
 
-`make small-scope` writes this page and [the data](../solver_placement/small_scope/results.json), witnesses included,
-anew; the tests play a sample of it again. YuniKorn, Volcano and Kubernetes are this project's reference schedulers.
+`make small-scope` regenerates this page and [its data](../solver_placement/small_scope/results.json), which also has the
+smallest missed case of every policy. The policies are this project's reference schedulers.
+
+## What Kubernetes promises
+
+The PodGroup cycle is documented to find a placement, if one exists, for equal pods without dependencies between them.
+
+"""
+_CONCLUSION = """
+The promise holds, also within one topology domain, with anti-affinity or a spread between the equal pods, and for
+composites of equal groups. It does not extend to affinity (the first pod may pick a domain that is too small), unequal
+pods, selectors, rules between roles, or composites of unequal groups.
+
+## All policies
+
+The counts are the cases that a policy misses in some orders, and in every order. Amounts are CPU, or CPU x memory.
 
 """
 
 
 def page(rows: Sequence[Mapping[str, Any]]) -> str:
-    """The page of docs: ``rows`` as in ``results.json``."""
-    parts = [_HEAD, "## What Kubernetes promises\n\n", *_promise(rows), "\n## Counts\n\n"]
-    for row in rows:
-        parts += _row(row)
-    return "".join(parts)
-
-
-_PROMISE = """The documentation of the PodGroup cycle expects a placement to be found, if there is one, for basic groups
-of equal pods without dependencies between pods; it promises nothing for unequal pods, for dependencies, and for
-hierarchies. In these worlds:
-
-"""
-
-
-_ENDS = """
-So the expectation holds, also for equal pods in one domain of a topology key. It holds for more than is promised: equal
-pods with anti-affinity to each other or with a spread constraint, and composites of equal groups. It ends with affinity
-of equal pods to each other (the first pod fixes a domain that may be too small for the others: sometimes in every
-order), with pods of two kinds, with selectors, with roles that mind each other, and with composites of groups that
-differ, in pods or only in size.
-"""
+    """Return docs/small-scope.md for the rows of ``results.json``."""
+    return "".join([_HEAD, *_promise(rows), _CONCLUSION, *(line for row in rows for line in _row(row))]).rstrip() + "\n"
 
 
 def _promise(rows: Sequence[Mapping[str, Any]]) -> Iterator[str]:
-    yield _PROMISE
     yield "| scope | LeastAllocated (the default) | MostAllocated |\n|---|---|---|\n"
     for row in rows:
-        told = [_verdict(row["policies"].get(name)) for name in _kubernetes(row)]
-        if all(told):
-            yield f"| {row['name']} | {told[0]} | {told[1]} |\n"
-    yield _ENDS
+        cells = [_verdict(row["policies"].get(name)) for name in _kubernetes(row)]
+        if all(cells):
+            yield f"| {row['name']} | {cells[0]} | {cells[1]} |\n"
 
 
 def _kubernetes(row: Mapping[str, Any]) -> tuple[str, str]:
@@ -77,22 +68,23 @@ def _verdict(counts: Mapping[str, int] | None) -> str:
 
 
 def _row(row: Mapping[str, Any]) -> Iterator[str]:
-    yield f"### {row['name'][0].upper()}{row['name'][1:]}\n\n"
-    yield f"{row['about'][0].upper()}{row['about'][1:]}. {row['worlds']:,} worlds, {row['feasible']:,} feasible.\n\n"
-    yield "| policy | always | sometimes | never |\n|---|---|---|---|\n"
+    yield f"**{row['name'][0].upper()}{row['name'][1:]}.** {row['about'][0].upper()}{row['about'][1:]}. "
+    missed: dict[tuple[int, int], list[str]] = {}
+    examples = []
     for name, counts in row["policies"].items():
-        yield f"| {name} | {counts['always']:,} | {counts['sometimes']:,} | {counts['never']:,} |\n"
-    witnesses: dict[str, list[str]] = {}
-    for name, counts in row["policies"].items():
-        for kind in ("sometimes", "never"):
-            if (data := counts.get(f"witness_{kind}")) is not None:
-                how = name if kind == "sometimes" else f"{name} (in every order)"
-                witnesses.setdefault(words(World.of_json(data)), []).append(how)
-    if witnesses:
-        yield "\nSmallest that is missed, in the order that is told:\n\n"
-        for told, names in witnesses.items():
-            yield f"- {'; '.join(names)}: {told}\n"
-    yield "\n"
+        missed.setdefault((counts["sometimes"], counts["never"]), []).append(name)
+        examples += [(World.of_json(data), name) for key, data in counts.items() if key.startswith("witness_")]
+    if not examples:
+        yield f"No policy misses any of the {row['feasible']:,} cases.\n\n"
+        return
+    world, policy = min(examples, key=lambda each: each[0].size)
+    yield f"Smallest miss ({policy}): {words(world)}.\n\n"
+    if len(row["policies"]) > 2:  # otherwise the first table has the counts
+        yield f"| of {row['feasible']:,} cases | some orders | every order |\n|---|---|---|\n"
+        yield from (
+            f"| {'; '.join(names)} | {some:,} | {every:,} |\n" for (some, every), names in sorted(missed.items())
+        )
+        yield "\n"
 
 
 def words(world: World) -> str:
