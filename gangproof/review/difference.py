@@ -152,14 +152,16 @@ def _findings(before: Review, after: Review) -> Iterator[Change]:
 
 
 def _settings(before: Review, after: Review) -> Iterator[Change]:
-    old, new = _objects(before), _objects(after)
+    old, new, system = _objects(before), _objects(after), after.placed.cluster.system
     for name in {**old, **new}:
         if name not in old or name not in new:
             yield Change("setting", name, *(("present", ABSENT) if name in old else (ABSENT, "present")))
             continue
         for field in {**old[name], **new[name]}:
             if (value := old[name].get(field)) != (other := new[name].get(field)):
-                yield Change("setting", f"{name}: {field}", _text(value, "original"), _text(other, "changed"))
+                yield Change(
+                    "setting", f"{name}: {field}", _text(value, "original", system), _text(other, "changed", system)
+                )
 
 
 def _objects(review: Review) -> dict[str, dict[str, object]]:
@@ -184,7 +186,7 @@ def _objects(review: Review) -> dict[str, dict[str, object]]:
             if isinstance(each, Queue):
                 found[f"{kind} {each.name}"]["limits"] = "; ".join(_limits(each)) or None
     for app in gangs:
-        found[f"gang {app.name}"]["members"] = members(app)
+        found[f"gang {app.name}"]["members"] = members(app, review.placed.cluster.system)
     return found
 
 
@@ -216,9 +218,9 @@ def _limits(queue: Queue) -> Iterator[str]:
         yield f"{', '.join(who)} ({', '.join(filter(None, what))})"
 
 
-def _text(value: object, too_long: str) -> str:
+def _text(value: object, too_long: str, system: str) -> str:
     if isinstance(value, Resources):
-        return show_limit(value) or "none"
+        return show_limit(value, system) or "none"
     if isinstance(value, Mapping):
         return ", ".join(f"{key}={each}" for key, each in value.items()) or "none"
     if isinstance(value, enum.Enum):

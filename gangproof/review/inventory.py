@@ -9,6 +9,7 @@ from typing import NamedTuple
 
 from gangproof.render.amounts import show_amount, show_resources
 from reference.cluster import NOTHING, Caveat, Cluster, Placement, Resources, total
+from reference.schedulers.amounts import resource_name
 
 
 class Cell(NamedTuple):
@@ -53,7 +54,9 @@ def gang_table(cluster: Cluster, greedy: Placement, optimal: Placement, caveats:
                 Cell(status.state.value.replace("_", " ")),
                 _count(gang.priority),
                 Cell(f"{len(pods)} / {status.minimum}", status.minimum),
-                Cell(show_resources(total(group.min_resource * group.most for group in gang.task_groups))),
+                Cell(
+                    show_resources(total(group.min_resource * group.most for group in gang.task_groups), cluster.system)
+                ),
                 Cell("\n".join([*detail, *notes.get(name, ())])),
             ]
         )
@@ -70,13 +73,11 @@ def queue_table(cluster: Cluster, greedy: Placement, resources: Sequence[str]) -
             Cell(queue.name),
             _count(pending[queue.name]),
             *(_share(name, used.get(queue.name, NOTHING), queue.maximum) for name in resources),
-            Cell(show_resources(queue.guaranteed) if queue.guaranteed else ""),
+            Cell(show_resources(queue.guaranteed, cluster.system) if queue.guaranteed else ""),
         ]
         for queue in cluster.queues
     ]
-    return Table(
-        "queues", ("Queue", "Pending gangs", *(f"{name}: used / max" for name in resources), "Guaranteed"), rows
-    )
+    return Table("queues", ("Queue", "Pending gangs", *_headings(cluster, resources, "used / max"), "Guaranteed"), rows)
 
 
 def node_table(cluster: Cluster, greedy: Placement, resources: Sequence[str]) -> Table:
@@ -97,7 +98,7 @@ def node_table(cluster: Cluster, greedy: Placement, resources: Sequence[str]) ->
         ]
         for node in cluster.nodes
     ]
-    return Table("nodes", ("Node", *(f"{name}: free / total" for name in resources), "Taints", "Gangs"), rows)
+    return Table("nodes", ("Node", *_headings(cluster, resources, "free / total"), "Taints", "Gangs"), rows)
 
 
 def queue_usage(cluster: Cluster) -> Mapping[str, Resources]:
@@ -110,6 +111,10 @@ def queue_usage(cluster: Cluster) -> Mapping[str, Resources]:
         for queue in cluster.queues.path(leaf):
             used[queue.name] = used.get(queue.name, NOTHING) + amount
     return used
+
+
+def _headings(cluster: Cluster, resources: Sequence[str], what: str) -> list[str]:
+    return [f"{resource_name(name, cluster.system)}: {what}" for name in resources]
 
 
 def _count(value: int) -> Cell:

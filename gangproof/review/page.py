@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import base64
 import hashlib
+from functools import partial
 from importlib.metadata import version
 from importlib.resources import files
 
@@ -26,9 +27,10 @@ from reference.cluster import Cluster, Placement
 from reference.cluster.progress import below_minimum, partly_placed
 from reference.errors import sample
 from reference.manifests import System
+from reference.schedulers.amounts import resource_name
 
 ROWS = 60
-"""A list on the page has so many rows, and counts the rest."""
+"""The length of the lists on the page. The tables of gangs, queues and nodes are complete."""
 _NAMES = {System.YUNIKORN: "YuniKorn", System.KAI: "KAI"}
 
 
@@ -68,9 +70,10 @@ def render(review: Review, changed: Changes | None = None) -> str:
         own_policy=DEFAULT_POLICIES.get(review.subject.system.value) if placed.run else placed.policy,
         SOURCES=SOURCES,
         MOST_EXPLAINED=MOST_EXPLAINED,
+        **{f.__name__: f for f in (percent, reasons, sample, describe, without_fix)},
         **{
-            f.__name__: f
-            for f in (percent, show_resources, members, free, reasons, sample, lacking, describe, without_fix)
+            f.__name__: partial(f, system=cluster.system)
+            for f in (show_resources, members, free, lacking, resource_name)
         },
     )
 
