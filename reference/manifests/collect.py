@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import unicodedata
 from collections.abc import Iterator, Mapping
 from dataclasses import replace
 from typing import Final
@@ -243,7 +244,7 @@ def _objects(
     root: Field, kind: str, version: str, spellings: Mapping[str, str], depth: int = 0
 ) -> Iterator[tuple[Field, str, str]]:
     """The objects in a list (``List``, ``PodList``), or the one object, with kind and API version."""
-    meant = spellings.get(kind.strip(" .").lower(), kind)
+    meant = spellings.get(unicodedata.normalize("NFKC", kind).strip(" .").lower(), kind)
     if meant != kind:  # the API server refuses it; skipping it would lose a node or a pod
         raise (root.get("kind") or root).error(repr(meant))
     if not kind.endswith("List") or "items" not in root.mapping() or depth > _NESTED_LISTS:

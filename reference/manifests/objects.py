@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
+from decimal import Decimal
 
 from reference.manifests.metadata import Texts, created_at, namespace_of, object_name, texts
 from reference.manifests.notices import Notices
@@ -108,4 +109,6 @@ def unread(field: Field | None, notices: Notices, what: str, *used: str) -> None
 
 def whole_number(field: Field | None, default: int, least: int = 0) -> int:
     """A count such as ``minMember``, ``default`` where it is absent."""
+    if field is not None and isinstance(field.value, Decimal) and field.value == field.value.to_integral_value():
+        field = replace(field, value=int(field.value)) if 0 <= field.value < 2**31 else field  # kubectl sends 2.0 as 2
     return default if field is None else field.integer(least, 2**31 - 1, f"a whole number, {least} or more")

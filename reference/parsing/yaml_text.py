@@ -85,6 +85,8 @@ def parse_yaml(text: str, *, first_line: int = 1, aliases: bool = True) -> list[
         mark = error.problem_mark or error.context_mark
         problem = " ".join(part for part in (error.problem, error.context) if part)
         at = Position(mark.line + first_line, mark.column + 1) if mark else None
+        if mark and text[mark.index : mark.index + 1] == "\t":
+            problem = "indent with spaces, not tabs"
         raise SyntaxProblem(f"invalid YAML: {problem}", "", at) from None
     except yaml.reader.ReaderError as error:
         at = position_of(text, error.position).after(Position(first_line, 1))

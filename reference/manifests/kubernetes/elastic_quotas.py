@@ -12,9 +12,9 @@ from typing import Final
 from reference.cluster.queue import Queue, QueueTree
 from reference.cluster.resources import MEMORY, VCORE, Resources, total
 from reference.manifests.amounts import kubernetes_resources
-from reference.manifests.builder import ClusterBuilder
 from reference.manifests.fields import object_caveats
 from reference.manifests.metadata import is_stored
+from reference.manifests.notices import Notices
 from reference.manifests.objects import Object
 from reference.manifests.pods import Pod
 from reference.manifests.queue_tree import segment
@@ -26,7 +26,7 @@ _NATIVE: Final = frozenset({VCORE, MEMORY, "ephemeral-storage"})
 
 
 def read_quotas(
-    objects: Iterable[Object], pods: Sequence[Pod], builder: ClusterBuilder
+    objects: Iterable[Object], notices: Notices, pods: Sequence[Pod] = ()
 ) -> tuple[QueueTree, Mapping[str, str]]:
     """Return the tree, and the queue of each namespace that has a quota. Raises ManifestError."""
     quotas: dict[str, Object] = {}
@@ -34,7 +34,7 @@ def read_quotas(
         if quotas.setdefault(each.namespace, each) is not each:
             raise each.name_field().invalid(f"namespace {each.namespace!r} already has an ElasticQuota")
         for caveat in object_caveats(each):
-            builder.notices.caveat(each.field, caveat)
+            notices.caveat(each.field, caveat)
     requested: set[str] = set()
     for pod in pods:
         if pod.is_active and pod.namespace in quotas:

@@ -46,7 +46,7 @@ def _read(builder: ClusterBuilder, pods: Sequence[Pod]) -> None:
     index = builder.index
     quotas: Mapping[str, str] = {}
     if objects := index.of(COSCHEDULING, "ElasticQuota"):
-        builder.queues, quotas = read_quotas(objects, pods, builder)
+        builder.queues, quotas = read_quotas(objects, builder.notices, pods)
         text = "ElasticQuotas are applied as limits only: their rules for preemption and reclaim are not modelled"
         builder.notices.caveats[Caveat("CapacityScheduling", text)] = None
     profiles = read_gangs(builder, pods, lambda namespace: quotas.get(namespace, DEFAULT_QUEUE))

@@ -276,3 +276,8 @@ def test_a_rest_dump_and_kubectl_output_describe_the_same_node(write):
 def test_a_live_ray_cluster_is_placed_by_kube_scheduler(load_objects):
     cluster = stored("ray.io/v1", "RayCluster", "r", spec={"headGroupSpec": TEMPLATE})
     assert load_objects(node(), cluster).cluster.system == "kubernetes"
+
+
+def test_a_count_may_end_in_point_zero(load_objects, refuse):
+    assert load_objects(node(), volcano_job({"replicas": 2.0})).cluster.applications[0].members == 2
+    assert refuse(node(), volcano_job({"replicas": 2.5})).where.endswith("replicas")
