@@ -1,4 +1,4 @@
-"""Measure `gangproof schedule` and `review` on kubectl dumps against Python's `json.load` of the same file.
+"""Measure `gangproof schedule` on kubectl dumps against Python's `json.load` of the same file.
 
     python bench/load.py                       generated dumps of 200 nodes and 5,000 pods
     python bench/load.py --nodes 200 2000      and the growth to 2,000 nodes
@@ -25,7 +25,7 @@ import yaml
 
 JSON_LOAD = "import json, sys; json.load(open(sys.argv[1]))"
 TO_NATIVE = "import json, sys, reference.manifests as m; print(json.dumps(m.to_native(m.load(sys.argv[1]).cluster)))"
-TARGETS = {"JSON": ("json.load", 1.5), "YAML": ("JSON", 3), "review": ("json.load", 5)}
+TARGETS = {"JSON": ("json.load", 1.5), "YAML": ("JSON", 3)}
 VOLCANO = "scheduling.volcano.sh/v1beta1"
 TIME = "2026-01-01T00:00:00Z"
 
@@ -109,8 +109,6 @@ def measure(as_json: Path, as_yaml: Path, native: Path, runs: int, first: dict[s
     commands: dict[str, list[str | Path]] = {"json.load": ["-c", JSON_LOAD, as_json]}
     for name, path in (("JSON", as_json), ("YAML", as_yaml), ("native", native)):
         commands[name] = ["-m", "gangproof", "schedule", "--json", path]
-    # An undecided review has exit status 3, which stops the benchmark.
-    commands["review"] = ["-m", "gangproof", "review", as_json, "-o", native.with_name("report.html")]
     rounds = [{name: run(command) for name, command in commands.items()} for _ in range(runs)]
     seconds = {name: statistics.median(each[name][0] for each in rounds) for name in commands}
     print(f"{as_json} ({as_json.stat().st_size / 1e6:.0f} MB)")

@@ -133,7 +133,11 @@ class ClusterBuilder:
             if hold is None:
                 left, hold = self._left(gang, parts, pods, placed)
         if hold is not None and hold.code in _DANGLING:
-            self.notices.finding(field, f"gang {gang.name}: {hold}", hold)
+            missing = str(hold.details.get("queue") or hold.details.get("name"))
+            if (why := self.collection.unreadable.get(missing)) is not None:
+                hold = Reason(why, ReasonCode.UNSUPPORTED)
+            else:
+                self.notices.finding(field, f"gang {gang.name}: {hold}", hold)
         if state is GangState.RUNNING:
             hold = None
         elif state is not GangState.FINISHED:

@@ -66,6 +66,8 @@ class Collection:
         self.tables: list[Table] = []
         self.dump: Dump = Dump()
         self.native: tuple[Field, Cluster] | None = None
+        self.unreadable: dict[str, str] = {}
+        """Why each skipped live object cannot be read, by name."""
         self.count = 0
         self._groups: dict[str, list[str]] = {}
         for group, kind in known_kinds():

@@ -5,10 +5,14 @@ from __future__ import annotations
 import enum
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, replace
+from typing import Final
 
 from reference.cluster import Caveat
 from reference.errors import InputError, InputWarning
 from reference.parsing.document import Field
+
+UNENFORCED_MAXIMUM: Final = "unenforced maximum"
+"""The subject of a caveat about a limit that the user has written and that the scheduler ignores."""
 
 
 class PlaceOf(enum.Enum):

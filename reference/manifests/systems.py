@@ -54,7 +54,8 @@ def read_cluster(collection: Collection, system: System | None = None) -> Cluste
                 raise
             collection.notices.restore(saved)
             collection.index.remove(culprit)
-            collection.notices.skipped(culprit.field, f"{culprit.kind} {culprit.display_name}", error)
+            text = collection.notices.skipped(culprit.field, f"{culprit.kind} {culprit.display_name}", error)
+            collection.unreadable[culprit.name] = collection.unreadable[culprit.display_name] = text
     return _read_cluster(collection, system)
 
 
@@ -127,9 +128,21 @@ def _choose(collection: Collection, claims: _Claims) -> QueueSystem | None:
     return best if any(ranks[best]) else None
 
 
+def _note_preemptor(builder: ClusterBuilder, pods: Sequence[Pod]) -> None:
+    """kube-scheduler preempts pods of any scheduler, and does not know their gangs."""
+    lowest = min((each.priority for each in builder.running.values() if each.application), default=None)
+    ready = (pod for pod in pods if pod.is_waiting and pod.hold is None and builder.priorities.can_preempt(pod.spec))
+    pod = max(ready, key=lambda each: builder.priorities.value(each.spec), default=None)
+    if pod is not None and lowest is not None and (priority := builder.priorities.value(pod.spec)) > lowest:
+        text = f"pod {pod.full_name} waits for kube-scheduler with priority {priority} and may evict a gang's pods"
+        builder.notices.caveat(pod.source, Caveat("foreign preemptor", text))
+
+
 def _note_other(builder: ClusterBuilder, chosen: QueueSystem, other: QueueSystem | None, pods: Sequence[Pod]) -> None:
     waiting = pod_count(pod for pod in pods if pod.is_waiting)
     name = (other or KUBERNETES).system.value
+    if waiting and other in (None, KUBERNETES):
+        _note_preemptor(builder, pods)
     groups = other.waiting(builder.collection) if other and not waiting else 0
     if not waiting and not groups and (other is None or not pods):
         return

@@ -6,12 +6,12 @@ from collections.abc import Iterable, Mapping, Sequence, Set
 from dataclasses import replace
 from typing import Final
 
-from reference.cluster import MEMORY, NOTHING, PODS, VCORE, Queue, Resources
+from reference.cluster import MEMORY, NOTHING, PODS, VCORE, Caveat, Queue, Resources
 from reference.cluster.settings.volcano import QueueStatus, VolcanoSettings
 from reference.manifests.amounts import kubernetes_resources
 from reference.manifests.fields import object_caveats
 from reference.manifests.metadata import is_stored
-from reference.manifests.notices import Notices
+from reference.manifests.notices import UNENFORCED_MAXIMUM, Notices
 from reference.manifests.objects import Object, by_name
 from reference.manifests.priorities import number
 from reference.manifests.queue_tree import Declared, NamedQueues, assumed_queue, plant
@@ -107,7 +107,10 @@ def _enforced(queue: Declared, is_parent: bool, settings: VolcanoSettings, notic
         why = "pods are never limited, and 0 cpu or memory means no limit"
     if kept != stated:
         part = "part of " if kept else ""
-        notices.add(queue.source, f"Volcano ignores {part}the capability of queue {queue.name}: {why}", why)
+        text = f"Volcano ignores {part}the capability of queue {queue.name}: {why}"
+        # A live cluster's root queue has a capability that Volcano itself wrote.
+        if queue.name != ROOT or not is_stored(queue.source):
+            notices.caveat(queue.source, Caveat(UNENFORCED_MAXIMUM, text))
     return kept
 
 

@@ -13,7 +13,7 @@ from typing import Final
 
 from reference.cluster import NOTHING, Caveat, Resources, SortPolicy
 from reference.cluster.settings.yunikorn import DEFAULT_PROPERTIES, PreemptionPolicy, QueueProperties
-from reference.manifests.notices import Notices
+from reference.manifests.notices import UNENFORCED_MAXIMUM, Notices
 from reference.manifests.quantity import INT64_MAX, QuantityError, yunikorn_amount
 from reference.parsing.document import Field, only_keys
 
@@ -53,7 +53,8 @@ def queue_resources(field: Field | None, notices: Notices) -> Resources:
         except QuantityError as error:
             raise quantity.error(error.expected, error.problem) from None
         if name == "cpu":
-            notices.add(quantity, "YuniKorn ignores 'cpu' here: use 'vcore'", of_key=True)
+            subject = "cpu in guaranteed" if "guaranteed" in quantity.path else UNENFORCED_MAXIMUM
+            notices.caveat(quantity, Caveat(subject, "YuniKorn ignores 'cpu' in queues.yaml: use 'vcore'"))
         else:
             amounts[name] = amount
     return Resources(amounts)

@@ -18,7 +18,7 @@ from reference.cluster.queue import Queue, QueueTree
 from reference.cluster.reasons import Caveat
 from reference.cluster.resources import NOTHING, Resources, total
 from reference.cluster.settings.yunikorn import DEFAULT_WEIGHTS, QueueProperties, YuniKornSettings
-from reference.manifests.notices import Notices, PlaceOf
+from reference.manifests.notices import UNENFORCED_MAXIMUM, Notices, PlaceOf
 from reference.manifests.yunikorn.placement_rules import PlacementRule, Principals, RuleKind, read_acls, read_rule
 from reference.manifests.yunikorn.queue_parts import (
     QUEUE_NAME,
@@ -256,7 +256,8 @@ def _build(
     maximum = queue.maximum
     notices.place(PlaceOf.QUEUE, name, queue.source)
     if maximum and maximum.is_zero():
-        notices.add(queue.place("resources", "max"), "YuniKorn ignores a max in which every amount is 0")
+        text = f"YuniKorn ignores the max of {name}, in which every amount is 0"
+        notices.caveat(queue.place("resources", "max"), Caveat(UNENFORCED_MAXIMUM, text))
         maximum = NOTHING
     return Queue(
         name=name,

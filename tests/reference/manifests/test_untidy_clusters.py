@@ -103,6 +103,26 @@ def test_one_bad_live_object_is_a_finding(bad, load_objects):
     assert [each.name for each in result.cluster.applications] == ["default/w"]
 
 
+def test_a_gang_in_an_unreadable_queue_is_undecided(load_objects):
+    queues = stored(VOLCANO, "Queue", "default"), stored(VOLCANO, "Queue", "q", spec={"weight": "heavy"})
+    holds = load_objects(node(), *queues, volcano_job(queue="q")).cluster.on_hold()
+    assert [each.code for each in holds.values()] == [ReasonCode.UNSUPPORTED]
+
+
+def test_a_maximum_that_the_scheduler_ignores_is_a_caveat(load_objects):
+    queue = manifest(VOLCANO, "Queue", "q", spec={"capability": {"pods": 1}})
+    assert "unenforced maximum" in subjects(load_objects(node(), queue))
+    queues = "partitions: [{name: default, queues: [{name: a, resources: {max: {cpu: 1}}}]}]"
+    assert "unenforced maximum" in subjects(load_objects(node(), queues=queues))
+
+
+@pytest.mark.parametrize("priority", [0, 1])
+def test_a_waiting_pod_of_kube_scheduler_may_preempt_a_gang(priority, load_objects):
+    bound = live_pod("a", nodeName="n1", schedulerName="volcano")
+    other = live_pod("b", schedulerName="default-scheduler", priority=priority)
+    assert ("foreign preemptor" in subjects(load_objects(node(), bound, other))) == bool(priority)
+
+
 def test_a_bound_pod_with_an_unknown_rule_still_takes_room(load_objects):
     result = load_objects(node(), live_pod("p", nodeName="n1", tolerations=[{"key": "k", "operator": "Gt"}]))
     assert result.cluster.nodes[0].occupied["vcore"] == 1000
