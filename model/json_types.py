@@ -1,7 +1,6 @@
 """The JSON that ``to_json`` of each result returns. The published schemas are generated from these types."""
 
-from __future__ import annotations
-
+# No postponed annotations: on Python 3.14, msgspec cannot resolve those that another module inherits.
 from collections.abc import Mapping
 from typing import Any, Literal, TypeAlias, TypedDict
 
@@ -247,7 +246,7 @@ class PartJson(TypedDict):
     text: str
     value: int | bool | str
     compared: str | None
-    parts: list[PartJson]
+    parts: list["PartJson"]
     left_out: int
 
 

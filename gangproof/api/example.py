@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import re
+import shlex
 import shutil
 from pathlib import Path
 
@@ -39,6 +41,10 @@ def example(name: str, destination: str | Path | None = None) -> Path:
             copy = target / path.relative_to(source)
             copy.parent.mkdir(parents=True, exist_ok=True)
             shutil.copyfile(path, copy)
+        readme = target / "README.md"
+        own = re.compile(rf"(?<![\w./-])examples/{re.escape(name)}(?![\w-])")
+        text = own.sub(lambda _: shlex.quote(str(target)), readme.read_text(encoding="utf-8"))
+        readme.write_text(text, encoding="utf-8", errors="surrogateescape")
     except FileExistsError:
         raise InputError("already exists; remove it or name another folder", "", str(target)) from None
     except OSError as error:

@@ -18,4 +18,4 @@ def command(name: str | None, folder: str | None) -> None:
         click.echo("\nCopy one with: gangproof example NAME")
     else:
         target = example(name, folder)
-        click.echo(paragraph(f"Copied to {target}. Its README.md refers to this folder as examples/{name}."))
+        click.echo(paragraph(f"Copied to {target}. See {target / 'README.md'} for commands to try."))

@@ -33,6 +33,7 @@ def test_an_example_is_copied_and_never_overwrites(tmp_path: Path, monkeypatch: 
     assert run(["example", "volcano-weights"]) == 0
     assert run(["schedule", "volcano-weights/before"]) == 0
     edited = tmp_path / "volcano-weights" / "README.md"
+    assert "examples/volcano-weights" not in edited.read_text(encoding="utf-8")
     edited.write_text("mine")
     assert run(["example", "volcano-weights"]) == 2
     assert run(["example", "volcano-weights", str(edited / "below")]) == 2

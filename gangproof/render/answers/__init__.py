@@ -24,7 +24,7 @@ WRITERS: Final = {
     "gangproof.api.replay.Replay": ("replay", "specs:replay_answer"),
     "gangproof.api.review.Reviewed": ("review", "review:review_answer"),
     "gangproof.api.scenario.ScenarioReport": ("scenario", "schedulers:scenario_answer"),
-    "gangproof.api.schedule.Autoscaled": ("schedule_ray", "schedulers:ray_answer"),
+    "gangproof.api.schedule.Autoscaled": ("schedule_ray", "ray:ray_answer"),
     "gangproof.api.schedule.Scheduled": ("schedule", "schedulers:schedule_answer"),
     "gangproof.api.simulate.Simulated": ("simulate_cluster", "simulation:simulation_answer"),
     "gangproof.api.slice.Refinement": ("slice", "specs:slice_answer"),

@@ -1,7 +1,6 @@
 """The JSON that all answers about a placement share."""
 
-from __future__ import annotations
-
+# No postponed annotations: on Python 3.14, msgspec cannot resolve those that another module inherits.
 from collections.abc import Mapping, Sequence
 from typing import Any, TypedDict
 

@@ -3,16 +3,15 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import TYPE_CHECKING, Literal, TypedDict
+from typing import TYPE_CHECKING, TypedDict
 
 from gangproof.api.usage import Usage
 from gangproof.render.answers.placement import PlacementJson, SnapshotJson, placement_json, snapshot_json
-from reference.schedulers.ray.reply import ReplyJson, reply_json
 from reference.validate import Violation
 
 if TYPE_CHECKING:
     from gangproof.api.scenario import ScenarioReport
-    from gangproof.api.schedule import Autoscaled, Scheduled
+    from gangproof.api.schedule import Scheduled
 
 
 class ScheduleAnswer(PlacementJson, SnapshotJson):
@@ -33,24 +32,6 @@ def schedule_answer(result: Scheduled) -> ScheduleAnswer:
         **snapshot_json(result.snapshot, result.placement, result.caveats),
         "usage": result.usage,
         "refusals": result.refusals,
-        "seconds": round(result.seconds, 3),
-        "warnings": result.warnings,
-    }
-
-
-class RayAnswer(ReplyJson):
-    """One decision of Ray's autoscaler."""
-
-    policy: Literal["ray"]
-    seconds: float
-    warnings: Sequence[str]
-
-
-def ray_answer(result: Autoscaled) -> RayAnswer:
-    """Write the answer of ``schedule --policy ray``."""
-    return {
-        "policy": "ray",
-        **reply_json(result.reply),
         "seconds": round(result.seconds, 3),
         "warnings": result.warnings,
     }

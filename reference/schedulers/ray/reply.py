@@ -2,8 +2,7 @@
 
 # float: amounts are shown in their resource's unit; nothing is decided here
 
-from __future__ import annotations
-
+# No postponed annotations: on Python 3.14, msgspec cannot resolve those that another module inherits.
 from collections import Counter
 from collections.abc import Iterable
 from dataclasses import dataclass
