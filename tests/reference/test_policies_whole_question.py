@@ -23,9 +23,14 @@ from reference.cluster import (
     Operator,
     Placement,
     PodAffinityTerm,
+    Queue,
+    QueueTree,
+    Reason,
+    ReasonCode,
     Requirement,
     Resources,
     SpreadConstraint,
+    TaskGroup,
     Topology,
     TopologyConstraint,
 )
@@ -316,3 +321,16 @@ def test_the_page_names_a_test_that_exists_for_each_rule() -> None:
     files = (f for pattern in ("reference/**/*.py", "*/binding/*.py", "data/scenarios/*") for f in tests.glob(pattern))
     known = "".join(file.read_text(encoding="utf-8") for file in files)
     assert [n for n in re.findall(r"`(.+?)`", table) if f"def {n}(" not in known and f'"id": "{n}"' not in known] == []
+
+
+@pytest.mark.parametrize("policy", ["first-fit", "best-fit-by-size", "fgd"])
+def test_a_heuristic_says_whether_quota_or_nodes_are_short(policy: str) -> None:
+    def pending(cpus: int, maximum: Resources) -> Reason:
+        app = Application("a", "root.q", (TaskGroup("p", 3, Resources(vcore=1000)),))
+        queues = QueueTree(Queue("root", children=(Queue("root.q", maximum=maximum),)))
+        question = Cluster((Node("n", Resources(vcore=cpus)),), queues, (app,))
+        return Reason.of(schedule(question, policy).placement.pending["a"])
+
+    quota, nodes = pending(9000, Resources(vcore=2000)), pending(2000, Resources())
+    assert (quota.code, quota.details["needed"], quota.details["available"]) == (ReasonCode.QUOTA, 3000, 2000)
+    assert (nodes.code, nodes.details["fit"]) == (ReasonCode.NO_NODE_FITS, 2)
