@@ -31,12 +31,13 @@ class _Leaves:
         free = cluster.free_by_node()
         for node in cluster.nodes:
             labels = {HOSTNAME: node.name, **node.labels}
-            is_ready = node.schedulable and not any(taint.key in _NOT_READY for taint in node.taints)
-            if is_ready and labels.items() >= set(flavor.node_labels) and labels.keys() >= set(flavor.levels):
-                path = tuple(labels[level] for level in flavor.levels)
-                self.of_node[node.name] = self.of_host[labels[HOSTNAME]] = path
-                self.capacity[path].update({PODS: 2**31, **free[node.name]})
-                self._nodes[path] = node
+            if labels.items() >= set(flavor.node_labels) and labels.keys() >= set(flavor.levels):
+                path = self.of_host[labels[HOSTNAME]] = tuple(labels[level] for level in flavor.levels)
+                # An unavailable node has no capacity, but pods that were assigned to it still wait for it.
+                capacity = self.capacity[path]
+                if node.schedulable and not any(taint.key in _NOT_READY for taint in node.taints):
+                    capacity.update({PODS: 2**31, **free[node.name]})
+                    self.of_node[node.name], self._nodes[path] = path, node
 
     def room(self, pod_set: PodSet, used: Sequence[Mapping[Path, Counter[str]]]) -> dict[Path, int]:
         """Return how many pods each leaf holds. Taints and selectors count only if the leaves are nodes."""
