@@ -146,4 +146,4 @@ def deciding(problem: Json, among: Iterable[str] = FEATURES) -> list[str]:
 
 
 def _decision(problem: Json) -> Json:
-    return reply_json(schedule(read_problem(json_field(json.dumps(problem), "problem"))))
+    return dict(reply_json(schedule(read_problem(json_field(json.dumps(problem), "problem")))))

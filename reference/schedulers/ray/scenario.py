@@ -88,7 +88,7 @@ class _Player:
         own = {key: value for key, value in step.mapping().items() if key != "op"}
         shared = {k: v for k, v in self._cluster.mapping().items() if k in (*_SHARED, _CHECK)}
         problem = Field(step.document, step.path, {**shared, **own})
-        found = reply_json(schedule(Reader(DOUBLES).problem(problem), self._edition))
+        found: Json = dict(reply_json(schedule(Reader(DOUBLES).problem(problem), self._edition)))
         return {
             **{key: found[key] for key in _NOTHING},
             "to_terminate": {each["id"]: each["cause"] for each in found["to_terminate"]},
