@@ -68,6 +68,7 @@ class Collection:
         self.native: tuple[Field, Cluster] | None = None
         self.unreadable: dict[str, str] = {}
         """Why each skipped live object cannot be read, by name."""
+        self.named_files: set[str] = set()
         self.count = 0
         self._groups: dict[str, list[str]] = {}
         for group, kind in known_kinds():
@@ -106,6 +107,8 @@ class Collection:
         content = root.value
         if not root.path:
             self.documents.append(root)
+        if is_named:
+            self.named_files.add(root.document.file)
         if isinstance(content, dict) and MARK in content and "kind" not in content:
             if self.native is not None:
                 raise root.invalid(
@@ -117,10 +120,12 @@ class Collection:
                 self.add_node(node, fields[node.name])
         elif self._add_dump(root):
             pass
+        elif not is_named and _is_helm_values(content):
+            self.notices.add(root, "skipping a document that is not a manifest", "not a manifest")
         elif isinstance(content, dict) and "partitions" in content and "kind" not in content:
             self.configs.append(root)
-        elif isinstance(content, dict) and content.keys() == {KEY}:  # the data of YuniKorn's ConfigMap
-            self.configs += embedded_yaml(root.need(KEY, "text"))
+        elif is_named and isinstance(content, dict) and (text := root.get(KEY) or at(root, "yunikornDefaults", KEY)):
+            self.configs += embedded_yaml(text)  # the data of YuniKorn's ConfigMap, or the values of its Helm chart
         elif isinstance(content, dict) and (content.get("kind") == SCHEDULER_CONFIGURATION or "tiers" in content):
             self.scheduler_configs.append(root)
         elif isinstance(content, dict) and "kind" in content:
@@ -230,6 +235,14 @@ class Collection:
         if obj.field.value != first.field.value:
             text = f"{obj.kind} {obj.display_name} is defined more than once: the one at {first.field.location} is used"
             self.notices.caveat(obj.field, Caveat("duplicate object", text))
+
+
+def _is_helm_values(content: object) -> bool:
+    """Return whether a document has one of our marks, such as ``kind: Deployment``, only as a setting."""
+    if not isinstance(content, dict) or not content.keys().isdisjoint(("apiVersion", "metadata", "items", "spec")):
+        return False
+    has_kind = content.get("kind", SCHEDULER_CONFIGURATION) != SCHEDULER_CONFIGURATION
+    return has_kind or isinstance(content.get("partitions"), (int, str))
 
 
 def _is_object(value: object) -> bool:

@@ -21,7 +21,7 @@ from reference.manifests.templates import text_at
 from reference.manifests.volcano.queues import namespace_weight
 from reference.manifests.volcano.system import VOLCANO
 from reference.manifests.yunikorn.system import YUNIKORN
-from reference.parsing.document import ManifestError
+from reference.parsing.document import ManifestError, VariableError
 
 if TYPE_CHECKING:
     from reference.manifests.collect import Collection
@@ -42,6 +42,7 @@ def read_cluster(collection: Collection, system: System | None = None) -> Cluste
     """Read the snapshot for ``system``, or by default for the scheduler with waiting gangs. Raises ManifestError.
 
     If an object of a live cluster causes an error, it becomes a finding and the cluster is read again without it.
+    So does a manifest with a variable that was found in a directory.
     """
     for _ in range(_MAX_SKIPPED):
         saved = collection.notices.save()
@@ -49,8 +50,13 @@ def read_cluster(collection: Collection, system: System | None = None) -> Cluste
             return _read_cluster(collection, system)
         except ManifestError as error:
             culprit = collection.index.object_at(error)
+            is_template = isinstance(error, VariableError) and error.file not in collection.named_files
             # Without its configuration, the answer would be about another scheduler.
-            if culprit is None or not is_stored(culprit.field) or culprit.kind in ("ConfigMap", "Node"):
+            if (
+                culprit is None
+                or not (is_template or is_stored(culprit.field))
+                or culprit.kind in ("ConfigMap", "Node")
+            ):
                 raise
             collection.notices.restore(saved)
             collection.index.remove(culprit)

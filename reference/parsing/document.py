@@ -24,11 +24,16 @@ E = TypeVar("E", bound=Enum)
 
 _ONLY_DICT: Final[frozenset[type]] = frozenset({dict})
 _SECRET_KEYS: Final = frozenset({"env", "envVars", "args", "arguments", "command", "stringData"})
+_VARIABLE: Final = re.compile(r"\$\{?[A-Za-z_]")
 _BLOCK: Final = re.compile(r"\n.|\b(?:env|value)\W?:|[A-Z_]{3}=")
 
 
 class ManifestError(InputError):
     """A manifest that cannot be used; says file, line, field, what was found and what was expected."""
+
+
+class VariableError(ManifestError):
+    """A value such as ``${REPLICAS}``, which envsubst or Flux would replace."""
 
 
 class Document(ABC):
@@ -138,7 +143,10 @@ class Field:
         at = self.document.nearest(self.path, of_key)
         line, column = (at.line, at.column) if at else (None, None)
         shown = found if found is not None else "a value (not shown)" if self._may_be_secret() else describe(self.value)
-        return ManifestError(shown, expected, self.document.file, line, column, self.where)
+        is_variable = isinstance(self.value, str) and _VARIABLE.match(self.value)
+        return (VariableError if is_variable else ManifestError)(
+            shown, expected, self.document.file, line, column, self.where
+        )
 
     def _may_be_secret(self) -> bool:
         if self.value is None or isinstance(self.value, (dict, list)):

@@ -224,7 +224,7 @@ class _Builder:
             assert key_spot is not None
             if key_spot.text == _MERGE:
                 frame.merges += _merge_sources(built)
-            elif key in container and key not in _LAST_WINS and not _is_same_text(container[key], built.value):
+            elif key in container and not _may_repeat(key, container[key], built.value):
                 first = parent.spot.keys[key].line
                 raise SyntaxProblem(
                     f"the key {key!r} appears twice (first in line {first})", "", key_spot.position, key=key
@@ -236,9 +236,9 @@ class _Builder:
         parent.size += built.size
 
 
-def _is_same_text(first: object, second: object) -> bool:
-    """Helm charts often set a label twice."""
-    return isinstance(first, str) and first == second
+def _may_repeat(key: str, first: object, second: object) -> bool:
+    """kubectl takes the last value. Spark settings and the labels of Helm charts are often repeated."""
+    return key in _LAST_WINS or key.startswith("spark.") or (isinstance(first, str) and first == second)
 
 
 def _merge_sources(built: _Built) -> list[_Built]:

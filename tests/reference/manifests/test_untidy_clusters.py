@@ -301,3 +301,20 @@ def test_a_live_ray_cluster_is_placed_by_kube_scheduler(load_objects):
 def test_a_count_may_end_in_point_zero(load_objects, refuse):
     assert load_objects(node(), volcano_job({"replicas": 2.0})).cluster.applications[0].members == 2
     assert refuse(node(), volcano_job({"replicas": 2.5})).where.endswith("replicas")
+
+
+def test_a_folder_may_hold_helm_values_and_variables(write):
+    write("repo/a.json", [node(), volcano_job()])
+    write("repo/kafka.yaml", "partitions: 3")
+    write("repo/collector.yaml", "kind: Deployment\nreplicaCount: 1")
+    variable = write("repo/b.json", manifest("apps/v1", "Deployment", "d", spec={**APP, "replicas": "${N}"}))
+    result = load(variable.parent)
+    assert ([each.name for each in result.cluster.applications], len(result.findings)) == (["default/w"], 1)
+    with pytest.raises(ManifestError, match="replicas"):
+        load(variable, require_nodes=False)
+
+
+def test_the_last_of_a_repeated_spark_setting_wins(write):
+    conf = "{spark.executor.instances: '1', spark.executor.instances: '3'}"
+    app = write("a.yaml", f"kind: SparkApplication\nmetadata: {{name: s}}\nspec: {{sparkConf: {conf}}}")
+    assert load(app, require_nodes=False).cluster.applications[0].members == 4
