@@ -46,7 +46,7 @@ def known(system: str, scenario: Any) -> set[str]:
     """What the reader would have taken in the place of the name "?"."""
     with pytest.raises(InputError, match=r"'\?'") as caught:
         importlib.import_module(f"reference.schedulers.{system}.scenario").run(scenario)
-    return set(caught.value.expected.removeprefix("one of ").split(", ")) - {"op"}
+    return set(caught.value.cause.rpartition("one of ")[2].split(", ")) - {"op"}
 
 
 def known_in(system: str, *steps: Any) -> set[str]:
