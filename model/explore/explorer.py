@@ -262,10 +262,8 @@ class Exploration:
         undecided = self._undecided(p.name, kind)
         if undecided is not None:
             return undecided
-        # Predicate 0 is the initial constraint.
-        bit = 1 + [name for name, _ in self.program.possible].index(p.name)
         try:
-            stuck = first_stuck(self.search, bit, self._budget)
+            stuck = first_stuck(self.search, self._liveness.graphs, dict(self.program.possible)[p.name], self._budget)
         except OutOfBudget as out:
             how = f"{out} while steps were followed backwards over {self._all_states()}"
             return PropertyVerdict(p.name, kind, Outcome.UNKNOWN, how)

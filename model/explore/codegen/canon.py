@@ -8,14 +8,34 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from model.explore.codegen.blocks import signed
+from model.explore.codegen.translate import signed
 from model.explore.layout import Layout
 from model.explore.symmetry.canonical import Canonical, Keys
 
 
 def canon_text(canonical: Canonical) -> str:
-    """``canon(w0, ...)``: the packed canonical state, as a struct of words."""
-    return _Writer(canonical).text()
+    """A module with ``canonicalise(states, count)``, which replaces each packed state by its canonical one."""
+    words = range(canonical.layout.words)
+    kind = _struct_of(len(words))
+    lines = [
+        "define void @canonicalise(ptr %states, i64 %count) {",
+        "entry:",
+        "br label %loop",
+        "loop:",
+        "%i = phi i64 [ 0, %entry ], [ %next, %loop ]",
+        *(f"%p{k} = getelementptr [{len(words)} x i64], ptr %states, i64 %i, i64 {k}" for k in words),
+        *(f"%w{k} = load i64, ptr %p{k}" for k in words),
+        f"%c = call {kind} @canon({', '.join(f'i64 %w{k}' for k in words)})",
+        *(f"%c{k} = extractvalue {kind} %c, {k}" for k in words),
+        *(f"store i64 %c{k}, ptr %p{k}" for k in words),
+        "%next = add i64 %i, 1",
+        "%more = icmp ult i64 %next, %count",
+        "br i1 %more, label %loop, label %exit",
+        "exit:",
+        "ret void",
+        "}",
+    ]
+    return "\n".join([_Writer(canonical).text(), *lines])
 
 
 class _Writer:
@@ -33,7 +53,7 @@ class _Writer:
 
     def text(self) -> str:
         words = self._layout.words
-        kind = struct_of(words)
+        kind = _struct_of(words)
         parameters = ", ".join(f"i64 %w{k}" for k in range(words))
         moves = self._canonical.moves
         numbers = {move: n for n, move in enumerate(sorted(set(moves)))}
@@ -201,9 +221,9 @@ def network(size: int) -> list[tuple[int, int]]:
     return found
 
 
-def struct_of(words: int) -> str:
+def _struct_of(words: int) -> str:
     """The type of what ``canon`` returns."""
     return "{ " + ", ".join(["i64"] * words) + " }"
 
 
-__all__ = ["canon_text", "network", "struct_of"]
+__all__ = ["canon_text", "network"]

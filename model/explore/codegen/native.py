@@ -1,116 +1,148 @@
-"""The compiled functions of one machine, and those that all machines share.
-
-The successor function is compiled twice: at once without optimisation, which takes a few milliseconds per action, and
-well, which takes several times longer, only if the search lasts; then it is kept, and loaded the next time. The kernels
-are the same for all machines whose states have the same number of words, so a process compiles them once.
-"""
+"""The native code of one machine: its bytecode, and the kernels that run it."""
 
 from __future__ import annotations
 
 import ctypes
 import functools
-import math
-import time
+import threading
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from typing import Final
 
+import numpy as np
+
+from model.explore.codegen.bytecode import conditions_code, successors_code
 from model.explore.codegen.canon import canon_text
-from model.explore.codegen.emit import expand_text, predicates_text
-from model.explore.codegen.jit import Code, Level, compiled, fast, kept, quick
-from model.explore.codegen.kernels import FUNCTIONS, kernel_text, shared_text
-from model.explore.codegen.rounds import records_text
+from model.explore.codegen.jit import Code, compile_kernels, compile_text
+from model.explore.codegen.translate import Kernel
+from model.explore.kernels import analyses, edges, interpreter, rounds, table
+from model.explore.kernels import context as c
+from model.explore.kernels import opcodes as op
 from model.explore.packing import PackedProgram
 from model.lowering.ground import Node
 
 SHARDS: Final = 4
+_ALIGNMENT: Final = 128
+
+Predicates = Callable[[int, int, int], None]
+"""Takes the address of packed states, their number, and the address of one output word for each."""
 
 
 @dataclass(frozen=True, slots=True)
 class Kernels:
-    """Compiled functions that do not depend on the machine. ``context`` arguments are addresses, see `context`.
+    """The kernels of the search. Pointers are passed as addresses, and calls release Python's global lock."""
 
-    Calls release Python's global lock. ``code`` must outlive the functions.
-    """
-
-    run: Callable[[int, int, int, int, int, int], int]
+    run: Callable[[int, int, int, int, int, int, int], int]
+    expand: Callable[[int, int, int, int, int], int]
+    evaluate: Callable[[int, int, int, int], None]
+    records: Callable[[int, int, int, int, int], None]
     insert: Callable[[int, int, int], None]
     find: Callable[[int, int, int], None]
     rehash: Callable[[int], None]
-    records: Callable[[int, int, int], None]
+    link: Callable[[int, int, int, int, int, int, int], int]
     code: Code
 
 
 @functools.cache
 def kernels(words: int, shards: int, collide: bool = False) -> Kernels:
     """The kernels for states of ``words`` words. ``collide`` gives all states the same hash, for tests."""
-    code = fast(kernel_text(words, shards, collide))
-    found = {name: code.function(name, *signature) for name, signature in FUNCTIONS.items()}
-    return Kernels(**found, code=code)
+    entries = (
+        rounds.run,
+        interpreter.expand,
+        interpreter.evaluate,
+        interpreter.records,
+        table.insert,
+        table.find,
+        table.rehash,
+        edges.link,
+    )
+    code = compile_kernels(entries, WORDS=words, SHARDS=shards, COLLIDE=int(collide))
+    return Kernels(**{each.__name__: code.kernel(each) for each in entries}, code=code)
+
+
+@functools.cache
+def _analyses() -> Code:
+    return compile_kernels(
+        (
+            analyses.components,
+            analyses.flag_cycles,
+            analyses.spread_back,
+            analyses.visit,
+            analyses.classify,
+            analyses.flag_values,
+        )
+    )
+
+
+@functools.cache
+def analysis_kernel(source: Kernel) -> Callable[..., int]:
+    """The compiled form of a kernel of `model.explore.kernels.analyses`."""
+    return _analyses().kernel(source)
+
+
+class _Workspaces(threading.local):
+    """The registers of the interpreter, separate for each thread."""
+
+    def __init__(self, size: int) -> None:
+        self._memory = np.empty(size + _ALIGNMENT, np.uint8)
+        self.address: Final[int] = self._memory.ctypes.data + -self._memory.ctypes.data % _ALIGNMENT
 
 
 class Native:
-    """The compiled functions of one machine; ``kernels`` are those that it shares with others.
-
-    ``expand`` is the successor function, ``expand_address`` is where it lies; both change when `improve` is done.
-    ``text`` is the successor function as LLVM text. ``seconds`` is what compiling took, ``improving_seconds`` an
-    estimate of what `improve` will take.
-    """
+    """Computes successors and conditions of the packed states of one machine. Any thread may use it."""
 
     def __init__(self, program: PackedProgram, shards: int = SHARDS, collide: bool = False) -> None:
         self.shards: Final = shards
-        started = time.perf_counter()
         self.kernels: Final = kernels(program.layout.words, shards, collide)
-        after_kernels = time.perf_counter()
-        self._program = program
-        words = program.layout.words
-        canon = "" if program.canonical is None else canon_text(program.canonical)
-        self._shared = shared_text(words, shards, collide, canon)
-        self.text: Final = "\n\n".join([self._shared, expand_text(program, shards)])
-        conditions = [program.initially, *(node for _, node in program.possible)]
-        # The kernels' own ``records`` knows no symmetry.
-        own = [records_text(words, shards)] if canon else []
-        self._whole = "\n\n".join([self.text, predicates_text(program, conditions), *own])
-        better = kept(self._whole)
-        code = better or quick(self._whole)
-        word = ctypes.c_uint64
-        self.records: Callable[[int, int, int], None] = (
-            code.function("records", *FUNCTIONS["records"]) if own else self.kernels.records
-        )
-        self.predicates: Callable[[int, int, int], None] = code.function("predicates", None, word, word, word)
-        self._codes = [self.kernels.code, code]
-        self._use(code)
-        now = time.perf_counter()
-        self.seconds = now - started
-        self.improving_seconds: Final = math.inf if better else 6 * (now - after_kernels)
+        self._layout: Final = program.layout
+        self._successors: Final = successors_code(program)
+        self._workspaces: Final = _Workspaces(self._successors.workspace)
+        self._codes: Final = [self.kernels.code]
+        if program.canonical is not None:
+            self._codes.append(compile_text(canon_text(program.canonical)))
+            self._successors.words[op.CANON] = self._codes[-1].address("canonicalise")
+        self.program_address: Final[int] = self._successors.words.ctypes.data
 
     @property
     def problems(self) -> list[str]:
-        """Why compiled code could not be kept, in words."""
+        """Why compiled code could not be cached."""
         return sorted({code.problem for code in self._codes if code.problem is not None})
 
-    def _use(self, code: Code) -> None:
-        word = ctypes.c_uint64
-        self.expand: Callable[[int, int, int], int] = code.function("expand", word, word, word, word)
-        self.expand_address: int = code.address("expand")
+    @property
+    def workspace(self) -> int:
+        """The address of the calling thread's registers."""
+        return self._workspaces.address
 
-    def predicates_of(self, conditions: Sequence[Node]) -> Callable[[int, int, int], None]:
-        """A function like ``predicates`` for at most 64 other ``conditions``, the first one in the lowest bit."""
-        text = "\n\n".join([self._shared, predicates_text(self._program, conditions)])
-        word = ctypes.c_uint64
-        return compiled(text, "predicates", None, word, word, word, level=Level.QUICK)
+    def expand(self, block: int, first: int, last: int) -> int:
+        """See `model.explore.kernels.interpreter.expand`."""
+        return self.kernels.expand(block, self.program_address, self.workspace, first, last)
 
-    def improve(self) -> None:
-        """Compile the successor function well. May run in a thread of its own while the quick one is in use."""
-        code = fast(self._whole)
-        self._codes.append(code)
-        self._use(code)
+    def records(self, block: int, states: int, count: int) -> None:
+        """See `model.explore.kernels.interpreter.records`."""
+        self.kernels.records(block, self.program_address, self.workspace, states, count)
+
+    def predicates_of(self, conditions: Sequence[Node]) -> Predicates:
+        """A function that computes up to 64 ``conditions`` of each state as bits, the first in the lowest."""
+        return functools.partial(self.counter_of(conditions, ()), counters=0)
+
+    def counter_of(self, conditions: Sequence[Node], counted: Sequence[tuple[int, Node]]) -> Callable[..., None]:
+        """The same with a fourth argument, the address of counters. Each state that satisfies a condition of
+        ``counted`` increments the counter that is paired with it."""
+        code = conditions_code(self._layout, conditions, counted)
+        workspaces, evaluate = _Workspaces(code.workspace), self.kernels.evaluate
+
+        def predicates(states: int, count: int, output: int, counters: int) -> None:
+            block = np.zeros(c.SIZE, np.int64)
+            block[c.STATES], block[c.OUTPUT], block[c.FIRED] = states, output, counters
+            evaluate(block.ctypes.data, code.words.ctypes.data, workspaces.address, count)
+
+        return predicates
 
 
 def nap_address() -> int:
-    """A C function that sleeps for as many microseconds as its argument says."""
+    """The address of a C function that sleeps for a number of microseconds."""
     library = ctypes.CDLL(None)
     return ctypes.cast(library.usleep, ctypes.c_void_p).value or 0
 
 
-__all__ = ["Kernels", "Native", "kernels", "nap_address"]
+__all__ = ["Kernels", "Native", "Predicates", "analysis_kernel", "kernels", "nap_address"]

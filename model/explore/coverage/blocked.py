@@ -1,7 +1,7 @@
 """Why an action never fired: in how many cases each conjunct of its guard was false, and in how many only that one was.
 
 All conjuncts of an instance are computed for every state by compiled code, as bits of a number; how often each pattern
-of bits occurs (`patterns`) says everything else. At most `MOST_CONDITIONS` are computed for an action, and no more
+of bits occurs says everything else. At most `MOST_CONDITIONS` are computed for an action, and no more
 cases than a search of this size is worth: where an action has more instances than that, the first ones are looked at.
 """
 
@@ -18,8 +18,6 @@ from numpy.typing import NDArray
 
 from model.coverage import Blocked, Conjunct
 from model.explore.codegen.native import Native
-from model.explore.coverage.patterns import MOST_BITS, counter_of
-from model.explore.packing import PackedProgram
 from model.language import Action, Expr
 from model.language.walking import conjunction, in_text, operands
 from model.lowering.ground import Node
@@ -28,7 +26,7 @@ from model.semantics import Semantics
 
 MOST_CONDITIONS: Final = 2_048
 MOST_CONJUNCTS: Final = 64
-_AT_ONCE: Final = 256  # conditions in one compiled function
+_DENSE_BITS: Final = 12  # up to this width, every pattern has a counter
 
 States = Callable[[], Iterator[NDArray[np.uint64]]]
 """All packed states, part by part."""
@@ -56,14 +54,12 @@ class Blockers:
     def __init__(
         self,
         semantics: Semantics,
-        program: PackedProgram,
         native: Native,
         grounder: Grounder,
         count: int,
         most_cases: int,
     ) -> None:
         self._semantics = semantics
-        self._program = program
         self._native = native
         self._grounder = grounder
         self._count = count
@@ -101,29 +97,26 @@ class Blockers:
     def _patterns(self, instances: list[_Instance], states: States) -> list[Patterns]:
         """For each of ``instances`` how often each pattern occurs."""
         width = len(instances[0].nodes)
-        if width > MOST_BITS:
-            return [self._sorted(i, states) for i in instances]
-        each, size = max(1, _AT_ONCE // max(1, width)), 1 << width
-        found: list[Patterns] = []
+        each = MOST_CONJUNCTS // max(1, width)
+        found: list[Patterns] = [Counter() for _ in instances]
         for first in range(0, len(instances), each):
             chosen = instances[first : first + each]
-            look = counter_of(self._program, [i.nodes for i in chosen])
-            counts = np.zeros((len(chosen), size), np.int64)
+            look = self._native.predicates_of([node for instance in chosen for node in instance.nodes])
             for part in states():
-                look(part.ctypes.data, len(part), counts.ctypes.data)
-            found += [Counter({n: c for n, c in enumerate(row) if c}) for row in counts.tolist()]
+                words = np.empty(len(part), np.uint64)
+                look(part.ctypes.data, len(part), words.ctypes.data)
+                for number, patterns in enumerate(found[first : first + each]):
+                    patterns.update(_counted((words >> (number * width)) & ((1 << width) - 1), width))
         return found
 
-    def _sorted(self, instance: _Instance, states: States) -> Patterns:
-        """The same for one instance with more patterns than there can be counters."""
-        patterns: Patterns = Counter()
-        look = self._native.predicates_of(instance.nodes)
-        for part in states():
-            words = np.empty(len(part), np.uint64)
-            look(part.ctypes.data, len(part), words.ctypes.data)
-            values, counts = np.unique(words, return_counts=True)
-            patterns.update(dict(zip(values.tolist(), counts.tolist(), strict=True)))
-        return patterns
+
+def _counted(patterns: NDArray[np.uint64], width: int) -> dict[int, int]:
+    if width > _DENSE_BITS:
+        values, counts = np.unique(patterns, return_counts=True)
+    else:
+        counts = np.bincount(patterns.view(np.int64))
+        values, counts = np.flatnonzero(counts).astype(np.uint64), counts[counts != 0]
+    return dict(zip(values.tolist(), counts.tolist(), strict=True))
 
 
 def never_together(patterns: set[int], width: int) -> tuple[tuple[int, ...], ...]:

@@ -7,7 +7,7 @@ is looked at in every state, however many there are: of a part of them the count
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from typing import Final
 
 import numpy as np
@@ -24,7 +24,6 @@ from model.lowering.grounding import Grounder
 from model.lowering.lower import Instance, Write
 from model.semantics import Semantics
 
-_PART: Final = 1 << 16
 _LEAST_CASES: Final = 20_000_000
 _CASES_A_STEP: Final = 2  # a case costs a small part of what a step of the search does
 
@@ -36,8 +35,15 @@ def unseen(search: Search, recovery: Recovery, budget: Budget) -> Unseen:
     """
     machine = search.program.machine
     values = Values(machine, search.program.layout)
-    for _, _, states in _parts(search):
-        values.look(states)
+    shards = range(len(search.shards))
+
+    def values_of(shard: int) -> NDArray[np.uint64]:
+        seen = values.blank()
+        values.look_into(search.shards[shard].states, seen)
+        return seen
+
+    for seen in search.map(values_of, shards):
+        values.merge(seen)
     if not search.complete:
         return Unseen((), values.taken() if search.count else (), (), None, search.budget)
     grounder = Grounder(machine, search.program.graph)
@@ -47,33 +53,26 @@ def unseen(search: Search, recovery: Recovery, budget: Budget) -> Unseen:
     idle: tuple[Idle, ...] = ()
     stuck: Stuck | None = None
 
-    def timed() -> Iterator[tuple[int, int, NDArray[np.uint64]]]:
-        for part in _parts(search):
-            budget.check_time()
-            yield part
+    def timed() -> Iterator[NDArray[np.uint64]]:
+        for shard in shards:
+            for _, states in search.parts(shard):
+                budget.check_time()
+                yield states
 
     try:
         budget.check_time()
         steps = _IdleSteps(search, grounder)
-        steps.count(timed)
+        steps.count(budget)
         idle = steps.found()
         stuck = steps.stuck(recovery)
         semantics = Semantics(machine)
         cases_each = most_cases // max(1, len(silent))
-        blockers = Blockers(semantics, search.program, search.native, grounder, search.count, cases_each)
+        blockers = Blockers(semantics, search.native, grounder, search.count, cases_each)
         for action in silent:
-            blocked.append(blockers.explain(action, lambda: (states for _, _, states in timed())))
+            blocked.append(blockers.explain(action, timed))
     except OutOfTime as out:
         return Unseen(tuple(blocked), values.taken(), idle, stuck, str(out))
     return Unseen(tuple(blocked), values.taken(), idle, stuck)
-
-
-def _parts(search: Search) -> Iterator[tuple[int, int, NDArray[np.uint64]]]:
-    """All packed states: shard, number of the first, and some of its states, in the order found."""
-    for shard, each in enumerate(search.shards):
-        states = each.states
-        for first in range(0, len(states), _PART):
-            yield shard, first, np.ascontiguousarray(states[first : first + _PART])
 
 
 class _IdleSteps:
@@ -89,7 +88,7 @@ class _IdleSteps:
         ]
         self._conditions: Final = [(action, node) for action, node in conditions if node is not self._graph.false]
         self._counts = np.zeros(search.program.actions, np.int64)
-        # Of each part the rows of states that some step leaves as they are.
+        # Of each part the rows of the states that are not terminal and have an idle step.
         self._rows: Final[list[tuple[int, int, NDArray[np.int64]]]] = []
 
     def _nothing_changes(self, instance: Instance) -> Node:
@@ -112,30 +111,27 @@ class _IdleSteps:
             old = graph.truth(bool(value)) if old.boolean else graph.const(value)
         return graph.equal(write.value, old)
 
-    def count(self, parts: Callable[[], Iterator[tuple[int, int, NDArray[np.uint64]]]]) -> None:
-        """Look at all states, ``parts``."""
+    def count(self, budget: Budget) -> None:
+        """Look at all states."""
         if not self._conditions:
             return
-        looks = [
-            self._search.native.predicates_of([node for _, node in self._conditions[first : first + 64]])
-            for first in range(0, len(self._conditions), 64)
-        ]
-        for shard, start, states in parts():
-            some = np.zeros(len(states), bool)
-            words = np.empty(len(states), np.uint64)
-            for number, look in enumerate(looks):
-                look(states.ctypes.data, len(states), words.ctypes.data)
-                hit = words != 0
-                if hit.any():
-                    some |= hit
-                    self._add(number * 64, words[hit])
-            if some.any():
-                self._rows.append((shard, start, np.flatnonzero(some)))
+        search, graph = self._search, self._graph
+        idle = graph.both([graph.either([node for _, node in self._conditions]), graph.no(search.program.terminal)])
+        look = search.native.counter_of([idle], self._conditions)
 
-    def _add(self, first: int, words: NDArray[np.uint64]) -> None:
-        bits = np.unpackbits(words.view(np.uint8).reshape(-1, 8), axis=1, bitorder="little").sum(axis=0)
-        for (action, _), n in zip(self._conditions[first : first + 64], bits.tolist(), strict=False):
-            self._counts[action] += n
+        def count_shard(shard: int) -> tuple[NDArray[np.int64], list[tuple[int, int, NDArray[np.int64]]]]:
+            counts, rows = np.zeros_like(self._counts), []
+            for first, states in search.parts(shard):
+                budget.check_time()
+                words = np.empty(len(states), np.uint64)
+                look(states.ctypes.data, len(states), words.ctypes.data, counts.ctypes.data)
+                if words.any():
+                    rows.append((shard, first, np.flatnonzero(words != 0)))
+            return counts, rows
+
+        for counts, rows in search.map(count_shard, range(len(search.shards))):
+            self._counts += counts
+            self._rows.extend(rows)
 
     def found(self) -> tuple[Idle, ...]:
         """The actions with such steps."""
@@ -155,10 +151,10 @@ class _IdleSteps:
         moving = graph.either(
             [graph.both([*i.conjuncts, graph.no(self._unchanged[i.number])]) for i in program.instances]
         )
-        look = self._search.native.predicates_of([graph.both([graph.no(moving), graph.no(program.terminal)])])
+        look = self._search.native.predicates_of([graph.no(moving)])
         total, nearest = 0, list[Found]()
         for shard, start, rows in self._rows:
-            states = np.ascontiguousarray(self._search.shards[shard].states[rows + start])
+            states = self._search.shards[shard].states[start:].take(rows, axis=0)
             words = np.empty(len(states), np.uint64)
             look(states.ctypes.data, len(states), words.ctypes.data)
             hits = rows[words != 0]

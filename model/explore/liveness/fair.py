@@ -1,100 +1,125 @@
-"""Where fair runs can go round: strongly connected parts of the core in which every demand of fairness can be met.
+"""Fair components: strongly connected parts of the state graph in which every fairness demand can be met.
 
-A component in which a weakly fair action is enabled everywhere and never taken holds no fair run, and neither does any
-part of it. One in which a strongly fair action is enabled somewhere and never taken holds fair runs only among its
-other states: what is left is taken apart again. (This is emptiness of Streett automata.)
+A component in which a weakly fair action is always enabled and never taken has no fair cycle. If a strongly fair action
+is enabled somewhere and never taken, fair cycles must avoid those states, so the rest is split into components again.
+This is the emptiness check of Streett automata.
 """
 
 from __future__ import annotations
 
+from collections.abc import Sequence
+from dataclasses import dataclass
 from typing import Final
 
 import numpy as np
 from numpy.typing import NDArray
 
-from model.explore.liveness.components import NODE_BYTES, strong_components
-from model.explore.liveness.core import Core, Demanded, Flags, Masks, any_bit
+from model.explore.codegen.native import analysis_kernel
+from model.explore.graph import Flags, Graph
+from model.explore.kernels import analyses
 from model.explore.search.budget import Budget
 from model.explore.traces.steps import Numbers
+from model.semantics.liveness import Demand
 
+_WORD = 64
 _CHUNK = 1 << 16
 
+Masks = NDArray[np.uint64]
+"""Rows of 64-bit words, a bit for each demand."""
 
-def enabled_in(core: Core, demanded: Demanded, budget: Budget) -> Masks:
-    """What is enabled of what is demanded, for each node of the core."""
-    enabled = np.zeros((len(core.states), demanded.words), np.uint64)
-    budget.take(enabled.nbytes)
-    for first in range(0, len(enabled), _CHUNK):
-        last = min(first + _CHUNK, len(enabled))
-        starts = core.offsets[first:last]
-        edges = core.instances[starts[0] : core.offsets[last]]
-        # Every node of the core has an edge.
-        enabled[first:last] = np.bitwise_or.reduceat(demanded.of[edges], starts - starts[0], axis=0)
-    return enabled
+
+@dataclass(frozen=True, slots=True)
+class Demanded:
+    """Fairness demands as bits. ``of`` has those that each instance meets, with shape (instances, words)."""
+
+    of: Masks
+    weak: Masks
+    strong: Masks
+
+    @property
+    def words(self) -> int:
+        """64-bit words of a mask."""
+        return int(self.of.shape[1])
+
+
+def demanded_of(asked: Sequence[Demand], instances: int) -> Demanded:
+    """The demands as bits, one for each."""
+    words = max(1, -(-len(asked) // _WORD))
+    of = np.zeros((instances, words), np.uint64)
+    kinds = np.zeros((2, words), np.uint64)
+    for i, demand in enumerate(asked):
+        word, bit = i // _WORD, np.uint64(1 << (i % _WORD))
+        of[sorted(demand.instances), word] |= bit
+        kinds[int(demand.strong), word] |= bit
+    return Demanded(of, kinds[0], kinds[1])
+
+
+def any_bit(masks: Masks) -> NDArray[np.bool_]:
+    """Which rows of ``masks``, of shape (n, words), have a bit set."""
+    return np.asarray((masks != 0).any(axis=1), np.bool_)
+
+
+def fair_states(graph: Graph, demanded: Demanded, inside: Flags, budget: Budget) -> Flags:
+    """The states on fair cycles that stay ``inside``."""
+    flags, again = np.zeros_like(inside), inside
+    demands = np.vstack([demanded.weak, demanded.weak, demanded.strong, demanded.of])
+    while again.any():
+        components = graph.components(again, budget.part())
+        analysis_kernel(analyses.classify)(
+            *graph.arguments,
+            graph.instances.ctypes.data,
+            graph.instances.itemsize,
+            *components.arguments,
+            demands.ctypes.data,
+            demanded.words,
+            flags.ctypes.data,
+        )
+        again = (flags == analyses.AGAIN).view(np.uint8)
+    return (flags == analyses.FAIR).view(np.uint8)
 
 
 class FairParts:
-    """The fair components among the nodes where ``inside`` is 1. ``group[v]`` is that of node v, -1 if it has none."""
+    """The fair components that contain one of the states ``ends``, as a small graph of their own.
 
-    def __init__(self, core: Core, demanded: Demanded, enabled: Masks, inside: Flags, budget: Budget) -> None:
-        self.core: Final = core
+    Node v is the state ``states[v]``, in ascending order, and belongs to component ``group[v]``. Its edges are
+    ``targets`` and ``instances`` from ``offsets[v]`` to ``offsets[v + 1]``: the steps that change the state and stay in
+    the component. ``enabled[v]`` has the demands that any step from it meets, if that changes the state.
+    """
+
+    def __init__(self, graph: Graph, demanded: Demanded, fair: Flags, ends: Numbers, budget: Budget) -> None:
+        marks = graph.components(fair, budget).marks
         self.demanded: Final = demanded
-        self.enabled: Final = enabled
-        self._groups = 0
-        n = len(core.states)
-        budget.take(n * (NODE_BYTES + 4 + 4 + 8 * demanded.words + 16))
-        # The node behind the last stands for all that is outside.
-        self.group: Final = np.full(n + 1, -1, np.int32)
-        label = np.full(n + 1, -1, np.int32)
-        label[:n][inside[core.states] != 0] = 0
-        while (label >= 0).any():
+        self.states: Final = np.flatnonzero(np.isin(marks, marks[ends]))
+        self.group: Final = marks[self.states].astype(np.int64)
+        self.enabled: Final = np.zeros((len(self.states), demanded.words), np.uint64)
+        self.offsets: Final = np.zeros(len(self.states) + 1, np.int64)
+        budget.take(self.enabled.nbytes + 3 * self.states.nbytes)
+        targets, instances = [], []
+        for first in range(0, len(self.states), _CHUNK):
             budget.check_time()
-            component, count = strong_components(core.offsets, core.targets, label)
-            label = self._judge(component, count)
-
-    @property
-    def states(self) -> Numbers:
-        """The states that lie in fair components."""
-        return self.core.states[self.group[:-1] >= 0]
-
-    def _judge(self, component: NDArray[np.int32], count: int) -> NDArray[np.int32]:
-        """Note the components that are fair. New labels: for what is left of those to be taken apart; -1 elsewhere."""
-        taken = self._taken(component)
-        order = np.argsort(component[:-1], kind="stable")
-        order = order[np.searchsorted(component[order], 0) :]
-        of = component[order]
-        firsts = np.searchsorted(of, np.arange(count))
-        always = np.bitwise_and.reduceat(self.enabled[order], firsts, axis=0)
-        ever = np.bitwise_or.reduceat(self.enabled[order], firsts, axis=0)
-        done = np.bitwise_or.reduceat(taken[order], firsts, axis=0)
-        alone = np.diff(np.r_[firsts, len(of)]) == 1  # a run can only stay there, which is told by Core.stays
-        hopeless = any_bit(always & ~done & self.demanded.weak) | alone
-        avoided = ever & ~done & self.demanded.strong
-        apart = any_bit(avoided) & ~hopeless
-        fair = ~hopeless & ~apart
-        chosen = fair[of]
-        self.group[order[chosen]] = (np.cumsum(fair) - 1 + self._groups)[of[chosen]]
-        self._groups += int(np.count_nonzero(fair))
-        label = np.full(len(component), -1, np.int32)
-        rest = order[apart[of]]
-        stays = rest[~any_bit(self.enabled[rest] & avoided[component[rest]])]
-        label[stays] = component[stays]
-        return label
-
-    def _taken(self, component: NDArray[np.int32]) -> Masks:
-        """For each node what is taken by its edges inside its component."""
-        taken, core = np.zeros_like(self.enabled), self.core
-        for first in range(0, len(taken), _CHUNK):
-            last = min(first + _CHUNK, len(taken))
-            low, high = int(core.offsets[first]), int(core.offsets[last])
-            sources = np.repeat(np.arange(first, last), np.diff(core.offsets[first : last + 1]))
-            inner = (component[sources] >= 0) & (component[sources] == component[core.targets[low:high]])
-            sources = sources[inner]
-            firsts = np.flatnonzero(np.diff(sources, prepend=-1))
-            if len(firsts):
-                done = np.bitwise_or.reduceat(self.demanded.of[core.instances[low:high][inner]], firsts, axis=0)
-                taken[sources[firsts]] = done
-        return taken
+            states = self.states[first : first + _CHUNK]
+            edges, counts = edges_of(graph.offsets, states), graph.offsets[states + 1] - graph.offsets[states]
+            sources, starts = np.repeat(states, counts), np.cumsum(counts) - counts
+            moves = graph.targets[edges] != sources
+            met = demanded.of[graph.instances[edges]] * moves[:, None]
+            # Every state on a cycle has an edge.
+            self.enabled[first : first + _CHUNK] = np.bitwise_or.reduceat(met, starts, axis=0)
+            inner = moves & (marks[graph.targets[edges]] == marks[sources])
+            self.offsets[first + 1 :][: len(states)] = np.add.reduceat(inner, starts, dtype=np.int64)
+            targets.append(np.searchsorted(self.states, graph.targets[edges[inner]]).astype(np.int32))
+            instances.append(graph.instances[edges[inner]])
+            budget.take(2 * (targets[-1].nbytes + instances[-1].nbytes))
+        np.cumsum(self.offsets, out=self.offsets)
+        self.targets: Final = np.concatenate(targets)
+        self.instances: Final = np.concatenate(instances)
 
 
-__all__ = ["FairParts", "enabled_in"]
+def edges_of(offsets: Numbers, nodes: Numbers) -> Numbers:
+    """The numbers of the edges of ``nodes``, one node after the other."""
+    firsts, counts = offsets[nodes], offsets[nodes + 1] - offsets[nodes]
+    numbers: Numbers = np.repeat(firsts - np.cumsum(counts) + counts, counts)
+    numbers += np.arange(len(numbers))
+    return numbers
+
+
+__all__ = ["Demanded", "FairParts", "Masks", "any_bit", "demanded_of", "edges_of", "fair_states"]

@@ -7,8 +7,7 @@ from typing import Final
 
 import numpy as np
 
-from model.explore.liveness.core import Core, Masks, any_bit, edges_of
-from model.explore.liveness.fair import FairParts
+from model.explore.liveness.fair import FairParts, Masks, any_bit, edges_of
 from model.explore.traces.steps import Numbers
 
 
@@ -31,7 +30,6 @@ class Loop:
     def __init__(self, parts: FairParts, start: int) -> None:
         self._parts = parts
         self._start = start
-        self._group = int(parts.group[start])
         # For each node the edge over which the walk first came to it; -1: not yet, -2: it started here.
         self._arrival = np.full(len(parts.group), -1, np.int64)
         self.edges: Final[list[Edge]] = []
@@ -57,7 +55,7 @@ class Loop:
     def _walk(self, here: int, weak: Masks | None, strong: Masks | None) -> int:
         """Go to the nearest node where one of ``weak`` is disabled, or over the nearest edge that takes one of them
         or of ``strong``; or, without these, back to the start. Where that leads."""
-        parts, core, arrival = self._parts, self._parts.core, self._arrival
+        parts, arrival = self._parts, self._arrival
         frontier = np.array([here])
         touched = [frontier]
         arrival[here] = -2
@@ -72,19 +70,19 @@ class Loop:
                 break
             numbers = self._edges_of(frontier)
             if weak is not None and strong is not None:
-                takes = np.flatnonzero(any_bit(parts.demanded.of[core.instances[numbers]] & (weak | strong)))
+                takes = np.flatnonzero(any_bit(parts.demanded.of[parts.instances[numbers]] & (weak | strong)))
                 if len(takes):
-                    edges.append(edge_of(core, int(numbers[takes[0]])))
+                    edges.append(edge_of(parts, int(numbers[takes[0]])))
                     end = edges[0].source
                     break
-            fresh = numbers[arrival[core.targets[numbers]] == -1]
-            reached, at = np.unique(core.targets[fresh], return_index=True)
+            fresh = numbers[arrival[parts.targets[numbers]] == -1]
+            reached, at = np.unique(parts.targets[fresh], return_index=True)
             assert len(reached), "a demand of a fair component can be met inside it"
             arrival[reached] = fresh[at]
             frontier = reached.astype(np.int64)
             touched.append(frontier)
         while end != here:
-            edges.append(edge_of(core, int(arrival[end])))
+            edges.append(edge_of(parts, int(arrival[end])))
             end = edges[-1].source
         for nodes in touched:
             arrival[nodes] = -1
@@ -97,16 +95,15 @@ class Loop:
 
     def _edges_of(self, nodes: Numbers) -> Numbers:
         """The edges of ``nodes`` inside the component."""
-        numbers = edges_of(self._parts.core.offsets, nodes)
+        numbers = edges_of(self._parts.offsets, nodes)
         self.work += len(numbers)
-        inside: Numbers = numbers[self._parts.group[self._parts.core.targets[numbers]] == self._group]
-        return inside
+        return numbers
 
 
-def edge_of(core: Core, number: int) -> Edge:
+def edge_of(parts: FairParts, number: int) -> Edge:
     """The edge with this number."""
-    source = int(np.searchsorted(core.offsets, number, side="right")) - 1
-    return Edge(source, int(core.targets[number]), int(core.instances[number]))
+    source = int(np.searchsorted(parts.offsets, number, side="right")) - 1
+    return Edge(source, int(parts.targets[number]), int(parts.instances[number]))
 
 
 __all__ = ["Edge", "Loop", "edge_of"]

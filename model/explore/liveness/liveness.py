@@ -10,19 +10,21 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import dataclass
-from typing import Final
+from typing import Any, Final
 
 import numpy as np
+from numpy.typing import NDArray
 
-from model.explore.liveness.core import Bits, Core, Demanded, Flags, Masks, demanded_of, smallest
-from model.explore.liveness.fair import FairParts, enabled_in
+from model.explore.graph import Flags, Graphs
+from model.explore.liveness.core import Core
+from model.explore.liveness.fair import Demanded, FairParts, any_bit, demanded_of, fair_states
 from model.explore.liveness.region import Region
 from model.explore.liveness.shortest import loops_of
 from model.explore.liveness.stems import simple_way
 from model.explore.search.budget import Budget, OutOfBudget
 from model.explore.search.search import Search
 from model.explore.traces.recover import Recovery
-from model.explore.traces.steps import Steps
+from model.explore.traces.steps import Steps, smallest
 from model.language import Property
 from model.lowering.lower import LiveClaim
 from model.semantics import Semantics
@@ -31,6 +33,8 @@ from model.trace import Trace, in_steps
 from model.verdict import Outcome, PropertyVerdict
 
 _MOST_CLAIMS = 32  # two conditions each, in one word
+_FLAGS = 8  # arrays of flags that the analysis of one claim holds
+_CLAIM_BYTES = _FLAGS + 24  # for each state, with the search for components
 
 
 @dataclass(frozen=True, slots=True)
@@ -67,6 +71,11 @@ class Liveness:
         ]
         self._budget: Final = budget
         self._core: Core | None = None
+        # Bit i: the instance meets a fairness demand of property i.
+        asks = np.zeros(max(1, len(instances)), np.uint64)
+        for number, demanded in enumerate(self._demanded):
+            asks[: len(instances)] |= any_bit(demanded.of).astype(np.uint64) << np.uint64(number)
+        self.graphs: Final = Graphs(search, asks, budget)
 
     def verdict(self, p: Property) -> PropertyVerdict:
         """The answer for ``p``."""
@@ -79,22 +88,17 @@ class Liveness:
     def _verdict(self, p: Property) -> PropertyVerdict:
         self._budget.check_time()
         if self._core is None:
-            self._core = Core(self._steps, self._search.transitions, self._demanded, self._budget)
-        number = self._properties.index(p)
-        budget = self._budget.part()
-        enabled = enabled_in(self._core, self._demanded[number], budget)
+            self._core = Core(self._steps, self.graphs, self._budget)
         claims = [c for c in self._search.program.live if c.property is p]
         worst: _Violation | None = None
         doubts: list[tuple[int, str]] = []
         triggered, at_once = False, True
         for first in range(0, len(claims), _MOST_CLAIMS):
-            some = claims[first : first + _MOST_CLAIMS]
-            part = budget.part()
-            inside, starts = self._where(some, part)
-            triggered |= bool(starts.any())
-            at_once &= not (inside & starts).any()
-            for i, claim in enumerate(some):
-                found = self._violation(claim, number, _bit(inside, i), _bit(starts, i), enabled, part.part())
+            some = _Claims(self._search, self._steps, claims[first : first + _MOST_CLAIMS], self._budget.part())
+            for i, finding in enumerate(self._findings(self._core, self._properties.index(p), some)):
+                triggered |= finding.triggered
+                at_once &= finding.at_once
+                found = self._violation(self._core, some, i, finding) if finding.suspect else None
                 if found is not None and found.doubt is not None:
                     doubts.append((found.stem, found.doubt))
                 if found is not None and (worst is None or found.size < worst.size):
@@ -109,53 +113,89 @@ class Liveness:
             how += ", at once" if p.trigger is None else ", at once whenever the premise holds"
         return PropertyVerdict(p.name, kind, Outcome.HOLDS, how)
 
-    def _where(self, claims: Sequence[LiveClaim], budget: Budget) -> tuple[Bits, Bits]:
-        """For each state and claim: whether the goal does not hold, and whether a run that violates it may start."""
-        k, graph, count = len(claims), self._search.program.graph, self._steps.count
-        nodes = [c.goal for c in claims] + [graph.true if c.trigger is None else c.trigger for c in claims]
-        inside, starts = np.zeros(count, smallest(k)), np.zeros(count, smallest(k))
-        # And the flags of the claim at hand.
-        budget.take(2 * inside.nbytes + 3 * count)
-        every = np.uint64((1 << k) - 1)
-        for first, words in self._steps.word_of(self._search.native.predicates_of(nodes)):
-            budget.check_time()
-            inside[first : first + len(words)] = ~words & every
-            starts[first : first + len(words)] = (words >> np.uint64(k)) & every
-        if claims[0].trigger is None:
-            later = np.ones(count, np.bool_)
-            later[self._steps.at_depth(0)] = False
-            starts[later] = 0
-        return inside, starts
+    def _findings(self, core: Core, number: int, claims: _Claims) -> list[_Finding]:
+        """Decide the claims of property ``number``, several at a time if memory allows."""
 
-    def _violation(
-        self, claim: LiveClaim, number: int, inside: Flags, starts: Flags, enabled: Masks, budget: Budget
-    ) -> _Violation | None:
-        assert self._core is not None
-        stays = _bit(self._core.stays, number) & inside
-        parts = FairParts(self._core, self._demanded[number], enabled, inside, budget)
-        wanted = stays.copy()
-        wanted[parts.states] = 1
-        if not (wanted.any() and (starts & inside).any()):
-            return None
-        region = Region(self._steps, inside, starts, wanted, budget)
+        def decide(i: int) -> _Finding:
+            inside, triggered = claims.flags(i)
+            starts = inside & triggered
+            if not starts.any():
+                return _Finding(number, bool(triggered.any()), at_once=True, suspect=False)
+            stays, fair = self._endless(core, number, inside, starts, claims.budget.part())
+            return _Finding(number, triggered=True, at_once=False, suspect=bool(stays.any() or fair.any()))
+
+        count = len(claims.claims)
+        most = max(n for n in range(1, count + 1) if n == 1 or claims.budget.has(n * _CLAIM_BYTES * self._steps.count))
+        return self._search.map(decide, range(count), most)
+
+    def _endless(self, core: Core, number: int, inside: Flags, starts: Flags, budget: Budget) -> tuple[Flags, Flags]:
+        """The states ``inside`` where a fair run can stay forever, and those on fair cycles.
+
+        With the whole graph, only those that ``starts`` lead to.
+        """
+        budget.check_time()
+        budget.take(_FLAGS * len(inside))
+        stays = _bit(self.graphs.busy, number) ^ 1
+        if core.whole and (inside & (stays | core.cyclic)).any():
+            inside = core.graph.reachable(starts, inside, budget)
+        return stays & inside, fair_states(core.graph, self._demanded[number], inside & core.cyclic, budget)
+
+    def _violation(self, core: Core, claims: _Claims, i: int, finding: _Finding) -> _Violation | None:
+        """The simplest run that violates claim ``i``, if there is one."""
+        claim, budget = claims.claims[i], claims.budget.part()
+        inside, triggered = claims.flags(i)
+        stays, fair = self._endless(core, finding.number, inside, inside & triggered, budget)
+        region = Region(self._steps, inside, triggered, stays | fair, budget)
         if not len(region.found):
             return None
         # To stay is the simplest loop.
-        ends, loops, doubt = region.found[stays[region.found] != 0], None, None
+        ends, loop, doubt = region.found[stays[region.found] != 0], {}, None
         if not len(ends):
+            parts = FairParts(core.graph, self._demanded[finding.number], fair, region.found, budget)
             loops, doubt = loops_of(parts, region.found, budget)
+            loop = {end: [(int(parts.states[e.target]), e.instance) for e in edges] for end, edges in loops.items()}
             ends = np.array(sorted(loops), np.int64)
         path, note = simple_way(self._search, self._recovery, region, ends, at_start=claim.trigger is None)
-        stem = len(path) - 1
-        if loops is not None:
-            end = path[-1][0]
-            edges = loops[int(self._steps.offsets[end.shard]) + end.number]
-            path += [(self._steps.found(int(self._core.states[e.target])), e.instance) for e in edges]
+        stem, end = len(path) - 1, path[-1][0]
+        steps = loop.get(int(self._steps.offsets[end.shard]) + end.number, [])
+        path += [(self._steps.found(state), instance) for state, instance in steps]
         return _Violation(self._recovery.along(path, stem), stem, claim.shown, note, doubt)
 
 
-def _bit(bits: Bits, number: int) -> Flags:
-    return ((bits >> number) & 1).astype(np.uint8)
+@dataclass(frozen=True, slots=True)
+class _Finding:
+    """For a claim of property ``number``: whether its trigger ever holds, whether the goal then always holds too, and
+    whether there is a place where a run could violate it."""
+
+    number: int
+    triggered: bool
+    at_once: bool
+    suspect: bool
+
+
+class _Claims:
+    """Some claims of one property, with their goals and triggers evaluated in every state."""
+
+    def __init__(self, search: Search, steps: Steps, claims: Sequence[LiveClaim], budget: Budget) -> None:
+        self.claims: Final = claims
+        self.budget: Final = budget
+        self._steps: Final = steps
+        conditions = [search.program.graph.no(c.goal) for c in claims]
+        conditions += [c.trigger for c in claims if c.trigger is not None]
+        budget.take(steps.count * smallest(len(conditions)).itemsize)
+        self._bits: Final = steps.bits(conditions, budget)
+
+    def flags(self, i: int) -> tuple[Flags, Flags]:
+        """Where the goal of claim ``i`` does not hold, and where the claim starts."""
+        if self.claims[i].trigger is not None:
+            return _bit(self._bits, i), _bit(self._bits, len(self.claims) + i)
+        initial = np.zeros(self._steps.count, np.uint8)
+        initial[self._steps.at_depth(0)] = 1
+        return _bit(self._bits, i), initial
+
+
+def _bit(bits: NDArray[Any], number: int) -> Flags:
+    return ((bits & (1 << number)) != 0).view(np.uint8) if number < 8 * bits.itemsize else np.zeros(len(bits), np.uint8)
 
 
 def _note(found: _Violation, doubts: Sequence[tuple[int, str]]) -> str | None:

@@ -6,7 +6,7 @@ from typing import Final
 
 import numpy as np
 
-from model.explore.liveness.core import Flags
+from model.explore.graph import Flags
 from model.explore.search.budget import Budget
 from model.explore.traces.steps import Numbers, Steps
 

@@ -17,8 +17,7 @@ from typing import Final
 import numpy as np
 from numpy.typing import NDArray
 
-from model.explore.liveness.core import edges_of
-from model.explore.liveness.fair import FairParts
+from model.explore.liveness.fair import FairParts, edges_of
 from model.explore.liveness.lasso import Edge, Loop, edge_of
 from model.explore.search.budget import Budget, OutOfMemory, OutOfTime
 from model.explore.traces.steps import Numbers
@@ -155,12 +154,11 @@ class _Rounds:
         self._weak: Final = weak
         self._strong: Final = asked - weak
         self._width: Final = width
-        self._group: Final = int(parts.group[nodes[0]])
         self._seen: Final = np.zeros(len(nodes) << width, np.uint8)
 
     def shortest(self, start: int, most: int) -> tuple[list[Edge] | None, int]:
         """A shortest loop from ``start``, None if it has more than ``most`` edges; and what it cost to look."""
-        core, width = self._parts.core, self._width
+        parts, width = self._parts, self._width
         home = int(np.searchsorted(self._nodes, start))
         first = np.array([home << width | int(self._at[home])])
         none = np.zeros(1, np.int64)
@@ -170,13 +168,11 @@ class _Rounds:
         while len(levels) <= most and loop is None:
             here = levels[-1].keys
             nodes = self._nodes[here >> width]
-            edges = edges_of(core.offsets, nodes)
-            rows = np.repeat(np.arange(len(nodes)), core.offsets[nodes + 1] - core.offsets[nodes])
+            edges = edges_of(parts.offsets, nodes)
+            rows = np.repeat(np.arange(len(nodes)), parts.offsets[nodes + 1] - parts.offsets[nodes])
             cost += _LEVEL + len(edges)
-            inner = self._parts.group[core.targets[edges]] == self._group
-            edges, rows = edges[inner], rows[inner]
-            target = np.searchsorted(self._nodes, core.targets[edges])
-            met = (here[rows] & ((1 << width) - 1)) | self._by[core.instances[edges]] | self._at[target]
+            target = np.searchsorted(self._nodes, parts.targets[edges])
+            met = (here[rows] & ((1 << width) - 1)) | self._by[parts.instances[edges]] | self._at[target]
             closing = np.flatnonzero((target == home) & self._is_fair(met))
             if len(closing):
                 loop = self._way(levels, int(rows[closing[0]]), int(edges[closing[0]]))
@@ -199,9 +195,9 @@ class _Rounds:
         return np.asarray(((met & self._met) == self._met) & ((enabled & ~taken) == 0), np.bool_)
 
     def _way(self, levels: list[_Reached], row: int, last: int) -> list[Edge]:
-        edges = [edge_of(self._parts.core, last)]
+        edges = [edge_of(self._parts, last)]
         for level in levels[:0:-1]:
-            edges.append(edge_of(self._parts.core, int(level.edges[row])))
+            edges.append(edge_of(self._parts, int(level.edges[row])))
             row = int(level.before[row])
         assert all(a.target == b.source for a, b in itertools.pairwise(edges[::-1]))
         return edges[::-1]
@@ -210,9 +206,9 @@ class _Rounds:
 def loops_of(parts: FairParts, states: Numbers, budget: Budget) -> tuple[Mapping[int, list[Edge]], str | None]:
     """The shortest loops from any of ``states``, ascending: of each state with a loop of the least length found. And
     why there may be shorter ones, None if there are none."""
-    nodes = np.searchsorted(parts.core.states, states).tolist()
+    nodes = np.searchsorted(parts.states, states).tolist()
     short = ShortLoops(parts, nodes, budget)
-    return {int(parts.core.states[node]): loop for node, loop in short.found.items()}, short.doubt
+    return {int(parts.states[node]): loop for node, loop in short.found.items()}, short.doubt
 
 
 __all__ = ["ShortLoops", "loops_of"]

@@ -36,6 +36,14 @@ class Budget:
         """The same budgets for a part of the analysis, whose memory is free again when it is done."""
         return copy.copy(self)
 
+    def adopt(self, part: Budget) -> None:
+        """Keep what a `part` has taken."""
+        self._spare = part._spare
+
+    def has(self, size: int) -> bool:
+        """Whether ``size`` bytes are left."""
+        return size <= self._spare
+
     def take(self, size: int) -> None:
         """Account for ``size`` bytes. OutOfMemory if there are not so many left."""
         self._spare -= size

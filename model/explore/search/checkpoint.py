@@ -33,11 +33,12 @@ import numpy as np
 from numpy.typing import NDArray
 
 from model.errors import FileError
-from model.explore.codegen import context as c
-from model.explore.codegen.native import Native
+from model.explore.kernels import context as c
 from model.explore.packing import PackedProgram
+from model.explore.search.initial import initial_batches
 from model.explore.search.search import Found, Occurrence, Search
 from model.explore.search.shard import Rows
+from model.explore.traces.steps import Steps
 from model.language.describe import describe
 
 _NAME: Final = b"gangproof checkpoint "
@@ -46,6 +47,7 @@ _FIRST: Final = _NAME + b"%d\n" % _VERSION
 _DIGEST: Final = 32
 _PIECE: Final = 1 << 26
 _LONGEST_HEADER: Final = 1 << 28
+_INCOMPATIBLE: Final = "was written with another --symmetry setting, or by an incompatible version of gangproof"
 
 
 class CheckpointError(FileError):
@@ -159,7 +161,7 @@ def _put(file: BinaryIO, data: bytes | memoryview) -> None:
 
 def _header(search: Search) -> dict[str, Any]:
     return {
-        **identity(search.program, search.native),
+        **identity(search.program),
         "shards": search.native.shards,
         "counts": search.counts,
         "expanded": search.expanded,
@@ -170,7 +172,7 @@ def _header(search: Search) -> dict[str, Any]:
     }
 
 
-def identity(program: PackedProgram, native: Native) -> dict[str, Any]:
+def identity(program: PackedProgram) -> dict[str, Any]:
     """What a search must have in common with a checkpoint: the spec, its parameters, and their compiled form."""
     machine = program.machine
     parameters = {k: v if isinstance(v, bool | int) else repr(v) for k, v in machine.parameters.items()}
@@ -178,13 +180,14 @@ def identity(program: PackedProgram, native: Native) -> dict[str, Any]:
         "spec": machine.name,
         "parameters": parameters,
         "machine": hashlib.sha256(describe(machine).encode()).hexdigest(),
-        "code": hashlib.sha256(f"{native.text}{sys.byteorder}".encode()).hexdigest(),
+        "code": hashlib.sha256(f"{program.layout}{program.events}{sys.byteorder}".encode()).hexdigest(),
+        "symmetry": program.canonical is not None,
     }
 
 
-def short_digest(program: PackedProgram, native: Native) -> str:
+def short_digest(program: PackedProgram) -> str:
     """Eight letters that tell searches with different `identity` apart."""
-    return hashlib.sha256(json.dumps(identity(program, native), sort_keys=True).encode()).hexdigest()[:8]
+    return hashlib.sha256(json.dumps(identity(program), sort_keys=True).encode()).hexdigest()[:8]
 
 
 def _rows(search: Search) -> tuple[Rows, Rows, Rows]:
@@ -216,6 +219,8 @@ def read(path: Path, search: Search) -> None:
                 raise CheckpointError(f"{path} {other}")
             _check_size(path, header, search, file)
             _restore(path, file, header, search)
+            if "symmetry" not in header and not _fits(search):
+                raise CheckpointError(f"{path} {_INCOMPATIBLE}")
     except OSError as error:
         raise CheckpointError(f"the checkpoint {path} cannot be read: {error.strerror}") from None
 
@@ -238,14 +243,43 @@ def _read_header(path: Path, file: BinaryIO) -> dict[str, Any]:
 
 def _other(header: dict[str, Any], search: Search) -> str | None:
     """In which way a checkpoint is not one of ``search``, after its name; None if it is."""
-    mine = identity(search.program, search.native)
+    mine = identity(search.program)
     if (header["spec"], header["parameters"]) != (mine["spec"], mine["parameters"]):
         return f"is a checkpoint of {_named(header)}, not of {_named(mine)}"
     if header["machine"] != mine["machine"]:
         return f"is stale: the spec {mine['spec']} has changed since it was written"
-    if (header["code"], header["shards"]) != (mine["code"], search.native.shards):
-        return "was written with other options that change what is explored, or by another version of gangproof"
+    # The first release wrote no "symmetry", and as "code" a digest of generated code: `_fits` checks those files.
+    if header["shards"] != search.native.shards or ("symmetry" in header and any(header[k] != mine[k] for k in mine)):
+        return _INCOMPATIBLE
     return None
+
+
+def _fits(search: Search) -> bool:
+    """Whether ``search`` could have found the states that were restored: they are canonical if it reduces by symmetry,
+    and they include its initial states and all successors of the expanded ones."""
+    native, steps, blocks = search.native, Steps(search), search.scratch()
+    room = int(blocks[0].words[c.ROOM])
+
+    def numbers_of(states: NDArray[np.uint64]) -> Iterator[NDArray[np.int32]]:
+        blocks[0].rewind()
+        native.records(blocks[0].address, states.ctypes.data, len(states))
+        for shard, block in enumerate(blocks):
+            records = blocks[0].records(shard)
+            native.kernels.find(block.address, records.ctypes.data, len(records))
+            yield block.guesses[: len(records)].view(np.int32)
+
+    initial = initial_batches(search.program, native, room)
+    if any((found < 0).any() for states in initial for found in numbers_of(states)):
+        return False
+    for number, shard in enumerate(search.shards):
+        for first in range(0, shard.count, room):
+            states, offset = shard.states[first : first + room], int(steps.offsets[number])
+            if not np.array_equal(list(numbers_of(states))[number], np.arange(first, first + len(states))):
+                return False
+            expanded = np.arange(first, min(first + room, shard.expanded)) + offset
+            if any((batch.targets >= steps.count).any() for batch in steps.batches(expanded)):
+                return False
+    return True
 
 
 def _named(of: dict[str, Any]) -> str:

@@ -7,8 +7,8 @@ from collections.abc import Sequence
 from concurrent.futures import ThreadPoolExecutor
 from typing import Final
 
-from model.explore.codegen import context as c
 from model.explore.codegen.native import Kernels
+from model.explore.kernels import context as c
 from model.explore.search.memory import Array, default_budget
 from model.explore.search.shard import FULL, Shard
 from model.explore.search.spill import Spill

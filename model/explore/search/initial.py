@@ -29,7 +29,7 @@ def initial_batches(program: PackedProgram, native: Native, most: int) -> Iterat
     ]
     total = math.prod(map(len, choices))
     fixed = layout.pack([values[0] for values in choices])
-    found = 0
+    found, initially = 0, native.predicates_of([program.initially])
     for start in range(0, total, _CHUNK):
         numbers = np.arange(start, min(start + _CHUNK, total), dtype=np.int64)
         states = np.empty((len(numbers), layout.words), np.uint64)
@@ -43,8 +43,8 @@ def initial_batches(program: PackedProgram, native: Native, most: int) -> Iterat
                 states[:, field.word] += codes[digit] << np.uint64(field.shift)
                 stride *= len(values)
         bits = np.empty(len(states), np.uint64)
-        native.predicates(states.ctypes.data, len(states), bits.ctypes.data)
-        chosen = np.ascontiguousarray(states[(bits & np.uint64(1)) != 0])
+        initially(states.ctypes.data, len(states), bits.ctypes.data)
+        chosen = np.ascontiguousarray(states[bits != 0])
         found += len(chosen)
         for first in range(0, len(chosen), most):
             yield chosen[first : first + most]

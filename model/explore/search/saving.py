@@ -48,7 +48,7 @@ class Saving:
     def at_start(self, search: Search) -> None:
         """``search`` is about to begin."""
         if self._own_name:
-            digest = short_digest(search.program, search.native)
+            digest = short_digest(search.program)
             self.path = self.path.with_name(f"{self.path.stem}-{digest}{self.path.suffix}")
         try:
             check_target(self.path, search)

@@ -8,17 +8,17 @@ threads; only how far a search gets before time or memory runs out is not.
 
 from __future__ import annotations
 
-import threading
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
-from typing import Final, Protocol
+from typing import Final, Protocol, TypeVar
 
 import numpy as np
+from numpy.typing import NDArray
 
-from model.explore.codegen import context as c
 from model.explore.codegen.native import Native, nap_address
+from model.explore.kernels import context as c
 from model.explore.packing import PackedProgram
 from model.explore.search.batches import batch_ends
 from model.explore.search.growth import Growth
@@ -35,7 +35,11 @@ _ROOM = 1 << 10
 _FIRST_BITS = 13
 _LEVELS = 1 << 10
 _PROGRESS_SECONDS = 0.1
+_PART = 1 << 16
 INTERRUPTED: Final = "interrupted"
+
+Item = TypeVar("Item")
+Result = TypeVar("Result")
 
 
 @dataclass(frozen=True, slots=True)
@@ -117,13 +121,12 @@ class Search:
         self._alone: Final = _ALONE // arrangements
         self._blocks = np.array([s.block.address for s in self.shards], np.int64)
         self._shared = np.zeros(c.STATUS + c.STATUS_STRIDE * self._threads, np.int64)
-        self._shared[c.NAP] = nap_address()
+        self._shared[c.NAP], self._shared[c.PROGRAM] = nap_address(), native.program_address
         self._levels = np.zeros((_LEVELS, native.shards), np.int64)
         self._shared[c.LEVELS] = self._levels.ctypes.data
         self.parents: Final = Rows(native.shards)
         self.children: Final = Rows(native.shards)
         self._lost: int | None = None
-        self._improving: threading.Thread | None = None
         self._started = self._reported = 0.0
         self.growth: Final = Growth(self.shards, native.kernels, limits.memory, limits.states, spill, self._threads)
 
@@ -138,6 +141,11 @@ class Search:
     def count(self) -> int:
         """Number of states."""
         return sum(self.counts)
+
+    @property
+    def offsets(self) -> NDArray[np.int64]:
+        """With states numbered shard by shard: the number of the first state of each shard, and the total."""
+        return np.cumsum([0, *self.counts], dtype=np.int64)
 
     @property
     def expanded(self) -> tuple[int, ...]:
@@ -224,6 +232,19 @@ class Search:
             blocks.append(block)
         return blocks
 
+    def parts(self, shard: int) -> Iterator[tuple[int, NDArray[np.uint64]]]:
+        """The packed states of a shard in parts, each with the number of its first state."""
+        states = self.shards[shard].states
+        return ((first, states[first : first + _PART]) for first in range(0, len(states), _PART))
+
+    def map(self, function: Callable[[Item], Result], items: Iterable[Item], most: int | None = None) -> list[Result]:
+        """``function`` of each item, on up to ``most`` of the search's threads if there are enough states for that."""
+        threads = min(self._threads, most or self._threads)
+        if threads == 1 or self.count < _PART:
+            return [function(item) for item in items]
+        with ThreadPoolExecutor(threads) as pool:
+            return list(pool.map(function, items))
+
     # ---- the search
 
     def run(self) -> None:
@@ -246,8 +267,6 @@ class Search:
         finally:
             if helpers is not None:
                 helpers.shutdown()
-            if self._improving is not None:
-                self._improving.join()
             self.seconds = time.perf_counter() - self._started
         self._tell(last=True)
 
@@ -280,7 +299,6 @@ class Search:
         ends = batch_ends(self.starts[-2], self.starts[-1], self.parents[-1], self._chunk)
         for shard, end in zip(self.shards, ends, strict=True):
             shard.block.words[c.END] = end
-            shard.block.words[c.EXPAND] = self.native.expand_address
         if self._saving is not None and not self._warned and (self.growth.final or self.growth.tight):
             self._warned = True
             self._saving.before_losing(self)
@@ -301,7 +319,6 @@ class Search:
         self._check_time(more)
         if self._saving is not None and more and self.budget is None:
             self._saving.now_and_then(self)
-        self._consider_improving(more)
         self._tell()
 
     def _run_threads(self, helpers: ThreadPoolExecutor | None) -> bool:
@@ -323,7 +340,7 @@ class Search:
 
         def part(me: int) -> int:
             last = len(self.shards) if me == threads - 1 else (me + 1) * share
-            return run(blocks, me * share, last, shared.ctypes.data, threads, me)
+            return run(blocks, me * share, last, shared.ctypes.data, threads, me, self.native.workspace)
 
         try:
             others = [helpers.submit(part, me) for me in range(1, threads)] if helpers else []
@@ -379,13 +396,6 @@ class Search:
             self.budget = f"time limit of {limit:g} s ran out"
         if more and self.budget is None and self.stopped:
             self.budget = INTERRUPTED
-
-    def _consider_improving(self, more: bool) -> None:
-        """Start to compile well once the search has lasted as long as that takes."""
-        waited = time.perf_counter() - self._started
-        if more and self._improving is None and waited > self.native.improving_seconds:
-            self._improving = threading.Thread(target=self.native.improve)
-            self._improving.start()
 
     def _tell(self, last: bool = False) -> None:
         now = time.perf_counter()

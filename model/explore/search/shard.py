@@ -13,7 +13,7 @@ from typing import Any, Final
 import numpy as np
 from numpy.typing import NDArray
 
-from model.explore.codegen import context as c
+from model.explore.kernels import context as c
 from model.explore.layout import INSTANCE_BITS, INSTANCES
 from model.explore.packing import PackedProgram
 from model.explore.search.memory import Array, reserve
@@ -35,7 +35,7 @@ class Block:
         self.record_words: Final = program.layout.words + 1
         # Whatever is expanded last still finds room for all its successors.
         records = room + max(1, len(program.instances))
-        self.words = _zeros((c.size(shards),), np.int64)
+        self.words = _zeros((c.SIZE,), np.int64)
         self.buffers = _zeros((shards, records, self.record_words), np.uint64)
         self.guesses = _zeros((records,), np.uint32)
         self.seen = _zeros((len(program.events) // 64 + 1,), np.uint64)
@@ -45,8 +45,9 @@ class Block:
             self.words[slot] = used.ctypes.data
         self.words[c.ROOM] = room
         self.words[c.MOST] = shards * records
+        self.words[c.BYTES] = self.buffers[0].nbytes
         for s in range(shards):
-            self.words[c.buffers(shards) + s] = self.buffers[s].ctypes.data
+            self.words[c.BUFFERS + s] = self.buffers[s].ctypes.data
         self.address: Final = int(self.words.ctypes.data)
 
     @functools.cached_property
@@ -57,12 +58,11 @@ class Block:
 
     def rewind(self) -> None:
         """Empty all buffers."""
-        at, cursors = c.buffers(self.shards), c.cursors(self.shards)
-        self.words[cursors : cursors + self.shards] = self.words[at : at + self.shards]
+        self.words[c.CURSORS : c.CURSORS + self.shards] = self.words[c.BUFFERS : c.BUFFERS + self.shards]
 
     def records(self, shard: int) -> NDArray[np.uint64]:
         """What was written for ``shard``: shape (records, words + 1)."""
-        used = int(self.words[c.cursors(self.shards) + shard] - self.words[c.buffers(self.shards) + shard])
+        used = int(self.words[c.CURSORS + shard] - self.words[c.BUFFERS + shard])
         return self.buffers[shard, : used // (8 * self.record_words)]
 
 

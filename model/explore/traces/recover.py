@@ -10,7 +10,7 @@ from dataclasses import dataclass
 import numpy as np
 from numpy.typing import NDArray
 
-from model.explore.codegen import context as c
+from model.explore.kernels import context as c
 from model.explore.search.budget import Budget
 from model.explore.search.initial import initial_batches
 from model.explore.search.search import Found, Occurrence, Search

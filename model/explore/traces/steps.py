@@ -6,21 +6,28 @@ States get one numbering, shard by shard and in each shard in the order found, s
 from __future__ import annotations
 
 import itertools
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
-from typing import Final
+from typing import Any, Final
 
 import numpy as np
 from numpy.typing import NDArray
 
-from model.explore.codegen import context as c
+from model.explore.kernels import context as c
+from model.explore.search.budget import Budget
 from model.explore.search.search import Found, Search
 from model.explore.search.shard import instances_of, rows_of
+from model.lowering.ground import Node
 
 _ROOM = 1 << 14
 _STATES = 1 << 16
 
 Numbers = NDArray[np.int64]
+
+
+def smallest(bits: int) -> np.dtype[Any]:
+    """The smallest unsigned type with this many bits, at most 64."""
+    return next(np.dtype(d) for d in (np.uint8, np.uint16, np.uint32, np.uint64) if 8 * np.dtype(d).itemsize >= bits)
 
 
 @dataclass(frozen=True, slots=True)
@@ -56,7 +63,7 @@ class Steps:
     def __init__(self, search: Search) -> None:
         self._search = search
         self._blocks = search.scratch(_ROOM)
-        self.offsets: Final[Numbers] = np.concatenate([[0], np.cumsum(search.counts)]).astype(np.int64)
+        self.offsets: Final[Numbers] = search.offsets
         self._offsets: Final[list[int]] = self.offsets.tolist()
         self.count: Final = search.count
         self.depth: Final = search.depth
@@ -91,14 +98,31 @@ class Steps:
         ranges = zip(self._offsets, starts[depth], ends, strict=False)
         return np.concatenate([np.arange(first + low, first + high) for first, low, high in ranges if low < high])
 
-    def word_of(self, predicates: Callable[[int, int, int], None]) -> Iterator[tuple[int, NDArray[np.uint64]]]:
-        """What ``predicates`` says of all states, part by part: the first state of the part, and one word for each."""
-        bits = np.empty(_STATES, np.uint64)
-        for offset, shard in zip(self._offsets, self._search.shards, strict=False):
-            for first in range(0, shard.count, _STATES):
-                part = shard.states[first : first + _STATES]
-                predicates(part.ctypes.data, len(part), bits.ctypes.data)
-                yield offset + first, bits[: len(part)]
+    def backwards(self, least: int = 1) -> Iterator[Numbers]:
+        """All states, last level first, in ascending parts. Levels are joined up to ``least`` states."""
+        starts, high = self._search.starts, self._search.counts
+        for level in range(len(starts) - 1, -1, -1):
+            low = starts[level]
+            if sum(high) - sum(low) >= least or level == 0:
+                for offset, begin, end in zip(self._offsets, low, high, strict=False):
+                    for first in range(offset + begin, offset + end, _STATES):
+                        yield np.arange(first, min(first + _STATES, offset + end))
+                high = low
+
+    def bits(self, conditions: Sequence[Node], budget: Budget) -> NDArray[Any]:
+        """Up to 64 ``conditions`` of every state, as the bits of the `smallest` integer that holds them."""
+        predicates = self._search.native.predicates_of(conditions)
+        found = np.empty(self.count, smallest(len(conditions)))
+
+        def fill(shard: int) -> None:
+            words = np.empty(_STATES, np.uint64)
+            for first, states in self._search.parts(shard):
+                budget.check_time()
+                predicates(states.ctypes.data, len(states), words.ctypes.data)
+                found[self._offsets[shard] + first :][: len(states)] = words[: len(states)]
+
+        self._search.map(fill, range(len(self._search.shards)))
+        return found
 
     def batches(self, numbers: Numbers) -> Iterator[Batch]:
         """The steps from the states ``numbers``, which ascend; each state is in exactly one batch."""
@@ -130,4 +154,4 @@ class Steps:
             first = last
 
 
-__all__ = ["Batch", "Numbers", "Steps"]
+__all__ = ["Batch", "Numbers", "Steps", "smallest"]

@@ -28,7 +28,6 @@ from model.simulation import Seen, Simulation
 from model.trace import Trace, in_steps
 from model.verdict import Outcome, PropertyVerdict
 
-_IMPROVE: Final = 2_000_000  # steps, asked for, that are worth compiling well
 _INITIAL: Final = 1 << 14
 
 
@@ -53,8 +52,6 @@ def simulate(
     started = time.perf_counter()
     program = pack(machine)
     native = Native(program)
-    if walks * steps >= _IMPROVE:
-        native.improve()
     compiled = time.perf_counter()
     deadline = None if time_limit is None else compiled + time_limit
     initial = np.concatenate(list(initial_batches(program, native, _INITIAL)))

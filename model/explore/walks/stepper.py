@@ -12,8 +12,8 @@ from typing import Final
 import numpy as np
 from numpy.typing import NDArray
 
-from model.explore.codegen import context as c
 from model.explore.codegen.native import Native
+from model.explore.kernels import context as c
 from model.explore.packing import PackedProgram
 from model.explore.search.shard import Block, instances_of, rows_of
 

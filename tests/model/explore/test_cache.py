@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import math
 import os
 import subprocess
 import sys
@@ -12,8 +11,7 @@ import pytest
 
 from model.explore import explore
 from model.explore.codegen import cache, jit
-from model.explore.codegen.native import Native
-from model.explore.packing import pack
+from model.explore.kernels import table
 from model.verdict import Outcome
 from specs.gang import gang
 
@@ -27,60 +25,70 @@ def kept_in(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
 
 
 def twice(code: jit.Code) -> int:
-    word = jit.ctypes.c_uint64
-    return int(code.function("twice", word, word)(21))
+    return int(code.function("twice", 1)(21))
 
 
-def test_code_is_kept_and_loaded(kept_in: Path) -> None:
-    assert jit.kept(TEXT) is None
-    assert twice(jit.fast(TEXT)) == 42
+@pytest.fixture
+def compiled(monkeypatch: pytest.MonkeyPatch) -> list[str]:
+    """The texts that were compiled, not loaded."""
+    texts: list[str] = []
+    real = jit._object_code
+    monkeypatch.setattr(jit, "_object_code", lambda text: real(texts.append(text) or text))
+    return texts
+
+
+def test_code_is_kept_and_loaded(kept_in: Path, compiled: list[str]) -> None:
+    assert twice(jit.compile_text(TEXT)) == 42
     (file,) = kept_in.iterdir()
     assert file.stat().st_mode & 0o077 == 0
     assert kept_in.stat().st_mode & 0o077 == 0
-    loaded = jit.kept(TEXT)
-    assert loaded is not None
-    assert twice(loaded) == 42
-    assert jit.kept(TEXT.replace("add", "mul")) is None
+    assert twice(jit.compile_text(TEXT)) == 42
+    assert compiled == [TEXT]
+    assert twice(jit.compile_text(TEXT.replace("add", "mul"))) == 441
 
 
 @pytest.mark.parametrize("harm", ["cut", "flipped", "empty", "other"])
-def test_a_file_that_is_not_whole_is_not_loaded(kept_in: Path, harm: str) -> None:
-    jit.fast(TEXT)
+def test_a_file_that_is_not_whole_is_not_loaded(kept_in: Path, compiled: list[str], harm: str) -> None:
+    jit.compile_text(TEXT)
     (file,) = kept_in.iterdir()
     whole = file.read_bytes()
     flipped = bytes([*whole[:-1], whole[-1] ^ 1])
     file.write_bytes({"cut": whole[:-9], "flipped": flipped, "empty": b"", "other": b"text" * 99}[harm])
-    assert jit.kept(TEXT) is None
-    assert twice(jit.fast(TEXT)) == 42
+    assert twice(jit.compile_text(TEXT)) == 42
+    assert len(compiled) == 2
     assert file.read_bytes() == whole
 
 
-def test_what_another_user_has_put_there_is_not_run(kept_in: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    jit.fast(TEXT)
+def test_what_another_user_has_put_there_is_not_run(
+    kept_in: Path, compiled: list[str], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    jit.compile_text(TEXT)
     monkeypatch.setattr(os, "getuid", lambda: 12345)
-    assert jit.kept(TEXT) is None
+    jit.compile_text(TEXT)
+    assert len(compiled) == 2
 
 
-def test_a_second_search_starts_with_the_better_code(kept_in: Path) -> None:
-    program = pack(gang(apps=2))
-    first = Native(program)
-    assert first.improving_seconds < math.inf
-    before = first.expand_address
-    first.improve()
-    assert first.expand_address != before
-    second = Native(program)
-    assert second.improving_seconds == math.inf
-    assert second.problems == []
-    verdict = explore(gang(apps=2))
-    assert verdict.outcome is Outcome.HOLDS
-    assert verdict.coverage.distinct_states == explore(gang(apps=2)).coverage.distinct_states == 144
+def test_kernels_are_cached_by_their_sources_and_constants(
+    kept_in: Path, compiled: list[str], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    for words in (1, 2, 1):
+        jit.compile_kernels([table.rehash], WORDS=words)
+    assert len(compiled) == 2
+    monkeypatch.setattr(jit, "_sources", lambda: "edited")
+    jit.compile_kernels([table.rehash], WORDS=1)
+    assert len(compiled) == 3
+
+
+def test_a_new_spec_compiles_no_machine_code(compiled: list[str]) -> None:
+    explore(gang(apps=1), coverage=True)
+    compiled.clear()
+    verdict = explore(gang(apps=2), coverage=True)
+    assert (verdict.outcome, verdict.coverage.distinct_states, compiled) == (Outcome.HOLDS, 144, [])
 
 
 def test_symmetry_and_plain_are_kept_apart(kept_in: Path) -> None:
-    for symmetry in (False, True):
-        Native(pack(gang(apps=3), symmetry=symmetry)).improve()
-    counts = [explore(gang(apps=3), symmetry=s).coverage.distinct_states for s in (False, True, False)]
-    assert counts[0] == counts[2] > counts[1]
+    counts = [explore(gang(apps=3), symmetry=s).coverage.distinct_states for s in (False, True, False, True)]
+    assert counts[0] == counts[2] > counts[1] == counts[3]
 
 
 def test_a_cache_that_cannot_be_written_is_told_and_the_run_goes_on(tmp_path: Path) -> None:
@@ -118,8 +126,7 @@ def test_nothing_is_kept_where_it_is_turned_off(monkeypatch: pytest.MonkeyPatch,
     assert cache.directory() == tmp_path / ".cache" / "gangproof"
 
 
-@pytest.mark.parametrize("make", ["quick", "fast"])
-def test_code_in_a_circle_of_references_is_freed_in_order(make: str) -> None:
+def test_code_in_a_circle_of_references_is_freed_in_order() -> None:
     """The garbage collector comes to an engine and to the context of its module in any order."""
     script = f"""
 import gc
@@ -131,7 +138,7 @@ class Holder:
 gc.disable()
 for _ in range(60):
     holder = Holder()
-    holder.itself, holder.code = holder, jit.{make}({TEXT!r})
+    holder.itself, holder.code = holder, jit.compile_text({TEXT!r})
     del holder
     gc.collect()
 print("freed")

@@ -87,8 +87,8 @@ def test_a_checkpoint_of_something_else(good: Path, tmp_path: Path) -> None:
 
 def test_another_form_of_the_compiled_spec(good: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     real = checkpoint.identity
-    monkeypatch.setattr(checkpoint, "identity", lambda program, native: {**real(program, native), "code": "other"})
-    with pytest.raises(CheckpointError, match=r"written with other options .* or by another version"):
+    monkeypatch.setattr(checkpoint, "identity", lambda program: {**real(program), "code": "other"})
+    with pytest.raises(CheckpointError, match="incompatible version"):
         resume(good)
 
 
@@ -177,7 +177,7 @@ def test_a_checkpoint_of_something_else_is_not_overwritten(tmp_path: Path) -> No
     for machine, more, said in [
         (sized(quota=8), {}, r"is a checkpoint of gang apps=4 .*, not of gang apps=4 .*quota=8"),
         (load_spec("yunikorn"), {}, "is a checkpoint of gang .*, not of yunikorn"),
-        (sized(), {"symmetry": True}, "was written with other options"),
+        (sized(), {"symmetry": True}, "was written with another --symmetry setting"),
     ]:
         with pytest.raises(CheckpointError, match=f"{said}.*; it is not overwritten, name another file"):
             interrupted(machine, path, 1, **more)

@@ -9,7 +9,7 @@ import pytest
 from checkpointing import SMALL, after, assert_same, interrupted, resume, sized
 
 from model.explore import INTERRUPTED, CheckpointError, Exploration, Saving
-from model.explore.search import search
+from model.explore.search import checkpoint, search
 from model.language import Expr, Machine, all_, require, sum_
 from model.verdict import Outcome
 from specs._support.loading import load_spec
@@ -169,5 +169,20 @@ def test_with_symmetry(tmp_path: Path) -> None:
     for calls in (1, 5, 20):
         interrupted(sized(), path, calls, symmetry=True)
         assert_same(Exploration(sized(), symmetry=True, resume=path), whole)
-    with pytest.raises(CheckpointError, match=r"written with other options .* or by another version"):
+    with pytest.raises(CheckpointError, match="another --symmetry setting"):
         resume(path)
+
+
+@pytest.mark.usefixtures("level_by_level")
+@pytest.mark.parametrize("symmetry", [False, True])
+def test_a_checkpoint_of_the_first_release(tmp_path: Path, symmetry: bool, monkeypatch: pytest.MonkeyPatch) -> None:
+    """Its header does not say whether it was reduced by symmetry, so its states have to show that."""
+    path, real = tmp_path / "run.checkpoint", checkpoint.identity
+    with monkeypatch.context() as patch:
+        patch.setattr(
+            checkpoint, "identity", lambda p: {k: v for k, v in real(p).items() if k != "symmetry"} | {"code": ""}
+        )
+        interrupted(sized(), path, 5, symmetry=symmetry)
+    assert_same(Exploration(sized(), symmetry=symmetry, resume=path), Exploration(sized(), symmetry=symmetry))
+    with pytest.raises(CheckpointError, match="another --symmetry setting"):
+        Exploration(sized(), symmetry=not symmetry, resume=path)

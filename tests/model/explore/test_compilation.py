@@ -1,4 +1,4 @@
-"""What is refused before anything runs, how folding keeps the meaning, and how the compiled text grows."""
+"""What is refused before anything runs, how folding keeps the meaning, and how the bytecode grows."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from model.explore import explore
-from model.explore.codegen.emit import expand_text
+from model.explore.codegen.bytecode import successors_code
 from model.explore.codegen.native import Native, kernels
 from model.explore.packing import pack
 from model.language import Expr, Machine, Scalar, SpecError, after, choose, implies, ite, require
@@ -144,11 +144,11 @@ def test_compiled_expressions_mean_what_python_means(data: st.DataObject) -> Non
     states = [(a, b, c, d) for a in CELLS[0] for b in CELLS[1] for c in CELLS[2] for d in CELLS[3]]
     packed = np.array([program.layout.pack(s) for s in states], np.uint64)
     bits = np.empty(len(states), np.uint64)
-    native.predicates(packed.ctypes.data, len(states), bits.ctypes.data)
+    native.predicates_of([node for _, node in program.possible])(packed.ctypes.data, len(states), bits.ctypes.data)
     semantics = Semantics(m)
     for state, found in zip(states, bits.tolist(), strict=True):
         for number, meaning in enumerate(wanted):
-            assert (found >> (number + 1)) & 1 == meaning(state)
+            assert (found >> number) & 1 == meaning(state)
     # The golden interpreter reads the same expressions.
     for state in states[:: len(states) // 7]:
         for p, meaning in zip(m.properties, wanted, strict=True):
@@ -229,24 +229,21 @@ def switchboard(actions: int, sixty: int = 60) -> Machine:
     return m
 
 
-def test_text_grows_with_the_actions_and_no_faster() -> None:
-    lines = [len(expand_text(pack(switchboard(n)), 4).splitlines()) for n in (20, 40, 80, 160)]
+def test_bytecode_grows_with_the_actions_and_no_faster() -> None:
+    lines = [len(successors_code(pack(switchboard(n))).words) for n in (20, 40, 80, 160)]
     for less, more in pairwise(lines):
         assert more < 2.2 * less
 
 
-def test_no_function_is_much_larger_than_a_part() -> None:
+def test_states_with_more_successors_than_a_buffer_holds() -> None:
     m, x = one_cell(range(1, 4000))
 
     @m.action
     def jump() -> None:
         x.next = choose(range(1, 3000))
 
-    text = expand_text(pack(m), 4)
-    sizes = [len(function.splitlines()) for function in text.split("\n\n")]
-    assert len(sizes) > 10
-    assert max(sizes) < 6000
-    assert explore(m).coverage.distinct_states == 2999
+    coverage = explore(m).coverage
+    assert (coverage.distinct_states, coverage.transitions) == (2999, 3000 * 2999)
 
 
 def test_kernels_are_compiled_once_per_number_of_words() -> None:
@@ -254,20 +251,52 @@ def test_kernels_are_compiled_once_per_number_of_words() -> None:
     assert kernels(2, 4) is not kernels(3, 4)
 
 
-def test_both_codes_find_the_same() -> None:
-    """The quick code of the successor function, and the good one that follows if a search lasts."""
-    from model.explore.search.limits import Limits
-    from model.explore.search.search import Search
-    from specs.gang import gang
+EDGES = [-129, -128, -127, -1, 0, 1, 126, 127, 128, 255, 256, 2**31 - 1, 2**31]
 
-    program = pack(gang(apps=3, size=3, nodes=2, capacity=3, quota=5))
-    native = Native(program)
-    quick = Search(program, native, Limits())
-    quick.run()
-    native.improve()
-    good = Search(program, native, Limits())
-    good.run()
-    assert quick.counts == good.counts
-    assert quick.fired == good.fired
-    assert quick.first == good.first
-    assert all((a.states == b.states).all() for a, b in zip(quick.shards, good.shards, strict=True))
+
+@pytest.mark.parametrize(
+    "domain",
+    [
+        range(-128, 128),
+        range(-129, 128),
+        range(128),
+        range(129),
+        range(100, 357),
+        range(2**31),
+        range(2**31 + 1),
+        range(-(2**38), 2**38),
+    ],
+)
+@pytest.mark.parametrize("padding", [1, 7])
+def test_operators_at_the_limits_of_register_widths(domain: range, padding: int) -> None:
+    """Values that just fit in a byte or just do not, in fields that straddle bytes, against Python's arithmetic."""
+    m = Machine("limits")
+    m.scalar("padding", range(1 << padding), init=0)
+    m.scalar("x", domain, init=domain.start)
+    y = m.scalar("y", range(-3, 4), init=0)
+    m.scalar("expected", range(-(2**40), 2**40), init=0)
+
+    @m.action
+    def nothing() -> None:
+        y.next = 0
+
+    program = pack(m)
+    g, native = program.graph, Native(program)
+    a, b, expected = (g.cell(i, m.values(m.variables[i].domain), False) for i in (1, 2, 3))
+    cases: list[tuple[Node, Callable[[int, int], int]]] = [
+        (g.add(a, b), operator.add),
+        (g.sub(b, a), lambda x, y: y - x),
+        (g.mul(a, b), operator.mul),
+        (g.least(a, b), min),
+        (g.greatest(a, b), max),
+        (g.ite(g.no(g.less(a, b)), a, g.const(-128)), lambda x, y: x if x >= y else -128),
+    ]
+    for by in (2, 3, 7, 127, 128, 1000, 2**31 - 1, 2**31):
+        cases.append((g.div(a, by), lambda x, _, by=by: x // by))  # type: ignore[misc]
+        cases.append((g.mod(a, by), lambda x, _, by=by: x % by))  # type: ignore[misc]
+    values = [v for v in {*EDGES, *domain[:9], *domain[-9:]} if v in domain]
+    for node, meaning in cases:
+        rows = [(1, x, y, meaning(x, y) + off) for x in values for y in range(-3, 4) for off in (0, 1, 256)]
+        packed, bits = np.array([program.layout.pack(r) for r in rows], np.uint64), np.empty(len(rows), np.uint64)
+        native.predicates_of([g.equal(node, expected)])(packed.ctypes.data, len(rows), bits.ctypes.data)
+        assert bits.tolist() == [1, 0, 0] * (len(rows) // 3), node

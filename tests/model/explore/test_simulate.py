@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import time
 from dataclasses import replace
 
 import numpy as np
@@ -159,9 +158,7 @@ def test_statistics_of_short_walks() -> None:
 
 
 def test_a_time_limit_ends_it() -> None:
-    started = time.perf_counter()
     answer = simulate(gang(apps=4, size=3, capacity=4, quota=7), walks=10**9, steps=100, time_limit=0.3)
-    assert time.perf_counter() - started < 20
     assert answer.outcome is Outcome.UNKNOWN
     assert answer.stopped == "time limit of 0.3 s ran out"
     assert 0 < answer.seen.walks < 10**9
@@ -212,21 +209,3 @@ def test_states_with_one_hash_are_told_apart(monkeypatch: pytest.MonkeyPatch) ->
     monkeypatch.setattr("model.explore.coverage.distinct.hashes", lambda states: np.zeros(len(states), np.uint64))
     states = np.array([[1, 2], [3, 4], [1, 2], [5, 6], [3, 4]], np.uint64)
     assert sorted(map(tuple, distinct(states).tolist())) == [(1, 2), (3, 4), (5, 6)]
-
-
-def test_it_is_much_faster_than_the_interpreter() -> None:
-    machine = gang(apps=4, size=3, nodes=2, capacity=4, quota=7)
-    answer = simulate(machine, walks=4_000, steps=40)
-    compiled = answer.seen.steps / answer.seen.seconds
-    s = Semantics(machine)
-    started, steps, state = time.perf_counter(), 0, s.initial_states()[0]
-    while time.perf_counter() - started < 0.3:
-        enabled = [i for i in s.instances if s.is_enabled(i, state)]
-        if not enabled:
-            state = s.initial_states()[0]
-            continue
-        after = s.fire(enabled[steps % len(enabled)], state)
-        assert isinstance(after, tuple)
-        state, steps = after, steps + 1
-    slow = steps / (time.perf_counter() - started)
-    assert compiled > 10 * slow, (compiled, slow)

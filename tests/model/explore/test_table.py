@@ -10,9 +10,9 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 from numpy.typing import NDArray
 
-from model.explore.codegen import context as c
-from model.explore.codegen.native import Kernels, kernels
-from model.explore.codegen.table import BUCKET, TILE
+from model.explore.codegen.native import Kernels, Native
+from model.explore.kernels import context as c
+from model.explore.kernels.table import AHEAD, BUCKET
 from model.explore.packing import pack
 from model.explore.search.memory import Array
 from model.explore.search.shard import Shard
@@ -32,7 +32,8 @@ class Table:
         def nothing() -> None:
             cells[0].next = 0
 
-        self.kernels: Kernels = kernels(words, 1, collide)
+        self.native = Native(pack(m), 1, collide)
+        self.kernels: Kernels = self.native.kernels
         self.shard = Shard(pack(m), 1, room, bits)
         self.room = room
         self.connect()
@@ -49,7 +50,7 @@ class Table:
     def records(self, states: NDArray[np.uint64]) -> NDArray[np.uint64]:
         block = self.shard.block
         block.rewind()
-        self.kernels.records(block.address, states.ctypes.data, len(states))
+        self.native.records(block.address, states.ctypes.data, len(states))
         return block.records(0)
 
     def insert(self, states: Iterable[tuple[int, ...]]) -> None:
@@ -164,10 +165,10 @@ def test_slots_keep_bits_of_the_hash_beside_the_number() -> None:
 
 
 @pytest.mark.parametrize("words", [1, 2, 3, 4, 5, 6])
-@pytest.mark.parametrize("count", [TILE - 1, TILE, TILE + 1, 2 * TILE, 2 * TILE + 1])
-def test_batches_at_the_boundaries_of_tiles(words: int, count: int) -> None:
-    """Records are taken in tiles: a state that is twice in one, or in two neighbouring ones, is one state."""
-    table = Table(words, bits=9, room=4 * TILE)
+@pytest.mark.parametrize("count", [AHEAD - 1, AHEAD, AHEAD + 1, 2 * AHEAD, 2 * AHEAD + 1])
+def test_batches_at_the_boundaries_of_the_pipeline(words: int, count: int) -> None:
+    """A state that is in the pipeline twice, at any distance, is one state."""
+    table = Table(words, bits=9, room=4 * AHEAD)
     states = [(2**64 - 1 - i % (count - 1), *[i % (count - 1)] * (words - 1)) for i in range(count)]
     table.insert([*states, *states[::-1]])
     wanted = list(dict.fromkeys(states))

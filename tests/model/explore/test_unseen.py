@@ -10,10 +10,8 @@ from agreement import assert_agrees
 
 from model.coverage import Conjunct, Idle, Taken
 from model.explore import Exploration, explore
-from model.explore.coverage import blocked
+from model.explore.codegen.native import Native
 from model.explore.coverage.blocked import MOST_CONDITIONS, Blockers, conjuncts_of, never_together
-from model.explore.coverage.patterns import counter_of
-from model.explore.packing import PackedProgram
 from model.explore.search.budget import OutOfTime
 from model.language import Machine, Sort, require, sum_, when
 from model.lowering.ground import Node
@@ -250,8 +248,8 @@ def test_each_state_is_looked_at_once(monkeypatch: pytest.MonkeyPatch) -> None:
 
     blocks: list[int] = []
 
-    def counted(program: PackedProgram, conditions: Sequence[Sequence[Node]]) -> Callable[[int, int, int], None]:
-        look = counter_of(program, conditions)
+    def counted(conditions: Sequence[Node]) -> Callable[[int, int, int], None]:
+        look = Native.predicates_of(exploration.search.native, conditions)
 
         def counting(states: int, count: int, counts: int) -> None:
             blocks.append(count)
@@ -259,8 +257,8 @@ def test_each_state_is_looked_at_once(monkeypatch: pytest.MonkeyPatch) -> None:
 
         return counting
 
-    monkeypatch.setattr(blocked, "counter_of", counted)
     exploration = Exploration(m)
+    monkeypatch.setattr(exploration.search.native, "predicates_of", counted)
     assert exploration.unseen.blocked[0].never_together == ((0,),)
     assert exploration.verdict.coverage.distinct_states == 90_428
     assert sum(blocks) == 90_428

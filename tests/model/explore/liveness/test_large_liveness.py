@@ -2,15 +2,17 @@
 
 from __future__ import annotations
 
+import functools
+import itertools
 from collections.abc import Callable
 
 import networkx as nx
 import numpy as np
-from hypothesis import given
+from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from model.explore import Exploration, explore
-from model.explore.liveness.components import strong_components
+from model.explore.graph import Graph
 from model.explore.liveness.liveness import Liveness
 from model.explore.search.budget import Budget
 from model.explore.traces.recover import Recovery
@@ -267,34 +269,49 @@ def test_unknown_where_time_ran_out() -> None:
 
 @st.composite
 def graphs(draw: st.DrawFn) -> tuple[list[list[int]], list[int]]:
-    """Targets of each node, and labels."""
+    """Targets of each node, and which nodes are inside."""
     n = draw(st.integers(1, 12))
     targets = draw(st.lists(st.lists(st.integers(0, n - 1), max_size=4), min_size=n, max_size=n))
-    return targets, draw(st.lists(st.sampled_from((0, 0, 0, 1, -1)), min_size=n, max_size=n))
+    return targets, draw(st.lists(st.sampled_from((1, 1, 1, 0)), min_size=n, max_size=n))
+
+
+@functools.cache
+def ample() -> Budget:
+    return Budget(Exploration(chain(2)).search)
+
+
+def graph_of(offsets: list[int], targets: list[int]) -> Graph:
+    n = len(offsets) - 1
+    ranges = np.array([[n // 2, n], [0, n // 2]], np.int64)
+    return Graph(np.array(offsets, np.int64), np.array(targets, np.int32), np.zeros(len(targets), np.uint8), ranges)
 
 
 @given(graphs())
-def test_components(graph: tuple[list[list[int]], list[int]]) -> None:
-    targets, label = graph
-    offsets = np.cumsum([0, *map(len, targets)]).astype(np.int64)
-    flat = np.array([t for ts in targets for t in ts], np.int32)
-    component, count = strong_components(offsets, flat, np.array(label, np.int32))
+@settings(deadline=None)
+def test_components(case: tuple[list[list[int]], list[int]]) -> None:
+    targets, inside = case
+    graph = graph_of(list(itertools.accumulate([0, *map(len, targets)])), [t for ts in targets for t in ts])
+    flags = np.array(inside, np.uint8)
+    components = graph.components(flags, ample().part())
     kept = nx.DiGraph()
-    kept.add_nodes_from(v for v, mark in enumerate(label) if mark >= 0)
-    kept.add_edges_from((v, t) for v in kept.nodes for t in targets[v] if label[t] == label[v])
+    kept.add_nodes_from(v for v, flag in enumerate(inside) if flag)
+    kept.add_edges_from((v, t) for v in kept.nodes for t in targets[v] if inside[t])
     expected = {frozenset(c) for c in nx.strongly_connected_components(kept)}
-    found = {frozenset(np.flatnonzero(component == c).tolist()) for c in range(count)}
-    assert found == expected
-    assert {v for v, c in enumerate(component.tolist()) if c < 0} == {v for v, mark in enumerate(label) if mark < 0}
-    # A component is numbered after those that it leads to.
-    assert all(component[v] >= component[t] for v, t in kept.edges)
+    found = [frozenset(c) for _, c in itertools.groupby(components.order.tolist(), components.marks.__getitem__)]
+    assert (set(found), len(found)) == (expected, len(expected))
+    # A component comes after those that it leads to.
+    place = {v: i for i, component in enumerate(found) for v in component}
+    assert all(place[v] >= place[t] for v, t in kept.edges)
+    assert set(np.flatnonzero(graph.cyclic(components))) == {v for c in expected if len(c) > 1 for v in c}
+    for start in kept.nodes:
+        reached = graph.reachable((np.arange(len(inside)) == start).astype(np.uint8), flags, ample().part())
+        assert set(np.flatnonzero(reached)) == {start} | nx.descendants(kept, start)
 
 
 def test_components_of_a_long_path_need_no_recursion() -> None:
     n = 300_000
-    offsets, targets = np.arange(n + 1), np.roll(np.arange(n, dtype=np.int32), -1)
-    component, count = strong_components(offsets, targets, np.zeros(n, np.int32))
-    assert (count, set(component.tolist())) == (1, {0})
-    label = np.zeros(n, np.int32)
-    label[n // 2] = -1
-    assert strong_components(offsets, targets, label)[1] == n - 1
+    graph, inside = graph_of(list(range(n + 1)), [*range(1, n), 0]), np.ones(n, np.uint8)
+    assert graph.cyclic(graph.components(inside, ample().part())).all()
+    inside[n // 2] = 0
+    components = graph.components(inside, ample().part())
+    assert (len(components.order), graph.cyclic(components).any()) == (n - 1, False)

@@ -51,7 +51,7 @@ def check_conjuncts(machine: Machine, action: Action, exploration: Exploration, 
     """Counted one by one, for an action that may well have fired."""
     s = Semantics(machine)
     grounder = Grounder(machine, exploration.program.graph)
-    blockers = Blockers(s, exploration.program, exploration.search.native, grounder, len(states), 10**9)
+    blockers = Blockers(s, exploration.search.native, grounder, len(states), 10**9)
     own = next(a for a in s.machine.actions if a is action)
     shards = [shard.states for shard in exploration.search.shards]
     told = blockers.explain(own, lambda: iter(shards))

@@ -1,0 +1,95 @@
+"""The rounds of a search: threads expand states of their shards, meet, and insert the successors."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from model.explore.kernels import context as c
+from model.explore.kernels.interpreter import expand
+from model.explore.kernels.primitives import I64, SHARDS, WORDS, atomic_increment, atomic_load, call, inline
+from model.explore.kernels.table import insert
+
+# Some hundred microseconds, longer than threads usually wait for each other. Then they sleep: a thread that only
+# yields on a busy machine would wait for a whole time slice at every barrier.
+_SPINS: Final = 400_000
+_NAP_MICROSECONDS: Final = 20
+_MORE: Final = 1
+_GROW: Final = 2
+
+
+def run(blocks: I64, low: int, high: int, shared: I64, threads: int, me: int, workspace: int) -> int:
+    """Expand the shards ``low`` to ``high - 1`` up to their END. ``blocks`` has the addresses of all shards' blocks.
+
+    Returns 0 when all threads are done, 1 when a shard has to grow, and 2 on ABORT. In a round, each thread expands
+    some states of each of its shards. Then it inserts the records for its shards, in the order of the shards that they
+    come from, so the result does not depend on the number of threads.
+    """
+    arrivals = 0
+    while True:
+        status = 0
+        for shard in range(low, high):
+            block = I64(blocks[shard])
+            status |= _MORE if block[c.NEXT] < block[c.END] else 0
+            status |= _GROW if block[c.COUNT] + block[c.MOST] > block[c.PAUSE] else 0
+        shared[c.STATUS + me * c.STATUS_STRIDE] = status
+        arrivals += threads
+        if not barrier(shared, arrivals):
+            return 2
+        for thread in range(threads):
+            status |= shared[c.STATUS + thread * c.STATUS_STRIDE]
+        if status & _GROW:
+            return 1
+        if not status:
+            if not begin_level(blocks, shared):
+                return 0
+            continue
+        for shard in range(low, high):
+            block = I64(blocks[shard])
+            first = block[c.NEXT]
+            block[c.NEXT] = expand(block, I64(shared[c.PROGRAM]), workspace, first, min(block[c.END], first + c.ROWS))
+        arrivals += threads
+        if not barrier(shared, arrivals):
+            return 2
+        for shard in range(low, high):
+            for source in range(SHARDS):
+                slots = I64(blocks[source]) + shard
+                count = (slots[c.CURSORS] - slots[c.BUFFERS]) // (8 * (WORDS + 1))
+                if count:
+                    insert(I64(blocks[shard]), I64(slots[c.BUFFERS]), count)
+
+
+def barrier(shared: I64, arrivals: int) -> int:
+    """Wait until there were this many arrivals. Returns 0 on ABORT."""
+    atomic_increment(shared + c.ARRIVED)
+    spins = 0
+    while atomic_load(shared + c.ARRIVED) < arrivals:
+        spins += 1
+        if spins > _SPINS:
+            call(shared[c.NAP], _NAP_MICROSECONDS, 0)
+            if atomic_load(shared + c.ABORT):
+                return 0
+    return 1
+
+
+@inline
+def begin_level(blocks: I64, shared: I64) -> int:
+    """Start the next level if it is a single small batch. Only a lone thread is allowed to.
+
+    A deep graph of small levels would otherwise spend its time in Python.
+    """
+    number = shared[c.LEVEL_COUNT]
+    if number >= shared[c.LEVEL_MOST]:
+        return 0
+    total, largest = 0, 0
+    for shard in range(SHARDS):
+        block = I64(blocks[shard])
+        total += block[c.COUNT]
+        largest = max(largest, block[c.COUNT] - block[c.NEXT])
+    if (largest == 0) | (largest > shared[c.EACH]) | (total >= shared[c.STOP]):
+        return 0
+    for shard in range(SHARDS):
+        block = I64(blocks[shard])
+        block[c.END] = block[c.COUNT]
+        I64(shared[c.LEVELS])[number * SHARDS + shard] = block[c.COUNT]
+    shared[c.LEVEL_COUNT] = number + 1
+    return 1

@@ -1,0 +1,198 @@
+"""The hash table of a shard. It is exact: states are compared word by word.
+
+It is open-addressed, in buckets of one cache line whose slots are compared at once. In a table of ``2**bits`` slots, a
+32-bit slot holds the number of a state plus one in its low ``bits`` bits, and further bits of the hash above them, so
+almost every state that is compared is the right one. The top bits of the hash select the bucket.
+
+A lookup misses the cache twice, for the bucket and for the state. Records go through a pipeline that prefetches both.
+"""
+
+from __future__ import annotations
+
+from typing import Final
+
+from model.explore.kernels import context as c
+from model.explore.kernels.primitives import (
+    COLLIDE,
+    I64,
+    SHARDS,
+    U32,
+    WORDS,
+    inline,
+    llvm,
+    lowest_bit,
+    prefetch,
+    unrolled,
+)
+
+BUCKET_BITS: Final = 4
+BUCKET: Final = 1 << BUCKET_BITS
+AHEAD: Final = 32
+"""Records between two stages of the pipeline."""
+
+# Odd numbers with well-mixed bits. Checkpoints depend on the hash, as it selects the shard of a state.
+_MIX0: Final = 0x9E3779B97F4A7C15
+_MIX1: Final = 0xBF58476D1CE4E5B9
+_MIX2: Final = 0x94D049BB133111EB
+_MIX3: Final = 0xD6E8FEB86659FD93
+
+
+@inline
+def hash_of(state: I64) -> int:
+    """64 bits, of which the top ones are mixed best."""
+    total = 0
+    for k in unrolled(WORDS):
+        factor = (_MIX3 if k & 1 else _MIX2) if k & 2 else (_MIX1 if k & 1 else _MIX0)
+        total += state[k] * (factor * (2 * (k >> 2) + 1))
+    total = (total ^ total >> 32) * _MIX3
+    return 0 if COLLIDE else (total ^ total >> 29) * _MIX0
+
+
+@inline
+def shard_of(hashed: int) -> int:
+    """The bits just below the 32 that the table uses."""
+    return hashed >> 32 - lowest_bit(SHARDS) & SHARDS - 1
+
+
+_SLOTS = f"<{BUCKET} x i32>"
+
+
+def _splat(name: str) -> str:
+    return f"""%{name}.t = trunc i64 %{name} to i32
+%{name}.i = insertelement {_SLOTS} poison, i32 %{name}.t, i64 0
+%{name}.v = shufflevector {_SLOTS} %{name}.i, {_SLOTS} poison, {_SLOTS} zeroinitializer"""
+
+
+@inline
+@llvm(f"""{_splat("low")}
+{_splat("span")}
+%p = inttoptr i64 %bucket to ptr
+%slots = load {_SLOTS}, ptr %p, align 64
+%above = sub {_SLOTS} %slots, %low.v
+%inside = icmp ult {_SLOTS} %above, %span.v
+%bits = bitcast <{BUCKET} x i1> %inside to i{BUCKET}
+%result = zext i{BUCKET} %bits to i64
+ret i64 %result""")
+def slots_between(bucket: int, low: int, span: int) -> int:
+    """A bit for each slot of the bucket whose value is one of the ``span`` values from ``low``."""
+    raise NotImplementedError
+
+
+@inline
+def same(state: I64, other: I64) -> int:
+    """Whether two states are equal."""
+    difference = 0
+    for k in unrolled(WORDS):
+        difference |= state[k] ^ other[k]
+    return difference == 0
+
+
+@inline
+def bucket_of(table: U32, bits: int, hashed: int) -> int:
+    """The address of the first bucket to look in."""
+    return table + (hashed >> 64 + BUCKET_BITS - bits << BUCKET_BITS)
+
+
+@inline
+def next_bucket(table: U32, bits: int, bucket: U32) -> int:
+    """The address of the bucket that takes the overflow of this one."""
+    return table + ((bucket - table >> 2) + BUCKET & (1 << bits) - 1)
+
+
+@inline
+def tag_of(bits: int, hashed: int) -> int:
+    """The bits of a slot above the state's number."""
+    return hashed >> 32 << bits
+
+
+@inline
+def guess(table: U32, bits: int, states: I64, hashed: int) -> int:
+    """The number plus one of the state that probably has this hash, or 0. Prefetches that state."""
+    bucket, numbers = U32(bucket_of(table, bits, hashed)), (1 << bits) - 1
+    near = slots_between(bucket, tag_of(bits, hashed) + 1, numbers)
+    number = bucket[lowest_bit(near) & BUCKET - 1] & numbers & -(near != 0)
+    state = states + max(number - 1, 0) * WORDS
+    prefetch(state)
+    if WORDS > 2:
+        prefetch(state + (WORDS - 1))
+    return number
+
+
+@inline
+def probe(table: U32, bits: int, states: I64, record: I64) -> int:
+    """The number of the record's state, or the negated address of the free slot for it."""
+    bucket, numbers = U32(bucket_of(table, bits, record[WORDS])), (1 << bits) - 1
+    while True:
+        near = slots_between(bucket, tag_of(bits, record[WORDS]) + 1, numbers)
+        while near:
+            number = (bucket[lowest_bit(near)] & numbers) - 1
+            if same(states + number * WORDS, record):
+                return number
+            near &= near - 1
+        free = slots_between(bucket, 0, 1)
+        if free:
+            return -(bucket + lowest_bit(free))
+        bucket = U32(next_bucket(table, bits, bucket))
+
+
+def guess_all(block: I64, given: I64, count: int) -> None:
+    """The first two stages of the pipeline: write a `guess` for each record to GUESSES."""
+    table, bits, states, guesses = U32(block[c.TABLE]), block[c.BITS], I64(block[c.STATES]), U32(block[c.GUESSES])
+    hashes = given + WORDS
+    for j in range(min(count, AHEAD)):
+        prefetch(bucket_of(table, bits, hashes[j * (WORDS + 1)]))
+    for j in range(count):
+        ahead = hashes + min(j + AHEAD, count - 1) * (WORDS + 1)
+        prefetch(bucket_of(table, bits, ahead[0]))
+        # Another thread may have written the records.
+        prefetch(ahead + 2 * AHEAD * (WORDS + 1))
+        guesses[j] = guess(table, bits, states, hashes[j * (WORDS + 1)])
+
+
+def insert(block: I64, given: I64, count: int) -> None:
+    """Add the states of the records that are new, in order. Those beyond LIMIT are dropped."""
+    guess_all(block, given, count)
+    table, bits, states, guesses = U32(block[c.TABLE]), block[c.BITS], I64(block[c.STATES]), U32(block[c.GUESSES])
+    # Collect the records whose guess is wrong without a branch, which could not be predicted.
+    unknown = 0
+    for j in range(count):
+        number = guesses[j]
+        guesses[unknown] = j
+        unknown += 1 - ((number != 0) & same(states + max(number - 1, 0) * WORDS, given + j * (WORDS + 1)))
+    size, limit = block[c.COUNT], block[c.LIMIT]
+    for j in range(unknown):
+        record = given + guesses[j] * (WORDS + 1)
+        found = probe(table, bits, states, record)
+        if found >= 0:
+            continue
+        if size >= limit:
+            block[c.DROPPED] += 1
+            continue
+        for k in unrolled(WORDS):
+            states[size * WORDS + k] = record[k]
+        size += 1
+        U32(-found)[0] = tag_of(bits, record[WORDS]) | size
+    block[c.COUNT] = size
+
+
+def find(block: I64, given: I64, count: int) -> None:
+    """Write the number of each record's state to GUESSES, or -1 if it is not in the table."""
+    guess_all(block, given, count)
+    table, bits, states, guesses = U32(block[c.TABLE]), block[c.BITS], I64(block[c.STATES]), U32(block[c.GUESSES])
+    for j in range(count):
+        number, record = guesses[j] - 1, given + j * (WORDS + 1)
+        if not (number >= 0) & same(states + max(number, 0) * WORDS, record):
+            number = max(probe(table, bits, states, record), -1)
+        guesses[j] = number
+
+
+def rehash(block: I64) -> None:
+    """Put every state into NEW_TABLE, which is empty and large enough."""
+    table, bits, states, count = U32(block[c.NEW_TABLE]), block[c.NEW_BITS], I64(block[c.STATES]), block[c.COUNT]
+    for number in range(count):
+        prefetch(bucket_of(table, bits, hash_of(states + min(number + AHEAD, count - 1) * WORDS)))
+        hashed = hash_of(states + number * WORDS)
+        bucket = U32(bucket_of(table, bits, hashed))
+        while not slots_between(bucket, 0, 1):
+            bucket = U32(next_bucket(table, bits, bucket))
+        bucket[lowest_bit(slots_between(bucket, 0, 1))] = tag_of(bits, hashed) | number + 1
