@@ -12,7 +12,7 @@
 #   make drills     malformed inputs, kill -9, no memory, a full disk, a read-only home, no fonts, a shared cache
 #   make mutants    every mutant of every spec: each must break the property that it names
 #   make bench      the speed benchmark
-#   make bench-explore  the explorer against Spin and TLC (TLC_JAR=tla2tools.jar), as ratios
+#   make bench-explore  `check` against the last release, Spin, Stateright and TLC (TLC_JAR=tla2tools.jar)
 #   make bench-load     `schedule` and `review` on large JSON and YAML dumps, as a ratio to json.load
 #   make bench-prove    proofs for every depth, and traces by bounded search
 #   make bench-specs    what a check of each shipped spec costs
@@ -189,7 +189,7 @@ mutants: $(READY)
 	$(BIN)/gangproof mutants
 
 bench: $(READY)
-	$(BIN)/python bench/run.py
+	$(BIN)/python bench/explore.py
 	$(BIN)/python bench/prove.py
 
 bench-load: $(READY)

@@ -1,7 +1,8 @@
 """Compiled exhaustive search, with shortest counterexamples. Start at `explorer`.
 
-`packing` lays out a state, `codegen` compiles the successor function, and `search` runs it. `symmetry`, `liveness`,
-`possible`, `traces` and `coverage` build on the search. `walks` samples machines that are too large.
+`packing` lays out a state, `codegen` compiles the spec to bytecode, and `search` runs it with the native `kernels`.
+`symmetry`, `traces` and `coverage` build on the search; `liveness` and `possible` share its `graph`. `walks` samples
+machines that are too large.
 
 States are compared in full, without fingerprints, so none is mistaken for another. Predecessors are not stored: a
 trace expands again the batches that found its states, and is then replayed in the interpreter.

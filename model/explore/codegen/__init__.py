@@ -1,5 +1,6 @@
-"""Generates LLVM code for the successor function, the state table and the search.
+"""Compiles specs to bytecode, and the kernels that run it to machine code.
 
-llvmlite compiles it, so users need no C compiler. A search starts on unoptimised code, so that small specs answer at
-once, and switches to optimised code if it lasts. `cache` keeps that object code; it is optional and checked by digest.
+A spec becomes `bytecode` in milliseconds. The kernels do not depend on the spec: `translate` turns them into LLVM text
+and `jit` compiles that with llvmlite, so users need no C compiler. Only `canon`, for symmetry reduction, is machine
+code for one spec. `cache` keeps object code between runs; it is optional and checked by digest.
 """
