@@ -117,8 +117,9 @@ class Exploration:
         compiled = time.perf_counter()
         limits = Limits(max_memory, max_states, time_limit, stop_at_first)
         disk = None if spill is None else Spill(spill, native.shards)
+        edges = bool(self.program.possible or self.program.live)
         self.search = Search(
-            self.program, native, limits, progress, threads=together, stop=stop, saving=saving, spill=disk
+            self.program, native, limits, progress, threads=together, stop=stop, saving=saving, spill=disk, edges=edges
         )
         if resume is not None:
             read(resume, self.search)
@@ -128,6 +129,7 @@ class Exploration:
         properties = tuple(map(self._property, machine.properties)) + tuple(
             self._universal(event.name, event.kind.value, event.kind, []) for event in BUILT_IN_EVENTS
         )
+        self.search.take_edges()  # frees them, if no property needed them
         undecided = any(p.outcome is Outcome.UNKNOWN for p in properties)
         if saving is not None and self.search.complete and self.search.stopped and undecided:
             saving.at_end(self.search, interrupted=True)

@@ -1,6 +1,6 @@
 """The state graph of a complete search, in memory, for `possible` and liveness properties.
 
-States are numbered as in `Steps`. Faulty steps, which lead nowhere, are not edges.
+States are numbered as in `Steps`. Edges are the steps that change the state; a faulty step leads nowhere.
 """
 
 from __future__ import annotations
@@ -15,17 +15,23 @@ from numpy.typing import NDArray
 from model.explore.codegen.native import analysis_kernel
 from model.explore.kernels import analyses
 from model.explore.kernels import context as c
-from model.explore.search.budget import Budget
+from model.explore.search.budget import Budget, OutOfMemory
+from model.explore.search.edges import Edges, instance_type, smallest
 from model.explore.search.search import Search
-from model.explore.traces.steps import Numbers, smallest
-from model.lowering.lower import EventKind
+from model.explore.traces.steps import Numbers
 
 Flags = NDArray[np.uint8]
 """1 or 0 for each state."""
 
 _ROOM: Final = 1 << 11
-_PART: Final = 1 << 16
 _CALL_BYTES: Final = 16
+
+
+def ranges_of(firsts: Numbers, counts: Numbers) -> Numbers:
+    """The concatenation of the ranges that start at ``firsts`` and have ``counts`` elements."""
+    numbers: Numbers = np.repeat(firsts - np.cumsum(counts) + counts, counts)
+    numbers += np.arange(len(numbers))
+    return numbers
 
 
 @dataclass(frozen=True, slots=True)
@@ -46,26 +52,31 @@ class Components:
 
 @dataclass(frozen=True)
 class Graph:
-    """The edges of state v are ``targets`` and ``instances`` from ``offsets[v]`` to ``offsets[v + 1]``.
+    """``spans`` says where each state's edges are in ``targets`` and ``instances``: see `edges_of`.
 
     ``ranges`` has rows (first, last) that cover the states, the deepest levels first. Most edges lead to deeper levels,
     so a depth-first search that takes its roots in this order stays shallow and reads memory in sequence.
     """
 
-    offsets: Numbers
+    spans: Numbers
     targets: NDArray[np.int32]
     instances: NDArray[Any]
     ranges: Numbers
 
     @property
     def arguments(self) -> tuple[int, int]:
-        """The offsets and targets as kernels take them."""
-        return self.offsets.ctypes.data, self.targets.ctypes.data
+        """The spans and targets as kernels take them."""
+        return self.spans.ctypes.data, self.targets.ctypes.data
+
+    def edges_of(self, states: Numbers) -> tuple[Numbers, Numbers]:
+        """The edges of ``states``, one state after the other, and how many each has."""
+        firsts, counts = np.divmod(self.spans[states], 1 << analyses.DEGREE_BITS)
+        return ranges_of(firsts, counts), counts
 
     def components(self, inside: Flags | None, budget: Budget) -> Components:
         """The components of the subgraph of the states ``inside``, or of all states."""
         budget.check_time()
-        count = len(self.offsets) - 1
+        count = len(self.spans)
         size = count if inside is None else int(np.count_nonzero(inside))
         budget.take(4 * count + 4 * size)
         budget.part().take(_CALL_BYTES * size)
@@ -109,39 +120,47 @@ class Graphs:
         self._search: Final = search
         self._asks: Final = asks
         self._budget: Final = budget
-        self._instance: Final = smallest((len(asks) - 1).bit_length())
-        self._edge_bytes: Final = 4 + self._instance.itemsize
+        self._edge_bytes: Final = 4 + instance_type(search.program).itemsize
         self.busy: Final = np.empty(search.count, smallest(int(np.bitwise_or.reduce(asks)).bit_length()))
 
     @functools.cached_property
     def whole(self) -> tuple[Graph, Components] | None:
         """The graph of all states and its components, or None if they leave too little memory to work with them."""
         search, budget = self._search, self._budget.part()
+        recorded = search.take_edges()
         kept = search.count * (8 + 8 + self.busy.itemsize) + search.transitions * self._edge_bytes
         if not budget.has(kept + search.count * (16 + _CALL_BYTES)):
             return None
-        graph = self.part(None, budget)
+        graph = self._build(recorded, None, budget)
         components = graph.components(None, budget)
         self._budget.take(kept)
         return graph, components
 
-    def part(self, kept: Flags | None, budget: Budget) -> Graph:
-        """The graph in which only the ``kept`` states have edges, or all states."""
-        search = self._search
+    def part(self, kept: Flags, budget: Budget) -> Graph:
+        """The graph in which only the ``kept`` states have edges."""
+        return self._build(None, kept, budget)
+
+    def _build(self, recorded: Edges | None, kept: Flags | None, budget: Budget) -> Graph:
+        search, shards = self._search, range(len(self._search.shards))
         budget.take(8 * search.count + self.busy.nbytes)
-        # Pages that are never written take no memory.
-        targets, instances = np.empty(search.transitions, np.int32), np.empty(search.transitions, self._instance)
-        graph = Graph(np.zeros(search.count + 1, np.int64), targets, instances, self._ranges())
-        faults = any(search.program.events[event].kind in (EventKind.RANGE, EventKind.WRITE) for event in search.first)
-        if kept is None and not faults:
-            # Every step is an edge, so each shard knows where its edges go.
-            firsts = np.cumsum([0, *(shard.block.fired.sum() for shard in search.shards)]).tolist()
-            search.map(lambda s: self._link(graph, s, firsts[s], None, budget.part()), range(len(search.shards)))
+        # Nodes are numbered with 31 bits, and the recorded targets with 32.
+        if max(search.counts) * len(shards) >= 1 << 31:
+            raise OutOfMemory
+        try:
+            most = max(max(int(shard.block.fired.sum()), shard.count) for shard in search.shards)
+            margin = len(shards) * (_ROOM + 1 + len(search.program.instances))
+            edges = recorded or Edges(search.program, len(shards), most + margin)
+        except MemoryError:
+            raise OutOfMemory from None
+        graph = Graph(np.empty(search.count, np.int64), edges.targets.ravel(), edges.instances.ravel(), self._ranges())
+        # With `kept`, the size is not known beforehand, so one thread charges the budget as it goes.
+        search.map(
+            lambda shard: self._fill(graph, edges, shard, recorded is not None, kept, budget),
+            shards,
+            None if kept is None else 1,
+        )
+        if kept is None:
             budget.take(search.transitions * self._edge_bytes)
-        else:
-            edge = 0
-            for shard in range(len(search.shards)):
-                edge = self._link(graph, shard, edge, kept, budget)
         return graph
 
     def _ranges(self) -> Numbers:
@@ -149,33 +168,40 @@ class Graphs:
         bounds = np.vstack([np.array(search.starts.columns, np.int64).T, search.counts]) + search.offsets[:-1]
         return np.ascontiguousarray(np.stack([bounds[:-1], bounds[1:]], axis=2)[::-1].reshape(-1, 2))
 
-    def _link(self, graph: Graph, shard: int, edge: int, kept: Flags | None, budget: Budget) -> int:
-        """Write the edges of a shard from number ``edge`` on, and return the next number."""
-        search, native = self._search, self._search.native
-        blocks, places, job = search.scratch(_ROOM), np.empty(2 * c.ROWS, np.int64), np.zeros(c.SIZE, np.int64)
-        arrays = {
-            c.JOB_OFFSETS: graph.offsets,
-            c.JOB_TARGETS: graph.targets,
-            c.JOB_INSTANCES: graph.instances,
-            c.JOB_ASKS: self._asks,
-            c.JOB_BUSY: self.busy,
-            c.JOB_KEPT: kept,
-            c.JOB_PLACES: places,
-        }
-        for slot, array in arrays.items():
-            job[slot] = 0 if array is None else array.ctypes.data
-        job[c.JOB_INSTANCE_BYTES], job[c.JOB_BUSY_BYTES] = graph.instances.itemsize, self.busy.itemsize
-        job[c.JOB_BLOCKS :][: len(blocks)] = [block.address for block in blocks]
-        job[c.JOB_BASES :][: len(blocks)] = search.offsets[:-1]
-        count = search.shards[shard].count
-        for first in range(0, count, _PART):
+    def _fill(self, graph: Graph, edges: Edges, shard: int, recorded: bool, kept: Flags | None, budget: Budget) -> None:
+        """Add the edges of a shard to the graph. Unless they are ``recorded``, its states are expanded again."""
+        search, native, bases = self._search, self._search.native, self._search.offsets
+        blocks = [] if recorded else search.scratch(_ROOM)
+        addresses = np.array([block.address for block in blocks], np.int64)
+        if blocks:
+            edges.attach(shard, blocks[shard])
+            blocks[shard].words[c.MOVES_ONLY] = 1
+        edge = start = shard * edges.targets.shape[1]
+        for first, states in search.parts(shard):
             budget.check_time()
-            before, last = edge, min(count, first + _PART)
-            edge = native.kernels.link(
-                job.ctypes.data, native.program_address, native.workspace, shard, first, last, edge
+            if blocks:
+                blocks[shard].words[c.EDGE] = edge - start
+                native.kernels.link(
+                    addresses.ctypes.data, native.program_address, native.workspace, shard, first + len(states)
+                )
+            before = edge
+            edge = analysis_kernel(analyses.index_edges)(
+                *graph.arguments,
+                graph.instances.ctypes.data,
+                edges.degrees[shard, first:].ctypes.data,
+                graph.instances.itemsize,
+                int(bases[shard]) + first,
+                len(states),
+                edge,
+                bases.ctypes.data,
+                len(search.shards),
+                self._asks.ctypes.data,
+                self.busy.ctypes.data,
+                self.busy.itemsize,
+                0 if kept is None else kept.ctypes.data,
             )
-            budget.take((edge - before) * self._edge_bytes)
-        return edge
+            if kept is not None:
+                budget.take((edge - before) * self._edge_bytes + len(states) * edges.degrees.itemsize)
 
 
-__all__ = ["Components", "Flags", "Graph", "Graphs"]
+__all__ = ["Components", "Flags", "Graph", "Graphs", "ranges_of"]

@@ -36,10 +36,10 @@ class Kernels:
     expand: Callable[[int, int, int, int, int], int]
     evaluate: Callable[[int, int, int, int], None]
     records: Callable[[int, int, int, int, int], None]
-    insert: Callable[[int, int, int], None]
-    find: Callable[[int, int, int], None]
+    insert: Callable[[int, int, int, int], None]
+    find: Callable[[int, int, int, int], None]
     rehash: Callable[[int], None]
-    link: Callable[[int, int, int, int, int, int, int], int]
+    link: Callable[[int, int, int, int, int], None]
     code: Code
 
 
@@ -64,6 +64,7 @@ def kernels(words: int, shards: int, collide: bool = False) -> Kernels:
 def _analyses() -> Code:
     return compile_kernels(
         (
+            analyses.index_edges,
             analyses.components,
             analyses.flag_cycles,
             analyses.spread_back,

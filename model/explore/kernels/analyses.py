@@ -1,25 +1,76 @@
 """Analyses of a finished search.
 
-The edges of node v lead to ``targets[offsets[v]:offsets[v + 1]]``. Flags are one byte for each node.
+A node's *span* is the number of its first edge, shifted left by DEGREE_BITS, plus its number of edges. Edges are
+indices into ``targets`` and ``instances``. Flags are one byte for each node.
 """
 
 from __future__ import annotations
 
 from typing import Final
 
-from model.explore.kernels.primitives import I32, I64, U8, U32, inline, load_sized, prefetch
+from model.explore.kernels.primitives import I32, I64, U8, U32, inline, load_sized, lowest_bit, prefetch, store_sized
 
 EXCLUDED: Final = 0xFFFFFFFF
 """The mark of a node that `components` ignores. Components get the marks below it, downwards."""
 AGAIN: Final = 1
 FAIR: Final = 2
+DEGREE_BITS: Final = 21
 _AHEAD: Final = 8
 _TILE: Final = 512
 
 
-def components(
-    offsets: I64, targets: I32, ranges: I64, count: int, marks: U32, order: I32, size: int, calls: I64
+@inline
+def first_edge(span: int) -> int:
+    """The first edge of a span."""
+    return span >> DEGREE_BITS
+
+
+@inline
+def end_edge(span: int) -> int:
+    """One more than the last edge of a span."""
+    return (span >> DEGREE_BITS) + (span & (1 << DEGREE_BITS) - 1)
+
+
+def index_edges(
+    spans: I64,
+    targets: U32,
+    instances: int,
+    degrees: int,
+    size: int,
+    first: int,
+    count: int,
+    edge: int,
+    bases: I64,
+    shards: int,
+    asks: I64,
+    busy: int,
+    busy_size: int,
+    kept: U8,
 ) -> int:
+    """Turn the recorded edges of ``count`` nodes from ``first``, which start at ``edge``, into those of the graph.
+
+    Targets become node numbers: ``bases`` has the first of each shard. ``busy`` receives for each node the union of
+    ``asks`` over its instances. If ``kept`` is given, the edges of other nodes are removed. Returns the next edge.
+    """
+    read, shift = edge, lowest_bit(shards)
+    for row in range(count):
+        degree, union = load_sized(degrees, size, row), 0
+        for j in range(degree):
+            target, instance = targets[read + j], load_sized(instances, size, read + j)
+            targets[edge + j] = bases[target & shards - 1] + (target >> shift)
+            union |= asks[instance]
+            if kept:
+                store_sized(instances, size, edge + j, instance)
+        store_sized(busy, busy_size, first + row, union)
+        read += degree
+        if kept and not kept[first + row]:
+            degree = 0
+        spans[first + row] = edge << DEGREE_BITS | degree
+        edge += degree
+    return edge
+
+
+def components(spans: I64, targets: I32, ranges: I64, count: int, marks: U32, order: I32, size: int, calls: I64) -> int:
     """Tarjan's strongly connected components of the ``size`` nodes whose mark is 0. Returns their number.
 
     Searches start from the nodes of ``count`` ranges, each two words. ``order`` receives the nodes by component, each
@@ -31,13 +82,22 @@ def components(
         for root in range(ranges[2 * number], ranges[2 * number + 1]):
             if marks[root]:
                 continue
+            # Most roots lead only to finished nodes.
+            low = EXCLUDED
+            for edge in range(first_edge(spans[root]), end_edge(spans[root])):
+                low = min(low, marks[targets[edge]])
+            if low:
+                found += 1
+                marks[root], order[done] = EXCLUDED - found, root
+                done += 1
+                continue
             depth, node, low, edge, end, following = 0, 0, 0, 0, 0, root
             while True:
                 if following >= 0:
                     calls[2 * depth], calls[2 * depth + 1] = node << 32 | low, edge
                     depth += 1
                     height += 1
-                    node, low, edge, end = following, height, offsets[following], offsets[following + 1]
+                    node, low, edge, end = following, height, first_edge(spans[following]), end_edge(spans[following])
                     marks[node], order[size - height] = height, node
                 following = -1
                 while edge < end:
@@ -50,7 +110,7 @@ def components(
                 if following >= 0:
                     for later in range(edge, end):
                         prefetch(marks + targets[later])
-                        prefetch(offsets + targets[later])
+                        prefetch(spans + targets[later])
                     continue
                 if low == marks[node]:
                     found += 1
@@ -63,7 +123,7 @@ def components(
                 if not depth:
                     break
                 node, edge = calls[2 * depth] >> 32, calls[2 * depth + 1]
-                low, end = min(low, calls[2 * depth] & 0xFFFFFFFF), offsets[node + 1]
+                low, end = min(low, calls[2 * depth] & 0xFFFFFFFF), end_edge(spans[node])
     return found
 
 
@@ -77,10 +137,10 @@ def component_end(marks: U32, order: I32, size: int, first: int) -> int:
 
 
 @inline
-def prefetch_edges(offsets: I64, targets: I32, order: I32, size: int, place: int) -> None:
+def prefetch_edges(spans: I64, targets: I32, order: I32, size: int, place: int) -> None:
     """Prefetch for a pass over ``order`` that is at ``place``."""
-    prefetch(offsets + order[min(place + 2 * _AHEAD, size - 1)])
-    prefetch(targets + offsets[order[min(place + _AHEAD, size - 1)]])
+    prefetch(spans + order[min(place + 2 * _AHEAD, size - 1)])
+    prefetch(targets + first_edge(spans[order[min(place + _AHEAD, size - 1)]]))
 
 
 def flag_cycles(marks: U32, order: I32, size: int, flags: U8) -> None:
@@ -90,16 +150,16 @@ def flag_cycles(marks: U32, order: I32, size: int, flags: U8) -> None:
             flags[order[place]], flags[order[place - 1]] = 1, 1
 
 
-def spread_back(offsets: I64, targets: I32, marks: U32, order: I32, size: int, flags: U8) -> None:
+def spread_back(spans: I64, targets: I32, marks: U32, order: I32, size: int, flags: U8) -> None:
     """Set the flags of the nodes in ``order`` that can reach a node whose flag is set."""
     first = 0
     while first < size:
         last, reaches = component_end(marks, order, size, first), 0
         for place in range(first, last):
-            prefetch_edges(offsets, targets, order, size, place)
+            prefetch_edges(spans, targets, order, size, place)
             node = order[place]
             reaches |= flags[node]
-            edge, end = offsets[node], offsets[node + 1]
+            edge, end = first_edge(spans[node]), end_edge(spans[node])
             while not reaches and edge < end:
                 reaches = flags[targets[edge]]
                 edge += 1
@@ -110,17 +170,17 @@ def spread_back(offsets: I64, targets: I32, marks: U32, order: I32, size: int, f
         first = last
 
 
-def visit(offsets: I64, targets: I32, unvisited: U8, queue: I32, size: int) -> None:
+def visit(spans: I64, targets: I32, unvisited: U8, queue: I32, size: int) -> None:
     """Clear the flags of the nodes that the ``size`` nodes in ``queue`` reach through flagged nodes.
 
     The queue has room for all flagged nodes and one more.
     """
     place = 0
     while place < size:
-        prefetch_edges(offsets, targets, queue, size, place)
+        prefetch_edges(spans, targets, queue, size, place)
         node = queue[place]
         place += 1
-        for edge in range(offsets[node], offsets[node + 1]):
+        for edge in range(first_edge(spans[node]), end_edge(spans[node])):
             target = targets[edge]
             queue[size] = target
             size += unvisited[target]
@@ -128,7 +188,7 @@ def visit(offsets: I64, targets: I32, unvisited: U8, queue: I32, size: int) -> N
 
 
 def classify(
-    offsets: I64,
+    spans: I64,
     targets: I32,
     instances: int,
     instance_bytes: int,
@@ -142,7 +202,7 @@ def classify(
     """Flag each node in ``order`` FAIR if its component has a fair cycle, AGAIN if a part with it may, else 0.
 
     ``demands`` has rows of ``words`` words, a bit for each fairness demand: scratch space, the weak ones, the strong
-    ones, and then those that each instance meets. Steps that change nothing do not count.
+    ones, and then those that each instance meets.
     """
     weak, strong, met = demands + words, demands + 2 * words, demands + 3 * words
     first = 0
@@ -152,10 +212,10 @@ def classify(
         for k in range(0 if unfair else words):
             always, ever, taken = -1, 0, 0
             for place in range(first, last):
-                prefetch_edges(offsets, targets, order, size, place)
+                prefetch_edges(spans, targets, order, size, place)
                 node, enabled = order[place], 0
-                for edge in range(offsets[node], offsets[node + 1]):
-                    bits = met[load_sized(instances, instance_bytes, edge) * words + k] & -(targets[edge] != node)
+                for edge in range(first_edge(spans[node]), end_edge(spans[node])):
+                    bits = met[load_sized(instances, instance_bytes, edge) * words + k]
                     enabled |= bits
                     taken |= bits & -(marks[targets[edge]] == marks[node])
                 always &= enabled
@@ -167,11 +227,8 @@ def classify(
             node = order[place]
             flags[node] = 0 if unfair else AGAIN if avoided else FAIR
             for k in range(words if flags[node] == AGAIN else 0):
-                for edge in range(offsets[node], offsets[node + 1]):
-                    if (
-                        targets[edge] != node
-                        and met[load_sized(instances, instance_bytes, edge) * words + k] & demands[k]
-                    ):
+                for edge in range(first_edge(spans[node]), end_edge(spans[node])):
+                    if met[load_sized(instances, instance_bytes, edge) * words + k] & demands[k]:
                         flags[node] = 0
         first = last
 

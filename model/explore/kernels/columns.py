@@ -5,7 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from model.explore.kernels import opcodes as op
-from model.explore.kernels.primitives import llvm
+from model.explore.kernels.primitives import inline, llvm
+
+_GROUPS = op.LANES // 64
+_MASK = f"<{_GROUPS} x i64>"
 
 
 class _Loop:
@@ -122,26 +125,24 @@ def _conversions() -> Iterator[tuple[int, str]]:
     yield loop.opcode, loop.result(f"and {narrow} {loop.let(f'or {narrow} {low}, {high}')}, {loop.number('d', 8)}", 8)
 
 
+def _mask(name: str) -> str:
+    """Text that loads as ``%name`` the mask whose operand is ``%name.n``."""
+    return f"""%{name}.o = and i64 %{name}.n, -2
+%{name}.r = getelementptr i8, ptr %registers, i64 %{name}.o
+%{name}.b = and i64 %{name}.n, 1
+%{name}.f = sub i64 0, %{name}.b
+%{name}.i = insertelement {_MASK} poison, i64 %{name}.f, i64 0
+%{name}.s = shufflevector {_MASK} %{name}.i, {_MASK} poison, <{_GROUPS} x i32> zeroinitializer
+%{name}.v = load {_MASK}, ptr %{name}.r, align 64
+%{name} = xor {_MASK} %{name}.v, %{name}.s"""
+
+
 def _and() -> str:
-    kind = f"<{op.LANES // 64} x i64>"
     lines = [f"op{op.AND}:"]
     for number, name in enumerate("rabc", 1):
-        lines += [
-            f"%{name}.p = getelementptr i64, ptr %at, i64 {number}",
-            f"%{name}.n = load i64, ptr %{name}.p",
-            f"%{name}.o = and i64 %{name}.n, -2",
-            f"%{name}.r = getelementptr i8, ptr %registers, i64 %{name}.o",
-        ]
-    for name in "abc":
-        lines += [
-            f"%{name}.b = and i64 %{name}.n, 1",
-            f"%{name}.f = sub i64 0, %{name}.b",
-            f"%{name}.i = insertelement {kind} poison, i64 %{name}.f, i64 0",
-            f"%{name}.s = shufflevector {kind} %{name}.i, {kind} poison, <{op.LANES // 64} x i32> zeroinitializer",
-            f"%{name}.v = load {kind}, ptr %{name}.r, align 64",
-            f"%{name} = xor {kind} %{name}.v, %{name}.s",
-        ]
-    lines += [f"%ab = and {kind} %a, %b", f"%abc = and {kind} %ab, %c", f"store {kind} %abc, ptr %r.r, align 64"]
+        lines += [f"%{name}.p = getelementptr i64, ptr %at, i64 {number}", f"%{name}.n = load i64, ptr %{name}.p"]
+    lines += [*map(_mask, "abc"), f"%ab = and {_MASK} %a, %b", f"%abc = and {_MASK} %ab, %c"]
+    lines += ["%r = getelementptr i8, ptr %registers, i64 %r.n", f"store {_MASK} %abc, ptr %r, align 64"]
     return "\n".join([*lines, "br label %next"])
 
 
@@ -175,4 +176,33 @@ def run_columns(instruction: int, workspace: int, lanes: int) -> int:
 
     Lanes beyond ``lanes`` hold arbitrary values afterwards.
     """
+    raise NotImplementedError
+
+
+_VALID_LANES = f"""%registers = inttoptr i64 %workspace to ptr
+%m.n = add i64 %mask, 0
+{_mask("m")}
+%valid.r = getelementptr i8, ptr %registers, i64 {op.VALID}
+%valid = load {_MASK}, ptr %valid.r, align 64
+%lanes = and {_MASK} %m, %valid"""
+
+
+@inline
+@llvm(f"""{_VALID_LANES}
+%counts = call {_MASK} @llvm.ctpop.v{_GROUPS}i64({_MASK} %lanes)
+%total = call i64 @llvm.vector.reduce.add.v{_GROUPS}i64({_MASK} %counts)
+ret i64 %total""")
+def count_lanes(workspace: int, mask: int) -> int:
+    """The number of states of a mask operand."""
+    raise NotImplementedError
+
+
+@inline
+@llvm(f"""{_VALID_LANES}
+%some = icmp ne {_MASK} %lanes, zeroinitializer
+%bits = bitcast <{_GROUPS} x i1> %some to i{_GROUPS}
+%result = zext i{_GROUPS} %bits to i64
+ret i64 %result""")
+def occupied_groups(workspace: int, mask: int) -> int:
+    """A bit for each group of 64 lanes in which a mask operand has a state."""
     raise NotImplementedError

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from model.explore.kernels import context as c
 from model.explore.kernels import opcodes as op
-from model.explore.kernels.columns import run_columns
+from model.explore.kernels.columns import count_lanes, occupied_groups, run_columns
 from model.explore.kernels.primitives import (
     I8,
     I64,
@@ -18,7 +18,7 @@ from model.explore.kernels.primitives import (
     prefetch,
     unrolled,
 )
-from model.explore.kernels.table import hash_of, shard_of
+from model.explore.kernels.table import hash_of, same, shard_of
 from model.explore.layout import INSTANCE_BITS
 
 
@@ -69,7 +69,7 @@ def records(block: I64, program: I64, workspace: int, given: I64, count: int) ->
             chosen[j] = 0
             for k in unrolled(WORDS):
                 successors[j * WORDS + k] = given[(first + j) * WORDS + k]
-        route(block, program, workspace, lanes, 0)
+        route(block, program, workspace, lanes, 0, given, 0)
 
 
 def run_tile(block: I64, program: I64, workspace: int, first: int, lanes: int, row: int, room: int) -> int:
@@ -96,13 +96,13 @@ def run_tile(block: I64, program: I64, workspace: int, first: int, lanes: int, r
                     sign = -(value < 0)
                     result[j] = (value ^ sign) // b ^ sign
             case op.TOTAL:
-                total += count_lanes(workspace, a, lanes)
+                total += count_lanes(workspace, a)
             case op.CUT:
                 if total > room:
                     lanes = max(1, lanes * room // total)
                     set_valid(workspace, lanes)
             case op.STEP:
-                count = choose_lanes(workspace, a, lanes)
+                count = choose_lanes(workspace, a)
                 produced += count
                 start_successors(states, at + b, workspace, count)
             case op.PATCH:
@@ -110,18 +110,22 @@ def run_tile(block: I64, program: I64, workspace: int, first: int, lanes: int, r
             case op.WIDE_PATCH:
                 wide_patch(I64(workspace + a), workspace, b, at[4], count)
             case op.ROUTE:
-                if count and not route(block, program, workspace, count, row << INSTANCE_BITS | a):
+                origin = row << INSTANCE_BITS | a
+                if count and not route(block, program, workspace, count, origin, states, block[c.MOVES_ONLY]):
                     return -lanes
             case op.COUNT:
-                I64(block[c.FIRED])[b] += count_lanes(workspace, a, lanes)
+                I64(block[c.FIRED])[b] += count_lanes(workspace, a)
             case op.QUIET:
                 if I64(block[c.SEEN])[a] == -1:
                     break
             case op.EVENT:
                 # An event that this tile has logged may still occur in an earlier state of it.
                 if (~I64(block[c.SEEN])[b >> 6] >> (b & 63) & 1) | (block[c.LOG_COUNT] > logged):
-                    if choose_lanes(workspace, a, lanes):
-                        log_event(block, logged, b, first + U32(workspace + op.CHOSEN)[0], at[4])
+                    group = lowest_bit(occupied_groups(workspace, a))
+                    if group < 64:
+                        log_event(
+                            block, logged, b, first + 64 * group + lowest_bit(mask_word(workspace, a, group)), at[4]
+                        )
             case op.STORE:
                 for j in range(lanes):
                     I64(block[c.OUTPUT])[first + j] = I64(workspace + a)[j]
@@ -145,19 +149,9 @@ def mask_word(workspace: int, mask: int, group: int) -> int:
     return (I64(workspace + (mask & -2))[group] ^ -(mask & 1)) & I64(workspace + op.VALID)[group]
 
 
-def count_lanes(workspace: int, mask: int, lanes: int) -> int:
-    """The number of states of the mask."""
-    count = 0
-    for group in range(lanes + 63 >> 6):
-        count += bit_count(mask_word(workspace, mask, group))
-    return count
-
-
-def choose_lanes(workspace: int, mask: int, lanes: int) -> int:
+def choose_lanes(workspace: int, mask: int) -> int:
     """List the states of the mask in CHOSEN, and return their number."""
-    groups = 0
-    for group in range(lanes + 63 >> 6):
-        groups |= (mask_word(workspace, mask, group) != 0) << group
+    groups = occupied_groups(workspace, mask)
     count = 0
     while groups:
         group = lowest_bit(groups)
@@ -196,7 +190,7 @@ def wide_patch(values: I64, workspace: int, word: int, shift: int, count: int) -
         target[j * WORDS] += values[U32(workspace + op.CHOSEN)[j]] << shift
 
 
-def route(block: I64, program: I64, workspace: int, count: int, origin: int) -> int:
+def route(block: I64, program: I64, workspace: int, count: int, origin: int, states: I64, moves_only: int) -> int:
     """Append the successors to the buffers of their shards. Returns 0 if one of them is full."""
     successors = I64(workspace + op.SUCCESSORS)
     if program[op.CANON]:
@@ -209,10 +203,11 @@ def route(block: I64, program: I64, workspace: int, count: int, origin: int) -> 
         to = I64(shard[c.CURSORS])
         if to - shard[c.BUFFERS] == size:
             return 0
-        shard[c.CURSORS] = to + (WORDS + 1)
+        lane = U32(workspace + op.CHOSEN)[j]
+        shard[c.CURSORS] = to + (0 if moves_only & same(state, states + lane * WORDS) else WORDS + 1)
         for k in unrolled(WORDS):
             to[k] = state[k]
-        to[WORDS] = (hashed >> 32 << 32) + origin + (U32(workspace + op.CHOSEN)[j] << INSTANCE_BITS)
+        to[WORDS] = (hashed >> 32 << 32) + origin + (lane << INSTANCE_BITS)
         # Another thread may have read what was here before.
         prefetch(to + 64)
     return 1

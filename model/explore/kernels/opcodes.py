@@ -11,6 +11,8 @@ from __future__ import annotations
 
 from typing import Final
 
+from model.explore.kernels.context import ROWS
+
 LANES: Final = 1024
 SIZE: Final = 6
 
@@ -58,4 +60,5 @@ VALID: Final = 0
 SAVED: Final = LANES // 8  # the cursors at the start of the tile
 PRODUCED: Final = SAVED + 128  # the number of successors of the tile
 CHOSEN: Final = PRODUCED + 128  # the lanes of the states that take the current step, 32 bits each
-SUCCESSORS: Final = CHOSEN + 4 * LANES + 128  # their successors; the registers follow
+PLACES: Final = CHOSEN + 4 * LANES + 128  # 32 bits for each row: scratch space for `record_edges`
+SUCCESSORS: Final = PLACES + 4 * ROWS  # the successors of the chosen states; the registers follow

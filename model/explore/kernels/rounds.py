@@ -5,8 +5,9 @@ from __future__ import annotations
 from typing import Final
 
 from model.explore.kernels import context as c
+from model.explore.kernels.edges import record_count, record_edges
 from model.explore.kernels.interpreter import expand
-from model.explore.kernels.primitives import I64, SHARDS, WORDS, atomic_increment, atomic_load, call, inline
+from model.explore.kernels.primitives import I64, SHARDS, U32, atomic_increment, atomic_load, call, inline
 from model.explore.kernels.table import insert
 
 # Some hundred microseconds, longer than threads usually wait for each other. Then they sleep: a thread that only
@@ -35,6 +36,10 @@ def run(blocks: I64, low: int, high: int, shared: I64, threads: int, me: int, wo
         arrivals += threads
         if not barrier(shared, arrivals):
             return 2
+        for shard in range(low, high):
+            block = I64(blocks[shard])
+            if block[c.TARGETS] and block[c.LINKED] < block[c.NEXT]:
+                record_edges(block, workspace)
         for thread in range(threads):
             status |= shared[c.STATUS + thread * c.STATUS_STRIDE]
         if status & _GROW:
@@ -52,10 +57,10 @@ def run(blocks: I64, low: int, high: int, shared: I64, threads: int, me: int, wo
             return 2
         for shard in range(low, high):
             for source in range(SHARDS):
-                slots = I64(blocks[source]) + shard
-                count = (slots[c.CURSORS] - slots[c.BUFFERS]) // (8 * (WORDS + 1))
-                if count:
-                    insert(I64(blocks[shard]), I64(slots[c.BUFFERS]), count)
+                block = I64(blocks[source])
+                if record_count(block, shard):
+                    given, numbers = I64(block[c.BUFFERS + shard]), U32(block[c.NUMBERS + shard])
+                    insert(I64(blocks[shard]), given, record_count(block, shard), numbers)
 
 
 def barrier(shared: I64, arrivals: int) -> int:

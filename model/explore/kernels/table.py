@@ -107,11 +107,11 @@ def tag_of(bits: int, hashed: int) -> int:
 
 @inline
 def guess(table: U32, bits: int, states: I64, hashed: int) -> int:
-    """The number plus one of the state that probably has this hash, or 0. Prefetches that state."""
+    """The number of the state that probably has this hash, or 0 if there is none. Prefetches that state."""
     bucket, numbers = U32(bucket_of(table, bits, hashed)), (1 << bits) - 1
     near = slots_between(bucket, tag_of(bits, hashed) + 1, numbers)
-    number = bucket[lowest_bit(near) & BUCKET - 1] & numbers & -(near != 0)
-    state = states + max(number - 1, 0) * WORDS
+    number = (bucket[lowest_bit(near) & BUCKET - 1] & numbers) - 1 & -(near != 0)
+    state = states + number * WORDS
     prefetch(state)
     if WORDS > 2:
         prefetch(state + (WORDS - 1))
@@ -135,9 +135,9 @@ def probe(table: U32, bits: int, states: I64, record: I64) -> int:
         bucket = U32(next_bucket(table, bits, bucket))
 
 
-def guess_all(block: I64, given: I64, count: int) -> None:
-    """The first two stages of the pipeline: write a `guess` for each record to GUESSES."""
-    table, bits, states, guesses = U32(block[c.TABLE]), block[c.BITS], I64(block[c.STATES]), U32(block[c.GUESSES])
+def guess_all(block: I64, given: I64, count: int, guesses: U32) -> None:
+    """The first two stages of the pipeline: write a `guess` for each record."""
+    table, bits, states = U32(block[c.TABLE]), block[c.BITS], I64(block[c.STATES])
     hashes = given + WORDS
     for j in range(min(count, AHEAD)):
         prefetch(bucket_of(table, bits, hashes[j * (WORDS + 1)]))
@@ -149,41 +149,41 @@ def guess_all(block: I64, given: I64, count: int) -> None:
         guesses[j] = guess(table, bits, states, hashes[j * (WORDS + 1)])
 
 
-def insert(block: I64, given: I64, count: int) -> None:
-    """Add the states of the records that are new, in order. Those beyond LIMIT are dropped."""
-    guess_all(block, given, count)
-    table, bits, states, guesses = U32(block[c.TABLE]), block[c.BITS], I64(block[c.STATES]), U32(block[c.GUESSES])
+def insert(block: I64, given: I64, count: int, numbers: U32) -> None:
+    """Add the states of the records that are new, in order, and write the ``numbers`` of all.
+
+    States beyond LIMIT are dropped.
+    """
+    guess_all(block, given, count, numbers)
+    table, bits, states, unknown = U32(block[c.TABLE]), block[c.BITS], I64(block[c.STATES]), U32(block[c.UNKNOWN])
+    size, limit, wrong = block[c.COUNT], block[c.LIMIT], 0
     # Collect the records whose guess is wrong without a branch, which could not be predicted.
-    unknown = 0
     for j in range(count):
-        number = guesses[j]
-        guesses[unknown] = j
-        unknown += 1 - ((number != 0) & same(states + max(number - 1, 0) * WORDS, given + j * (WORDS + 1)))
-    size, limit = block[c.COUNT], block[c.LIMIT]
-    for j in range(unknown):
-        record = given + guesses[j] * (WORDS + 1)
+        unknown[wrong] = j
+        wrong += 1 - ((size != 0) & same(states + numbers[j] * WORDS, given + j * (WORDS + 1)))
+    for j in range(wrong):
+        record = given + unknown[j] * (WORDS + 1)
         found = probe(table, bits, states, record)
-        if found >= 0:
-            continue
-        if size >= limit:
-            block[c.DROPPED] += 1
-            continue
-        for k in unrolled(WORDS):
-            states[size * WORDS + k] = record[k]
-        size += 1
-        U32(-found)[0] = tag_of(bits, record[WORDS]) | size
+        if found < 0:
+            if size >= limit:
+                block[c.DROPPED] += 1
+                continue
+            for k in unrolled(WORDS):
+                states[size * WORDS + k] = record[k]
+            U32(-found)[0] = tag_of(bits, record[WORDS]) | size + 1
+            found, size = size, size + 1
+        numbers[unknown[j]] = found
     block[c.COUNT] = size
 
 
-def find(block: I64, given: I64, count: int) -> None:
-    """Write the number of each record's state to GUESSES, or -1 if it is not in the table."""
-    guess_all(block, given, count)
-    table, bits, states, guesses = U32(block[c.TABLE]), block[c.BITS], I64(block[c.STATES]), U32(block[c.GUESSES])
+def find(block: I64, given: I64, count: int, numbers: U32) -> None:
+    """Write the ``numbers`` of the records' states: -1 for those that are not in the table."""
+    guess_all(block, given, count, numbers)
+    table, bits, states, size = U32(block[c.TABLE]), block[c.BITS], I64(block[c.STATES]), block[c.COUNT]
     for j in range(count):
-        number, record = guesses[j] - 1, given + j * (WORDS + 1)
-        if not (number >= 0) & same(states + max(number, 0) * WORDS, record):
-            number = max(probe(table, bits, states, record), -1)
-        guesses[j] = number
+        record = given + j * (WORDS + 1)
+        if not (size != 0) & same(states + numbers[j] * WORDS, record):
+            numbers[j] = max(probe(table, bits, states, record), -1)
 
 
 def rehash(block: I64) -> None:

@@ -15,7 +15,7 @@ import numpy as np
 from numpy.typing import NDArray
 
 from model.explore.codegen.native import analysis_kernel
-from model.explore.graph import Flags, Graph
+from model.explore.graph import Flags, Graph, ranges_of
 from model.explore.kernels import analyses
 from model.explore.search.budget import Budget
 from model.explore.traces.steps import Numbers
@@ -98,13 +98,11 @@ class FairParts:
         for first in range(0, len(self.states), _CHUNK):
             budget.check_time()
             states = self.states[first : first + _CHUNK]
-            edges, counts = edges_of(graph.offsets, states), graph.offsets[states + 1] - graph.offsets[states]
-            sources, starts = np.repeat(states, counts), np.cumsum(counts) - counts
-            moves = graph.targets[edges] != sources
-            met = demanded.of[graph.instances[edges]] * moves[:, None]
+            edges, counts = graph.edges_of(states)
+            starts, met = np.cumsum(counts) - counts, demanded.of[graph.instances[edges]]
             # Every state on a cycle has an edge.
             self.enabled[first : first + _CHUNK] = np.bitwise_or.reduceat(met, starts, axis=0)
-            inner = moves & (marks[graph.targets[edges]] == marks[sources])
+            inner = marks[graph.targets[edges]] == np.repeat(marks[states], counts)
             self.offsets[first + 1 :][: len(states)] = np.add.reduceat(inner, starts, dtype=np.int64)
             targets.append(np.searchsorted(self.states, graph.targets[edges[inner]]).astype(np.int32))
             instances.append(graph.instances[edges[inner]])
@@ -116,10 +114,7 @@ class FairParts:
 
 def edges_of(offsets: Numbers, nodes: Numbers) -> Numbers:
     """The numbers of the edges of ``nodes``, one node after the other."""
-    firsts, counts = offsets[nodes], offsets[nodes + 1] - offsets[nodes]
-    numbers: Numbers = np.repeat(firsts - np.cumsum(counts) + counts, counts)
-    numbers += np.arange(len(numbers))
-    return numbers
+    return ranges_of(offsets[nodes], offsets[nodes + 1] - offsets[nodes])
 
 
 __all__ = ["Demanded", "FairParts", "Masks", "any_bit", "demanded_of", "edges_of", "fair_states"]

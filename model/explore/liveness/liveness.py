@@ -22,9 +22,10 @@ from model.explore.liveness.region import Region
 from model.explore.liveness.shortest import loops_of
 from model.explore.liveness.stems import simple_way
 from model.explore.search.budget import Budget, OutOfBudget
+from model.explore.search.edges import smallest
 from model.explore.search.search import Search
 from model.explore.traces.recover import Recovery
-from model.explore.traces.steps import Steps, smallest
+from model.explore.traces.steps import Steps
 from model.language import Property
 from model.lowering.lower import LiveClaim
 from model.semantics import Semantics

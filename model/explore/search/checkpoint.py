@@ -264,9 +264,7 @@ def _fits(search: Search) -> bool:
         blocks[0].rewind()
         native.records(blocks[0].address, states.ctypes.data, len(states))
         for shard, block in enumerate(blocks):
-            records = blocks[0].records(shard)
-            native.kernels.find(block.address, records.ctypes.data, len(records))
-            yield block.guesses[: len(records)].view(np.int32)
+            yield blocks[0].send(shard, native.kernels.find, block).view(np.int32)
 
     initial = initial_batches(search.program, native, room)
     if any((found < 0).any() for states in initial for found in numbers_of(states)):

@@ -14,6 +14,7 @@ import os
 import resource
 import sys
 from pathlib import Path
+from typing import Any
 
 import numpy as np
 import psutil
@@ -155,6 +156,15 @@ def _ask_for_huge_pages(where: mmap.mmap, first: int, size: int) -> None:
             return
 
 
+def sparse(rows: int, columns: int, kind: np.dtype[Any]) -> NDArray[Any]:
+    """Zeros that take memory only where they are written. Each row starts in small pages, as it may stay short."""
+    row = columns * kind.itemsize
+    where = _mapped(max(1, rows * row))
+    for first in range(0, rows * row, row):
+        _ask_for_huge_pages(where, (first + _HUGE) // mmap.PAGESIZE * mmap.PAGESIZE, row - _HUGE)
+    return np.frombuffer(where, kind, rows * columns).reshape(rows, columns)
+
+
 def reserve(beyond: bool = False) -> int:
     """Bytes that one growing array may ever take: all memory there is, or ``beyond`` that many times more."""
     return int(psutil.virtual_memory().total) * (_BEYOND if beyond else 1)
@@ -187,4 +197,4 @@ def default_budget() -> int:
     return int(available_memory() * _SHARE)
 
 
-__all__ = ["Array", "available_memory", "default_budget", "reserve"]
+__all__ = ["Array", "available_memory", "default_budget", "reserve", "sparse"]

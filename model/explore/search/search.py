@@ -21,6 +21,7 @@ from model.explore.codegen.native import Native, nap_address
 from model.explore.kernels import context as c
 from model.explore.packing import PackedProgram
 from model.explore.search.batches import batch_ends
+from model.explore.search.edges import Edges, Recording
 from model.explore.search.growth import Growth
 from model.explore.search.initial import initial_batches
 from model.explore.search.limits import Limits, Progress
@@ -98,6 +99,7 @@ class Search:
         spill: Spill | None = None,
         first_bits: int = _FIRST_BITS,
         room: int = _ROOM,
+        edges: bool = False,
     ) -> None:
         if threads < 1:
             raise ValueError(f"threads is at least 1, found {threads}")
@@ -129,6 +131,9 @@ class Search:
         self._lost: int | None = None
         self._started = self._reported = 0.0
         self.growth: Final = Growth(self.shards, native.kernels, limits.memory, limits.states, spill, self._threads)
+        self._edges = Recording(program, self.shards, self.growth, wanted=edges)
+        for shard in self.shards:
+            shard.block.words[c.MOVES_ONLY] = 1
 
     # ---- what was found
 
@@ -220,6 +225,10 @@ class Search:
         nearer = zip(self.parents[mark], ends, self.starts[depth - 1], self.starts[depth], strict=True)
         return [range(max(first, low), min(last, high)) for first, last, low, high in nearer]
 
+    def take_edges(self) -> Edges | None:
+        """The edges that were recorded, if they were asked for and all are there. The search lets go of them."""
+        return self._edges.take()
+
     def scratch(self, room: int = 0) -> list[Block]:
         """Blocks of its own over this search's states and tables, to look things up with."""
         blocks = []
@@ -282,9 +291,8 @@ class Search:
             first.rewind()
             self.native.records(first.address, batch.ctypes.data, len(batch))
             for number, shard in enumerate(self.shards):
-                records = first.records(number)
-                self.growth.prepare(number, len(records))
-                kernels.insert(shard.block.address, records.ctypes.data, len(records))
+                self.growth.prepare(number, len(first.records(number)))
+                first.send(number, kernels.insert, shard.block)
         self._check_time(True)
         if self.growth.dropped:
             self._lost = -1
@@ -302,6 +310,8 @@ class Search:
         if self._saving is not None and not self._warned and (self.growth.final or self.growth.tight):
             self._warned = True
             self._saving.before_losing(self)
+        if self.resumed or self.growth.tight or not self._edges.fits:
+            self._edges.drop()
         must_grow = self._run_exactly() if self.growth.tight else self._run_threads(helpers)
         if self.growth.dropped and self._lost is None:
             self._lost = self._level
@@ -370,7 +380,7 @@ class Search:
                 # On a long chain of single states most shards have none, and asking for room takes the longest.
                 if len(records):
                     self.growth.prepare(number, len(records))
-                    self.native.kernels.insert(shard.block.address, records.ctypes.data, len(records))
+                    source.block.send(number, self.native.kernels.insert, shard.block)
         self.growth.update()
         return False
 

@@ -7,7 +7,7 @@ import array
 import bisect
 import functools
 import math
-from collections.abc import Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from typing import Any, Final
 
 import numpy as np
@@ -37,24 +37,26 @@ class Block:
         records = room + max(1, len(program.instances))
         self.words = _zeros((c.SIZE,), np.int64)
         self.buffers = _zeros((shards, records, self.record_words), np.uint64)
-        self.guesses = _zeros((records,), np.uint32)
+        self.numbers = _zeros((shards, -(-records // 32) * 32), np.uint32)
+        self.unknown = _zeros((records,), np.uint32)
         self.seen = _zeros((len(program.events) // 64 + 1,), np.uint64)
         self.fired = _zeros((program.actions,), np.int64)
         self.log = _zeros((len(program.events) + 1, c.LOG_WORDS), np.int64)
-        for slot, used in ((c.GUESSES, self.guesses), (c.SEEN, self.seen), (c.FIRED, self.fired), (c.LOG, self.log)):
+        for slot, used in ((c.UNKNOWN, self.unknown), (c.SEEN, self.seen), (c.FIRED, self.fired), (c.LOG, self.log)):
             self.words[slot] = used.ctypes.data
         self.words[c.ROOM] = room
         self.words[c.MOST] = shards * records
         self.words[c.BYTES] = self.buffers[0].nbytes
         for s in range(shards):
             self.words[c.BUFFERS + s] = self.buffers[s].ctypes.data
+            self.words[c.NUMBERS + s] = self.numbers[s].ctypes.data
         self.address: Final = int(self.words.ctypes.data)
 
     @functools.cached_property
     def nbytes(self) -> int:
         """Memory of all its arrays, the buffers only as far as they are usually filled."""
         used = self.shards * self.record_words * 8 * int(self.words[c.ROOM])
-        return used + sum(a.nbytes for a in (self.words, self.guesses, self.seen, self.fired, self.log))
+        return used + sum(a.nbytes for a in (self.words, self.numbers, self.unknown, self.seen, self.fired, self.log))
 
     def rewind(self) -> None:
         """Empty all buffers."""
@@ -64,6 +66,12 @@ class Block:
         """What was written for ``shard``: shape (records, words + 1)."""
         used = int(self.words[c.CURSORS + shard] - self.words[c.BUFFERS + shard])
         return self.buffers[shard, : used // (8 * self.record_words)]
+
+    def send(self, shard: int, kernel: Callable[[int, int, int, int], None], target: Block) -> NDArray[np.uint32]:
+        """Call the `insert` or `find` kernel of ``target`` on the records for ``shard``, and return their numbers."""
+        records = self.records(shard)
+        kernel(target.address, records.ctypes.data, len(records), self.numbers[shard].ctypes.data)
+        return self.numbers[shard, : len(records)]
 
 
 def _zeros(shape: tuple[int, ...], kind: type[np.generic]) -> NDArray[Any]:

@@ -15,6 +15,7 @@ from numpy.typing import NDArray
 
 from model.explore.kernels import context as c
 from model.explore.search.budget import Budget
+from model.explore.search.edges import smallest
 from model.explore.search.search import Found, Search
 from model.explore.search.shard import instances_of, rows_of
 from model.lowering.ground import Node
@@ -23,11 +24,6 @@ _ROOM = 1 << 14
 _STATES = 1 << 16
 
 Numbers = NDArray[np.int64]
-
-
-def smallest(bits: int) -> np.dtype[Any]:
-    """The smallest unsigned type with this many bits, at most 64."""
-    return next(np.dtype(d) for d in (np.uint8, np.uint16, np.uint32, np.uint64) if 8 * np.dtype(d).itemsize >= bits)
 
 
 @dataclass(frozen=True, slots=True)
@@ -146,12 +142,11 @@ class Steps:
                 records = block.records(to)
                 if not len(records):
                     continue
-                native.kernels.find(target.address, records.ctypes.data, len(records))
                 rows.append(rows_of(records))
                 instances.append(instances_of(records))
-                targets.append(target.guesses[: len(records)].astype(np.int64) + self.offsets[to])
+                targets.append(block.send(to, native.kernels.find, target).astype(np.int64) + self.offsets[to])
             yield Batch(numbers[first:last], *map(np.concatenate, (rows, targets, instances)))
             first = last
 
 
-__all__ = ["Batch", "Numbers", "Steps", "smallest"]
+__all__ = ["Batch", "Numbers", "Steps"]

@@ -59,16 +59,15 @@ class Table:
             if self.shard.count + self.room > self.shard.capacity:
                 self.shard.rows.grow(2 * self.shard.rows.size)
                 self.connect()
-            records = self.records(given[first : first + self.room])
-            self.kernels.insert(self.shard.block.address, records.ctypes.data, len(records))
+            self.records(given[first : first + self.room])
+            self.shard.block.send(0, self.kernels.insert, self.shard.block)
 
     def find(self, states: Iterable[tuple[int, ...]]) -> list[int]:
         given = np.array(list(states), np.uint64).reshape(-1, self.shard.row_bytes // 8)
         found: list[int] = []
         for first in range(0, len(given), self.room):
-            records = self.records(given[first : first + self.room])
-            self.kernels.find(self.shard.block.address, records.ctypes.data, len(records))
-            found += self.shard.block.guesses[: len(records)].view(np.int32).tolist()
+            self.records(given[first : first + self.room])
+            found += self.shard.block.send(0, self.kernels.find, self.shard.block).view(np.int32).tolist()
         return found
 
     def grow(self, bits: int) -> None:

@@ -13,6 +13,7 @@ from hypothesis import strategies as st
 
 from model.explore import Exploration, explore
 from model.explore.graph import Graph
+from model.explore.kernels.analyses import DEGREE_BITS
 from model.explore.liveness.liveness import Liveness
 from model.explore.search.budget import Budget
 from model.explore.traces.recover import Recovery
@@ -283,7 +284,8 @@ def ample() -> Budget:
 def graph_of(offsets: list[int], targets: list[int]) -> Graph:
     n = len(offsets) - 1
     ranges = np.array([[n // 2, n], [0, n // 2]], np.int64)
-    return Graph(np.array(offsets, np.int64), np.array(targets, np.int32), np.zeros(len(targets), np.uint8), ranges)
+    spans = np.array(offsets[:-1], np.int64) << DEGREE_BITS | np.diff(offsets)
+    return Graph(spans, np.array(targets, np.int32), np.zeros(len(targets), np.uint8), ranges)
 
 
 @given(graphs())
