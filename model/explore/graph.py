@@ -23,8 +23,12 @@ from model.explore.traces.steps import Numbers
 Flags = NDArray[np.uint8]
 """1 or 0 for each state."""
 
+WORK_BYTES: Final = 48
+"""Memory for each state that deciding one claim may need."""
 _ROOM: Final = 1 << 11
 _CALL_BYTES: Final = 16
+_SWEEPS: Final = 8  # about as many passes over the edges cost as much as a depth-first search
+_SKIPPED: Final = 16  # this many states that are flagged already cost a pass as much as one that is not
 
 
 def ranges_of(firsts: Numbers, counts: Numbers) -> Numbers:
@@ -73,26 +77,38 @@ class Graph:
         firsts, counts = np.divmod(self.spans[states], 1 << analyses.DEGREE_BITS)
         return ranges_of(firsts, counts), counts
 
-    def components(self, inside: Flags | None, budget: Budget) -> Components:
-        """The components of the subgraph of the states ``inside``, or of all states."""
+    def components(self, inside: Flags, budget: Budget) -> Components:
+        """The components of the subgraph of the states ``inside``."""
         budget.check_time()
         count = len(self.spans)
-        size = count if inside is None else int(np.count_nonzero(inside))
+        size = int(np.count_nonzero(inside))
         budget.take(4 * count + 4 * size)
         budget.part().take(_CALL_BYTES * size)
         # Less one, 1 is 0 and 0 is EXCLUDED.
-        marks = np.zeros(count, np.uint32) if inside is None else np.subtract(inside, 1, dtype=np.uint32)
+        marks = np.subtract(inside, 1, dtype=np.uint32)
         found, calls = Components(marks, np.empty(size, np.int32)), np.empty(_CALL_BYTES * size, np.uint8)
         analysis_kernel(analyses.components)(
             *self.arguments, self.ranges.ctypes.data, len(self.ranges), *found.arguments, calls.ctypes.data
         )
         return found
 
-    def cyclic(self, components: Components) -> Flags:
-        """The states whose component has other states."""
-        flags = np.zeros(len(components.marks), np.uint8)
+    def cyclic(self, inside: Flags, budget: Budget) -> Flags:
+        """The states on cycles that stay ``inside``."""
+        components, flags = self.components(inside, budget.part()), np.zeros_like(inside)
         analysis_kernel(analyses.flag_cycles)(*components.arguments, flags.ctypes.data)
         return flags
+
+    def sweep(self, flags: Flags, budget: Budget) -> None:
+        """Flag states that can reach a flagged state. This usually finds all, at a fraction of the cost of components."""
+        left = len(flags) - int(np.count_nonzero(flags))
+        work = _SWEEPS * left
+        while left and work > 0:
+            budget.check_time()
+            changes = analysis_kernel(analyses.sweep)(
+                *self.arguments, self.ranges.ctypes.data, len(self.ranges), flags.ctypes.data
+            )
+            work -= left + len(flags) // _SKIPPED
+            left = left - changes if changes else 0
 
     def spread_back(self, components: Components, flags: Flags) -> None:
         """Also flag the states of ``components`` that can reach a flagged state."""
@@ -113,7 +129,7 @@ class Graphs:
     """Builds the graph of a complete ``search``, or parts of it where the whole does not fit in the budget.
 
     ``asks`` has a word of bits for each instance. Once any graph is built, ``busy`` has for each state the union of
-    those words over the steps that change it.
+    those words over the steps that change it, and ``restarts`` says whether a step leads back to the first initial state.
     """
 
     def __init__(self, search: Search, asks: NDArray[np.uint64], budget: Budget) -> None:
@@ -121,20 +137,23 @@ class Graphs:
         self._asks: Final = asks
         self._budget: Final = budget
         self._edge_bytes: Final = 4 + instance_type(search.program).itemsize
+        self._initial: Final = next(
+            int(at) for at, count in zip(search.offsets, search.starts[1], strict=False) if count
+        )
+        self.restarts = False
         self.busy: Final = np.empty(search.count, smallest(int(np.bitwise_or.reduce(asks)).bit_length()))
 
     @functools.cached_property
-    def whole(self) -> tuple[Graph, Components] | None:
-        """The graph of all states and its components, or None if they leave too little memory to work with them."""
+    def whole(self) -> Graph | None:
+        """The graph of all states, or None if it leaves too little memory to work with it."""
         search, budget = self._search, self._budget.part()
         recorded = search.take_edges()
-        kept = search.count * (8 + 8 + self.busy.itemsize) + search.transitions * self._edge_bytes
-        if not budget.has(kept + search.count * (16 + _CALL_BYTES)):
+        kept = search.count * (8 + 1 + self.busy.itemsize) + search.transitions * self._edge_bytes
+        if not budget.has(kept + search.count * WORK_BYTES):
             return None
         graph = self._build(recorded, None, budget)
-        components = graph.components(None, budget)
         self._budget.take(kept)
-        return graph, components
+        return graph
 
     def part(self, kept: Flags, budget: Budget) -> Graph:
         """The graph in which only the ``kept`` states have edges."""
@@ -200,8 +219,10 @@ class Graphs:
                 self.busy.itemsize,
                 0 if kept is None else kept.ctypes.data,
             )
+            if (graph.targets[before:edge] == self._initial).any():
+                self.restarts = True
             if kept is not None:
                 budget.take((edge - before) * self._edge_bytes + len(states) * edges.degrees.itemsize)
 
 
-__all__ = ["Components", "Flags", "Graph", "Graphs", "ranges_of"]
+__all__ = ["WORK_BYTES", "Components", "Flags", "Graph", "Graphs", "ranges_of"]

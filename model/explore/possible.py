@@ -1,7 +1,7 @@
 """``possible(p)``: can a state where p holds be reached from every state?
 
-States that can reach p are flagged, backwards along the state graph. If the graph does not fit in memory, one pass over
-the states, last level first, flags most of them without it, and only the edges of the rest are kept.
+States that can reach p are flagged. Passes over the states, last level first, flag most of them, and the strongly
+connected components of the rest decide those. If the state graph does not fit in memory, only the rest get edges.
 """
 
 from __future__ import annotations
@@ -25,24 +25,24 @@ def first_stuck(search: Search, graphs: Graphs, goal: Node, budget: Budget) -> F
     budget.take(2 * search.count)
     flags = steps.bits([goal], budget)
     if whole is not None:
-        graph, components = whole
-        graph.spread_back(components, flags)
-    elif not _sweep(steps, flags, budget):
+        whole.sweep(flags, budget)
+    else:
+        _sweep(steps, flags, budget)
+    if not flags.all():
         rest = flags ^ 1
-        graph = graphs.part(rest, budget)
+        graph = whole or graphs.part(rest, budget)
         graph.spread_back(graph.components(rest, budget), flags)
     shards = np.split(flags, search.offsets[1:-1])
     stuck = [Found(shard, int(own.argmin())) for shard, own in enumerate(shards) if not own.all()]
     return min(stuck, key=lambda at: (search.depth_of(at), at.number, at.shard), default=None)
 
 
-def _sweep(steps: Steps, flags: Flags, budget: Budget) -> bool:
-    """Flag the states with a step to a flagged one, last level first. Returns whether all are flagged."""
+def _sweep(steps: Steps, flags: Flags, budget: Budget) -> None:
+    """Flag the states with a step to a flagged one, last level first."""
     for level in steps.backwards(_SMALL_LEVEL):
         for batch in steps.batches(level[flags[level] == 0]):
             budget.check_time()
             flags[batch.sources[flags[batch.targets] != 0]] = 1
-    return bool(flags.all())
 
 
 __all__ = ["first_stuck"]

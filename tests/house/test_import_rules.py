@@ -59,7 +59,7 @@ def violations(root: Path) -> Iterator[str]:
 
 
 # Each part of the explorer may import those before it.
-PARTS = ["symmetry", "codegen", "search", "traces", "liveness", "coverage", "walks"]
+PARTS = ["symmetry", "kernels", "codegen", "search", "traces", "liveness", "coverage", "walks"]
 
 
 def upwards(root: Path) -> Iterator[str]:

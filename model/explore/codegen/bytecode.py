@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+import contextlib
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from typing import Final
 
@@ -22,6 +23,8 @@ _MASK, _NARROW, _WIDE = op.LANES // 8, op.LANES, 8 * op.LANES
 _TRUE, _FALSE = 0, 1
 _ARITHMETIC: Final = {"+": op.ADD, "-": op.SUBTRACT, "*": op.MULTIPLY, "min": op.MIN, "max": op.MAX}
 _DEADLOCK, _RANGE, _WRITE = 0, 1, 2
+_Occurrence = tuple[int, int, int, Node]
+"""An event, the instance or -1, and the mask and the condition that must both hold."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -39,24 +42,32 @@ def successors_code(program: PackedProgram) -> Bytecode:
     for guard in guards:
         code.effect(op.TOTAL, (guard,))
     code.effect(op.CUT)
-    events = []
+    sound = []
     for instance, guard in zip(program.instances, guards, strict=True):
-        clash, outside = code.value(instance.write_fault), code.value(instance.range_fault)
-        sound = code.both([guard, clash ^ 1, outside ^ 1])
-        code.step(instance, sound)
-        events.append((instance, guard, clash, outside, sound))
+        sound.append(code.both([guard, code.value(instance.write_fault) ^ 1, code.value(instance.range_fault) ^ 1]))
+        code.step(instance, sound[-1])
     # A step may overflow a buffer and start the tile again, so counting and logging come after all steps.
     for instance, guard in zip(program.instances, guards, strict=True):
         code.effect(op.COUNT, (guard,), instance.action)
     code.effect(op.QUIET, (), len(program.events) // 64)
-    for event, condition in program.state_events:
-        code.event(event, -1, [code.value(condition)])
-    for instance, guard, clash, outside, sound in events:
-        code.event(_WRITE, instance.number, [guard, clash])
-        code.event(_RANGE, instance.number, [guard, clash ^ 1, outside])
-        for event, condition in instance.events:
-            code.event(event, instance.number, [sound, code.value(condition)])
-    code.event(_DEADLOCK, -1, [code.value(program.terminal) ^ 1, *(guard ^ 1 for guard in guards)])
+    violation = [event.is_violation for event in program.events]
+    expected: dict[int, list[_Occurrence]] = {}
+    steps = [(i.number, mask, i.events) for i, mask in zip(program.instances, sound, strict=True)]
+    for number, mask, conditions in [(-1, _TRUE, program.state_events), *steps]:
+        code.events([(event, number, mask, node) for event, node in conditions if violation[event]])
+        for event, node in conditions:
+            if not violation[event]:
+                expected.setdefault(event, []).append((event, number, mask, node))
+    for instance, guard in zip(program.instances, guards, strict=True):
+        code.events([(_WRITE, instance.number, guard, instance.write_fault)])
+        if instance.range_fault is not program.graph.false:
+            no_clash = code.both([guard, code.value(instance.write_fault) ^ 1])
+            code.events([(_RANGE, instance.number, no_clash, instance.range_fault)])
+    code.events([(_DEADLOCK, -1, code.both([guard ^ 1 for guard in guards]), program.graph.no(program.terminal))])
+    # Goals and premises are usually seen early, and need no evaluation from then on.
+    for event, occurrences in expected.items():
+        with code.unless_seen(event):
+            code.events(occurrences)
     return code.finish()
 
 
@@ -139,10 +150,22 @@ class _Assembler:
     def _choice(self, condition: int, then: int, otherwise: int) -> int:
         return self.both([self.both([condition, then]) ^ 1, self.both([condition ^ 1, otherwise]) ^ 1]) ^ 1
 
-    def event(self, event: int, instance: int, masks: Sequence[int]) -> None:
-        """Log ``event`` where all ``masks`` are set."""
-        if (mask := self.both(masks)) != _FALSE:
-            self.effect(op.EVENT, (mask,), event, instance)
+    def events(self, occurrences: Sequence[_Occurrence]) -> None:
+        """Log events where they occur."""
+        values = [self.value(condition) for _, _, _, condition in occurrences]
+        for (event, instance, mask, _), value in zip(occurrences, values, strict=True):
+            if value != _FALSE:
+                self.effect(op.EVENT, (mask, value), event, instance)
+
+    @contextlib.contextmanager
+    def unless_seen(self, event: int) -> Iterator[None]:
+        """Skip what is appended inside once ``event`` was seen. Only more such sections may follow."""
+        sizes = len(self._computed), len(self._values)
+        self.effect(op.SKIP, (), event, 0)
+        yield
+        for known, size in zip((self._computed, self._values), sizes, strict=True):
+            while len(known) > size:
+                known.popitem()
 
     # ---- expressions
 
@@ -272,7 +295,7 @@ class _Assembler:
         kinds, places = self._kinds, {0: op.VALID}
         after_code = op.HEADER + op.SIZE * len(self._instructions)
         words = [0] * after_code + self._constants
-        at = after_code
+        at, section_end = after_code, after_code - op.SIZE
         for opcode, result, operands, numbers in reversed(self._instructions):
             if result and result >> 1 not in places:
                 continue
@@ -298,6 +321,8 @@ class _Assembler:
             if opcode == op.STEP:
                 # Relative to the instruction, as unused instructions are left out.
                 row[3] += after_code - at
+            elif opcode == op.SKIP:
+                row[3], section_end = section_end - at, at
             words[at : at + len(row)] = row
         return Bytecode(np.array(words[at - op.HEADER :], np.int64), end)
 

@@ -67,6 +67,7 @@ def _analyses() -> Code:
             analyses.index_edges,
             analyses.components,
             analyses.flag_cycles,
+            analyses.sweep,
             analyses.spread_back,
             analyses.visit,
             analyses.classify,

@@ -99,6 +99,10 @@ def components(spans: I64, targets: I32, ranges: I64, count: int, marks: U32, or
                     height += 1
                     node, low, edge, end = following, height, first_edge(spans[following]), end_edge(spans[following])
                     marks[node], order[size - height] = height, node
+                    # Let the cache misses of all successors overlap.
+                    for later in range(edge, end):
+                        prefetch(marks + targets[later])
+                        prefetch(targets + first_edge(spans[targets[later]]))
                 following = -1
                 while edge < end:
                     mark = marks[targets[edge]]
@@ -108,9 +112,6 @@ def components(spans: I64, targets: I32, ranges: I64, count: int, marks: U32, or
                         break
                     low = min(low, mark)
                 if following >= 0:
-                    for later in range(edge, end):
-                        prefetch(marks + targets[later])
-                        prefetch(spans + targets[later])
                     continue
                 if low == marks[node]:
                     found += 1
@@ -146,8 +147,23 @@ def prefetch_edges(spans: I64, targets: I32, order: I32, size: int, place: int) 
 def flag_cycles(marks: U32, order: I32, size: int, flags: U8) -> None:
     """Set the flags of the nodes whose component has other nodes."""
     for place in range(1, size):
+        prefetch(marks + order[min(place + 4 * _AHEAD, size - 1)])
         if marks[order[place]] == marks[order[place - 1]]:
             flags[order[place]], flags[order[place - 1]] = 1, 1
+
+
+def sweep(spans: I64, targets: I32, ranges: I64, count: int, flags: U8) -> int:
+    """In ``count`` ranges, flag each node that has a flagged successor. Returns the number of new flags."""
+    changes = 0
+    for number in range(count):
+        for node in range(ranges[2 * number], ranges[2 * number + 1]):
+            if not flags[node]:
+                some = 0
+                for edge in range(first_edge(spans[node]), end_edge(spans[node])):
+                    some |= flags[targets[edge]]
+                flags[node] = some
+                changes += some
+    return changes
 
 
 def spread_back(spans: I64, targets: I32, marks: U32, order: I32, size: int, flags: U8) -> None:
@@ -197,12 +213,13 @@ def classify(
     size: int,
     demands: I64,
     words: int,
+    enabled: I64,
     flags: U8,
 ) -> None:
     """Flag each node in ``order`` FAIR if its component has a fair cycle, AGAIN if a part with it may, else 0.
 
     ``demands`` has rows of ``words`` words, a bit for each fairness demand: scratch space, the weak ones, the strong
-    ones, and then those that each instance meets.
+    ones, and then those that each instance meets. ``enabled`` is scratch space, a row for each node in ``order``.
     """
     weak, strong, met = demands + words, demands + 2 * words, demands + 3 * words
     first = 0
@@ -213,23 +230,23 @@ def classify(
             always, ever, taken = -1, 0, 0
             for place in range(first, last):
                 prefetch_edges(spans, targets, order, size, place)
-                node, enabled = order[place], 0
+                prefetch(instances + first_edge(spans[order[min(place + _AHEAD, size - 1)]]) * instance_bytes)
+                node, here = order[place], 0
                 for edge in range(first_edge(spans[node]), end_edge(spans[node])):
                     bits = met[load_sized(instances, instance_bytes, edge) * words + k]
-                    enabled |= bits
+                    here |= bits
                     taken |= bits & -(marks[targets[edge]] == marks[node])
-                always &= enabled
-                ever |= enabled
+                enabled[(place - first) * words + k] = here
+                always &= here
+                ever |= here
             unfair |= always & ~taken & weak[k]
             demands[k] = ever & ~taken & strong[k]
             avoided |= demands[k]
         for place in range(first, last):
-            node = order[place]
-            flags[node] = 0 if unfair else AGAIN if avoided else FAIR
-            for k in range(words if flags[node] == AGAIN else 0):
-                for edge in range(first_edge(spans[node]), end_edge(spans[node])):
-                    if met[load_sized(instances, instance_bytes, edge) * words + k] & demands[k]:
-                        flags[node] = 0
+            excluded = unfair
+            for k in range(0 if unfair else words):
+                excluded |= enabled[(place - first) * words + k] & demands[k]
+            flags[order[place]] = 0 if excluded else AGAIN if avoided else FAIR
         first = last
 
 

@@ -180,11 +180,14 @@ def run_columns(instruction: int, workspace: int, lanes: int) -> int:
 
 
 _VALID_LANES = f"""%registers = inttoptr i64 %workspace to ptr
-%m.n = add i64 %mask, 0
-{_mask("m")}
-%valid.r = getelementptr i8, ptr %registers, i64 {op.VALID}
-%valid = load {_MASK}, ptr %valid.r, align 64
-%lanes = and {_MASK} %m, %valid"""
+%a.n = add i64 %mask, 0
+%b.n = add i64 %other, 0
+%c.n = add i64 {op.VALID}, 0
+{_mask("a")}
+{_mask("b")}
+{_mask("c")}
+%ab = and {_MASK} %a, %b
+%lanes = and {_MASK} %ab, %c"""
 
 
 @inline
@@ -192,8 +195,8 @@ _VALID_LANES = f"""%registers = inttoptr i64 %workspace to ptr
 %counts = call {_MASK} @llvm.ctpop.v{_GROUPS}i64({_MASK} %lanes)
 %total = call i64 @llvm.vector.reduce.add.v{_GROUPS}i64({_MASK} %counts)
 ret i64 %total""")
-def count_lanes(workspace: int, mask: int) -> int:
-    """The number of states of a mask operand."""
+def count_lanes(workspace: int, mask: int, other: int) -> int:
+    """The number of states that two mask operands have in common."""
     raise NotImplementedError
 
 
@@ -203,6 +206,6 @@ def count_lanes(workspace: int, mask: int) -> int:
 %bits = bitcast <{_GROUPS} x i1> %some to i{_GROUPS}
 %result = zext i{_GROUPS} %bits to i64
 ret i64 %result""")
-def occupied_groups(workspace: int, mask: int) -> int:
-    """A bit for each group of 64 lanes in which a mask operand has a state."""
+def occupied_groups(workspace: int, mask: int, other: int) -> int:
+    """A bit for each group of 64 lanes in which two mask operands have a state in common."""
     raise NotImplementedError

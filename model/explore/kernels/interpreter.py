@@ -96,7 +96,7 @@ def run_tile(block: I64, program: I64, workspace: int, first: int, lanes: int, r
                     sign = -(value < 0)
                     result[j] = (value ^ sign) // b ^ sign
             case op.TOTAL:
-                total += count_lanes(workspace, a)
+                total += count_lanes(workspace, a, a)
             case op.CUT:
                 if total > room:
                     lanes = max(1, lanes * room // total)
@@ -114,18 +114,18 @@ def run_tile(block: I64, program: I64, workspace: int, first: int, lanes: int, r
                 if count and not route(block, program, workspace, count, origin, states, block[c.MOVES_ONLY]):
                     return -lanes
             case op.COUNT:
-                I64(block[c.FIRED])[b] += count_lanes(workspace, a)
+                I64(block[c.FIRED])[b] += count_lanes(workspace, a, a)
             case op.QUIET:
                 if I64(block[c.SEEN])[a] == -1:
                     break
             case op.EVENT:
-                # An event that this tile has logged may still occur in an earlier state of it.
-                if (~I64(block[c.SEEN])[b >> 6] >> (b & 63) & 1) | (block[c.LOG_COUNT] > logged):
-                    group = lowest_bit(occupied_groups(workspace, a))
-                    if group < 64:
-                        log_event(
-                            block, logged, b, first + 64 * group + lowest_bit(mask_word(workspace, a, group)), at[4]
-                        )
+                group = lowest_bit(occupied_groups(workspace, a, b))
+                if group < 64:
+                    lane = lowest_bit(mask_word(workspace, a, group) & mask_word(workspace, b, group))
+                    log_event(block, logged, at[4], first + 64 * group + lane, at[5])
+            case op.SKIP:
+                if I64(block[c.SEEN])[a >> 6] >> (a & 63) & 1:
+                    at += b - op.SIZE
             case op.STORE:
                 for j in range(lanes):
                     I64(block[c.OUTPUT])[first + j] = I64(workspace + a)[j]
@@ -151,7 +151,7 @@ def mask_word(workspace: int, mask: int, group: int) -> int:
 
 def choose_lanes(workspace: int, mask: int) -> int:
     """List the states of the mask in CHOSEN, and return their number."""
-    groups = occupied_groups(workspace, mask)
+    groups = occupied_groups(workspace, mask, mask)
     count = 0
     while groups:
         group = lowest_bit(groups)
@@ -214,7 +214,7 @@ def route(block: I64, program: I64, workspace: int, count: int, origin: int, sta
 
 
 def log_event(block: I64, logged: int, event: int, state: int, instance: int) -> None:
-    """Log the first occurrence of an event. Entries from ``logged`` on are of this tile."""
+    """Log the first occurrence of an event. Entries from ``logged`` on are of this tile, and may still move up."""
     seen, word, bit = I64(block[c.SEEN]), event >> 6, 1 << (event & 63)
     if not seen[word] & bit:
         seen[word] |= bit

@@ -47,9 +47,10 @@ WIDE_PATCH: Final = 30
 ROUTE: Final = 31  # write these successors to the buffers, as records of instance a
 COUNT: Final = 32  # add the number of states of mask a to counter b
 QUIET: Final = 33  # stop if word a of the events seen has every bit set: nobody asks for events
-EVENT: Final = 34  # event b occurs in the states of mask a, in a step of instance c or, if that is -1, in the state
+EVENT: Final = 34  # event c occurs where masks a and b are set, in a step of instance d or, if that is -1, in the state
 STORE: Final = 35  # write wide a to the output
-STOP: Final = 36
+SKIP: Final = 36  # if event a was seen, go on b words from here
+STOP: Final = 37
 
 CANON: Final = 0
 """The first word of a program is the address of the function that canonicalises states, or 0."""

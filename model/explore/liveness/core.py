@@ -1,6 +1,7 @@
 """The cycles of the state graph, found once for all liveness properties.
 
-If the graph does not fit in memory, the states from which every path ends are removed first, last level first.
+If the graph does not fit in memory, the states from which every path ends are removed first, last level first, and only
+the rest get edges.
 """
 
 from __future__ import annotations
@@ -18,28 +19,24 @@ _SWEEPS = 8  # over all states
 
 
 class Core:
-    """``cyclic`` flags the states on cycles. ``graph`` has their edges, and those of all states if it is ``whole``."""
+    """``cyclic`` includes all states on cycles. ``graph`` has their edges, or all edges if it is ``whole``."""
 
     def __init__(self, steps: Steps, graphs: Graphs, budget: Budget) -> None:
         self.whole: Final = graphs.whole is not None
         # Nothing is charged to the budget unless everything succeeds.
         own = budget.part()
-        if graphs.whole is not None:
-            graph, components = graphs.whole
-        else:
-            endless = _endless(steps, own.part())
-            graph = graphs.part(endless, own)
-            components = graph.components(endless, own.part())
         own.take(steps.count)
+        states = np.ones(steps.count, np.uint8)
+        if not self.whole:
+            _remove_ending(steps, states, own)
+        self.graph: Final = graphs.whole or graphs.part(states, own)
+        # A system that can return to its start is mostly one component, so looking for cycles would rule out little.
+        self.cyclic: Final = states if graphs.restarts else self.graph.cyclic(states, own)
         budget.adopt(own)
-        self.graph: Final = graph
-        self.cyclic: Final = graph.cyclic(components)
 
 
-def _endless(steps: Steps, budget: Budget) -> Flags:
-    """The states from which some path does not end, and possibly a few more."""
-    alive = np.ones(steps.count, np.uint8)
-    budget.take(alive.nbytes)
+def _remove_ending(steps: Steps, alive: Flags, budget: Budget) -> None:
+    """Clear the flags of most states from which every path ends."""
     left = len(alive)
     for _ in range(_SWEEPS):
         for level in steps.backwards():
@@ -56,7 +53,6 @@ def _endless(steps: Steps, budget: Budget) -> Flags:
         before, left = left, int(np.count_nonzero(alive))
         if left == before:
             break
-    return alive
 
 
 __all__ = ["Core"]

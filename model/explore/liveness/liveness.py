@@ -15,7 +15,7 @@ from typing import Any, Final
 import numpy as np
 from numpy.typing import NDArray
 
-from model.explore.graph import Flags, Graphs
+from model.explore.graph import WORK_BYTES, Flags, Graphs
 from model.explore.liveness.core import Core
 from model.explore.liveness.fair import Demanded, FairParts, any_bit, demanded_of, fair_states
 from model.explore.liveness.region import Region
@@ -34,8 +34,8 @@ from model.trace import Trace, in_steps
 from model.verdict import Outcome, PropertyVerdict
 
 _MOST_CLAIMS = 32  # two conditions each, in one word
+_REACH_FIRST = 4
 _FLAGS = 8  # arrays of flags that the analysis of one claim holds
-_CLAIM_BYTES = _FLAGS + 24  # for each state, with the search for components
 
 
 @dataclass(frozen=True, slots=True)
@@ -122,14 +122,14 @@ class Liveness:
             starts = inside & triggered
             if not starts.any():
                 return _Finding(number, bool(triggered.any()), at_once=True, suspect=False)
-            stays, fair = self._endless(core, number, inside, starts, claims.budget.part())
+            stays, fair = self._sinks(core, number, inside, starts, claims.budget.part())
             return _Finding(number, triggered=True, at_once=False, suspect=bool(stays.any() or fair.any()))
 
         count = len(claims.claims)
-        most = max(n for n in range(1, count + 1) if n == 1 or claims.budget.has(n * _CLAIM_BYTES * self._steps.count))
+        most = max(n for n in range(1, count + 1) if n == 1 or claims.budget.has(n * WORK_BYTES * self._steps.count))
         return self._search.map(decide, range(count), most)
 
-    def _endless(self, core: Core, number: int, inside: Flags, starts: Flags, budget: Budget) -> tuple[Flags, Flags]:
+    def _sinks(self, core: Core, number: int, inside: Flags, starts: Flags, budget: Budget) -> tuple[Flags, Flags]:
         """The states ``inside`` where a fair run can stay forever, and those on fair cycles.
 
         With the whole graph, only those that ``starts`` lead to.
@@ -137,15 +137,24 @@ class Liveness:
         budget.check_time()
         budget.take(_FLAGS * len(inside))
         stays = _bit(self.graphs.busy, number) ^ 1
-        if core.whole and (inside & (stays | core.cyclic)).any():
-            inside = core.graph.reachable(starts, inside, budget)
-        return stays & inside, fair_states(core.graph, self._demanded[number], inside & core.cyclic, budget)
+        stays &= inside
+        cyclic = inside & core.cyclic
+        # Finding the reachable states first pays if it may spare much of the search for fair cycles.
+        early = core.whole and _REACH_FIRST * np.count_nonzero(cyclic) > np.count_nonzero(inside)
+        reached = core.graph.reachable(starts, inside, budget) if early else inside
+        cyclic &= reached
+        fair = fair_states(core.graph, self._demanded[number], cyclic, budget)
+        if core.whole and not early and (stays.any() or fair.any()):
+            reached = core.graph.reachable(starts, inside, budget)
+        stays &= reached
+        fair &= reached
+        return stays, fair
 
     def _violation(self, core: Core, claims: _Claims, i: int, finding: _Finding) -> _Violation | None:
         """The simplest run that violates claim ``i``, if there is one."""
         claim, budget = claims.claims[i], claims.budget.part()
         inside, triggered = claims.flags(i)
-        stays, fair = self._endless(core, finding.number, inside, inside & triggered, budget)
+        stays, fair = self._sinks(core, finding.number, inside, inside & triggered, budget)
         region = Region(self._steps, inside, triggered, stays | fair, budget)
         if not len(region.found):
             return None

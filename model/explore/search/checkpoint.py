@@ -37,8 +37,7 @@ from model.explore.kernels import context as c
 from model.explore.packing import PackedProgram
 from model.explore.search.initial import initial_batches
 from model.explore.search.search import Found, Occurrence, Search
-from model.explore.search.shard import Rows
-from model.explore.traces.steps import Steps
+from model.explore.search.shard import Block, Rows
 from model.language.describe import describe
 
 _NAME: Final = b"gangproof checkpoint "
@@ -257,25 +256,28 @@ def _other(header: dict[str, Any], search: Search) -> str | None:
 def _fits(search: Search) -> bool:
     """Whether ``search`` could have found the states that were restored: they are canonical if it reduces by symmetry,
     and they include its initial states and all successors of the expanded ones."""
-    native, steps, blocks = search.native, Steps(search), search.scratch()
+    native, blocks = search.native, search.scratch()
     room = int(blocks[0].words[c.ROOM])
 
-    def numbers_of(states: NDArray[np.uint64]) -> Iterator[NDArray[np.int32]]:
+    def numbers_of(source: Block) -> list[NDArray[np.int32]]:
+        return [source.send(shard, native.kernels.find, block).view(np.int32) for shard, block in enumerate(blocks)]
+
+    def look_up(states: NDArray[np.uint64]) -> list[NDArray[np.int32]]:
         blocks[0].rewind()
         native.records(blocks[0].address, states.ctypes.data, len(states))
-        for shard, block in enumerate(blocks):
-            yield blocks[0].send(shard, native.kernels.find, block).view(np.int32)
+        return numbers_of(blocks[0])
 
-    initial = initial_batches(search.program, native, room)
-    if any((found < 0).any() for states in initial for found in numbers_of(states)):
+    if any((found < 0).any() for states in initial_batches(search.program, native, room) for found in look_up(states)):
         return False
-    for number, shard in enumerate(search.shards):
+    for number, (shard, block) in enumerate(zip(search.shards, blocks, strict=True)):
         for first in range(0, shard.count, room):
-            states, offset = shard.states[first : first + room], int(steps.offsets[number])
-            if not np.array_equal(list(numbers_of(states))[number], np.arange(first, first + len(states))):
+            states = shard.states[first : first + room]
+            if not np.array_equal(look_up(states)[number], np.arange(first, first + len(states))):
                 return False
-            expanded = np.arange(first, min(first + room, shard.expanded)) + offset
-            if any((batch.targets >= steps.count).any() for batch in steps.batches(expanded)):
+        first = 0
+        while first < shard.expanded:
+            first = native.expand(block.address, first, min(shard.expanded, first + c.ROWS))
+            if any((found < 0).any() for found in numbers_of(block)):
                 return False
     return True
 

@@ -304,7 +304,7 @@ def test_components(case: tuple[list[list[int]], list[int]]) -> None:
     # A component comes after those that it leads to.
     place = {v: i for i, component in enumerate(found) for v in component}
     assert all(place[v] >= place[t] for v, t in kept.edges)
-    assert set(np.flatnonzero(graph.cyclic(components))) == {v for c in expected if len(c) > 1 for v in c}
+    assert set(np.flatnonzero(graph.cyclic(flags, ample()))) == {v for c in expected if len(c) > 1 for v in c}
     for start in kept.nodes:
         reached = graph.reachable((np.arange(len(inside)) == start).astype(np.uint8), flags, ample().part())
         assert set(np.flatnonzero(reached)) == {start} | nx.descendants(kept, start)
@@ -313,7 +313,7 @@ def test_components(case: tuple[list[list[int]], list[int]]) -> None:
 def test_components_of_a_long_path_need_no_recursion() -> None:
     n = 300_000
     graph, inside = graph_of(list(range(n + 1)), [*range(1, n), 0]), np.ones(n, np.uint8)
-    assert graph.cyclic(graph.components(inside, ample().part())).all()
+    assert len(set(graph.components(inside, ample().part()).marks.tolist())) == 1
     inside[n // 2] = 0
     components = graph.components(inside, ample().part())
-    assert (len(components.order), graph.cyclic(components).any()) == (n - 1, False)
+    assert len(set(components.marks[components.order].tolist())) == n - 1
