@@ -4,12 +4,13 @@ from __future__ import annotations
 
 import math
 import re
+from collections.abc import Callable
 from contextlib import suppress
-from typing import Any
+from typing import Any, TypeVar
 
 import click
 
-from gangproof.systems import SYSTEMS
+Command = TypeVar("Command", bound=Callable[..., Any])
 
 cluster_input = click.argument("paths", nargs=-1, required=True, metavar="INPUT...")
 gang_seed_option = click.option(
@@ -20,12 +21,18 @@ gang_seed_option = click.option(
     metavar="N",
     help="Seed that groups the pods of an openb trace into gangs.",
 )
-system_option = click.option(
-    "--system",
-    type=click.Choice(SYSTEMS),
-    metavar="NAME",
-    help=f"Scheduler to answer for: {', '.join(SYSTEMS)}.  [default: the one with waiting gangs]",
-)
+
+
+def system_option(command: Command) -> Command:
+    """Add ``--system``. Only commands that have it import the cluster model, which takes as long as a small check."""
+    from gangproof.systems import SYSTEMS
+
+    return click.option(
+        "--system",
+        type=click.Choice(SYSTEMS),
+        metavar="NAME",
+        help=f"Scheduler to answer for: {', '.join(SYSTEMS)}.  [default: the one with waiting gangs]",
+    )(command)
 
 
 def _options(_context: click.Context, _parameter: click.Parameter, given: tuple[str, ...]) -> dict[str, object]:

@@ -99,7 +99,7 @@ class Graph:
         return flags
 
     def sweep(self, flags: Flags, budget: Budget) -> None:
-        """Flag states that can reach a flagged state. This usually finds all, at a fraction of the cost of components."""
+        """Flag states that can reach a flagged state. This is cheap, and usually finds them all."""
         left = len(flags) - int(np.count_nonzero(flags))
         work = _SWEEPS * left
         while left and work > 0:
@@ -129,7 +129,7 @@ class Graphs:
     """Builds the graph of a complete ``search``, or parts of it where the whole does not fit in the budget.
 
     ``asks`` has a word of bits for each instance. Once any graph is built, ``busy`` has for each state the union of
-    those words over the steps that change it, and ``restarts`` says whether a step leads back to the first initial state.
+    those words over its edges, and ``restarts`` says whether an edge leads back to the first initial state.
     """
 
     def __init__(self, search: Search, asks: NDArray[np.uint64], budget: Budget) -> None:

@@ -29,7 +29,7 @@ def first_stuck(search: Search, graphs: Graphs, goal: Node, budget: Budget) -> F
     else:
         _sweep(steps, flags, budget)
     if not flags.all():
-        rest = flags ^ 1
+        rest = flags ^ np.uint8(1)
         graph = whole or graphs.part(rest, budget)
         graph.spread_back(graph.components(rest, budget), flags)
     shards = np.split(flags, search.offsets[1:-1])

@@ -51,12 +51,12 @@ class Graph:
     def __init__(self) -> None:
         self.at: Location | None = None
         self.nodes: list[Node] = []
-        self._known: dict[tuple[str, tuple[int, ...], int, bool], Node] = {}
+        self._known: dict[tuple[str, tuple[Node, ...], int, bool], Node] = {}
         self.true: Final = self._node("const", (), 1, True, 1, 1)
         self.false: Final = self._node("const", (), 0, True, 0, 0)
 
     def _node(self, op: str, args: tuple[Node, ...], value: int, boolean: bool, low: int, high: int) -> Node:
-        key = (op, tuple(a.number for a in args), value, boolean)
+        key = (op, args, value, boolean)
         found = self._known.get(key)
         if found is None:
             if low < LEAST or high > GREATEST:
@@ -248,7 +248,7 @@ class Graph:
             kept[part.number] = part
         if not kept:
             return neutral
-        args = tuple(kept[number] for number in sorted(kept))
+        args = tuple([kept[number] for number in sorted(kept)])
         return args[0] if len(args) == 1 else self._node(op, args, 0, True, 0, 1)
 
     def rebuild(self, node: Node, args: Sequence[Node]) -> Node:
@@ -264,20 +264,7 @@ class Graph:
                 return self.mod(args[0], node.value)
             case "const" | "cell" | "next":
                 return node
-        build: dict[str, Callable[..., Node]] = {
-            "+": self.add,
-            "-": self.sub,
-            "*": self.mul,
-            "min": self.least,
-            "max": self.greatest,
-            "int": self.integer,
-            "==": self.equal,
-            "same": self.equal,
-            "<": self.less,
-            "not": self.no,
-            "ite": self.ite,
-        }
-        return build[node.op](*args)
+        return _BUILDERS[node.op](self, *args)
 
     def fold(self, step: Callable[[Node, Node], Node], parts: Sequence[Node]) -> Node:
         """``step`` over one or more ``parts``, as a balanced tree: the machine computes its branches side by side."""
@@ -285,6 +272,21 @@ class Graph:
             paired = [step(a, b) for a, b in zip(parts[::2], parts[1::2], strict=False)]
             parts = paired + ([parts[-1]] if len(parts) % 2 else [])
         return parts[0]
+
+
+_BUILDERS: Final[dict[str, Callable[..., Node]]] = {
+    "+": Graph.add,
+    "-": Graph.sub,
+    "*": Graph.mul,
+    "min": Graph.least,
+    "max": Graph.greatest,
+    "int": Graph.integer,
+    "==": Graph.equal,
+    "same": Graph.equal,
+    "<": Graph.less,
+    "not": Graph.no,
+    "ite": Graph.ite,
+}
 
 
 def equality(node: Node) -> tuple[Node, int] | None:

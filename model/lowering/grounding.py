@@ -27,7 +27,7 @@ class Grounder:
 
     def ground(self, expr: Expr, env: Environment, after: bool = False) -> Node:
         """``expr`` with the symbols' raw values in ``env`` (by uid); ``after``: read in the state after the step."""
-        key = (id(expr), tuple(env[uid] for uid in self.free(expr)), after)
+        key = (id(expr), tuple([env[uid] for uid in self.free(expr)]), after)
         found = self._done.get(key)
         if found is None:
             found = self._build(expr, env, after)

@@ -127,6 +127,7 @@ class _Lowering:
         self.events: list[Event] = list(BUILT_IN_EVENTS)
         self._depends: dict[int, int] = {}
         self._stutter: dict[int, Node] = {}
+        self._rebuilt: dict[tuple[Node, ...], Node] = {}
 
     def program(self) -> Program:
         ground, graph = self.grounder.ground, self.graph
@@ -138,6 +139,8 @@ class _Lowering:
             if p.kind is PropertyKind.SOMETIMES
         ]
         step_events = self._events_of(PropertyKind.STEP, EventKind.STEP)
+        for _, template in step_events:
+            self._leaves(template)
         instances = []
         for number, instance in enumerate(Semantics(self.machine).instances):
             self._tick()
@@ -307,27 +310,28 @@ class _Lowering:
         touched = sum(1 << (2 * cell) for cell in before) | sum(
             1 << (2 * cell + 1) for cell in after.keys() | before.keys()
         )
-        done: dict[int, Node] = {}
-        rewritten = [(event, self._rewrite(node, before, after, touched, done)) for event, node in templates]
-        return [(event, node) for event, node in rewritten if node is not self.graph.false]
+        depends, stutter, rebuilt, done = self._depends, self._stutter, self._rebuilt, dict[int, Node]()
 
-    def _rewrite(
-        self, node: Node, before: dict[int, Node], after: dict[int, Node], touched: int, done: dict[int, Node]
-    ) -> Node:
-        if not self._leaves(node) & touched:
-            return self._still(node)
-        found = done.get(node.number)
-        if found is None:
-            if node.op == "cell":
-                found = before.get(node.value, node)
-            elif node.op == "next":
-                cell = node.value
-                found = after[cell] if cell in after else before.get(cell, self.grounder.read(cell))
-            else:
-                args = [self._rewrite(a, before, after, touched, done) for a in node.args]
-                found = self.graph.rebuild(node, args)
-            done[node.number] = found
-        return found
+        def rewrite(node: Node) -> Node:
+            number = node.number
+            if not depends[number] & touched:
+                return stutter.get(number) or self._still(node)
+            found = done.get(number)
+            if found is None:
+                if node.op == "cell":
+                    found = before.get(node.value, node)
+                elif node.op == "next":
+                    cell = node.value
+                    found = after[cell] if cell in after else before.get(cell, self.grounder.read(cell))
+                else:
+                    # Many instances change a subexpression in the same way.
+                    key = (node, *map(rewrite, node.args))
+                    found = rebuilt.get(key) or rebuilt.setdefault(key, self.graph.rebuild(node, key[1:]))
+                done[number] = found
+            return found
+
+        rewritten = [(event, rewrite(node)) for event, node in templates]
+        return [(event, node) for event, node in rewritten if node is not self.graph.false]
 
     def _leaves(self, node: Node) -> int:
         """The cells that ``node`` reads: bit 2i for cell i before the step, bit 2i + 1 for cell i after it."""

@@ -163,9 +163,10 @@ class _Assembler:
         sizes = len(self._computed), len(self._values)
         self.effect(op.SKIP, (), event, 0)
         yield
-        for known, size in zip((self._computed, self._values), sizes, strict=True):
-            while len(known) > size:
-                known.popitem()
+        while len(self._computed) > sizes[0]:
+            self._computed.popitem()
+        while len(self._values) > sizes[1]:
+            self._values.popitem()
 
     # ---- expressions
 

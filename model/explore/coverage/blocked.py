@@ -106,7 +106,7 @@ class Blockers:
                 words = np.empty(len(part), np.uint64)
                 look(part.ctypes.data, len(part), words.ctypes.data)
                 for number, patterns in enumerate(found[first : first + each]):
-                    patterns.update(_counted((words >> (number * width)) & ((1 << width) - 1), width))
+                    patterns.update(_counted(words >> np.uint64(number * width) & np.uint64((1 << width) - 1), width))
         return found
 
 

@@ -225,7 +225,7 @@ def classify(
     first = 0
     while first < size:
         last = component_end(marks, order, size, first)
-        unfair, avoided = last - first == 1, 0
+        unfair, avoided = 1 if last - first == 1 else 0, 0
         for k in range(0 if unfair else words):
             always, ever, taken = -1, 0, 0
             for place in range(first, last):

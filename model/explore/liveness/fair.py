@@ -15,7 +15,7 @@ import numpy as np
 from numpy.typing import NDArray
 
 from model.explore.codegen.native import analysis_kernel
-from model.explore.graph import Components, Flags, Graph, ranges_of
+from model.explore.graph import Flags, Graph, ranges_of
 from model.explore.kernels import analyses
 from model.explore.search.budget import Budget
 from model.explore.traces.steps import Numbers
@@ -63,8 +63,10 @@ def fair_states(graph: Graph, demanded: Demanded, inside: Flags, budget: Budget)
     """The states on fair cycles that stay ``inside``."""
     flags = np.zeros_like(inside)
     demands = np.vstack([demanded.weak, demanded.weak, demanded.strong, demanded.of])
-
-    def classify(components: Components, into: Flags, part: Budget) -> None:
+    again = inside
+    while again.any():
+        part = budget.part()
+        components = graph.components(again, part)
         enabled = np.empty((len(components.order), demanded.words), np.uint64)
         part.take(enabled.nbytes)
         analysis_kernel(analyses.classify)(
@@ -75,24 +77,10 @@ def fair_states(graph: Graph, demanded: Demanded, inside: Flags, budget: Budget)
             demands.ctypes.data,
             demanded.words,
             enabled.ctypes.data,
-            into.ctypes.data,
+            flags.ctypes.data,
         )
-
-    def without_unfair(states: Flags, part: Budget) -> Flags:
-        """What rules out states in a component also does in a union of components, and needs no search."""
-        part.take(4 * len(states) + 12 * int(np.count_nonzero(states)))
-        together = Components(states.astype(np.uint32), np.flatnonzero(states.view(np.bool_)).astype(np.int32))
-        rest = np.zeros_like(states)
-        classify(together, rest, part)
-        return (rest != 0).view(np.uint8)
-
-    again = inside
-    while again.any() and (again := without_unfair(again, budget.part())).any():
-        part = budget.part()
-        flags &= analyses.FAIR
-        classify(graph.components(again, part), flags, part)
         again = (flags == analyses.AGAIN).view(np.uint8)
-    return (flags == analyses.FAIR).view(np.uint8)
+    return np.equal(flags, analyses.FAIR).view(np.uint8)
 
 
 class FairParts:

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import glob
+import os
 import time
 from collections.abc import Callable
 from pathlib import Path
@@ -35,7 +37,7 @@ class Saving:
     ) -> None:
         self.path = path
         self._required: Final = required
-        self._own_name: Final = own_name
+        self._own_name = own_name
         self._unusable: str | None = None
         self.warnings: Final[list[str]] = []
         self.written: int | None = None
@@ -47,15 +49,22 @@ class Saving:
 
     def at_start(self, search: Search) -> None:
         """``search`` is about to begin."""
-        if self._own_name:
-            digest = short_digest(search.program)
-            self.path = self.path.with_name(f"{self.path.stem}-{digest}{self.path.suffix}")
+        # The digest in the name takes as long as a small search, and most searches write no checkpoint.
+        others = self.path.parent.glob(f"{glob.escape(self.path.stem)}-*")
+        if self._own_name and os.access(self.path.parent, os.W_OK | os.X_OK) and not any(others):
+            return
+        self._name(search)
         try:
             check_target(self.path, search)
         except CheckpointError as error:
             if self._required:
                 raise
-            self._unusable = f"{error}; an interruption will leave none"
+            self._unusable = f"{error}; an interrupted run will not write a checkpoint"
+
+    def _name(self, search: Search) -> None:
+        if self._own_name:
+            self.path = self.path.with_name(f"{self.path.stem}-{short_digest(search.program)}{self.path.suffix}")
+            self._own_name = False
 
     def before_losing(self, search: Search) -> None:
         """From now on ``search`` may drop states; this is the last moment from which it can go on."""
@@ -78,12 +87,13 @@ class Saving:
     def _save(self, search: Search) -> None:
         if not search.can_go_on or search.expanded + search.counts == self._at:
             return
+        self._name(search)
         try:
             self.written = write(self.path, search)
             self._at = search.expanded + search.counts
         except (OSError, CheckpointError) as error:
             reason = error.strerror if isinstance(error, OSError) else error
-            kept = "" if self.written is None else "; the one before is still there"
+            kept = "" if self.written is None else "; the previous checkpoint is intact"
             text = str(error) if isinstance(error, CheckpointError) else f"no checkpoint in {self.path}: {reason}"
             self.warnings.append(text + kept)
             if self._warn is not None:
