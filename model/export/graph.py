@@ -149,7 +149,7 @@ def merged_graphs(
 ) -> list[Merged]:
     """For each projection, some expressions taken together, the graph merged by it, from one exploration.
 
-    Nodes are in the order in which breadth-first search comes to them. GraphTooLarge past ``max_states`` states, or
+    Nodes are in order of depth, then of values. GraphTooLarge past ``max_states`` states, or
     ``max_nodes`` nodes in one graph.
     """
     steps = Steps(whole_search(machine, max_states, progress))
@@ -222,33 +222,40 @@ class _Merging:
         self._actions: Final = names
         self._edges: set[int] = set()
         self._count = 0
-        values, self._classes = self._classified(_breadth_first(steps), max_nodes)
+        values, self._classes = self._classified(max_nodes)
         self._values: Final = values
         self._sizes: Final = np.bincount(self._classes, minlength=len(values))
         self._ends: Final = np.zeros(len(values), np.bool_)
         self._able: NDArray[np.bool_] = np.zeros(steps.count, np.bool_)
 
-    def _classified(self, order: Numbers, max_nodes: int) -> tuple[NDArray[np.int64], Numbers]:
-        """The distinct values of the projection, in breadth-first order, and the number of its values for each
+    def _classified(self, max_nodes: int) -> tuple[NDArray[np.int64], Numbers]:
+        """The distinct values of the projection, by depth and then by value, and the number of its values for each
         state."""
         columns = Columns(self._machine)
         known: dict[tuple[int, ...], int] = {}
         classes = np.empty(self._steps.count, np.int64)
+        levels = [self._steps.at_depth(depth) for depth in range(self._steps.depth + 1)]
+        order, depths = np.concatenate(levels), np.repeat(np.arange(len(levels)), [len(level) for level in levels])
+        nearest: dict[tuple[int, ...], int] = {}
         for first in range(0, len(order), _PART):
             numbers = order[first : first + _PART]
             raw = self._steps.raw(numbers)
             taken = np.stack([columns.value(q.expr, raw, q.elements) for q in self._queries], axis=1)
             distinct, where, inverse = np.unique(taken, axis=0, return_index=True, return_inverse=True)
             place = np.empty(len(distinct), np.int64)
-            for k in np.argsort(where, kind="stable").tolist():
-                place[k] = known.setdefault(tuple(distinct[k].tolist()), len(known))
+            for k, row in enumerate(map(tuple, distinct.tolist())):
+                place[k] = known.setdefault(row, len(known))
+                nearest.setdefault(row, int(depths[first + where[k]]))
             if len(known) > max_nodes:
                 raise GraphTooLarge(
                     f"merged by {', '.join(q.text for q in self._queries)} the graph has more than {max_nodes} nodes; "
                     "merge by less"
                 )
             classes[numbers] = place[inverse.reshape(-1)]
-        return np.array(list(known), np.int64).reshape(len(known), len(self._queries)), classes
+        # The order of the states within a level depends on their hashes, so it must not show.
+        rows = sorted(known, key=lambda row: (nearest[row], row))
+        renumbered = np.argsort([known[row] for row in rows])
+        return np.array(rows, np.int64).reshape(len(rows), len(self._queries)), renumbered[classes]
 
     def add(self, batch: Batch) -> None:
         """Take in the steps of ``batch``."""
