@@ -109,7 +109,7 @@ class Exploration:
     ) -> None:
         for name, value in (("max_states", max_states), ("max_memory", max_memory), ("time_limit", time_limit)):
             if value is not None and value < 0:
-                raise ValueError(f"{name} is not negative, found {value}")
+                raise ValueError(f"{name} must not be negative, got {value}")
         together = workers(threads)
         started = time.perf_counter()
         self.program: PackedProgram = pack(machine, symmetry=symmetry)
@@ -177,7 +177,7 @@ class Exploration:
         seconds = verdict.coverage.seconds + time.perf_counter() - started
         properties = verdict.properties
         if found.stuck is not None:
-            aside = f"; in {found.stuck.states:,} every step changes nothing"
+            aside = f"; in {found.stuck.states:,} of them every step changes nothing"
             properties = tuple(
                 replace(p, how=p.how + aside) if p.kind == "deadlock" and p.outcome is Outcome.HOLDS else p
                 for p in properties
@@ -221,7 +221,7 @@ class Exploration:
             return self._possible(p)
         if p.kind.is_liveness:
             if self.program.canonical is not None:
-                how = "liveness is not explored up to symmetry: check it without --symmetry"
+                how = "liveness cannot be checked with symmetry reduction: run without --symmetry"
                 return PropertyVerdict(p.name, p.kind.value, Outcome.UNKNOWN, how)
             return self._undecided(p.name, p.kind.value) or self._liveness.verdict(p)
         kind = EventKind.STEP if p.kind is PropertyKind.STEP else EventKind.ALWAYS
@@ -252,7 +252,7 @@ class Exploration:
             how = f"reached after {in_steps(depth)}"
             out = self._recovery.time_out
             if out is not None and depth > _SHORT_RUN:
-                unlooked = f"the run was not looked up: {out}"
+                unlooked = f"the trace was not built: {out}"
                 return PropertyVerdict(p.name, p.kind.value, Outcome.HOLDS, how, None, unlooked)
             trace, _, note = self._recovery.simple_trace(found, Event(EventKind.SOMETIMES, p.name), MOST_BEFORE_GOAL)
             return PropertyVerdict(p.name, p.kind.value, Outcome.HOLDS, how, trace, note)
@@ -267,12 +267,12 @@ class Exploration:
         try:
             stuck = first_stuck(self.search, self._liveness.graphs, dict(self.program.possible)[p.name], self._budget)
         except OutOfBudget as out:
-            how = f"{out} while steps were followed backwards over {self._all_states()}"
+            how = f"{out} while checking reachability in {self._all_states()}"
             return PropertyVerdict(p.name, kind, Outcome.UNKNOWN, how)
         if stuck is None:
             return PropertyVerdict(p.name, kind, Outcome.HOLDS, f"from {self._all_states()}")
         trace, _, note = self._recovery.simple_trace(Occurrence(stuck, None))
-        how = f"out of reach after {in_steps(len(trace))}"
+        how = f"unreachable after {in_steps(len(trace))}"
         return PropertyVerdict(p.name, kind, Outcome.VIOLATED, how, trace, note)
 
     def _violated(self, kind: str, found: Occurrence, event: Event) -> PropertyVerdict:
@@ -285,7 +285,7 @@ class Exploration:
         """The verdict of a claim that nothing decided, if there was no complete exploration of some states."""
         search = self.search
         if not search.complete:
-            how = f"{search.budget}; {search.count:,} states found, all of those up to depth {search.complete_depth}"
+            how = f"{search.budget}; {search.count:,} states found, complete to depth {search.complete_depth}"
             if search.complete_depth < 0:
                 how = f"{search.budget} before all initial states were found"
             return PropertyVerdict(name, kind, Outcome.UNKNOWN, how)

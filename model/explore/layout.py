@@ -87,8 +87,8 @@ def layout_of(machine: Machine) -> Layout:
         used[word] += bits
         if len(used) > MOST_WORDS:
             raise SpecError(
-                f"{machine.name}: a state takes more than {MOST_WORDS} words of 64 bits, which is the most that can be "
-                f"explored; {machine.show_cell(cell)} is the first cell that does not fit",
+                f"{machine.name}: a state takes more than {MOST_WORDS} words of 64 bits, the limit of the "
+                f"explorer; {machine.show_cell(cell)} is the first cell that does not fit",
                 cell.variable.at,
             )
     return Layout(tuple(fields), len(used))

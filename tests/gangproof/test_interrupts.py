@@ -188,7 +188,7 @@ def test_a_checkpoint_of_other_parameters_is_kept(
     out, err = capsys.readouterr()
     assert out == ""
     assert err.startswith("error: run is a checkpoint of gang apps=3 ")
-    assert err.endswith("; it is not overwritten, name another file\n")
+    assert err.endswith("; refusing to overwrite it, choose another file\n")
     assert Path("run").read_bytes() == before
 
 
@@ -198,7 +198,10 @@ def test_mistakes(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytes
     for arguments, said in [
         (["--resume", "none"], "the checkpoint none cannot be read: No such file or directory"),
         (["--resume", "text"], "text is not a checkpoint of gangproof"),
-        (["--checkpoint", "text"], "text exists and is not a checkpoint; it is not overwritten, name another file"),
+        (
+            ["--checkpoint", "text"],
+            "text exists and is not a checkpoint; refusing to overwrite it, choose another file",
+        ),
         (["--checkpoint", "no/where"], "the checkpoint no/where cannot be written: there is no directory no"),
         (["--spill", "nowhere"], "states cannot be moved to nowhere: No such file or directory"),
     ]:

@@ -70,7 +70,9 @@ def keep(key: str, code: bytes) -> str | None:
             raise
         _thin_out(where)
     except OSError as error:
-        return f"compiled code cannot be kept in {where}, so the next run compiles anew: {error.strerror or error}"
+        return (
+            f"compiled code cannot be cached in {where}, so the next run compiles it again: {error.strerror or error}"
+        )
     return None
 
 

@@ -34,6 +34,7 @@ from model.trace import Trace, in_steps
 from model.verdict import Outcome, PropertyVerdict
 
 _MOST_CLAIMS = 32  # two conditions each, in one word
+_FEW_CLAIMS = 4  # in one byte
 _REACH_FIRST = 4
 _FLAGS = 8  # arrays of flags that the analysis of one claim holds
 
@@ -72,6 +73,7 @@ class Liveness:
         ]
         self._budget: Final = budget
         self._core: Core | None = None
+        self._findings: Final[dict[int, _Finding | OutOfBudget]] = {}
         # Bit i: the instance meets a fairness demand of property i.
         asks = np.zeros(max(1, len(instances)), np.uint64)
         for number, demanded in enumerate(self._demanded):
@@ -83,27 +85,31 @@ class Liveness:
         try:
             return self._verdict(p)
         except OutOfBudget as out:
-            how = f"{out} while fair runs were looked for in {self._of}"
+            how = f"{out} while checking liveness in {self._of}"
             return PropertyVerdict(p.name, p.kind.value, Outcome.UNKNOWN, how)
 
     def _verdict(self, p: Property) -> PropertyVerdict:
         self._budget.check_time()
         if self._core is None:
             self._core = Core(self._steps, self.graphs, self._budget)
-        claims = [c for c in self._search.program.live if c.property is p]
         worst: _Violation | None = None
         doubts: list[tuple[int, str]] = []
         triggered, at_once = False, True
-        for first in range(0, len(claims), _MOST_CLAIMS):
-            some = _Claims(self._search, self._steps, claims[first : first + _MOST_CLAIMS], self._budget.part())
-            for i, finding in enumerate(self._findings(self._core, self._properties.index(p), some)):
-                triggered |= finding.triggered
-                at_once &= finding.at_once
-                found = self._violation(self._core, some, i, finding) if finding.suspect else None
-                if found is not None and found.doubt is not None:
-                    doubts.append((found.stem, found.doubt))
-                if found is not None and (worst is None or found.size < worst.size):
-                    worst = found
+        for i, claim in enumerate(self._search.program.live):
+            if claim.property is not p:
+                continue
+            if i not in self._findings:
+                self._decide(self._core, i)
+            finding = self._findings.pop(i)
+            if isinstance(finding, OutOfBudget):
+                raise finding
+            triggered |= finding.triggered
+            at_once &= finding.at_once
+            found = self._violation(self._core, claim) if finding.suspect else None
+            if found is not None and found.doubt is not None:
+                doubts.append((found.stem, found.doubt))
+            if found is not None and (worst is None or found.size < worst.size):
+                worst = found
         kind = p.kind.value
         if worst is not None:
             return PropertyVerdict(p.name, kind, Outcome.VIOLATED, _told(worst), worst.trace, _note(worst, doubts))
@@ -111,23 +117,36 @@ class Liveness:
             return PropertyVerdict(p.name, kind, Outcome.VACUOUS, f"premise never true: {p.premises[0]!r}")
         how = f"in every fair run through {self._of}"
         if at_once:
-            how += ", at once" if p.trigger is None else ", at once whenever the premise holds"
+            how += (
+                ", trivially: the goal holds initially"
+                if p.trigger is None
+                else ", trivially: the goal holds whenever the premise does"
+            )
         return PropertyVerdict(p.name, kind, Outcome.HOLDS, how)
 
-    def _findings(self, core: Core, number: int, claims: _Claims) -> list[_Finding]:
-        """Decide the claims of property ``number``, several at a time if memory allows."""
+    def _decide(self, core: Core, first: int) -> None:
+        """Examine the claims from number ``first`` on, of any property, several at a time if memory allows."""
+        some = self._search.program.live[first : first + (_MOST_CLAIMS if core.whole else _FEW_CLAIMS)]
+        claims = _Claims(self._search, self._steps, some, self._budget.part())
 
-        def decide(i: int) -> _Finding:
+        def examine(i: int) -> _Finding | OutOfBudget:
             inside, triggered = claims.flags(i)
             starts = inside & triggered
             if not starts.any():
-                return _Finding(number, bool(triggered.any()), at_once=True, suspect=False)
-            stays, fair = self._sinks(core, number, inside, starts, claims.budget.part())
-            return _Finding(number, triggered=True, at_once=False, suspect=bool(stays.any() or fair.any()))
+                return _Finding(bool(triggered.any()), at_once=True, suspect=False)
+            try:
+                stays, fair = self._sinks(core, self._number(some[i]), inside, starts, claims.budget.part())
+            except OutOfBudget as out:
+                return out.with_traceback(None)
+            return _Finding(triggered=True, at_once=False, suspect=bool(stays.any() or fair.any()))
 
-        count = len(claims.claims)
-        most = max(n for n in range(1, count + 1) if n == 1 or claims.budget.has(n * WORK_BYTES * self._steps.count))
-        return self._search.map(decide, range(count), most)
+        most = max(
+            n for n in range(1, len(some) + 1) if n == 1 or claims.budget.has(n * WORK_BYTES * self._steps.count)
+        )
+        self._findings.update(enumerate(self._search.map(examine, range(len(some)), most), first))
+
+    def _number(self, claim: LiveClaim) -> int:
+        return next(number for number, p in enumerate(self._properties) if p is claim.property)
 
     def _sinks(self, core: Core, number: int, inside: Flags, starts: Flags, budget: Budget) -> tuple[Flags, Flags]:
         """The states ``inside`` where a fair run can stay forever, and those on fair cycles.
@@ -136,7 +155,7 @@ class Liveness:
         """
         budget.check_time()
         budget.take(_FLAGS * len(inside))
-        stays = _bit(self.graphs.busy, number) ^ 1
+        stays = _bit(self.graphs.busy, number) ^ np.uint8(1)
         stays &= inside
         cyclic = inside & core.cyclic
         # Finding the reachable states first pays if it may spare much of the search for fair cycles.
@@ -150,18 +169,18 @@ class Liveness:
         fair &= reached
         return stays, fair
 
-    def _violation(self, core: Core, claims: _Claims, i: int, finding: _Finding) -> _Violation | None:
-        """The simplest run that violates claim ``i``, if there is one."""
-        claim, budget = claims.claims[i], claims.budget.part()
-        inside, triggered = claims.flags(i)
-        stays, fair = self._sinks(core, finding.number, inside, inside & triggered, budget)
+    def _violation(self, core: Core, claim: LiveClaim) -> _Violation | None:
+        """The simplest run that violates a claim, if there is one."""
+        number, budget = self._number(claim), self._budget.part()
+        inside, triggered = _Claims(self._search, self._steps, [claim], budget.part()).flags(0)
+        stays, fair = self._sinks(core, number, inside, inside & triggered, budget)
         region = Region(self._steps, inside, triggered, stays | fair, budget)
         if not len(region.found):
             return None
         # To stay is the simplest loop.
         ends, loop, doubt = region.found[stays[region.found] != 0], {}, None
         if not len(ends):
-            parts = FairParts(core.graph, self._demanded[finding.number], fair, region.found, budget)
+            parts = FairParts(core.graph, self._demanded[number], fair, region.found, budget)
             loops, doubt = loops_of(parts, region.found, budget)
             loop = {end: [(int(parts.states[e.target]), e.instance) for e in edges] for end, edges in loops.items()}
             ends = np.array(sorted(loops), np.int64)
@@ -174,24 +193,23 @@ class Liveness:
 
 @dataclass(frozen=True, slots=True)
 class _Finding:
-    """For a claim of property ``number``: whether its trigger ever holds, whether the goal then always holds too, and
-    whether there is a place where a run could violate it."""
+    """Whether the trigger of a claim ever holds, whether the goal then always holds too, and whether there is a place
+    where a run could violate the claim."""
 
-    number: int
     triggered: bool
     at_once: bool
     suspect: bool
 
 
 class _Claims:
-    """Some claims of one property, with their goals and triggers evaluated in every state."""
+    """Some claims, with their goals and triggers evaluated in every state."""
 
     def __init__(self, search: Search, steps: Steps, claims: Sequence[LiveClaim], budget: Budget) -> None:
         self.claims: Final = claims
         self.budget: Final = budget
         self._steps: Final = steps
         conditions = [search.program.graph.no(c.goal) for c in claims]
-        conditions += [c.trigger for c in claims if c.trigger is not None]
+        conditions += [c.trigger or search.program.graph.true for c in claims]
         budget.take(steps.count * smallest(len(conditions)).itemsize)
         self._bits: Final = steps.bits(conditions, budget)
 
@@ -215,7 +233,7 @@ def _note(found: _Violation, doubts: Sequence[tuple[int, str]]) -> str | None:
     reason = next((why for stem, why in doubts if stem == found.stem), None) if loop > 1 else None
     parts = [] if found.note is None else [found.note]
     if reason is not None:
-        parts.append(f"the loop may be longer than need be: {reason}")
+        parts.append(f"a shorter loop may exist: {reason}")
     return "; ".join(parts) or None
 
 
@@ -224,7 +242,7 @@ def _told(found: _Violation) -> str:
     about = f" for {found.shown}" if found.shown else ""
     loop = len(found.trace) - found.stem
     stays = f"stays forever in a state reached after {in_steps(found.stem)}"
-    rounds = f"goes round {in_steps(loop)} forever, after {in_steps(found.stem)}"
+    rounds = f"repeats a loop of {in_steps(loop)} forever, after {in_steps(found.stem)}"
     return f"a fair run{about} {rounds if loop else stays}"
 
 

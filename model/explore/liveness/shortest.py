@@ -70,7 +70,7 @@ class ShortLoops:
             for start in some:
                 self._budget.check_time()
                 if self._work < 0:
-                    self.doubt = "there are too many steps to follow"
+                    self.doubt = "there are too many steps to search"
                     return
                 if rounds is not None:
                     loop, cost = rounds.shortest(start, self._least)
@@ -78,7 +78,7 @@ class ShortLoops:
                     if loop is not None:
                         self._keep(start, loop)
                     continue
-                self.doubt = "there are too many combinations of what fairness demands"
+                self.doubt = "there are too many combinations of fairness conditions"
                 if greedy < _GREEDY_STARTS:
                     greedy += 1
                     self._greedy(start)

@@ -85,7 +85,7 @@ def simple_way(
         start, way = region.way_to(int(ends[0]))
         plain = Steps(search)
         path = recovery.path(plain.found(start)) + [(plain.found(s), instance) for s, instance in way]
-        return path, f"the first found, not one that changes the fewest cells: {found}"
+        return path, f"the trace is shortest, but was not simplified: {found}"
     return found.path, found.note
 
 

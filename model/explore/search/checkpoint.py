@@ -121,7 +121,7 @@ def check_target(path: Path, search: Search | None = None) -> None:
 
 
 def _check_replaced(path: Path, file: BinaryIO, search: Search | None) -> None:
-    kept = "it is not overwritten, name another file"
+    kept = "refusing to overwrite it, choose another file"
     if file.read(len(_NAME)) != _NAME:
         raise CheckpointError(f"{path} exists and is not a checkpoint; {kept}")
     if search is None:

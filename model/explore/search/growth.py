@@ -183,7 +183,7 @@ class Growth:
     def _grow_tables(self) -> None:
         shards, bits, size = len(self._shards), self._shards[0].bits + 1, 8 << self._shards[0].bits
         if bits > MOST_BITS:
-            self._final = f"the room for {shards * int(FULL * (1 << MOST_BITS)):,} states, which is the most, ran out"
+            self._final = f"the limit of {shards * int(FULL * (1 << MOST_BITS)):,} states was reached"
             return
         # All the larger tables, and beside the last of them, while they are filled, their smaller ones.
         while self.memory + shards * size // 2 + min(self._threads, shards) * size // 2 > self.limit:

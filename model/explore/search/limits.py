@@ -39,7 +39,7 @@ def workers(threads: int | None) -> int:
     if threads is None:
         return len(os.sched_getaffinity(0))
     if threads < 1:
-        raise ValueError(f"threads is at least 1, found {threads}")
+        raise ValueError(f"threads must be at least 1, got {threads}")
     return threads
 
 

@@ -102,7 +102,7 @@ class Search:
         edges: bool = False,
     ) -> None:
         if threads < 1:
-            raise ValueError(f"threads is at least 1, found {threads}")
+            raise ValueError(f"threads must be at least 1, got {threads}")
         self.program: Final = program
         self.native: Final = native
         self.limits: Final = limits

@@ -48,7 +48,7 @@ def _check(machine: Machine, sorts: Sequence[type[Sort]]) -> None:
         kind = domain_type(variable.domain)
         if kind in symmetric:
             raise SpecError(
-                f"{variable.name} holds {kind}, which is symmetric: such variables are not reduced yet",
+                f"{variable.name} holds {kind}, which is symmetric: symmetry reduction does not support such variables",
                 variable.at,
             )
     for whose, expr in _expressions(machine):

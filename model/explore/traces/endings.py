@@ -79,7 +79,7 @@ class Finder:
         fault = {i.number: graph.either([i.write_fault, i.range_fault]) for i in program.instances}
         able = [i for i in program.instances if fault[i.number] is not graph.false]
         if len(able) > _MOST_INSTANCES:
-            raise NoEndings("the steps that end one are of too many instances")
+            raise NoEndings("too many action instances can end the trace")
         return graph.no(graph.either([program.terminal, *(graph.both([*i.conjuncts, fault[i.number]]) for i in able)]))
 
     def _without_steps(self, level: Numbers) -> Numbers:
@@ -98,7 +98,7 @@ class Finder:
     def _last_steps(self, event: Event, depth: int, level: Numbers) -> Endings:
         able = [(i.number, c) for i in self._search.program.instances if (c := self._occurs(event, i)) is not None]
         if len(able) > _MOST_INSTANCES:
-            raise NoEndings("the steps that end one are of too many instances")
+            raise NoEndings("too many action instances can end the trace")
         rows: list[Numbers] = []
         instances: list[Numbers] = []
         for start in range(0, len(able), _WORD):

@@ -69,17 +69,17 @@ class Recovery:
         shortest one to ``at``.
         """
         if self._search.program.canonical is not None:
-            found: SimpleRun | str = "canonical states say nothing of which cells a run changes"
+            found: SimpleRun | str = "--symmetry does not track which cells change"
         elif self.time_out is not None:
             found = self.time_out
         elif not self._most_states:
-            found = "none was asked for"
+            found = "no simplification was requested"
         elif event is None:
             found = self._simplest.run_to(at.state)
         else:
             found = self._simplest.run(event, at, most)
         if isinstance(found, str):
-            note = f"the first found, not one that changes the fewest cells: {found}"
+            note = f"the trace is shortest, but was not simplified: {found}"
             return *self._ending(self.path(at.state), at), note
         end = Occurrence(found.path[-1][0], found.last)
         return *self._ending(found.path, end), found.note
@@ -87,7 +87,7 @@ class Recovery:
     def refusal(self, states: int, levels: int) -> str | None:
         """Account for a simple run through so many states; why none is looked for, if so."""
         if not self._most_states:
-            return "none was asked for"
+            return "no simplification was requested"
         return self.time_out or self._simplest.pay(states, levels)
 
     def simple_way(self, steps: Steps, levels: Sequence[Level], endings: Endings) -> SimpleRun | str:

@@ -135,13 +135,13 @@ class Simplest:
         ends = self._search.starts[depth + 1] if depth + 1 < len(self._search.starts) else self._search.counts
         size = _ROW_BYTES * sum(ends)
         if size > _SMALL_BYTES and self._search.memory + size > self._search.growth.limit:
-            return "memory does not suffice"
+            return "there is not enough memory"
         return self._pay(nearer, depth, most)
 
     def _pay(self, states: int, levels: int, most: int) -> str | None:
         price = states + levels * _LEVEL
         if price > min(most, self._spare):
-            return f"{states:,} states in {levels} levels lie before the end"
+            return f"{states:,} states in {levels} levels would have to be searched again"
         self._spare -= price
         return None
 
@@ -218,7 +218,11 @@ class _Forwards:
             best = min(labels, key=lambda x: x.changed.bit_count())
         else:
             best, last = self._last(labels, endings)
-        note = None if self._spare >= 0 else "too many change as few cells to find the fewest different ones"
+        note = (
+            None
+            if self._spare >= 0
+            else "the trace was only partly simplified: too many traces change equally few cells"
+        )
         return SimpleRun(self._path(best), last, note)
 
     def _next(self, labels: list[_Label], depth: int) -> list[_Label]:

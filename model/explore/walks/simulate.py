@@ -47,7 +47,9 @@ def simulate(
     ``progress`` is called with the walks and the steps done. SpecError if the machine cannot be compiled.
     """
     if walks < 1 or steps < 1 or seed < 0:
-        raise ValueError(f"walks and steps are positive, a seed is not negative: found {walks}, {steps}, {seed}")
+        raise ValueError(
+            f"walks and steps must be positive and the seed must not be negative, got {walks}, {steps}, {seed}"
+        )
     together = workers(threads)
     started = time.perf_counter()
     program = pack(machine)
@@ -181,7 +183,7 @@ class _Judge:
             premises = [self._number(Event(EventKind.PREMISE, p.name, i)) for i in range(len(p.premises))]
             idle = any(number not in self._total.first for number in premises)
             return self._universal(event, kind, "; its premise was never true" if idle else "")
-        return PropertyVerdict(p.name, kind, Outcome.UNKNOWN, "walks cannot judge it")
+        return PropertyVerdict(p.name, kind, Outcome.UNKNOWN, "random walks cannot check this property")
 
     def _universal(self, event: Event, kind: str, aside: str = "") -> PropertyVerdict:
         trace = self._trace(event)

@@ -84,7 +84,7 @@ def test_a_state_budget_is_kept_exactly(golden: semantics.Explored) -> None:
             assert levels[depth] <= most, "all states up to the depth that is called complete were found"
             assert depth == len(levels) - 1 or levels[depth + 1] > most, "and it is the last such depth"
             how = exploration.verdict["node_capacity"].how
-            assert how == f"{coverage.budget}; {most:,} states found, all of those up to depth {depth}"
+            assert how == f"{coverage.budget}; {most:,} states found, complete to depth {depth}"
 
 
 @pytest.mark.parametrize("threads", [1, 2, 4])
@@ -165,7 +165,7 @@ def test_possible_needs_time_too(monkeypatch: pytest.MonkeyPatch) -> None:
     assert verdict.coverage.complete
     assert verdict["arrives"].outcome is Outcome.HOLDS
     assert verdict["arriving"].outcome is Outcome.UNKNOWN
-    words = "time limit of 60 s ran out while steps were followed backwards over all 1,001 states"
+    words = "time limit of 60 s ran out while checking reachability in all 1,001 states"
     assert verdict["arriving"].how == words
     left = 30.0
     assert explore(line(1_000), time_limit=60)["arriving"].outcome is Outcome.HOLDS
@@ -224,7 +224,7 @@ def test_an_interrupt_ends_it_and_leaves_what_was_found() -> None:
 
 
 def test_budgets_are_not_negative() -> None:
-    with pytest.raises(ValueError, match="max_states is not negative, found -1"):
+    with pytest.raises(ValueError, match="max_states must not be negative, got -1"):
         explore(gang(), max_states=-1)
 
 

@@ -99,7 +99,7 @@ def test_a_cache_that_cannot_be_written_is_told_and_the_run_goes_on(tmp_path: Pa
     found = subprocess.run(command, env=environment, capture_output=True, text=True, check=False)
     assert found.returncode == 0
     assert "HOLDS" in found.stdout
-    assert f"compiled code cannot be kept in {place}" in " ".join(found.stdout.split())
+    assert f"compiled code cannot be cached in {place}" in " ".join(found.stdout.split())
 
 
 def test_the_oldest_go_when_all_take_too_much(kept_in: Path, monkeypatch: pytest.MonkeyPatch) -> None:

@@ -107,7 +107,7 @@ def test_nothing_but_a_checkpoint_is_overwritten(tmp_path: Path) -> None:
     mine = tmp_path / "thesis.txt"
     mine.write_text("forty years of work")
     saving = Saving(mine)
-    said = f"{mine} exists and is not a checkpoint; it is not overwritten, name another file"
+    said = f"{mine} exists and is not a checkpoint; refusing to overwrite it, choose another file"
     with pytest.raises(CheckpointError, match=f"^{said}$"):
         Exploration(gang(**SMALL), stop=lambda: True, saving=saving)
     run = Exploration(gang(**SMALL), stop=lambda: True, saving=Saving(mine, required=False))
@@ -179,11 +179,11 @@ def test_a_checkpoint_of_something_else_is_not_overwritten(tmp_path: Path) -> No
         (load_spec("yunikorn"), {}, "is a checkpoint of gang .*, not of yunikorn"),
         (sized(), {"symmetry": True}, "was written with another --symmetry setting"),
     ]:
-        with pytest.raises(CheckpointError, match=f"{said}.*; it is not overwritten, name another file"):
+        with pytest.raises(CheckpointError, match=f"{said}.*; refusing to overwrite it, choose another file"):
             interrupted(machine, path, 1, **more)
         assert path.read_bytes() == before
     path.write_bytes(before[:100])
-    with pytest.raises(CheckpointError, match=r"is damaged: .*; it is not overwritten, name another file"):
+    with pytest.raises(CheckpointError, match=r"is damaged: .*; refusing to overwrite it, choose another file"):
         interrupted(sized(), path, 1)
     path.write_bytes(before)
     interrupted(sized(), path, 8)
@@ -211,7 +211,7 @@ def test_a_place_that_is_no_good_is_told_early(tmp_path: Path) -> None:
     assert Exploration(sized(), saving=saving).verdict.coverage.complete
     assert told == [
         f"the checkpoint {saving.path} cannot be written: there is no directory {tmp_path / 'no'}; "
-        "an interruption will leave none"
+        "an interrupted run will not write a checkpoint"
     ]
 
 

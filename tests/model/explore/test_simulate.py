@@ -147,7 +147,7 @@ def test_what_walks_cannot_judge_stays_unknown() -> None:
     answer = simulate(load_spec("yunikorn", ["edition=seed"]), walks=50)
     assert answer.outcome is Outcome.UNKNOWN
     kinds = {p.kind: p.how for p in answer.properties if p.kind in ("possible", "leads_to", "eventually")}
-    assert set(kinds.values()) == {"walks cannot judge it"}
+    assert set(kinds.values()) == {"random walks cannot check this property"}
     assert all(p.outcome is Outcome.UNKNOWN for p in answer.properties if p.kind != "sometimes")
 
 

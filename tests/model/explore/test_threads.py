@@ -64,7 +64,7 @@ def test_what_is_raised_while_threads_are_started_ends_the_search(which: int, af
 
 @pytest.mark.parametrize("threads", [0, -1])
 def test_no_threads(threads: int) -> None:
-    said = f"threads is at least 1, found {threads}"
+    said = f"threads must be at least 1, got {threads}"
     with pytest.raises(ValueError, match=said):
         explore(gang(), threads=threads)
     with pytest.raises(ValueError, match=said):

@@ -86,7 +86,7 @@ def test_a_long_run_to_a_goal_is_not_looked_up_then() -> None:
     bad, goal = answers(exploration)
     assert bad.trace is not None
     assert (goal.outcome, goal.how, goal.trace) == (Outcome.HOLDS, "reached after 1200 steps", None)
-    assert goal.note == "the run was not looked up: time limit of 60 s ran out"
+    assert goal.note == "the trace was not built: time limit of 60 s ran out"
 
 
 def test_what_was_not_seen_is_told_as_far_as_there_is_time() -> None:

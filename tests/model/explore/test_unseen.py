@@ -82,7 +82,7 @@ def test_idle_steps_are_steps_and_told() -> None:
     exploration = assert_agrees(idle())
     verdict = exploration.with_coverage()
     assert verdict["deadlock_free"].outcome is Outcome.HOLDS
-    assert verdict["deadlock_free"].how == "all 9 states; in 1 every step changes nothing"
+    assert verdict["deadlock_free"].how == "all 9 states; in 1 of them every step changes nothing"
     assert verdict.warnings[0] == "take fires without changing anything in 6 of 18 firings"
     assert verdict.warnings[1].startswith("in 1 state every enabled step changes nothing (the nearest after 4 steps)")
     stuck = exploration.unseen.stuck

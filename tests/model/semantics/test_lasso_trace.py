@@ -83,7 +83,7 @@ def test_table_and_json() -> None:
     verdict = explore(machine)
     assert verdict["strong_is_enough"].trace is None
     found = verdict["every_job_runs_once_open"]
-    assert found.how == "a fair run for j = job1 goes round 2 steps forever, after 2 steps"
+    assert found.how == "a fair run for j = job1 repeats a loop of 2 steps forever, after 2 steps"
     assert found.trace is not None
     stays = verdict["it_opens"]
     assert found.trace.table() == ROUND

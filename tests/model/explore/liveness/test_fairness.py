@@ -415,7 +415,7 @@ def test_what_holds_at_once_is_told() -> None:
     found = answer(m)
     assert (found.outcome, found.how) == (
         HOLDS,
-        "in every fair run through all 2 states, at once whenever the premise holds",
+        "in every fair run through all 2 states, trivially: the goal holds whenever the premise does",
     )
 
 

@@ -83,7 +83,7 @@ def test_wheels_that_never_agree() -> None:
     """They need not ever stand at 1 together. On the loop each must turn, and so turns ten times."""
     answer = judged(wheels(5, 10, exit_on_all=True), "leaves")
     assert answer.outcome is Outcome.VIOLATED
-    assert answer.how == "a fair run goes round 50 steps forever, after 0 steps"
+    assert answer.how == "a fair run repeats a loop of 50 steps forever, after 0 steps"
 
 
 def test_two_fair_wheels_that_must_not_turn_far() -> None:
@@ -116,7 +116,7 @@ def test_more_demands_than_one_word_holds() -> None:
     assert judged(board(strong), "last_lamp").outcome is Outcome.HOLDS
     answer = judged(board(weak), "last_lamp")
     assert answer.outcome is Outcome.VIOLATED
-    assert answer.how == "a fair run goes round 80 steps forever, after 0 steps"
+    assert answer.how == "a fair run repeats a loop of 80 steps forever, after 0 steps"
 
 
 def pairs(size: int) -> Machine:
@@ -213,7 +213,7 @@ def test_unknown_where_memory_ran_out() -> None:
     answers = [Exploration(machine, max_memory=enough + extra).verdict for extra in (20_000, 50_000_000)]
     assert answers[0].coverage.complete
     assert answers[0]["leaves"].outcome is Outcome.UNKNOWN
-    assert answers[0]["leaves"].how == "memory ran out while fair runs were looked for in all 10,001 states"
+    assert answers[0]["leaves"].how == "memory ran out while checking liveness in all 10,001 states"
     assert answers[1]["leaves"].outcome is Outcome.VIOLATED
 
 
@@ -262,7 +262,7 @@ def test_unknown_where_time_ran_out() -> None:
     search.seconds = 61.0
     answer = Liveness(search, Recovery(search), "all states", Budget(search)).verdict(p)
     assert answer.outcome is Outcome.UNKNOWN
-    assert answer.how == "time limit of 60 s ran out while fair runs were looked for in all states"
+    assert answer.how == "time limit of 60 s ran out while checking liveness in all states"
 
 
 # ---- components

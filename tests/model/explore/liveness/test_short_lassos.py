@@ -183,7 +183,7 @@ def test_no_shortest_way_to_a_shortest_loop_in_a_maze_changes_fewer_cells() -> N
     assert min(seen["more cells than steps"], seen["stem of 3"], seen["loop of 2"]) >= 5, seen
 
 
-LONGER = "the loop may be longer than need be: "
+LONGER = "a shorter loop may exist: "
 
 
 @cache
@@ -220,14 +220,14 @@ def compare_with_exact(seed: int, reason: str, exhaust: Callable[[], None]) -> C
 
 
 def test_where_the_pairs_are_too_many_a_greedy_loop_is_shown(monkeypatch: pytest.MonkeyPatch) -> None:
-    reason = "there are too many combinations of what fairness demands"
+    reason = "there are too many combinations of fairness conditions"
     seen = compare_with_exact(22, reason, lambda: monkeypatch.setattr(shortest, "_MOST_PAIRS", 0))
     assert min(seen["longer"], seen["told"], seen["certain"]) >= 1, seen
 
 
 def test_where_the_work_is_too_much_the_first_loop_is_shown(monkeypatch: pytest.MonkeyPatch) -> None:
     seen = compare_with_exact(
-        22, "there are too many steps to follow", lambda: monkeypatch.setattr(shortest, "_MOST_WORK", 0)
+        22, "there are too many steps to search", lambda: monkeypatch.setattr(shortest, "_MOST_WORK", 0)
     )
     assert min(seen["longer"], seen["told"], seen["certain"]) >= 1, seen
 
@@ -277,7 +277,7 @@ def test_so_many_starts_have_a_greedy_loop(monkeypatch: pytest.MonkeyPatch) -> N
         (found,) = [p for p in Exploration(machine).verdict.properties if p.name == "ends"]
         assert found.trace is not None
         assert found.trace.loop_start == 1
-        assert found.note == LONGER + "there are too many combinations of what fairness demands"
+        assert found.note == LONGER + "there are too many combinations of fairness conditions"
         loops.append(len(found.trace) - 1)
     assert loops == sorted(loops, reverse=True)
     assert loops[0] == loops[1] > loops[-1] == 2

@@ -241,4 +241,4 @@ def test_where_too_many_states_lie_before_the_end_the_first_run_is_shown_and_it_
     assert (fault, len(trace)) == (None, 6)
     assert trace == few.trace(first)
     assert note is not None
-    assert "lie before the end" in note
+    assert "would have to be searched again" in note
