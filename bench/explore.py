@@ -194,7 +194,7 @@ def differences(ours: Run, theirs: Run) -> list[str]:
     """How the answers of two versions of gangproof differ."""
     new, old = json.loads(ours.output), json.loads(theirs.output)
     found = [f"{key}: {old[key]:,}" for key in ("distinct_states", "transitions") if old[key] != new[key]]
-    now, then = ({each["name"]: each["outcome"] for each in answer["properties"]} for answer in (new, old))
+    now, then = ({each["name"]: each["verdict"] for each in answer["properties"]} for answer in (new, old))
     return found + [f"{name}: {then.get(name, 'absent')}" for name in now | then if now.get(name) != then.get(name)]
 
 
