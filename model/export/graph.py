@@ -164,9 +164,10 @@ def without_repeats(graphs: Sequence[Merged]) -> list[Merged]:
     """``graphs`` with those that look alike, but for steps within a node, shown once under the titles of all."""
     found: dict[object, Merged] = {}
     for graph in graphs:
+        values = [n.values for n in graph.nodes]
         look = (
-            tuple((n.values, n.initial, n.end) for n in graph.nodes),
-            *(e for e in graph.edges if e.source != e.target),
+            frozenset((n.values, n.initial, n.end) for n in graph.nodes),
+            frozenset((values[e.source], values[e.target], e.actions) for e in graph.edges if e.source != e.target),
         )
         first = found.get(look)
         found[look] = graph if first is None else replace(first, title=f"{first.title}; {graph.title}")

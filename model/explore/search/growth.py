@@ -187,7 +187,8 @@ class Growth:
             return
         # All the larger tables, and beside the last of them, while they are filled, their smaller ones.
         while self.memory + shards * size // 2 + min(self._threads, shards) * size // 2 > self.limit:
-            if not self._move():
+            # However few they are: once everything is final, no more states are moved.
+            if self._spill is None or not self._spill.move(self._shards):
                 self._final = self._memory_words()
                 return
         self._expect(in_order=True)
