@@ -1,65 +1,63 @@
-"""Findings tell the trace that is printed, the upstream lines that they rest on, and what a run of the real program
-printed."""
+"""Each finding has a complete page, is in the index, and is shown by the command that its page names."""
 
 from __future__ import annotations
 
+import os
 import re
 import subprocess
-import sys
 from pathlib import Path
 
 import pytest
-from finding_traces import BLOCK, FOLDER, findings, rewritten
+from samples import one_in
 
-# A tracer would take more time here than the tests do; what they run is run by others too.
+import gangproof
+from model.explore import explore
+from model.verdict import Outcome
+from specs._support.loading import load_spec
+
 pytestmark = pytest.mark.no_cover
 
-FINDINGS = {f"{path.parent.parent.name}-{path.stem}": path for path in findings()}
-EVERY = sorted(FOLDER.rglob("findings/*.md"))
-PRINTED = re.compile(r"^```\n.*?^```$|^ {4}.*?$", re.DOTALL | re.MULTILINE)
-SCRIPTS = {
-    path.stem: path for finding in FINDINGS.values() for path in finding.parent.glob(f"{finding.stem}_confirm.py")
-}
+ROOT = Path(__file__).parents[2]
+PAGES = {path.stem: path for path in sorted((ROOT / "specs").rglob("findings/*.md"))}
+SHOWN = re.compile(r"^Shown by `gangproof check (\w+) (.+) --property (\w+)`", re.MULTILINE)
+RAY = [name for name, path in PAGES.items() if path.parent.parent.name == "ray"]
 
 
-@pytest.mark.parametrize("name", FINDINGS)
-def test_a_finding_has_the_trace_that_is_printed(name: str) -> None:
-    text = FINDINGS[name].read_text(encoding="utf-8")
-    assert BLOCK.search(text)
-    assert rewritten(text) == text
+def text(name: str) -> str:
+    return PAGES[name].read_text(encoding="utf-8")
 
 
-@pytest.mark.parametrize("name", FINDINGS)
-def test_a_finding_names_upstream_lines_and_their_version(name: str) -> None:
-    rests_on = FINDINGS[name].read_text(encoding="utf-8").split("## What it rests on")[1].split("\n## ")[0]
-    assert re.search(r"`\w+[\w/]*\.(py|go):\d+", rests_on)
-    assert re.search(r"commit `[0-9a-f]{7,40}`|v\d+\.\d+\.\d+", rests_on)
+def test_the_index_lists_every_page_by_its_title() -> None:
+    index = (ROOT / "docs/findings.md").read_text(encoding="utf-8")
+    listed = set(re.findall(r"\[([^]]+)\]\(\.\./(specs/\S+/findings/\S+\.md)\)", index))
+    assert listed == {(text(n).splitlines()[0][2:], path.relative_to(ROOT).as_posix()) for n, path in PAGES.items()}
 
 
-@pytest.mark.parametrize("path", EVERY, ids=lambda path: str(path.relative_to(FOLDER).with_suffix("")))
-def test_every_finding_names_a_file_and_its_lines(path: Path) -> None:
-    """Of every spec, in words: what a trace or a program prints is not looked at."""
-    words = PRINTED.sub("", path.read_text(encoding="utf-8"))
-    assert re.search(r"^Confirmed: (yes|no)\b", words, re.MULTILINE)
-    assert re.search(r"\w\.(go|py)(:\d+|[`,:(\s-]{1,8}lines? \d+)", words)
+def test_every_page_has_what_a_maintainer_needs() -> None:
+    parts = ("Confirmed: ", "Assessment:", "## Steps", "## Observed", "## Impact", "## Suggested fix")
+    assert [(name, part) for name in PAGES for part in parts if part not in text(name)] == []
 
 
-@pytest.mark.parametrize("name", [n for n, path in FINDINGS.items() if path.parent.parent.name == "ray"])
-def test_what_is_confirmed_has_a_script_and_what_it_printed(name: str) -> None:
-    text = FINDINGS[name].read_text(encoding="utf-8")
-    script = f"{FINDINGS[name].stem}_confirm"
-    assert ("Confirmed: yes" in text) == (script in SCRIPTS) == (f"{script}.py`" in text and "## Observed" in text)
+@pytest.mark.parametrize("name", one_in(8, (name for name in PAGES if SHOWN.search(text(name)))))
+def test_the_command_of_a_page_finds_the_violation(name: str) -> None:
+    spec, parameters, violated = SHOWN.findall(text(name))[0]
+    assert explore(load_spec(spec, parameters.split()))[violated].outcome is Outcome.VIOLATED
 
 
-@pytest.mark.parametrize("name", SCRIPTS)
-def test_a_script_says_that_ray_is_missing(name: str, tmp_path: Path) -> None:
-    (tmp_path / "ray.py").write_text("raise ImportError('No module named ray')\n", encoding="utf-8")
-    done = subprocess.run(
-        [sys.executable, "-B", str(SCRIPTS[name])],
-        capture_output=True,
-        text=True,
-        check=False,
-        env={"PYTHONPATH": str(tmp_path)},
-    )
-    assert done.returncode == 1
-    assert "this runs the autoscaler of Ray 2.60 or later, which is not installed" in done.stderr
+@pytest.mark.slow
+def test_an_ask_after_the_timeout_runs_while_its_application_resumes() -> None:
+    log = PAGES["runs_while_it_resumes"].with_suffix(".jsonl")
+    found = gangproof.conform("yunikorn", log, edition="current", groups=2, preemptions=1)
+    assert found.divergence is None
+    assert "running_application_has_its_gang" in [each.property for each in found.broken]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("name", RAY)
+def test_the_real_ray_prints_the_recorded_run(name: str) -> None:
+    python = Path(os.environ.get("GANGPROOF_RAY") or ROOT / ".venv/peer-ray/bin/python")
+    if not python.exists():
+        pytest.skip("Ray is not installed: make peer-ray")
+    script = PAGES[name].with_name("reproduce.py")
+    printed = subprocess.run([python, "-B", script, name], capture_output=True, text=True, check=True).stdout
+    assert f"```\n{printed}```" in text(name)

@@ -1,8 +1,6 @@
-"""The autoscaler v2 of an installed Ray in a closed loop: its reconciler, instance manager and scheduler are the real
-ones; the cloud, the GCS and the clock are made here.
+"""Runs the reconciler, instance manager and scheduler of an installed Ray with a fake cloud, GCS and clock.
 
-The scripts beside this file use it, each to show one finding, in an environment that has ``ray`` 2.60 or later:
-``python specs/ray/findings/drained-twice_confirm.py``. Nothing of the project is imported, and no cluster is started.
+It imports nothing of gangproof and starts no cluster.
 """
 
 from __future__ import annotations
@@ -109,7 +107,7 @@ class Cluster:
         self.add_instance("head", head=True)
         self.add_node("head", Node.RUNNING)
         print(f"ray {ray.__version__}, commit {ray.__commit__[:12]}")
-        self.loop("the head is found")
+        self.loop("only the head runs")
 
     def notify(self, events: list[Any]) -> None:
         """Called by the instance manager, as every subscriber is."""
@@ -152,7 +150,9 @@ class Cluster:
             node_states=list(self.nodes.values()),
             pending_resource_requests=wanted,
         )
-        scheduler = mock.Mock(schedule=mock.Mock(side_effect=RuntimeError("put in"))) if fails else self.scheduler
+        scheduler = (
+            mock.Mock(schedule=mock.Mock(side_effect=RuntimeError("injected error"))) if fails else self.scheduler
+        )
         with mock.patch("time.time_ns", return_value=self.now):
             try:
                 Reconciler.reconcile(
@@ -164,10 +164,10 @@ class Cluster:
                     non_terminated_cloud_instances=dict(self.cloud),
                     autoscaling_config=self.config,
                 )
-                became = "done"
+                became = "ok"
             except (AssertionError, RuntimeError) as error:
-                became = f"aborted: {error}"
-        print(f"{self.loops:2}. {what}: {became}; rows {', '.join(self.rows()) or 'none'}")
+                became = f"error: {error}"
+        print(f"{self.loops:2}. {what}: {became}; workers: {', '.join(self.rows()) or 'none'}")
 
     def rows(self) -> list[str]:
         """The statuses of the workers' rows."""
