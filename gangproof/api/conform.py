@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any, Final
 
@@ -12,7 +12,9 @@ from gangproof.api.arguments import StrPath, check_choice, fields_of
 from gangproof.api.specs import Instance, Spec, machine, takes_parameters
 from model.conform import Conformance, Limits, Log
 from model.errors import FileError
+from model.language import Machine
 from specs._support import logs
+from specs.registry import SHIPPED
 
 _READERS: Final = {**logs.FORMATS, "simulation": logs.Format("yunikorn", "gangproof.simulated_logs")}
 FORMATS: Final = ("auto", "jsonl", *_READERS)
@@ -24,6 +26,7 @@ class Conformed(Conformance):
 
     spec: str
     parameters: Mapping[str, Any]
+    machine: Machine = field(repr=False, compare=False)
 
 
 @takes_parameters
@@ -41,19 +44,24 @@ def conform(
     """Validate a log against a spec, and report the first divergence.
 
     Given a spec's name and no parameters, logs of YuniKorn and Kubernetes may have any size, and are checked against
-    the life cycle and accounting rules only.
+    the life cycle and accounting rules only. Given some parameters, the others are inferred from the log.
     """
     check_choice("format", format, FORMATS)
     file = Path(log)
     if not (file == Path("-") or file.is_file() or file.is_fifo()):
         raise FileError(f"{log}: no such file; the last argument must be a log")
-    built = machine(spec, **parameters)
-    is_unsized = isinstance(spec, Instance) and not spec.assignments
-    read = (logs.read_or_audit if is_unsized else logs.read)(built, file, format, _READERS)
-    if not isinstance(read, Log):
-        return Conformed(**fields_of(read), spec=built.name, parameters={})
-    try:
-        found = model.conform.conform(built, read, Limits(max_candidates, time_limit), progress)
-    except FileError as error:
-        raise FileError(f"{log}: {error}") from None
-    return Conformed(**fields_of(found), spec=built.name, parameters=dict(built.parameters))
+
+    def follow(built: Machine, read: Log) -> Conformance:
+        try:
+            return model.conform.conform(built, read, Limits(max_candidates, time_limit), progress)
+        except FileError as error:
+            raise FileError(f"{log}: {error}") from None
+
+    if isinstance(spec, Instance) and isinstance(spec.spec, str) and spec.spec in SHIPPED:
+        followed, found = logs.validate(spec.spec, spec.assignments, file, format, follow, _READERS)
+        built = followed or machine(spec.spec)
+    else:
+        followed = built = machine(spec, **parameters)
+        found = follow(built, logs.read(built, file, format, _READERS))
+    used = dict(built.parameters) if followed else {}
+    return Conformed(**fields_of(found), spec=built.name, parameters=used, machine=built)

@@ -45,7 +45,7 @@ def command(spec: str, more: tuple[str, ...], show_run: bool, as_json: bool, rep
     and observations. See docs/logs.md and docs/conformance.md for the formats.
 
     Without parameters, logs of YuniKorn and Kubernetes may have any size, and are checked against the life cycle and
-    accounting rules only.
+    accounting rules only. With any parameter, such as edition=current, the others are inferred from the log.
 
     A divergence is the first record that no run of SPEC explains; the output lists the steps that SPEC allows there.
     The log violates a property if every run that explains it does.
@@ -67,6 +67,6 @@ def command(spec: str, more: tuple[str, ...], show_run: bool, as_json: bool, rep
     if as_json:
         print_answer(result)
     else:
-        click.echo(conformance_text(instance.machine, result, show_run=show_run))
-    reports.write(lambda: of_conformance(" ".join(instance.words), log, instance.machine, result))
+        click.echo(conformance_text(result.machine, result, show_run=show_run))
+    reports.write(lambda: of_conformance(" ".join(instance.words), log, result.machine, result))
     return _STATUS[result.ending.value] or int(bool(result.broken))

@@ -20,6 +20,8 @@ def conformance_text(machine: Machine, found: Conformance, *, show_run: bool) ->
         paragraph(f"violates {b.property} by {b.where}, {b.record}, in every run that explains the log", indent="  ")
         for b in found.broken
     ]
+    if found.inferred:
+        parts.append(_wrapped("inferred from the log", " ".join(found.inferred)))
     if found.not_checked:
         parts.append("\n".join(_wrapped("not checked", each) for each in found.not_checked))
     if found.divergence is not None and found.divergence.run is None:
@@ -41,7 +43,7 @@ def _verdict(machine: Machine, found: Conformance) -> str:
         case Ending.CONFORMS:
             return f"CONFORMS to {machine.name}: {records}; {machine.name} may be in {states} after them"
         case Ending.VACUOUS:
-            return f"VACUOUS: {machine.name} could not have rejected any of the {records}"
+            return f"VACUOUS: the log has no record that {machine.name} could reject"
         case Ending.UNKNOWN:
             return f"UNKNOWN: {found.budget}, after {found.matched:,} of {records}"
     assert found.divergence is not None

@@ -86,6 +86,8 @@ class Conformance:
     budget: str | None = None
     not_checked: tuple[str, ...] = ()
     """The parts of the log that the verdict does not cover."""
+    inferred: tuple[str, ...] = ()
+    """The parameters of the spec that were taken from the log, as ``NAME=VALUE``."""
 
 
 __all__ = ["Broken", "Conformance", "Divergence", "Ending"]

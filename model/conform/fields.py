@@ -7,7 +7,8 @@ from typing import Any, Final, TypeVar
 from model.errors import FileError
 
 _T = TypeVar("_T")
-_KINDS: Final = {int: "a whole number", str: "a text", bool: "true or false", list: "a list", dict: "an object"}
+_MISSING: Final = "required field is missing"
+_KINDS: Final = {int: "an integer", str: "a string", bool: "true or false", list: "a list", dict: "an object"}
 
 
 class Fields:
@@ -15,14 +16,14 @@ class Fields:
 
     def __init__(self, value: object, file: str, where: str) -> None:
         if not isinstance(value, dict):
-            raise FileError(f"{file}: {where}: found {_short(value)}, expected an object")
+            raise FileError(f"{file}: {where}: must be an object, not {_short(value)}")
         self.members: Final[dict[str, Any]] = value
         self.file, self.where = file, where
 
     def error(self, key: str, expected: str) -> FileError:
         """The error to raise about a member."""
-        found = _short(self.members[key]) if key in self.members else "nothing"
-        return FileError(f"{self.file}: {self.where}: {key}: found {found}, expected {expected}")
+        problem = f"expected {expected}, not {_short(self.members.get(key))}"
+        return FileError(f"{self.file}: {self.where}: {key}: {problem if key in self.members else _MISSING}")
 
     def get(self, key: str, kind: type[_T]) -> _T:
         """A member of that kind. One that is absent or null is zero or empty, as Go and protobuf write it."""

@@ -46,9 +46,9 @@ def parse_log(lines: Iterable[str], name: str) -> Log:
             else:
                 records.append(_record(told, f"line {number}", header.get("ties") == "any"))
                 if header.get("observed") and records[-1].patterns:
-                    raise ValueError("a log of changes (observed) tells of no action")
+                    raise ValueError("a log of changes (observed) cannot record actions")
                 if records[-1].transient and not header.get("observed"):
-                    raise ValueError("transient is for a log of changes (observed)")
+                    raise ValueError("transient needs a log of changes (observed)")
         except ValueError as error:
             raise FileError(f"{name}: line {number}: {error}") from None
     unobserved = tuple(_pattern(each) for each in header.get("unobserved", ()))
@@ -57,15 +57,15 @@ def parse_log(lines: Iterable[str], name: str) -> Log:
 
 def _object(text: str) -> Mapping[str, Any]:
     if len(text) > _MOST_CHARACTERS:
-        raise ValueError(f"{len(text):,} characters, expected at most {_MOST_CHARACTERS:,}")
+        raise ValueError(f"the line has {len(text):,} characters; the limit is {_MOST_CHARACTERS:,}")
     try:
         told = json.loads(text, parse_constant=_no_constant, parse_int=whole_number, object_pairs_hook=_once)
     except RecursionError:
-        raise ValueError("its JSON is nested too deeply") from None
+        raise ValueError("the JSON is nested too deeply") from None
     except json.JSONDecodeError as error:
         raise ValueError(f"not JSON: {error.msg} at column {error.colno}") from None
     if not isinstance(told, dict):
-        raise ValueError(f"found {_short(told)}, expected an object")
+        raise ValueError(f"a record must be an object, not {_short(told)}")
     no_half_characters(text)
     return told
 
@@ -75,12 +75,12 @@ def _once(pairs: list[tuple[str, Any]]) -> dict[str, Any]:
     found = dict(pairs)
     if len(found) < len(pairs):
         keys = [key for key, _ in pairs]
-        raise ValueError(f"{next(k for k in found if keys.count(k) > 1)!r} stands twice in one object")
+        raise ValueError(f"duplicate key {next(k for k in found if keys.count(k) > 1)!r}")
     return found
 
 
 def _no_constant(text: str) -> Any:
-    raise ValueError(f"{text} is no number of JSON")
+    raise ValueError(f"{text} is not a JSON number")
 
 
 def _known(told: Mapping[str, Any], keys: set[str], what: str) -> Mapping[str, Any]:
@@ -92,27 +92,27 @@ def _known(told: Mapping[str, Any], keys: set[str], what: str) -> Mapping[str, A
 
 def _check_header(header: Mapping[str, Any]) -> None:
     if header.get("ties", "file") not in ("any", "file"):
-        raise ValueError(f"ties: found {_short(header['ties'])}, expected 'any' or 'file'")
+        raise ValueError(f"ties must be 'any' or 'file', not {_short(header['ties'])}")
     unobserved = header.get("unobserved", [])
     if not isinstance(unobserved, list):
-        raise ValueError(f"unobserved: found {_short(unobserved)}, expected a list of actions")
+        raise ValueError(f"unobserved must be a list of actions, not {_short(unobserved)}")
     for each in unobserved:
         _pattern(each)
     observed = header.get("observed", [])
     if not isinstance(observed, list) or not _texts(observed):
-        raise ValueError(f"observed: found {_short(observed)}, expected a list of variables")
+        raise ValueError(f"observed must be a list of variables, not {_short(observed)}")
     if observed and (unobserved or header.get("ties") == "any"):
-        raise ValueError("a log of changes (observed) has no unobserved actions and no ties")
+        raise ValueError("observed cannot be combined with unobserved or ties")
     names = header.get("names", {})
     if not isinstance(names, dict) or not all(isinstance(v, dict) and _texts(v.values()) for v in names.values()):
-        raise ValueError(f"names: found {_short(names)}, expected an object: sort to an object: name to element")
+        raise ValueError(f"names must map each sort to an object of names and elements, not {_short(names)}")
 
 
 def _pattern(told: Any) -> Pattern:
     if isinstance(told, str):
         return Pattern(told)
     if not isinstance(told, dict) or not isinstance(told.get("action"), str) or told.keys() - {"action", "args"}:
-        raise ValueError(f"unobserved: found {_short(told)}, expected an action's name, or an object: action, args")
+        raise ValueError(f"unobserved entries must be action names or objects with action and args, not {_short(told)}")
     return Pattern(told["action"], _arguments(told.get("args", {})))
 
 
@@ -121,16 +121,16 @@ def _record(told: Mapping[str, Any], where: str, ties: bool) -> Record:
     actions = told.get("action", [])
     actions = [actions] if isinstance(actions, str) else actions
     if not isinstance(actions, list) or not _texts(actions) or ("action" in told and not actions):
-        raise ValueError(f"action: found {_short(told['action'])}, expected an action's name, or a list of them")
+        raise ValueError(f"action must be a name or a list of names, not {_short(told['action'])}")
     if "args" in told and not actions:
         raise ValueError("args without an action")
     arguments = _arguments(told.get("args", {}))
     state = told.get("state", {})
     if not isinstance(state, dict):
-        raise ValueError(f"state: found {_short(state)}, expected an object: cell to value")
+        raise ValueError(f"state must map cells to values, not {_short(state)}")
     forget = told.get("forget", [])
     if not isinstance(forget, list) or not _texts(forget):
-        raise ValueError(f"forget: found {_short(forget)}, expected a list of names")
+        raise ValueError(f"forget must be a list of names, not {_short(forget)}")
     for key in ("gap", "end", "transient"):
         if not isinstance(told.get(key, True), bool):
             raise ValueError(f"{key}: found {_short(told[key])}, expected true")
@@ -145,7 +145,7 @@ def _record(told: Mapping[str, Any], where: str, ties: bool) -> Record:
         transient=told.get("transient", False),
     )
     if sum((bool(actions or state), record.gap, bool(forget), record.end)) != 1:
-        raise ValueError("expected one of: action and state, gap, forget, end")
+        raise ValueError("a record needs exactly one of: action or state, gap, forget, end")
     return record
 
 
@@ -153,20 +153,20 @@ def _time(told: Any) -> str | None:
     if told is None:
         return None
     if isinstance(told, bool) or not isinstance(told, int | float | str):
-        raise ValueError(f"time: found {_short(told)}, expected a number or a text")
+        raise ValueError(f"time must be a number or a string, not {_short(told)}")
     return str(int(told) if isinstance(told, float) and told.is_integer() else told)  # 1.0 is the time 1
 
 
 def _arguments(told: Any) -> dict[str, tuple[str, ...]]:
     if not isinstance(told, dict):
-        raise ValueError(f"args: found {_short(told)}, expected an object: parameter to value")
+        raise ValueError(f"args must map parameters to values, not {_short(told)}")
     return {name: _values(name, value) for name, value in told.items() if value is not None}
 
 
 def _values(name: str, told: Any) -> tuple[str, ...]:
     values = told if isinstance(told, list) else [told]
     if not values or not all(isinstance(v, str | int) for v in values):
-        raise ValueError(f"args: {name}: found {_short(told)}, expected a value, or a list of those that it may be")
+        raise ValueError(f"args: {name} must be a value or a list of possible values, not {_short(told)}")
     return tuple(str(v).lower() if isinstance(v, bool) else str(v) for v in values)
 
 

@@ -107,8 +107,8 @@ def groups(records: Sequence[Record]) -> list[list[Record]]:
                 continue
             if len(some) > MOST_TIED:
                 raise FileError(
-                    f"{some[0].where}: {len(some)} records of one time, expected at most {MOST_TIED}: they are tried "
-                    'in every order; with "ties": "file" their order is that of the file'
+                    f"{some[0].where}: {len(some)} records share a timestamp, and at most {MOST_TIED} can be "
+                    """reordered; set "ties": "file" to keep the file's order"""
                 )
             found.append(some)
     return found

@@ -99,7 +99,9 @@ class States:
     def field(self, cell: str, where: str) -> Field:
         """Where ``cell`` lies. FileError for a set or a channel, which is many cells."""
         if cell not in self._places:
-            raise FileError(f"{where}: {cell} is a set or a channel: a log of changes tells of plain variables only")
+            raise FileError(
+                f"{where}: {cell} is a set or a channel, but a log of changes supports only plain variables"
+            )
         return self._layout.fields[self._places[cell][0]]
 
     def told(self, record: Record, world: World) -> Mapping[str, Told]:
@@ -109,7 +111,7 @@ class States:
             name = self._naming.cell_in(world, cell, record.where)
             value = self._naming.of_value(world, cell, value, record.where)
             if found.setdefault(name, value) != value:
-                raise FileError(f"{record.where}: {cell} is told twice, and not alike")
+                raise FileError(f"{record.where}: {cell} has two different values")
         return found
 
     def shown(self, states: Packed, cell: str) -> tuple[str, ...]:

@@ -72,7 +72,7 @@ class Naming:
                     if name not in self._names(sort):
                         have = ", ".join(self._names(sort))
                         raise FileError(
-                            f"unobserved: {pattern}: {name!r} is no {sort}, and 'names' gives it none: {have}"
+                            f"unobserved: {pattern}: {name!r} is not a {sort} and is not listed in 'names': {have}"
                         )
                     given[sort, name] = self._names(sort).index(name)
         for record in log.records:
@@ -154,8 +154,8 @@ class Naming:
         size = len(self._names(sort))
         if len(taken) == size:
             raise FileError(
-                f"{where}: {name!r} is one {sort} more than the spec has ({size}); give it more, or say with "
-                "'forget' when a name is no longer used"
+                f"{where}: {name!r} exceeds the spec's {size} of {sort}; raise that parameter, or release "
+                "unused names with 'forget'"
             )
         fresh: set[int] = set()
         for element in range(size):

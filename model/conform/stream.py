@@ -17,7 +17,7 @@ _HALF: Final = re.compile(r"\\u[dD][89a-fA-F]")
 def whole_number(text: str) -> int:
     """The number; ValueError for one that is longer than Python reads."""
     if len(text) > _MOST_DIGITS:
-        raise ValueError(f"a number of {len(text):,} digits, expected at most {_MOST_DIGITS:,}")
+        raise ValueError(f"a number has {len(text):,} digits; the limit is {_MOST_DIGITS:,}")
     return int(text)
 
 
@@ -28,7 +28,7 @@ def no_half_characters(text: str) -> None:
             try:
                 json.loads(word, strict=False).encode()
             except UnicodeEncodeError:
-                raise ValueError(f"{word[:60]} has half of a character") from None
+                raise ValueError(f"{word[:60]} has an unpaired surrogate") from None
 
 
 def values(text: str, name: str, first: int = 1) -> Iterator[object]:
@@ -43,7 +43,7 @@ def values(text: str, name: str, first: int = 1) -> Iterator[object]:
             value, end = decoder.raw_decode(text, at)
             no_half_characters(text[at:end])
         except RecursionError:
-            raise FileError(f"{name}: line {_line(text, at, first)}: its JSON is nested too deeply") from None
+            raise FileError(f"{name}: line {_line(text, at, first)}: the JSON is nested too deeply") from None
         except json.JSONDecodeError as error:
             line = _line(text, error.pos, first)
             raise FileError(f"{name}: line {line}: not JSON: {error.msg} at column {error.colno}") from None

@@ -7,8 +7,8 @@ from dataclasses import dataclass, field
 from datetime import datetime, timedelta
 from typing import Final
 
-from model.conform import Conformance, Divergence, Ending
-from model.conform.answer import Broken
+from model.conform import Broken, Conformance
+from model.conform.audit import verdict
 
 Key = tuple[str, str]
 """An object's namespace/name and UID. Names are reused."""
@@ -46,6 +46,14 @@ class History:
     conditions: list[Entry] = field(default_factory=list)
     orphans: list[Entry] = field(default_factory=list)
 
+    def recorded_groups(self) -> set[str | None]:
+        """Return the groups that have a binding in the log."""
+        return {self.pods[each.subject].group for each in self.bindings}
+
+    def unrecorded(self) -> set[Key]:
+        """Return the pods of groups that have a node but no event. Events expire after an hour."""
+        return {key for key, pod in self.pods.items() if pod.group and pod.node} - {b.subject for b in self.bindings}
+
     def not_checked(self) -> tuple[str, ...]:
         """Describe the bindings that cannot be attributed to a group."""
         if not self.orphans:
@@ -61,17 +69,14 @@ def check(history: History) -> Conformance:
     skipped = ("node capacity, queue order and the choice of victims", *history.not_checked())
     if fault := min(_impossible(history), default=None):
         entry, expected = fault
-        before = entries.index(entry)
-        divergence = Divergence(before + 1, entry.where, entry.text, 1, (expected,), {}, None, None, None, 0)
-        return Conformance(Ending.DIVERGES, before, len(entries), 0, 0, {}, divergence, (), None, (), None, skipped)
-    with_events = {history.pods[each.subject].group for each in history.bindings}
-    if silent := {pod.group for pod in history.pods.values() if pod.group and pod.node} - with_events:
+        return verdict(len(entries), (entries.index(entry) + 1, entry.where, entry.text, expected), (), skipped)
+    if silent := {history.pods[key].group for key in history.unrecorded()} - history.recorded_groups():
         skipped += (f"minCount of groups whose Scheduled events are not in the log ({len(silent)})",)
     partial = list(_below_min_count(history))
     broken = tuple(Broken("decision_is_atomic", each.where, each.text) for each, is_certain in partial if is_certain)
     if unsure := len(partial) - len(broken):
         skipped += (f"minCount of groups whose other pods may be deleted or still binding ({unsure})",)
-    return Conformance(Ending.CONFORMS, len(entries), len(entries), 0, 0, {}, None, broken, None, (), None, skipped)
+    return verdict(len(entries), None, broken, skipped)
 
 
 def _impossible(history: History) -> Iterator[tuple[Entry, str]]:

@@ -7,11 +7,15 @@ timestamp may have happened in any order.
 from __future__ import annotations
 
 import re
+from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping
 from datetime import UTC, datetime, timedelta
 from typing import Any, Final
 
+import yaml
+
 from model.conform import Conformance, Log, Pattern, Record
+from model.conform.audit import refuse
 from model.conform.stream import values
 from model.errors import FileError
 from model.language import Machine
@@ -24,7 +28,7 @@ _REASONS: Final = {"Scheduled": "SCHEDULED", "Unschedulable": "UNSCHEDULABLE", "
 
 def looks_like(text: str) -> bool:
     """Whether ``text``, a piece of a file, has such objects."""
-    return re.search(r'"kind": *"(Event|Pod|PodGroup)"', text) is not None
+    return re.search(r'"kind": *"(Event|Pod|PodGroup)"|\bkind: (Event|Pod|PodGroup)\b', text) is not None
 
 
 def read(machine: Machine, lines: Iterable[str], name: str) -> Log:
@@ -38,14 +42,41 @@ def read(machine: Machine, lines: Iterable[str], name: str) -> Log:
         state = {f"condition[{each.subject[0]}]": _REASONS[each.value]}
         records.append(Record(each.where, state=state, time=_stamp(each), told=each.text))
     records.sort(key=lambda record: (record.time, record.told))
-    # A deleted pod may have been in any group.
-    silent = tuple(Pattern(a.name) for a in machine.actions if a.name != "bind" or history.orphans)
+    # A deleted pod may have been in any group, and events expire.
+    hides_bindings = history.orphans or history.unrecorded() or history.min_counts.keys() - _members(history).keys()
+    silent = tuple(Pattern(a.name) for a in machine.actions if a.name != "bind" or hides_bindings)
     return Log(tuple(records), silent, not_checked=history.not_checked())
 
 
 def audit(lines: Iterable[str], name: str) -> Conformance:
     """Check a log of any size, without parameters of the spec."""
     return check(_history(lines, name))
+
+
+def infer(lines: Iterable[str], name: str, given: Mapping[str, str]) -> list[dict[str, object]]:
+    """Return sets of parameters to try in order. Raise BeyondSpecError if the spec cannot express the log."""
+    history = _history(lines, name)
+    members = _members(history)
+    groups = members.keys() | {each.subject[0] for each in history.conditions}
+    refuse(groups - history.min_counts.keys(), "groups without a minCount", given, "min_count", "pods")
+    refuse(len({*history.min_counts.values()}) > 1, "groups with different values of minCount")
+    refuse(len(groups) > 2, "more than 2 groups", given, "groups")
+    min_count = int(given["min_count"]) if "min_count" in given else min(history.min_counts.values(), default=2)
+    pods = max(min_count, *members.values(), 1)
+    refuse(pods > 3, "a group of more than 3 pods", given, "pods")
+    per_node = Counter(pod.node for pod in history.pods.values() if pod.group and pod.node)
+    nodes = len(per_node.keys() | {each.value for each in history.bindings})
+    refuse(nodes > 3, "more than 3 nodes", given, "nodes")
+    found: dict[str, object] = {"groups": max(2, len(groups)), "pods": pods, "min_count": min_count}
+    found |= {
+        "nodes": max(nodes, min_count),
+        "misfits": int(any(c.value == "SchedulerError" for c in history.conditions)),
+    }
+    return [found, found | {"capacity": max([2, *per_node.values()])}, found | {"capacity": pods, "late": "true"}]
+
+
+def _members(history: History) -> Counter[str]:
+    return Counter(pod.group for pod in history.pods.values() if pod.group)
 
 
 def _stamp(entry: Entry) -> str:
@@ -69,8 +100,8 @@ def _history(lines: Iterable[str], name: str) -> History:
         entries[:] = sorted(set(entries))
     if not history.bindings and not history.conditions:
         raise FileError(
-            f"{name}: nothing tells of a group; expected PodGroups with the condition {_CONDITION}, "
-            "or pods of groups and their events with the reason Scheduled"
+            f"{name}: no scheduling records. The log needs PodGroups with the condition {_CONDITION}, "
+            "or their pods and those pods' Scheduled events"
         )
     return history
 
@@ -78,15 +109,22 @@ def _history(lines: Iterable[str], name: str) -> History:
 def _objects(text: str, name: str) -> Iterator[tuple[str, Mapping[str, Any]]]:
     """Each object with a kind, of lists their items, and where it is."""
     number = 0
-    for whole in values(text, name):
+    for whole in values(text, name) if text.lstrip().startswith(("{", "[")) else _documents(text, name):
         items = whole.get("items", [whole]) if isinstance(whole, dict) else whole
         for each in items if isinstance(items, list) else [items]:
             number += 1
             if not isinstance(each, dict) or not isinstance(each.get("kind"), str):
-                raise FileError(f"{name}: object {number}: found no kind, expected an object of Kubernetes")
+                raise FileError(f"{name}: object {number}: not a Kubernetes object: it has no kind")
             if not isinstance(each.get("metadata", {}), dict):
                 raise FileError(f"{name}: object {number}: metadata: expected an object")
             yield f"object {number}", each
+
+
+def _documents(text: str, name: str) -> list[object]:
+    try:
+        return [each for each in yaml.load_all(text, yaml.CSafeLoader) if each is not None]
+    except (yaml.YAMLError, ValueError) as error:
+        raise FileError(f"{name}: invalid YAML: {' '.join(str(error).split())}") from None
 
 
 def _named(each: Mapping[str, Any]) -> str:
@@ -151,7 +189,7 @@ def _time(stated: object, where: str, seconds_before: object = 0) -> datetime:
         shift = timedelta(seconds=seconds_before if isinstance(seconds_before, int) else 0)
         return time.replace(tzinfo=time.tzinfo or UTC).astimezone(UTC) - shift
     except (ValueError, OverflowError):
-        raise FileError(f"{where}: found {stated!r}, expected a time, as in 2026-01-31T12:00:00Z") from None
+        raise FileError(f"{where}: {stated!r} is not a timestamp such as 2026-01-31T12:00:00Z") from None
 
 
-__all__ = ["audit", "looks_like", "read"]
+__all__ = ["audit", "infer", "looks_like", "read"]

@@ -64,7 +64,7 @@ def read(machine: Machine, lines: Iterable[str], name: str) -> Log:
             records += [*_steps(decision), Record(event.where, (Pattern("next_phase"),), told=message, at_once=True)]
             decision = []
     if process is None:
-        raise FileError(f"{name}: found no event, expected lines of JSON with the source_type AUTOSCALER")
+        raise FileError(f"{name}: no events; the file needs JSON lines with the source_type AUTOSCALER")
     observed = {action for actions in _ACTIONS.values() for action in actions}
     return Log((*records, *_steps(decision)), tuple(Pattern(a.name) for a in machine.actions if a.name not in observed))
 
@@ -89,7 +89,7 @@ def _scaling(machine: Machine, event: Fields) -> _Scaling:
         raise event.error("message", "a cause that the spec has: idle, or a maximum")
     patterns = tuple(Pattern(a.name) for a in machine.actions if a.name in _ACTIONS[found["cause"]])
     if not patterns:
-        raise event.error("message", "no nodes over the maximum; if it was lowered, say reconfigure=true")
+        raise event.error("message", "no nodes over the maximum; if it was lowered, set reconfigure=true")
     if int(found["count"]) > machine.parameters["instances"]:
         raise event.error("message", f"at most instances={machine.parameters['instances']} nodes")
     return _Scaling(event.where, message, int(found["count"]), found["cause"], patterns)

@@ -11,14 +11,17 @@ head node is an instance that the spec does not have: it is the one that the fir
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from datetime import datetime, timedelta
 from typing import Final
 
-from model.conform import Log, Pattern, Record
+from model.conform import Conformance, Log, Pattern, Record
+from model.conform.audit import RuleError, expect, refuse, verdict
 from model.errors import FileError
 from model.language import Machine
+from specs.ray.life_cycle import STARTS, published
+from specs.ray.parameters import Edition
 from specs.ray.state import Instance
 
 _CHANGE: Final = re.compile(
@@ -31,6 +34,7 @@ _FAILS: Final = re.compile(r"Invalid status transition from|AssertionError|No au
 _PAUSE: Final = timedelta(seconds=2)
 """Loops are five seconds apart; within one, lines follow each other at once."""
 _CONSOLE: Final = " - INFO - "
+_EDGES: Final = {source.name: targets for source, targets in published(Edition.CURRENT).items()}
 _OVER: Final = frozenset({"TERMINATED", "ALLOCATION_FAILED"})
 """An instance that has come to one of these stays there, and its row is free from the next loop on."""
 
@@ -44,6 +48,7 @@ class Change:
     source: str | None
     target: str
     instance: str
+    node_type: str
     adopted: bool
     text: str
     console: bool
@@ -66,14 +71,62 @@ def read(machine: Machine, lines: Iterable[str], name: str) -> Log:
     """The log in ``lines``; ``name`` is what messages call the file. FileError where no line tells of an instance, or
     one that does has no time."""
     loops = list(_loops(lines, name))
-    changes = [change for loop in loops for change in loop.changes]
-    if not changes:
-        raise FileError(f"{name}: no line tells of an instance; expected 'New instance ...', 'Update instance ...'")
-    heads = {c.instance for c in changes if c.adopted and c.at - changes[0].at < _PAUSE}
+    heads = _heads(loops, name)
     observed = list(_observed(machine))
     told = {p.action for p in observed}
     silent = tuple(Pattern(a.name) for a in machine.actions if a.name not in told)
     return Log(tuple(_records(loops, heads, observed)), silent)
+
+
+def audit(lines: Iterable[str], name: str) -> Conformance:
+    """Check that each instance follows the life cycle. Lines of a failed loop may not have taken effect."""
+    loops = list(_loops(lines, name))
+    total, number = sum(len(loop.changes) for loop in loops), 0
+    status: dict[str, str] = {}
+    notes = ["scaling decisions and limits"]
+    for loop in loops:
+        for change in loop.changes:
+            number += 1
+            try:
+                if loop.failed_at is None:
+                    _check(change, status.get(change.instance))
+                    status[change.instance] = change.target
+                else:
+                    status.pop(change.instance, None)
+            except RuleError as error:
+                return verdict(total, (number, f"line {change.line}", change.text, str(error)), (), notes)
+    return verdict(total, None, (), notes)
+
+
+def _check(change: Change, status: str | None) -> None:
+    expect(status in (None, change.source), f"a change from {status}")
+    allowed = [each.name for each in (_EDGES.get(change.source, ()) if change.source else STARTS)]
+    expect(change.target in allowed, " or ".join(allowed) or f"no change after {change.source}")
+
+
+def infer(lines: Iterable[str], name: str, given: Mapping[str, str]) -> list[dict[str, object]]:
+    """Return sets of parameters to try in order. Raise BeyondSpecError if the spec cannot express the log."""
+    loops = list(_loops(lines, name))
+    heads = _heads(loops, name)
+    changes = [change for loop in loops for change in loop.changes if change.instance not in heads]
+    refuse(changes and changes[0].source, "instances whose first lines are missing", given, "instances")
+    refuse(len({change.node_type for change in changes}) > 1, "several worker groups", given, "types")
+    live: set[str] = set()
+    for loop in loops:
+        live |= {change.instance for change in loop.changes} - heads
+        refuse(len(live) > 2, "more than 2 instances at a time", given, "instances")
+        live -= {change.instance for change in loop.changes if change.target in _OVER}
+    edges = {(change.source, change.target) for change in changes}
+    is_kuberay = ("ALLOCATED", "RAY_RUNNING") in edges and ("ALLOCATED", "RAY_INSTALLING") not in edges
+    found: dict[str, object] = {"kuberay": "true"} if is_kuberay else {}
+    return [found, found | {"timers": "free", "drains": "true", "reconfigure": "true", "retries": 3}]
+
+
+def _heads(loops: Sequence[Loop], name: str) -> set[str]:
+    changes = [change for loop in loops for change in loop.changes]
+    if not changes:
+        raise FileError(f"{name}: no 'New instance' or 'Update instance' lines")
+    return {c.instance for c in changes if c.adopted and c.at - changes[0].at < _PAUSE}
 
 
 def _loops(lines: Iterable[str], name: str) -> Iterator[Loop]:
@@ -105,15 +158,17 @@ def _told(lines: Iterable[str], name: str) -> Iterator[Change | int]:
         time = _TIME.match(text)
         if time is None:
             raise FileError(
-                f"{name}: line {number}: found {text[:40]!r}, expected a time, as in 2001-09-09 01:46:45,088"
+                f"{name}: line {number}: the line does not start with a time such as 2001-09-09 01:46:45,088"
             )
         try:
             at = datetime.strptime(time[1], "%Y-%m-%d %H:%M:%S") + timedelta(milliseconds=int(time[2]))
         except ValueError:
-            raise FileError(f"{name}: line {number}: found {time[0]!r}, expected a time") from None
+            raise FileError(f"{name}: line {number}: invalid time {time[0]!r}") from None
         adopted = "allocated unmanaged" in text
         target = found["new"] or found["target"]
-        yield Change(number, at, found["source"], target, found["id"], adopted, found[0], _CONSOLE in text)
+        yield Change(
+            number, at, found["source"], target, found["id"], found["type"], adopted, found[0], _CONSOLE in text
+        )
 
 
 def _once(told: Iterable[Change | int]) -> list[Change | int]:
@@ -155,4 +210,4 @@ def _observed(machine: Machine) -> Iterator[Pattern]:
             yield Pattern(action.name, {rows[0]: ()})
 
 
-__all__ = ["looks_like", "read"]
+__all__ = ["audit", "infer", "looks_like", "read"]

@@ -12,21 +12,12 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Final
 
-from model.conform import Broken, Conformance, Divergence, Ending
+from model.conform import Broken, Conformance
+from model.conform.audit import RuleError, expect, verdict
 from specs.yunikorn.logs.common import EDGES
 from specs.yunikorn.logs.event_stream import ALLOCATION_REMOVALS, ASK_REMOVALS, STATES, Change, Detail, Event, Subject
 
-_BEYOND: Final = "timers, gang sizes and the shim; give the spec's parameters to check a small log against all of it"
-
-
-class RuleError(Exception):
-    """A record contradicts the earlier ones. The message says what was expected."""
-
-
-def expect(condition: object, expected: str) -> None:
-    """Raise RuleError unless ``condition`` holds."""
-    if not condition:
-        raise RuleError(expected)
+BEYOND: Final = "timers, gang sizes and the shim"
 
 
 def expect_transition(before: str, after: str) -> None:
@@ -34,20 +25,6 @@ def expect_transition(before: str, after: str) -> None:
     if (before, after) not in EDGES:
         allowed = " or ".join(sorted(target.title() for source, target in EDGES if source == before))
         raise RuleError(f"{allowed or 'no state'} after {before.title()}")
-
-
-def verdict(
-    records: int, failed: tuple[int, str, str, RuleError] | None, broken: Sequence[Broken] = (), *not_checked: str
-) -> Conformance:
-    """Return the answer. ``failed`` has the number, place and text of the first bad record."""
-    ending, matched, divergence = Ending.CONFORMS if records else Ending.VACUOUS, records, None
-    if failed is not None:
-        number, where, record, error = failed
-        ending, matched = Ending.DIVERGES, number - 1
-        divergence = Divergence(number, where, record, 1, (str(error),), {}, None, None, None, 0)
-    return Conformance(
-        ending, matched, records, 0, 0, {}, divergence, tuple(broken[:1]), None, (), None, (_BEYOND, *not_checked)
-    )
 
 
 @dataclass(slots=True)
@@ -61,12 +38,15 @@ class _Application:
     allocations: dict[str, Mapping[str, int]] = field(default_factory=dict)
     replaced: Event | None = None
     """The release of the placeholder whose real pod is allocated next."""
+    is_starting: bool = False
+    """Whether the last record is a change of state that only a new ask or allocation causes."""
 
 
 class _Ledger:
     """The state since the last gap."""
 
-    def __init__(self) -> None:
+    def __init__(self, has_resizes: bool) -> None:
+        self._has_resizes = has_resizes
         self.applications: dict[str, _Application] = {}
         self._reused: set[str] = set()
         self._pending: set[str] = set()
@@ -95,6 +75,8 @@ class _Ledger:
                 self.applications[key].queue = name
             case Subject.QUEUE, Change.SET, Detail.QUEUE_MAX if name != "root":  # the root's record has the old value
                 self._limits[Subject.QUEUE, name] = event.resources if any(event.resources.values()) else {}
+            case Subject.QUEUE, Change.ADD | Change.REMOVE, _ if not key:  # a dynamic queue comes back without limits
+                self._limits.pop((Subject.QUEUE, name), None)
             case (Subject.NODE, Change.ADD, Detail.NONE) | (Subject.NODE, Change.SET, Detail.CAPACITY):
                 self._limits[Subject.NODE, name] = event.resources
                 if event.change == Change.ADD:
@@ -111,16 +93,26 @@ class _Ledger:
 
     def _application(self, app: _Application, event: Event) -> None:
         key = event.key
+        if event.change in (Change.SET, Change.ADD, Change.REMOVE):
+            # A recovered pod takes a new application through Accepted to Running.
+            is_cause = event.change == Change.ADD or (app.state, STATES.get(event.detail)) == ("ACCEPTED", "RUNNING")
+            expect(is_cause or not app.is_starting, f"the ask or pod that made it {app.state.title()}")
+            app.is_starting = False
         match event.change, event.detail:
+            case Change.SET, Detail.STARTING:  # a state of YuniKorn 1.5 and earlier
+                app.is_whole, app.state = False, ""
+                self._reused.add(event.subject)
             case Change.SET, detail if detail in STATES:
                 state = STATES[detail]
                 if event.subject not in self._reused or (app.is_whole and state != "EXPIRED"):
                     if app.state:
                         expect_transition(app.state, state)
-                    app.state = state
+                    is_caused = state == "RUNNING" or (app.state, state) == ("NEW", "ACCEPTED")
+                    app.state, app.is_starting = state, is_caused and event.subject not in self._reused
             case Change.ADD, Detail.ASK:
                 expect(key not in app.asks, "an ask with a new key")
                 expect(app.state not in ("NEW", "REJECTED"), "the application to be accepted first")
+                expect(app.state != "COMPLETING", "the application to run again first")
                 app.asks.add(key)
                 self._pending.add(key)
             case Change.ADD, Detail.ALLOCATION:
@@ -145,13 +137,13 @@ class _Ledger:
         expect(app.state not in ("NEW", "REJECTED"), "the application to be accepted first")
         if placeholder is not None:
             fits = all(amount <= placeholder.resources.get(name, 0) for name, amount in event.resources.items())
-            expect(fits, f"a pod that is no larger than its placeholder {placeholder.key}")
+            expect(fits or self._has_resizes, f"a pod that is no larger than its placeholder {placeholder.key}")
             # A replacement on the same node has no node record.
             if key not in self._on_node and (node := self._take_off(placeholder.key)):
                 self._put_on(node, event, is_scheduled=False)
         if app.is_whole:
             expect(key in self._on_node, "a node record for the pod, or the replacement of a placeholder")
-            expect(self._on_node[key][1] == event.resources, "the resources of the node record")
+            expect(self._on_node[key][1] == event.resources or self._has_resizes, "the resources of the node record")
         self._charge_queues(app, event.resources, 1, is_scheduled=key in self._pending and placeholder is None)
         app.asks.add(key)  # a recovered pod has no record of its ask
         app.allocations[key] = event.resources
@@ -182,30 +174,46 @@ class _Ledger:
         used, limit = self._used.setdefault(owner, Counter()), self._limits.get(owner, {})
         for name, amount in amounts.items():
             used[name] += sign * amount
-            if is_scheduled and amount and name in limit and used[name] > limit[name]:
-                raise RuleError(f"at most {limit[name]} of {name} in use on {owner[1]}, not {used[name]}")
+            if is_scheduled and amount and used[name] > limit.get(name, used[name]) and not self._has_resizes:
+                raise RuleError(
+                    f"at most {limit[name]} of {name} in use on {owner[1]}, not {used[name]} "
+                    "(unless a running pod was resized, which has no event)"
+                )
+
+
+def _has_resizes(stream: Sequence[Event | str]) -> bool:
+    """Whether a pod leaves with other resources than it came with. A resize has no event of its own."""
+    sizes: dict[str, Mapping[str, int]] = {}
+    for event in (each for each in stream if isinstance(each, Event) and each.resources):
+        if event.change == Change.ADD and event.detail in (Detail.ALLOCATION, Detail.ON_NODE):
+            sizes[event.key] = event.resources
+        elif event.change == Change.REMOVE and sizes.pop(event.key, event.resources) != event.resources:
+            return True
+    return False
 
 
 def audit_events(stream: Sequence[Event | str]) -> Conformance:
     """Check events in order. A text stands for a gap."""
-    ledger, number, total = _Ledger(), 0, sum(isinstance(each, Event) for each in stream)
+    has_resizes = _has_resizes(stream)
+    ledger, number, total = _Ledger(has_resizes), 0, sum(isinstance(each, Event) for each in stream)
     broken: list[Broken] = []
     partial: set[str] = set()
     for event in stream:
         if isinstance(event, str):
-            ledger = _Ledger()
+            ledger = _Ledger(has_resizes)
             continue
         number += 1
         try:
             ledger.add(event)
         except RuleError as error:
-            return verdict(total, (number, event.where, str(event), error), broken)
+            return verdict(total, (number, event.where, str(event), str(error)), broken[:1], [BEYOND])
         if event.type == Subject.APP:
             app = ledger.applications[event.subject]
             if not app.is_whole:
                 partial.add(event.subject)
             if (app.state, event.change, event.detail) == ("COMPLETED", Change.ADD, Detail.ALLOCATION):
                 broken.append(Broken("terminal_holds_nothing", event.where, str(event)))
-    notes = ["queue maxima that the log does not state"]
+    limits = "capacities and maxima, because pods were resized" if has_resizes else "queue maxima that the log omits"
+    notes = [BEYOND, limits]
     notes += [f"the earlier history of {len(partial):,} of the applications"] if partial else []
-    return verdict(total, None, broken, *notes)
+    return verdict(total, None, broken[:1], notes)

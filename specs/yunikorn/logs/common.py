@@ -20,7 +20,7 @@ _WAITS: Final = ("COMPLETING", "FAILING", "RESUMING")
 def check_scope(machine: Machine, name: str) -> None:
     """FileError where the file ``name`` cannot be read for ``machine``."""
     if Edition(machine.parameters["edition"]) is not Edition.CURRENT:
-        raise FileError(f"{name}: events and dumps are those of today's YuniKorn: say edition=current")
+        raise FileError(f"{name}: YuniKorn's events and dumps need edition=current")
 
 
 def without_task_groups(names: Iterable[str]) -> tuple[str, ...]:

@@ -12,17 +12,19 @@ from __future__ import annotations
 import itertools
 import re
 from collections import Counter
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 
 from model.conform import Conformance
+from model.conform.audit import RuleError, expect, refuse, verdict
 from model.conform.fields import Fields
 from model.conform.log import Log, Record, Told
 from model.conform.stream import values
 from model.errors import FileError
 from model.language import Machine
 from specs.yunikorn.current.state import Core, Member
-from specs.yunikorn.logs.audit import RuleError, expect, expect_transition, verdict
+from specs.yunikorn.logs import inference
+from specs.yunikorn.logs.audit import BEYOND, expect_transition
 from specs.yunikorn.logs.common import check_scope, with_transients, without_task_groups
 
 
@@ -32,10 +34,13 @@ class _Dump:
     applications: list[Fields]
     nodes: list[Fields] = field(default_factory=list)
     roots: list[Fields] = field(default_factory=list)
+    partitions: int = 1
 
 
 def looks_like(text: str) -> bool:
-    """Whether ``text``, the beginning of a file, is that of a dump."""
+    """Whether ``text``, the beginning of a file, is that of a dump or of an empty list of applications."""
+    if text.strip() == "[]":
+        return True
     return re.search(r'"(applicationID|partitions)"\s*:', text) is not None and '"apiVersion"' not in text[:200]
 
 
@@ -43,24 +48,41 @@ def read(machine: Machine, lines: Iterable[str], name: str) -> Log:
     """The log of the dumps in ``lines``; ``name`` is what messages call the file. FileError for what is no dump, has
     no application, or has more than the spec can hold."""
     check_scope(machine, name)
-    dumps = [_dump(value, name, f"dump {n}") for n, value in enumerate(values("".join(lines), name), 1)]
-    applications = [app for dump in dumps for app in dump.applications]
-    if not applications:
-        raise FileError(f"{name}: found no application, expected the REST answer on applications or a full state dump")
-    plain = {a for app in applications if (a := app.name("applicationID")) and _is_plain(app)}
-    plain -= {app.name("applicationID") for app in applications if app.objects("placeholderData")}
-    if plain:  # the sums of nodes and queues include them
-        dumps = [_Dump(d.where, [a for a in d.applications if a.name("applicationID") not in plain]) for d in dumps]
-        applications = [app for dump in dumps for app in dump.applications]
-    # A node that never holds anything needs no element of the spec.
-    nodes = {each.name("nodeId") for app in applications for each in app.objects("allocations")}
-    nodes |= {node.name("nodeID") for dump in dumps for node in dump.nodes if node.objects("allocations")}
-    reader = _Reader(machine, sorted(nodes))
+    dumps, plain, nodes = _gangs(lines, name)
+    if not plain and not any(dump.applications for dump in dumps):
+        raise FileError(f"{name}: the dump has no applications")
+    if any(dump.partitions > 1 for dump in dumps):
+        raise FileError(f"{name}: the dump has several partitions, and the spec has one")
+    reader = _Reader(machine, nodes)
     return Log(
         with_transients(record for dump in dumps for record in reader.records(dump)),
         observed=("core",),
         not_checked=without_task_groups(plain),
     )
+
+
+def infer(lines: Iterable[str], name: str, given: Mapping[str, str]) -> list[dict[str, object]]:
+    """Return sets of parameters to try in order. Raise BeyondSpecError if the spec cannot express the dumps."""
+    dumps, _, nodes = _gangs(lines, name)
+    refuse(any(dump.partitions > 1 for dump in dumps), "several partitions")
+    gangs = (app for dump in dumps for app in dump.applications)
+    return [{"edition": "current"} | each for each in inference.of_dumps(gangs, len(nodes), given)]
+
+
+def _gangs(lines: Iterable[str], name: str) -> tuple[list[_Dump], set[str], list[str]]:
+    """Return the dumps without applications that have no task groups, the names of those, and the nodes in use."""
+    dumps = [_dump(value, name, f"dump {n}") for n, value in enumerate(values("".join(lines), name), 1)]
+    applications = [app for dump in dumps for app in dump.applications]
+    plain = {a for app in applications if (a := app.name("applicationID")) and _is_plain(app)}
+    plain -= {app.name("applicationID") for app in applications if app.objects("placeholderData")}
+    if plain:  # the sums of nodes and queues include them
+        dumps = [
+            _Dump(d.where, [a for a in d.applications if a.name("applicationID") not in plain], [], [], d.partitions)
+            for d in dumps
+        ]
+    nodes = {each.name("nodeId") for dump in dumps for app in dump.applications for each in app.objects("allocations")}
+    nodes |= {node.name("nodeID") for dump in dumps for node in dump.nodes if node.objects("allocations")}
+    return dumps, plain, sorted(nodes)
 
 
 def audit(lines: Iterable[str], name: str) -> Conformance:
@@ -79,10 +101,9 @@ def audit(lines: Iterable[str], name: str) -> Conformance:
                 counted = live[group.get("taskGroupName", str)] + group.get("replaced", int)
                 expect(counted <= group.get("count", int), "no more live and replaced placeholders than their count")
         except RuleError as error:
-            return verdict(
-                len(applications), (number, app.where, f"{app.name('applicationID')} is {_state(app).title()}", error)
-            )
-    return verdict(len(applications), None, (), "the sums of nodes and queues, because a dump is not atomic")
+            failed = number, app.where, f"{app.name('applicationID')} is {_state(app).title()}", str(error)
+            return verdict(len(applications), failed, (), [BEYOND])
+    return verdict(len(applications), None, (), [BEYOND, "the sums of nodes and queues, because a dump is not atomic"])
 
 
 def _is_plain(app: Fields) -> bool:
@@ -96,10 +117,8 @@ def _dump(value: object, name: str, where: str) -> _Dump:
     whole = Fields(value, name, where)
     if not whole.members.keys() & {"partitions", "applications"}:
         return _Dump(where, [whole])
-    if len(whole.objects("partitions")) > 1:
-        raise whole.error("partitions", "one, as the spec has")
     nodes = [node for partition in whole.objects("nodes") for node in partition.objects("nodesInfo")]
-    return _Dump(where, whole.objects("applications"), nodes, whole.objects("queues"))
+    return _Dump(where, whole.objects("applications"), nodes, whole.objects("queues"), len(whole.objects("partitions")))
 
 
 def _state(of: Fields) -> str:
@@ -131,6 +150,8 @@ class _Reader:
         if vanished:
             yield Record(dump.where, gap=True)
         yield from map(self._application, dump.applications)
+        if any(_state(app) == "COMPLETED" and app.objects("allocations") for app in dump.applications):
+            return  # a finding explains this pod, which is on a node but in no queue
         placeholder, real = self._parameters["placeholder"], self._parameters["real"]
         for node in dump.nodes:
             if (name := node.name("nodeID")) in self._nodes:
@@ -147,7 +168,9 @@ class _Reader:
         a, entries = app.name("applicationID"), app.objects("stateLog")
         history, known = [(e.get("time", int), _state(e)) for e in entries], self._history.get(a, [])
         if history[: len(known)] != known:
-            raise app.error("stateLog", "that of the dump before, continued; check dumps after a restart by themselves")
+            raise app.error(
+                "stateLog", "a continuation of the previous dump; check dumps from after a restart separately"
+            )
         self._history[a], latest = history, 0
         for entry, (time, state) in list(zip(entries, history, strict=True))[len(known) :]:
             latest = max(latest, time)  # the list is in order even where the clock was set back
@@ -202,4 +225,4 @@ class _Reader:
         return known[key]
 
 
-__all__ = ["audit", "looks_like", "read"]
+__all__ = ["audit", "infer", "looks_like", "read"]

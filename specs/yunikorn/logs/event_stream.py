@@ -35,15 +35,19 @@ class Detail(enum.IntEnum):
     """The values of ``eventChangeDetail`` that need a name."""
 
     NONE = 0
+    ASK_CANCELLED = 100
     ASK_TIMEOUT = 102
     ALLOCATION = 200
     ASK = 201
     NEW = 203
+    STARTING = 205
     DECOMMISSION = 300
     ON_NODE = 303
     CAPACITY = 304
     QUEUE_MAX = 403
     QUEUE_APP = 405
+    CANCELLED = 500
+    PREEMPTED = 501
     TIMEOUT = 502
     REPLACED = 503
 
@@ -85,17 +89,26 @@ class Event:
 
 def parse(text: str, name: str) -> Iterator[Event | str]:
     """Yield the events of applications, nodes and queues. For a gap, yield its location."""
-    core, following, number = "", None, 0
+    core, following, was_last_page, number = "", None, False, 0
     earlier: set[str] = set()
     for value, where in _values(text, name):
         batch = Fields(value, name, where)
         now = batch.get("InstanceUUID", str) or core
-        if core not in ("", now) or (following is not None and batch.get("LowestID", int) > following):
+        records = [value] if "type" in value else batch.get("EventRecords", list)
+        is_gap = core not in ("", now)
+        if "EventRecords" in value and records:
+            # The IDs are those of the core's buffer. A response may be one page of it, with any first record.
+            lowest, end = batch.get("LowestID", int), batch.get("HighestID", int) + 1
+            fresh = sum(repr(each) not in earlier for each in records)
+            if following is None or is_gap:
+                following = lowest
+            elif lowest > following or (was_last_page and following + fresh < end):
+                following, is_gap = max(lowest, following), True
+            following = min(end, following + fresh)
+            was_last_page = following == end
+        if is_gap:
             yield where
         core = now
-        if "EventRecords" in value:
-            following = batch.get("HighestID", int) + 1
-        records = [value] if "type" in value else batch.get("EventRecords", list)
         for each in records:
             number += 1
             record = Fields(each, name, f"record {number}")
@@ -121,7 +134,7 @@ def _values(text: str, name: str) -> Iterator[tuple[Mapping[str, Any], str]]:
         for each in value if isinstance(value, list) else [value]:
             count += 1
             if not isinstance(each, dict):
-                raise FileError(f"{name}: object {count}: found {each!r}, expected a batch or a record of events")
+                raise FileError(f"{name}: object {count}: expected a batch of events or an event record, not {each!r}")
             yield each, f"object {count}"
 
 

@@ -1,11 +1,7 @@
-"""YuniKorn's events, as its core tells them: answers of ``/ws/v1/events/batch``, or the records of ``events/stream``,
-one after the other. A log of changes, for today's edition.
+"""Reads the events of YuniKorn's core as a log of changes for ``edition=current``.
 
-Records tell of application states, of asks, of allocations and of nodes. They do not say what is a placeholder: in an
-application with task groups that is what is asked for first, before it runs or resumes, as the shim holds back its real
-pods until then. On which node an application's allocation is, the node's own record says; where a real
-pod takes the place of a placeholder on the same node there is none, and it is the placeholder's node. Where records are
-missing, or the core was started anew, there is a gap.
+Events do not mark placeholders. The shim holds back real pods, so the asks before an application runs or resumes are
+its placeholders. A pod's node comes from the node's own record. A replacement on the same node has no such record.
 """
 
 from __future__ import annotations
@@ -19,6 +15,7 @@ from model.conform.log import Told
 from model.errors import FileError
 from model.language import Machine
 from specs.yunikorn.current.state import Member
+from specs.yunikorn.logs import inference
 from specs.yunikorn.logs.audit import audit_events
 from specs.yunikorn.logs.common import check_scope, with_transients, without_task_groups
 from specs.yunikorn.logs.event_stream import (
@@ -85,6 +82,13 @@ def audit(lines: Iterable[str], name: str) -> Conformance:
     return audit_events(list(parse("".join(lines), name)))
 
 
+def infer(lines: Iterable[str], name: str, given: Mapping[str, str]) -> list[dict[str, object]]:
+    """Return sets of parameters to try in order. Raise BeyondSpecError if the spec cannot express the log."""
+    stream = list(parse("".join(lines), name))
+    plain = set() if given.get("size") == "1" else _plain(each for each in stream if isinstance(each, Event))
+    return [{"edition": "current"} | each for each in inference.of_events(stream, plain, given)]
+
+
 def _plain(events: Iterable[Event]) -> set[str]:
     """Return the applications that run with their first allocation and show no sign of a placeholder."""
     fresh: set[str] = set()
@@ -124,7 +128,7 @@ def _state(event: Event, nodes: Mapping[str, str], app: _Application) -> dict[st
         state = STATES[event.detail]
         app.reserves = app.reserves and state in ("ACCEPTED", "COMPLETING")
         app.has_ended = state in ("COMPLETED", "FAILED", "EXPIRED")
-        return {} if app.is_removed and state == "COMPLETING" else {f"core[{a}]": state}
+        return {} if app.is_removed else {f"core[{a}]": state}
     if event.change == Change.ADD and event.detail == Detail.ASK:
         if key not in app.placeholders:
             if not app.reserves or len(app.placeholders) == len(app.members):
@@ -174,4 +178,4 @@ def _counted(a: str, node: str, app: _Application, more: int) -> dict[str, Told]
     return {f"reals[{a}, {node}]": app.reals[node]}
 
 
-__all__ = ["OBSERVED", "audit", "looks_like", "read"]
+__all__ = ["OBSERVED", "audit", "infer", "looks_like", "read"]

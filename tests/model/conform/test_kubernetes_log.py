@@ -4,11 +4,14 @@ from __future__ import annotations
 
 import json
 from datetime import datetime, timedelta
+from pathlib import Path
 from random import Random
 from typing import Any
 
 import pytest
+import yaml
 
+import gangproof
 from model.conform import Conformance, Ending, conform
 from model.errors import FileError
 from model.language import Machine
@@ -136,13 +139,13 @@ def test_a_replacement_beside_terminating_pods_breaks_all_or_nothing() -> None:
 @pytest.mark.parametrize(
     ("text", "expected"),
     [
-        ("{}", "object 1: found no kind"),
+        ("{}", "object 1: not a Kubernetes object"),
         ('{"kind": "Pod"}{', "line 1: not JSON"),
-        ('{"kind": "Pod"}', "nothing tells of a group"),
-        (json.dumps(bound("a", "n", 0)), "nothing tells of a group"),
+        ('{"kind": "Pod"}', "no scheduling records"),
+        (json.dumps(bound("a", "n", 0)), "no scheduling records"),
         (
             json.dumps([pod("a", "g"), bound("a", "n", 0) | {"firstTimestamp": "noon"}]),
-            "object 2: found 'noon', expected",
+            "object 2: 'noon' is not a timestamp",
         ),
         (
             json.dumps(group("g", "SCHEDULED", 0)).replace('"Scheduled"', '"Ready"'),
@@ -152,10 +155,42 @@ def test_a_replacement_beside_terminating_pods_breaks_all_or_nothing() -> None:
             json.dumps(group("g", "SCHEDULED", 0)).replace('"Scheduled"', "[]"),
             r"reason is \[\], expected one of",
         ),
-        ('{"kind": "Event", "x": ' + "1" * 5000 + "}", "line 1: a number of 5,000 digits"),
-        ('{"kind": "Event", "x": "\\ud800"}', "line 1: .* has half of a character"),
+        ('{"kind": "Event", "x": ' + "1" * 5000 + "}", "line 1: a number has 5,000 digits"),
+        ('{"kind": "Event", "x": "\\ud800"}', "line 1: .* has an unpaired surrogate"),
     ],
 )
 def test_mistakes(text: str, expected: str) -> None:
     with pytest.raises(FileError, match=expected):
         read(machine(), [text], "objects.json")
+
+
+def gang_of_two(*, with_events: bool) -> list[dict[str, Any]]:
+    condition = {
+        "type": "PodGroupInitiallyScheduled",
+        "reason": "Scheduled",
+        "lastTransitionTime": "2026-01-01T00:00:01Z",
+    }
+    spec = {"schedulingPolicy": {"gang": {"minCount": 2}}}
+    objects = [{"kind": "PodGroup", "metadata": {"name": "g"}, "spec": spec, "status": {"conditions": [condition]}}]
+    for n in "12":
+        pod = {"nodeName": f"n{n}", "schedulingGroup": {"podGroupName": "g"}}
+        objects.append({"kind": "Pod", "metadata": {"name": f"p{n}"}, "spec": pod})
+        event = {"kind": "Event", "reason": "Scheduled", "eventTime": "2026-01-01T00:00:02Z"}
+        objects += [event | {"message": f"Successfully assigned default/p{n} to n{n}"}] * with_events
+    return objects
+
+
+def test_a_log_may_be_yaml(tmp_path: Path) -> None:
+    path = tmp_path / "log.yaml"
+    path.write_text(yaml.safe_dump({"kind": "List", "items": gang_of_two(with_events=True)}))
+    found = gangproof.conform("kubernetes", path)
+    assert (found.ending, found.records) == (Ending.CONFORMS, 3)
+
+
+@pytest.mark.slow
+def test_bindings_whose_events_have_expired_are_unobserved(tmp_path: Path) -> None:
+    objects = gang_of_two(with_events=False)
+    later = json.loads(json.dumps(objects).replace('"g"', '"h"').replace('"p', '"q').replace(":01Z", ":09Z"))
+    path = tmp_path / "log.json"
+    path.write_text(json.dumps([*objects, *later]).replace('"qod', '"pod'))
+    assert gangproof.conform("kubernetes", path, pods=2, nodes=2, misfits=0).ending is Ending.CONFORMS

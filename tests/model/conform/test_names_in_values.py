@@ -114,7 +114,7 @@ def test_records_of_one_time_before_one_that_stands_alone(alone: dict[str, objec
 
 
 def test_one_cell_told_twice() -> None:
-    with pytest.raises(FileError, match="told twice, and not alike"):
+    with pytest.raises(FileError, match="two different values"):
         follow({**queued("a"), "state": {"phase[a]": "ON", "phase[ a]": "NEW"}})
 
 

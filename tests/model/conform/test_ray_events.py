@@ -43,7 +43,7 @@ def test_copies_are_read_once_and_a_restart_is_a_gap() -> None:
 def test_mistakes() -> None:
     machine = load_spec("ray")
     for log, expected in (
-        ([], "found no event"),
+        ([], "no events"),
         ([*lines(ONE), "{\n"], "line 2: not JSON"),
         (lines(END), "a line is missing"),
         (lines(OVER), "reconfigure=true"),

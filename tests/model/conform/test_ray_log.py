@@ -11,6 +11,7 @@ from typing import Any
 import pytest
 from ray_lines import lines_of
 
+import gangproof
 from model.conform import Conformance, Ending, conform
 from model.errors import FileError
 from model.language import Machine
@@ -111,7 +112,7 @@ def test_an_ended_instance_leaves_its_row() -> None:
     machine = build_spec("ray", {"instances": 2, "jobs": 2})
     both = [told(45, "New instance QUEUED", i) for i in "ab"]
     lines = [*both, told(50, "New instance QUEUED", "c")]
-    with pytest.raises(FileError, match="line 3: 'c' is one Instance more than the spec has"):
+    with pytest.raises(FileError, match="line 3: 'c' exceeds the spec's 2 of Instance"):
         conform(machine, read(machine, lines, "monitor.log"))
 
 
@@ -119,11 +120,21 @@ def test_a_file_is_known_by_its_lines(tmp_path: Path) -> None:
     path = tmp_path / "monitor.log"
     path.write_text("something else\n" + told(45, "New instance QUEUED") + "\n")
     assert len(read_file(machine_for("current"), path).records) == 1
-    with pytest.raises(FileError, match="a log of ray, expected one of gang"):
+    with pytest.raises(FileError, match="a log of ray, not of gang"):
         read_file(build_spec("gang", {}), path)
     path.write_text("nothing of the kind\n")
-    with pytest.raises(FileError, match="no line tells of an instance"):
+    with pytest.raises(FileError, match="no 'New instance'"):
         read_file(machine_for("current"), path, "ray")
     path.write_text(told(45, "New instance QUEUED").removeprefix("2001-09-09 "))
-    with pytest.raises(FileError, match=r"line 1: .* expected a time"):
+    with pytest.raises(FileError, match=r"line 1: .* a time"):
         read_file(machine_for("current"), path)
+
+
+@pytest.mark.parametrize(("last", "ending"), [("ALLOCATED", Ending.CONFORMS), ("RAY_RUNNING", Ending.DIVERGES)])
+def test_a_log_of_many_instances_is_checked_against_the_life_cycle(last: str, ending: Ending, tmp_path: Path) -> None:
+    changes = ("New instance QUEUED", "Update instance QUEUED->REQUESTED", f"Update instance REQUESTED->{last}")
+    line = "2026-01-01 00:00:00,000\tINFO -- {} (id=i{}, type=w, cloud_instance_id=, ray_id=): x\n"
+    path = tmp_path / "monitor.log"
+    path.write_text("".join(line.format(change, n) for change in changes for n in range(50)))
+    found = gangproof.conform("ray", path)
+    assert (found.ending, bool(found.not_checked)) == (ending, True)

@@ -62,14 +62,14 @@ def test_each_form_is_recognised_also_with_sorted_keys(tmp_path: Path) -> None:
 @pytest.mark.parametrize(
     ("text", "expected"),
     [
-        ("[]", "found no application"),
+        ("[]", "has no applications"),
         ("{}", "dump 1: applicationID: required field is missing"),
         (
             EXAMPLE.replace("Accepted", "Starting"),
-            r"stateLog\[0\]: applicationState: found 'Starting', expected one of",
+            r"stateLog\[0\]: applicationState: expected one of .*, not 'Starting'",
         ),
         (EXAMPLE + EXAMPLE.replace("Accepted", "Failing"), "dump 2.* after a restart"),
-        ("".join(EXAMPLE.replace("ph-2", key) for key in "abc"), "found 'c', expected at most size=2"),
+        ("".join(EXAMPLE.replace("ph-2", key) for key in "abc"), "expected at most size=2"),
     ],
     ids=range(5),
 )

@@ -92,11 +92,11 @@ def test_a_gap_and_a_new_core(tmp_path: Path) -> None:
 @pytest.mark.parametrize(
     ("text", "expected"),
     [
-        ('{"EventRecords": 3}', "object 1: EventRecords: found 3, expected a list"),
-        ('{"EventRecords": [3]}', "record 1: found 3, expected an object"),
-        ('{"EventRecords": [{"type": "APP"}]}', "record 1: type: found 'APP', expected a whole number"),
+        ('{"EventRecords": 3}', "object 1: EventRecords: expected a list, not 3"),
+        ('{"EventRecords": [3]}', "record 1: must be an object, not 3"),
+        ('{"EventRecords": [{"type": "APP"}]}', "record 1: type: expected an integer"),
         ('{"EventRecords": []}\n{', "line 2: not JSON"),
-        ("[4]", "object 1: found 4, expected a batch or a record of events"),
+        ("[4]", "object 1: expected a batch of events"),
     ],
 )
 def test_mistakes(text: str, expected: str) -> None:

@@ -8,20 +8,23 @@ from typing import Any
 
 import pytest
 
+import gangproof
 from gangproof.cli import run
 from model.conform import Ending, conform
 from specs._support.loading import load_spec
 from specs.yunikorn.logs import dumps, events
+from specs.yunikorn.logs.event_stream import parse
 
 LINES = (Path(__file__).parents[2] / "data/recorded/yunikorn_logs.jsonl").read_text().splitlines()
 LOGS = {each["name"]: each for each in map(json.loads, LINES)}
+SHAPES = (Path(__file__).parents[2] / "data/recorded/yunikorn_event_shapes.jsonl").read_text().splitlines()
 
 
 def audited(records: list[dict[str, Any]]) -> Ending:
     return events.audit([json.dumps(records)], "events.json").ending
 
 
-@pytest.mark.parametrize("name", [n if n == "failed" else pytest.param(n, marks=pytest.mark.slow) for n in LOGS])
+@pytest.mark.parametrize("name", [pytest.param(n, marks=pytest.mark.slow) for n in LOGS])
 def test_a_real_log_is_a_run_of_the_spec(name: str) -> None:
     machine = load_spec("yunikorn", ["edition=current", *LOGS[name]["parameters"].split()])
     for read, key in ((events.read, "events"), (dumps.read, "applications")):
@@ -57,3 +60,63 @@ def test_the_command_needs_no_parameters(state: str, status: int, options: list[
     path = tmp_path / "applications.json"
     path.write_text(json.dumps(LOGS["plain"]["applications"]).replace("Accepted", state))
     assert run(["conform", "yunikorn", str(path), *options]) == status
+
+
+def conformed(folder: Path, log: object, **parameters: object) -> Any:
+    path = folder / "log.json"
+    path.write_text(json.dumps(log))
+    return gangproof.conform("yunikorn", path, edition="current", **parameters)
+
+
+@pytest.mark.parametrize("name", [n if n == "failed" else pytest.param(n, marks=pytest.mark.slow) for n in LOGS])
+def test_missing_parameters_are_inferred(name: str, tmp_path: Path) -> None:
+    found = conformed(tmp_path, LOGS[name]["events"])
+    assert (found.ending, found.broken) == (Ending.CONFORMS, ())
+    assert found.parameters["style"] == ("hard" if name == "failed" else "soft")
+
+
+@pytest.mark.slow
+def test_a_given_parameter_is_not_replaced(tmp_path: Path) -> None:
+    assert conformed(tmp_path, LOGS["failed"]["events"], style="soft").ending is Ending.DIVERGES
+
+
+@pytest.mark.parametrize("shape", list(map(json.loads, SHAPES)), ids=lambda shape: shape["name"])
+def test_what_the_spec_cannot_express_is_not_checked(shape: dict[str, Any], tmp_path: Path) -> None:
+    found = conformed(tmp_path, shape["events"])
+    assert (found.ending, found.broken) == (Ending.CONFORMS, ())
+    assert found.not_checked or found.inferred
+
+
+def with_limit(kind: int, detail: int, name: str, *more: dict[str, Any]) -> list[dict[str, Any]]:
+    """The log "plain", with a limit that its last application exceeds, followed by ``more``."""
+    records = LOGS["plain"]["events"]
+    at = next(i for i, record in enumerate(records) if record["objectID"] == "web")
+    limit = {"type": kind, "objectID": name, "eventChangeType": 1, "eventChangeDetail": detail}
+    return [*records[:at], limit | {"resource": {"resources": {"vcore": {"value": 1000}}}}, *more, *records[at:]]
+
+
+def test_a_queue_that_is_created_again_has_no_maximum() -> None:
+    queue = {"type": 4, "objectID": "root.p", "eventChangeDetail": 401}
+    again = [queue | {"eventChangeType": change} for change in (3, 2)]
+    assert audited(with_limit(4, 403, "root.p")) is Ending.DIVERGES
+    assert audited(with_limit(4, 403, "root.p", *again)) is Ending.CONFORMS
+
+
+def test_capacity_is_not_checked_once_a_pod_was_resized() -> None:
+    records = with_limit(3, 304, "n1")
+    pod = next(each for each in reversed(records) if each.get("eventChangeDetail") == 200)
+    smaller = pod | {"eventChangeType": 3, "eventChangeDetail": 500, "resource": {"resources": {"vcore": {"value": 1}}}}
+    assert audited(records) is Ending.DIVERGES
+    assert audited([*records, smaller]) is Ending.CONFORMS
+
+
+@pytest.mark.parametrize(("first_end", "skipped", "gaps"), [(10, 0, 0), (10, 3, 1), (None, 0, 0)])
+def test_pages_of_events_have_a_gap_only_where_records_are_missing(
+    first_end: int | None, skipped: int, gaps: int
+) -> None:
+    records = [each | {"timestampNano": n} for n, each in enumerate(LOGS["completed"]["events"])]
+    pages = [
+        {"LowestID": 0, "HighestID": (first_end or len(records)) - 1, "EventRecords": records[:10]},
+        {"LowestID": 0, "HighestID": len(records) - 1, "EventRecords": records[10 + skipped :]},
+    ]
+    assert sum(isinstance(each, str) for each in parse(json.dumps(pages), "events.json")) == gaps
