@@ -36,7 +36,7 @@ def _word(text: str, node: ast.expr) -> str:
             return str(-value)
         case ast.Attribute(attr=member):
             return member
-    raise QueryError(f"{text!r}: an argument is an element, a member, a number, true or false")
+    raise QueryError(f"{text!r}: an argument must be an element, an enum member, a number, true or false")
 
 
 __all__ = ["read_call"]

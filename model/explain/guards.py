@@ -127,7 +127,7 @@ def _instances(machine: Machine, semantics: Semantics, call: str) -> tuple[list[
         known = [machine.show(symbol.domain, v) for v in machine.values(symbol.domain)]
         if given not in known:
             few = ", ".join(known[:20]) + (f" and {len(known) - 20} more" if len(known) > 20 else "")
-            raise QueryError(f"{call!r}: {symbol.name} is one of {few}; found {given}")
+            raise QueryError(f"{call!r}: {symbol.name} must be one of {few}, not {given}")
     found = [
         i
         for i in semantics.instances

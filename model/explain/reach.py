@@ -61,8 +61,8 @@ def nearest(
         trace, _, note = Recovery(search, budget=Budget(search)).simple_trace(found, event)
         return Reached(Outcome.HOLDS, f"reached after {in_steps(len(trace))}", search.count, trace, note)
     if search.complete:
-        return Reached(Outcome.VACUOUS, f"unreachable, in no state of all {count}", search.count)
-    how = f"{search.budget}; no state of the {count} found, all of those up to depth {search.complete_depth} among them"
+        return Reached(Outcome.VACUOUS, f"unreachable in all {count}", search.count)
+    how = f"{search.budget}; no match in the {count} explored, which are complete up to depth {search.complete_depth}"
     return Reached(Outcome.UNKNOWN, how, search.count)
 
 

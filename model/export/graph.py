@@ -94,8 +94,8 @@ def whole_search(
     search.run()
     if not search.complete:
         raise GraphTooLarge(
-            f"the graph of {machine.name} has more than {search.count:,} states: {search.budget}; "
-            "take smaller parameters"
+            f"the graph of {machine.name} has more than {search.count:,} states: {search.budget}; use smaller "
+            "parameters"
         )
     return search
 
@@ -249,8 +249,8 @@ class _Merging:
                 nearest.setdefault(row, int(depths[first + where[k]]))
             if len(known) > max_nodes:
                 raise GraphTooLarge(
-                    f"merged by {', '.join(q.text for q in self._queries)} the graph has more than {max_nodes} nodes; "
-                    "merge by less"
+                    f"the graph projected on {', '.join(q.text for q in self._queries)} has more than "
+                    f"{max_nodes} nodes; project on fewer expressions"
                 )
             classes[numbers] = place[inverse.reshape(-1)]
         # The order of the states within a level depends on their hashes, so it must not show.

@@ -147,7 +147,7 @@ def trace_of_itf(whole: Mapping[str, Any]) -> Trace:
         ]
         return Trace(states[0][1], tuple(steps), whole.get("loop"))
     except (KeyError, IndexError, TypeError, AttributeError) as error:
-        raise ValueError(f"not a trace that was written here: {type(error).__name__}: {error}") from error
+        raise ValueError(f"not a valid ITF trace: {type(error).__name__}: {error}") from error
 
 
 def cells_of(variables: Sequence[str], state: Mapping[str, Any]) -> dict[str, Value]:
@@ -198,7 +198,7 @@ def plain_value(value: Any) -> Value:
         return int(value["#bigint"])
     if isinstance(value, (bool, int, str)):
         return value
-    raise TypeError(f"a value is a boolean, an integer or a string, found {value!r}")
+    raise TypeError(f"a value must be a boolean, an integer or a string, not {value!r}")
 
 
 __all__ = ["cells_of", "itf", "plain_value", "trace_of_itf"]

@@ -37,12 +37,14 @@ def element_names(sort: type[Sort], size: object, names: Sequence[object] | None
     """The names of a sort's elements, checked: all different, and such that a cell's name can be read back."""
     if names is None:
         if type(size) not in (int, Size) or not within((size,), 1, MOST_ELEMENTS):
-            raise SpecError(f"{sort.__name__}: size is an integer from 1 to {MOST_ELEMENTS}, found {size!r}", where())
+            raise SpecError(
+                f"{sort.__name__}: size must be an integer from 1 to {MOST_ELEMENTS}, not {size!r}", where()
+            )
         return names_of(sort.__name__.lower(), size)
     if isinstance(names, str) or not 1 <= len(names) <= MOST_ELEMENTS:
-        raise SpecError(f"{sort.__name__}: names is a list of 1 to {MOST_ELEMENTS} names, found {names!r}", where())
+        raise SpecError(f"{sort.__name__}: names must be a list of 1 to {MOST_ELEMENTS} names, not {names!r}", where())
     if (size is not None and size != len(names)) or len(set(names)) != len(names):
-        raise SpecError(f"{sort.__name__}: names must be different and as many as size, found {list(names)!r}", where())
+        raise SpecError(f"{sort.__name__}: names must be distinct, one per element, not {list(names)!r}", where())
     checked: list[str] = []
     for name in names:
         if (
@@ -52,7 +54,7 @@ def element_names(sort: type[Sort], size: object, names: Sequence[object] | None
             or not name
             or set(name) & set(",[]{}()")
         ):
-            raise SpecError(f"{sort.__name__}: a name is a text without , [ ] {{ }} ( ), found {name!r}", where())
+            raise SpecError(f"{sort.__name__}: a name must be a string without , [ ] {{ }} ( ), not {name!r}", where())
         if name == "none" or _COUNTED.search(name):
             meaning = "no element" if name == "none" else "several messages of one kind"
             raise SpecError(f"{sort.__name__}: {name!r} would mean {meaning} in a trace; give it another name", where())
@@ -63,9 +65,9 @@ def element_names(sort: type[Sort], size: object, names: Sequence[object] | None
 def is_function(body: object, use: str) -> FunctionType:
     """``body`` as the function it must be: declared by ``def``, with a name."""
     if not isinstance(body, FunctionType) or not body.__name__.isidentifier():
-        raise SpecError(f"{use} is declared by a function with a name, found {body!r}", where())
+        raise SpecError(f"{use} must be declared by a named function, not {body!r}", where())
     if inspect.isgeneratorfunction(body) or inspect.iscoroutinefunction(body) or inspect.isasyncgenfunction(body):
-        message = f"{body.__name__}: the body of {use} is an ordinary function, without yield and async"
+        message = f"{body.__name__}: the body of {use} must be an ordinary function, without yield or async"
         raise SpecError(message, definition(body.__code__))
     return body
 
@@ -135,7 +137,7 @@ def _check_conflicts(machine: Machine, action: Action) -> None:
         if idle and not update.adds:
             raise SpecError(
                 f"{action.name}: {update.variable.name} is written once for each {type(idle[0]).__name__}, "
-                "and one cell takes one value in a step",
+                "but a step can write a cell only once",
                 update.at,
             )
     for first, second in itertools.combinations(plain, 2):
@@ -144,8 +146,8 @@ def _check_conflicts(machine: Machine, action: Action) -> None:
         )
         if same and not (first.adds and second.adds):
             raise SpecError(
-                f"{action.name}: {first.variable.name} is written at line {first.at.line} and here again; "
-                "one cell takes one value in a step",
+                f"{action.name}: {first.variable.name} is written at line {first.at.line} and again here, but "
+                "a step can write a cell only once",
                 second.at,
             )
 
@@ -153,7 +155,7 @@ def _check_conflicts(machine: Machine, action: Action) -> None:
 def check_expression(machine: Machine, owner: str, expr: Expr, bound: frozenset[int], at: Location) -> None:
     """Every symbol is bound, every sort declared, all is of this machine, and ``<`` only on ordered sorts."""
     if levels(expr) > MOST_LEVELS:
-        raise SpecError(f"{owner}: an expression of too many levels; combine values with sum_, all_, any_", at)
+        raise SpecError(f"{owner}: the expression is nested too deeply; combine values with sum_, all_, any_", at)
     parts = list(walk(expr))
     for symbol in free_symbols(expr, bound):
         used_at = at if isinstance(expr, Symbol) else expr.at
@@ -176,7 +178,7 @@ def check_expression(machine: Machine, owner: str, expr: Expr, bound: frozenset[
             case Lookup(table=table) if not any(table is t for t in machine.tables):
                 raise SpecError(f"{owner}: {table.name} belongs to another machine", part.at)
             case Const(value=value) if isinstance(value, int) and abs(value) > LARGEST:
-                raise SpecError(f"{owner}: an integer lies within -2**40..2**40, found {value}", part.at)
+                raise SpecError(f"{owner}: an integer must be within -2**40..2**40, not {value}", part.at)
 
 
 def _check_sort(machine: Machine, owner: str, symbol: Symbol, at: Location) -> None:
@@ -193,7 +195,7 @@ def property_function(machine: Machine, body: object) -> tuple[FunctionType, Loc
     if name in [p.name for p in declared]:
         raise SpecError(f"two properties are named {name}", at)
     if name in BUILT_IN:
-        raise SpecError(f"{name} is a property that every machine has; choose another name", at)
+        raise SpecError(f"{name} is a built-in property; choose another name", at)
     return function, at
 
 

@@ -139,15 +139,14 @@ def check_fairness(given: object, actions: Sequence[Action], use: str, at: Locat
     example = f"@m.{use}(fairness=[weak(finish)])"
     if given is None or callable(given):
         raise SpecError(
-            f"@m.{use} names the fairness that it assumes, as in {example}; fairness=[] assumes none: then a run may "
-            "stop anywhere",
+            f"@m.{use} needs a fairness assumption, as in {example}; with fairness=[] a run may stop anywhere",
             at,
         )
     if not isinstance(given, (list, tuple)):
-        raise SpecError(f"@m.{use}: fairness is a list, as in {example}, found {given!r}", at)
+        raise SpecError(f"@m.{use}: fairness must be a list, as in {example}, not {given!r}", at)
     for one in given:
         if not isinstance(one, Fairness):
-            raise SpecError(f"@m.{use}: fairness is made by weak(), strong() or m.progress(), found {one!r}", at)
+            raise SpecError(f"@m.{use}: fairness must come from weak(), strong() or m.progress(), not {one!r}", at)
         if not all(any(a is mine for mine in actions) for a in one.actions):
             raise SpecError(f"@m.{use}: {one} belongs to another machine", one.at)
     return tuple(given)

@@ -32,10 +32,10 @@ class Fault(enum.Enum):
     GUARD = "a conjunct of a guard is dropped"
     UPDATE = "a write is dropped"
     NEVER = "an action never fires"
-    WHEN = "a write does not heed its when block"
+    WHEN = "a write ignores its when block"
     COMPARISON = "a comparison is off by one"
     BRANCHES = "the branches of an ite are swapped"
-    MEMBER = "a member of an enum is another"
+    MEMBER = "an enum member is replaced by another"
     NUMBER = "a number is another"
 
 
@@ -104,7 +104,7 @@ def _of(action: Action) -> Iterator[GenericMutant]:
     for number, update in enumerate(action.updates):
         touched = frozenset({update.variable.name})
         if not isinstance(update.condition, Const):
-            what = f"{action.name} writes {update.variable.name} whatever its when block says ({update.at})"
+            what = f"{action.name} writes {update.variable.name} regardless of its when block ({update.at})"
             yield GenericMutant(Edit(action.name, what, _without_when(number)), Fault.WHEN, touched)
             yield from _inside(action, touched, update.condition, _in_update(number, "condition"))
         yield from _inside(action, touched, update.value, _in_update(number, "value"), adds=update.adds)

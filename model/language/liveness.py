@@ -38,7 +38,7 @@ def declaration(machine: Machine, kind: PropertyKind, misplaced: object, fairnes
         bound = frozenset(p.uid for p in parameters)
         if kind is PropertyKind.LEADS_TO:
             if not isinstance(result, tuple) or len(result) != 2:
-                raise SpecError(f"{name} must return a pair, what comes first and what follows, found {result!r}", at)
+                raise SpecError(f"{name} must return a pair (trigger, response), not {result!r}", at)
             first, result = result
             trigger = checks.claim(machine, name, first, bound, at)
         expr = checks.claim(machine, name, result, bound, at)

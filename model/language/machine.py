@@ -122,7 +122,7 @@ class Machine(DataDeclarations, Displayed):
         if sort in self.sorts:
             raise SpecError(f"{sort.__name__} is declared twice", where())
         if symmetric and ordered:
-            raise SpecError(f"{sort.__name__}: an ordered sort is not symmetric", where())
+            raise SpecError(f"{sort.__name__}: a sort cannot be both ordered and symmetric", where())
         self.sorts[sort] = SortDeclaration(sort, checks.element_names(sort, size, names), symmetric, ordered, where())
 
     def attach(self, words: object) -> None:
@@ -144,11 +144,11 @@ class Machine(DataDeclarations, Displayed):
     def _declare(self, name: str, sorts: tuple[type[Sort], ...]) -> None:
         closed("a variable or table")
         if not name.isidentifier():
-            raise SpecError(f"a name is a Python identifier, found {name!r}", where())
+            raise SpecError(f"a name must be a Python identifier, not {name!r}", where())
         self._check_new(name)
         for sort in sorts:
             if not is_sort(sort):
-                raise SpecError(f"{name}: an index is a sort, found {sort!r}", where())
+                raise SpecError(f"{name}: an index must be a sort, not {sort!r}", where())
             if sort not in self.sorts:
                 raise SpecError(f"{name}: declare the sort first, with m.sort({sort.__name__}, ...)", where())
 
@@ -201,7 +201,7 @@ class Machine(DataDeclarations, Displayed):
         for position, value in table.values.items():
             if type(value) is not int or abs(value) > LARGEST:
                 raise SpecError(
-                    f"{name}{list(position)}: a constant is an int within -2**40..2**40, found {value!r}", where()
+                    f"{name}{list(position)}: a constant must be an int within -2**40..2**40, not {value!r}", where()
                 )
         self.tables.append(table)
         return table
@@ -210,7 +210,7 @@ class Machine(DataDeclarations, Displayed):
         sorts = index if isinstance(index, tuple) else (index,)
         self._declare(name, sorts)
         if not 1 <= len(sorts) <= 3:
-            raise SpecError(f"{name} is indexed by one to three sorts, found {len(sorts)}", where())
+            raise SpecError(f"{name} must be indexed by one to three sorts, not {len(sorts)}", where())
         return sorts
 
     def _per_element(
@@ -257,12 +257,14 @@ class Machine(DataDeclarations, Displayed):
             raise SpecError(f"two actions are named {name}", at)
         if self._actions_fixed_at is not None:
             before = self._actions_fixed_at
-            raise SpecError(f"action {name} comes after {before}, which speaks of all actions; declare it before", at)
+            raise SpecError(
+                f"action {name} comes after {before}, which refers to all actions; declare the action first", at
+            )
 
     def _add_action(self, name: str, parameters: tuple[Symbol, ...], body: Callable[..., Any], at: Location) -> Action:
         recorded, result = record(name, Kind.ACTION, body, parameters, self)
         if result is not None:
-            raise SpecError(f"action {name} returns {result!r}; an action returns nothing", at)
+            raise SpecError(f"action {name} returns {result!r}; an action must not return a value", at)
         if not recorded.updates:
             raise SpecError(f"action {name} writes nothing", at)
         doc, choices = inspect.cleandoc(body.__doc__ or ""), tuple(recorded.choices)
@@ -277,9 +279,7 @@ class Machine(DataDeclarations, Displayed):
         function, at = checks.property_function(self, body)
         name = function.__name__
         if inspect.signature(function).parameters:
-            raise SpecError(
-                f"property {name} takes no parameters; speak of all elements with all_(... for a in App)", at
-            )
+            raise SpecError(f"property {name} takes no parameters; quantify with all_(... for a in App)", at)
         check_code(function, ())
         reads_after = Kind.STEP if kind is PropertyKind.STEP else Kind.PROPERTY
         _, result = record(name, reads_after, function, (), self)
@@ -364,7 +364,7 @@ class Machine(DataDeclarations, Displayed):
         self._actions_fixed_at = where()
         counted = tuple(a for a in self.actions if not any(a is b for b in left_out))
         if not counted:
-            raise SpecError("progress() needs an action that counts", where())
+            raise SpecError("progress() excludes every action", where())
         return Fairness(False, counted, (), where(), progress=True)
 
     def _action_of(self, function: object, use: str) -> Action:

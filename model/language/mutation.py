@@ -98,7 +98,7 @@ def mutated(build: Callable[[], Machine], *edits: Edit) -> Machine:
         raise SpecError("a mutant is built inside another", where())
     anew = [edit.action for edit in edits if edit.instead is not None]
     if twice := [name for name in anew if anew.count(name) > 1]:
-        raise SpecError(f"{twice[0]} is written anew by two edits, of which one would be lost", where())
+        raise SpecError(f"two edits replace {twice[0]}, so one of them would be lost", where())
     opened = _Build(edits)
     token = _OPEN.set(opened)
     try:
@@ -131,7 +131,7 @@ def with_guard(action: str, text: str, by: Callable[[Expr], Operand]) -> Edit:
         new = Guard(boolean(by(found.condition), "with_guard()"), found.at)
         return replace(old, guards=tuple(new if g is found else g for g in old.guards))
 
-    return Edit(action, f"{action} with another guard than {text}", change)
+    return Edit(action, f"{action} with the guard {text} replaced", change)
 
 
 def without_update(action: str, variable: str) -> Edit:

@@ -123,7 +123,7 @@ class Size:
         return (int, (self._number,))
 
     def __getattr__(self, name: str) -> Any:
-        self._used(f"is asked for its {name}")
+        self._used(f"is queried for its {name}")
         return getattr(self._number, name)
 
 
@@ -162,7 +162,7 @@ for _name in ("neg", "pos", "abs", "invert"):
 for _name in ("divmod", "rdivmod", "round", "floor", "ceil", "trunc"):
     setattr(Size, f"__{_name}__", _method(f"__{_name}__", _CALCULATION))
 for _name in ("int", "index", "float"):
-    setattr(Size, f"__{_name}__", _method(f"__{_name}__", "is taken for a number"))
+    setattr(Size, f"__{_name}__", _method(f"__{_name}__", "is used as a number"))
 
 
 def number_of(size: Any) -> Any:
@@ -181,7 +181,7 @@ class Names(tuple[str, ...]):
         while is_language(frame.f_code) and frame.f_back is not None:
             frame, asker = frame.f_back, frame.f_code.co_name
         if asker in _ASKERS and not _is_engine(frame.f_globals.get("__name__", "")):
-            self.size._used("is asked of the machine")
+            self.size._used("is read from the machine")
 
     def __len__(self) -> int:
         self._asked()

@@ -22,8 +22,8 @@ from model.language.tracing import OPEN, Kind, record
 S = TypeVar("S", bound="Sort")
 
 _MEANT = (
-    "'for a in {0}' is for a generator inside sum_, count_, all_, any_, min_ or max_ or, in an action, "
-    "for a for statement"
+    "'for a in {0}' is allowed only in a generator inside sum_, count_, all_, any_, min_ or max_, or in a "
+    "for statement of an action"
 )
 
 
@@ -123,8 +123,8 @@ def _for_statement(symbol: S, frame: FrameType) -> Iterator[S]:
     name = names.changed(new_ones=False)
     if name is not None:
         raise SpecError(
-            f"{name} is changed inside a for statement over {type(symbol).__name__}: its body runs once, for a symbol, "
-            f"so {name} would not go through the elements; use sum_, count_, min_ or max_",
+            f"{name} is changed inside a for statement over {type(symbol).__name__}: its body runs once, for "
+            f"a symbol, so {name} would not accumulate over the elements; use sum_, count_, min_ or max_",
             at,
         )
     state.check()

@@ -47,8 +47,8 @@ class when:
         way_out = way_out_of_block(frame)
         if way_out is not None:
             raise SpecError(
-                f"'{way_out}' inside a when block: the body always runs while the spec is read, so what comes after "
-                "the block would be lost, whatever the condition; write the other case as a when block of its own",
+                f"'{way_out}' inside a when block: the body always runs while the spec is read, so the code "
+                "after the block would always be skipped; put the other case in its own when block",
                 line_of(frame),
             )
         self._names = Names(frame, record.__code__)
@@ -76,7 +76,7 @@ def choose(domain: Any, name: str = "choice") -> Expr:
     if OPEN.quantifiers:
         raise SpecError("choose() inside a generator would choose once for all elements; choose before it", where())
     if not name.isidentifier():
-        raise SpecError(f"choose(): a name is a Python identifier, found {name!r}", where())
+        raise SpecError(f"choose(): a name must be a Python identifier, not {name!r}", where())
     taken = {s.name for s in (*current.arguments, *current.choices)}
     unique = next(n for n in itertools.chain([name], (f"{name}{i}" for i in itertools.count(2))) if n not in taken)
     symbol: Symbol = domain(unique) if is_sort(domain) else Symbol(unique, check_value_domain(domain, "choose()"))

@@ -89,6 +89,8 @@ class Recording:
     left_early: Location | None = None
     unentered: dict[int, tuple[object, Location]] = field(default_factory=dict)
     late_reads: dict[int, tuple[Expr, SpecError]] = field(default_factory=dict)
+    unwritten: dict[int, tuple[Expr, SpecError]] = field(default_factory=dict)
+    """Results of ``+=`` that no write has consumed."""
     pending: dict[object, Pending] = field(default_factory=dict)
     machine: Machine | None = None
 
@@ -129,7 +131,7 @@ class Recording:
             raise SpecError(f"{self.name}: a for statement over a sort was left early (break, return)", self.left_early)
         for _, at in self.unentered.values():
             raise SpecError(f"{self.name}: when() without 'with' does nothing; write 'with when(...):'", at)
-        for _, error in self.late_reads.values():
+        for _, error in (*self.unwritten.values(), *self.late_reads.values()):
             raise error
 
 
@@ -181,7 +183,7 @@ def recording(use: str, *kinds: Kind) -> Recording:
     if current is None or current.kind not in kinds:
         found = "outside of any action and property" if current is None else f"in {current.kind.with_article}"
         allowed = " or ".join(k.with_article for k in kinds)
-        raise SpecError(f"{use} belongs in {allowed}, found it {found}", where())
+        raise SpecError(f"{use} is allowed only in {allowed}, not {found}", where())
     if current.kind is Kind.ACTION and (statements := STATEMENTS.get()) is not None:
         statements.took_effect()
     return current

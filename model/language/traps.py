@@ -148,7 +148,7 @@ class _Code:
         held, length = self._held(operand)
         if length == len(operand) and isinstance(held, FunctionType) and not hasattr(held, "__gangproof_action__"):
             name = self.instructions[operand.stop - 1].argval
-            message = f"{name} is a function: what is meant is what it returns, {name}(...)"
+            message = f"{name} is a function; call it: {name}(...)"
             raise SpecError(message, _location(use, self.code))
 
     def _is_of_the_state(self, operand: range, other: range) -> bool:

@@ -86,9 +86,9 @@ def check_value_domain(domain: Any, use: str) -> Domain:
     """``domain`` if a variable or a choice may range over it, else SpecError that names ``use``."""
     if isinstance(domain, range):
         if domain.step != 1 or domain.stop <= domain.start:
-            raise SpecError(f"{use}: a range needs step 1 and at least one value, found {domain!r}", where())
+            raise SpecError(f"{use}: a range must have step 1 and at least one value, not {domain!r}", where())
         if domain.start < -LARGEST or domain.stop > LARGEST + 1:
-            raise SpecError(f"{use}: a range lies within -2**40..2**40, found {domain!r}", where())
+            raise SpecError(f"{use}: a range must be within -2**40..2**40, not {domain!r}", where())
         return domain
     if domain is bool:
         return bool
@@ -98,7 +98,7 @@ def check_value_domain(domain: Any, use: str) -> Domain:
         if not list(domain):
             raise SpecError(f"{use}: the enum {domain.__name__} has no members", where())
         return domain
-    raise SpecError(f"{use}: a domain is bool, an enum class or range(...), found {domain!r}", where())
+    raise SpecError(f"{use}: a domain must be bool, an enum class or range(...), not {domain!r}", where())
 
 
 def describe_domain(domain: Domain) -> str:

@@ -47,11 +47,16 @@ class Addition(Expr):
         self.read = read
         self.amount = amount
         self.selection = selection
+        if OPEN.recording is not None:
+            OPEN.recording.unwritten[id(self)] = self, self._misuse()
 
-    def operand(self) -> Expr:
-        raise SpecError(
+    def _misuse(self) -> SpecError:
+        return SpecError(
             f"+= and -= add to a cell; for a Python name that holds {self.read!r} write name = name + ...", where()
         )
+
+    def operand(self) -> Expr:
+        raise self._misuse()
 
     def __repr__(self) -> str:
         return f"{self.read!r} += {self.amount!r}"
@@ -162,6 +167,7 @@ class VariableBase:
         current = recording(f"writing {self.name}", Kind.ACTION)
         if isinstance(value, Addition):
             current.take_back_read(value.read)
+            current.unwritten.pop(id(value), None)
             same = value.read.variable is self and all(x is y for x, y in zip(value.read.indices, indices, strict=True))
             if not same:
                 raise SpecError(f"{self.name}: += must add to the cell it writes", where())

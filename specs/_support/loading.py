@@ -19,6 +19,7 @@ from typing import TYPE_CHECKING, Any, Final
 from gangproof.errors import UserError
 from model.language import Machine, SpecError
 from model.language.errors import explained
+from model.language.undeclared import check_declared
 from specs._support.editions import of_edition
 from specs._support.parameters import ParameterError, check_known, parameters_of, parse_assignments, shown
 from specs._support.user_files import SourceOnly, neighbours_in
@@ -106,7 +107,7 @@ def load_sliced(spec: str, assignments: Sequence[str] = ()) -> tuple[Slice, Mach
 
 def _slice(spec: str) -> Slice:
     if spec not in SLICED:
-        raise SpecLoadError(f"{spec} has no slice: there are slices of {', '.join(SLICED)}")
+        raise SpecLoadError(f"{spec} has no slice; these specs have one: {', '.join(SLICED)}")
     return slice_of(spec)
 
 
@@ -123,7 +124,7 @@ def _functions(module: ModuleType) -> dict[str, Callable[..., Machine]]:
 
 def _load_file(path: Path) -> ModuleType:
     if not path.is_file():
-        raise SpecLoadError(f"{path}: there is no such file")
+        raise SpecLoadError(f"{path}: no such file")
     name = f"gangproof_user_spec_{path.stem}"
     loader = importlib.util.spec_from_file_location(name, path, loader=SourceOnly(name, str(path.absolute())))
     if loader is None or loader.loader is None:
@@ -157,6 +158,8 @@ def _call(spec: str, function: Callable[..., Machine], values: Mapping[str, Any]
         raise SpecLoadError(
             f"{spec}: the function returns {type(machine).__name__}, expected a Machine (is 'return m' missing?)"
         )
+    if not function.__module__.startswith("specs."):
+        check_declared(function)
     machine.parameters = {n: shown(v) for n, v in of_edition(function, values).items()}
     return machine.finish()
 

@@ -25,13 +25,11 @@ def load_mutants(spec: str) -> Sequence[Mutant]:
     path = inspect.getsourcefile(function) or spec
     own = [mutant for mutant in _listed(path, function) if mutant.build is function]
     if not own:
-        raise SpecLoadError(
-            f"{path}: MUTANTS has none of {function.__name__}: expected one whose build is {function.__name__}"
-        )
+        raise SpecLoadError(f"{path}: no entry of MUTANTS builds {function.__name__}")
     names = [mutant.name for mutant in own]
     for mutant in own:
         if names.count(mutant.name) > 1:
-            raise SpecLoadError(f"{path}: MUTANTS has {mutant.name!r} twice: expected a name for each")
+            raise SpecLoadError(f"{path}: MUTANTS has two entries named {mutant.name!r}")
         _checked(path, function, mutant)
     return own
 
@@ -39,10 +37,10 @@ def load_mutants(spec: str) -> Sequence[Mutant]:
 def _listed(path: str, function: Callable[..., Machine]) -> Sequence[Mutant]:
     listed = getattr(sys.modules[function.__module__], "MUTANTS", None)
     if listed is None:
-        raise SpecLoadError(f"{path}: it has no MUTANTS: expected MUTANTS = (Mutant(...), ...), see specs/mutant.py")
+        raise SpecLoadError(f"{path}: no MUTANTS; define MUTANTS = (Mutant(...), ...) with specs.mutant.Mutant")
     if not isinstance(listed, list | tuple):
         kind = type(listed).__name__
-        raise SpecLoadError(f"{path}: MUTANTS is of type {kind}: expected a tuple of specs.mutant.Mutant")
+        raise SpecLoadError(f"{path}: MUTANTS must be a tuple of specs.mutant.Mutant, not {kind}")
     for place, mutant in enumerate(listed):
         if not isinstance(mutant, Mutant):
             found = f"MUTANTS[{place}] is of type {type(mutant).__name__}"

@@ -74,8 +74,10 @@ def parameters_of(function: Callable[..., Machine]) -> list[Parameter]:
         kinds = _kinds(hint)
         if not kinds:
             raise ParameterError(
-                f"{function.__name__}: parameter {p.name} must be an int, a bool, an enum or a tuple of int, "
-                f"it is {getattr(hint, '__name__', hint)}"
+                (
+                    f"{function.__name__}: parameter {p.name} must be an int, a bool, an enum or a tuple of int, "
+                    f"not {getattr(hint, '__name__', hint)}"
+                )
             )
         found.append(_parameter(p.name, kinds, p.default, edition))
     return found
@@ -118,7 +120,7 @@ def shown(value: Any) -> Any:
 def check_size(name: str, value: int, least: int = 1, most: int = 1000) -> None:
     """ValueError that names the parameter, what was found and what is possible, if ``value`` is no sensible size."""
     if type(value) not in (int, Size) or not within((value,), least, most):
-        raise ValueError(f"{name} is an integer from {least} to {most}, found {value!r}")
+        raise ValueError(f"{name} must be an integer from {least} to {most}, not {value!r}")
 
 
 def check_product(values: Mapping[str, int], most: int) -> None:
@@ -127,19 +129,19 @@ def check_product(values: Mapping[str, int], most: int) -> None:
     if not within(values.values(), 0, most):
         found = [number_of(value) for value in values.values()]
         numbers = f"{' x '.join(map(str, found))} = {prod(found)}"
-        raise ValueError(f"{' x '.join(values)} is at most {most}, found {numbers}")
+        raise ValueError(f"{' x '.join(values)} must be at most {most}, not {numbers}")
 
 
 def check_member(name: str, value: object, kind: type[enum.Enum]) -> None:
     """ValueError that names the parameter and what is possible, if ``value`` is no member of ``kind``."""
     if not isinstance(value, kind):
-        raise ValueError(f"{name} is one of {', '.join(str(m.value) for m in kind)}, found {value!r}")
+        raise ValueError(f"{name} must be one of {', '.join((str(m.value) for m in kind))}, not {value!r}")
 
 
 def check_each(name: str, values: tuple[int, ...], count: int, of: str, least: int = 1, most: int = 1000) -> None:
     """ValueError, as of `check_size`, if ``values`` are not ``count`` sensible sizes, one for each ``of``."""
     if len(values) != count:
-        raise ValueError(f"{name} has a number for each {of}, of which there are {count}; found {len(values)} numbers")
+        raise ValueError(f"{name} needs one number per {of} ({count}), not {len(values)}")
     for number, value in enumerate(values, 1):
         check_size(f"{name} of {of} {number}", value, least, most)
 

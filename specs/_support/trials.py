@@ -123,10 +123,10 @@ def _judged(mutant: Mutant, base: Verdict, verdict: Verdict) -> tuple[Fate, str]
     """What is decided counts before what is not: a budget that ran out makes nothing caught, and hides no survivor."""
     name = mutant.violated
     if base[name].outcome not in (Outcome.HOLDS, Outcome.UNKNOWN):
-        return Fate.SURVIVES, f"without the fault too {name} is {base[name].outcome.value}"
+        return Fate.SURVIVES, f"{name} is {base[name].outcome.value} even without the fault"
     others = [p.name for p in base.properties if p.outcome is Outcome.VIOLATED]
     if mutant.report and others:
-        return Fate.SURVIVES, f"without the fault too {', '.join(sorted(others))} is violated"
+        return Fate.SURVIVES, f"{', '.join(sorted(others))} is violated even without the fault"
     before, after = _broken(base), _broken(verdict)
     undecided = _undecided(base) | _undecided(verdict)
     if name not in after and name not in undecided:
@@ -135,7 +135,7 @@ def _judged(mutant: Mutant, base: Verdict, verdict: Verdict) -> tuple[Fate, str]
         listed = {name, *mutant.consequences}
         more = after - before - listed - undecided
         if more:
-            return Fate.SURVIVES, f"it breaks {', '.join(sorted(more))} too, which it does not list"
+            return Fate.SURVIVES, f"it also breaks {', '.join(sorted(more))}, which it does not list"
         kept = listed - after - undecided
         if kept:
             return Fate.SURVIVES, f"it lists {', '.join(sorted(kept))}, which it does not break"

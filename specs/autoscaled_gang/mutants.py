@@ -46,13 +46,13 @@ def _whole_instances_only(guard: Expr) -> Expr:
 _QUEUE = (
     _mutant(
         "no_order",
-        "Y7: the queue's order is not looked at when a node has room",
+        "Y7: the queue's order is ignored when a node has room",
         "no_later_application_overtakes",
         without_guard("allocate", "> 0) |"),
     ),
     _mutant(
         "two_gangs_begun",
-        "Y6: a queue with FAIR sorting lets gangs in, and serves whoever holds least",
+        "Y6: a FAIR queue admits gangs and serves the one that holds least",
         "one_gang_is_reserved_at_a_time",
         changed={"policy": Policy.FAIR},
     ),
@@ -64,7 +64,7 @@ _QUEUE = (
     ),
     _mutant(
         "loss_unnoticed",
-        "a running application does not learn that an instance vanished with a part of its gang",
+        "a running application does not notice that an instance with part of its gang has vanished",
         "no_partial_gang_runs",
         without_update("instance_vanishes", "app"),
         parameters=_FULL_AND_VANISH,
@@ -77,7 +77,7 @@ _QUEUE = (
     ),
     _mutant(
         "demand_rounded_down",
-        "demand that fills no whole instance launches none",
+        "demand for less than a whole instance launches nothing",
         "waiting_applications_are_not_stuck",
         with_guard("queue_instance", "> sum_", _whole_instances_only),
         parameters={"apps": 1},
@@ -99,19 +99,19 @@ _QUEUE = (
 _INSTANCES = (
     _mutant(
         "no_capacity",
-        "an instance's free room is not looked at",
+        "an instance's free room is ignored",
         "instance_capacity",
         without_guard("allocate", "< 2"),
     ),
     _mutant(
         "no_maximum",
-        "the maximum number of instances is not looked at",
+        "the maximum number of instances is ignored",
         "instances_within_maximum",
         without_guard("queue_instance", "< 2"),
     ),
     _mutant(
         "no_launch_limit",
-        "max_concurrent_launches is not looked at",
+        "max_concurrent_launches is ignored",
         "launches_within_limit",
         without_guard("request_launch", "< 1"),
     ),
@@ -129,32 +129,32 @@ _INSTANCES = (
     ),
     _mutant(
         "lost_pods_kept",
-        "what a vanished instance held still counts as allocated there",
+        "pods on a vanished instance still count as allocated",
         "terminated_instances_hold_nothing",
         without_update("instance_vanishes", "placeholders"),
         parameters=_FULL_AND_VANISH,
     ),
     _mutant(
         "launch_without_demand",
-        "instances are launched though nothing is pending",
+        "instances are launched although nothing is pending",
         "instances_are_queued_for_demand",
         without_guard("queue_instance", "> sum_"),
     ),
     _mutant(
         "no_retry",
-        "a failed launch is never tried again",
+        "a failed launch is never retried",
         "a_failed_launch_is_retried",
         disabled("launch_failed"),
     ),
     _mutant(
         "drain_requests_known_at_once",
-        "placeholders avoid a node as soon as its drain is requested: no request meets a busy node",
+        "placeholders avoid a node as soon as its drain is requested, so no drain is ever refused",
         "a_drain_request_finds_a_busy_node",
         with_guard("allocate", "RAY_STOP_REQUESTED", _first_alternative),
     ),
     _mutant(
         "never_terminated",
-        "the cloud never gives up an instance",
+        "the cloud never terminates an instance",
         "an_instance_terminates_while_an_application_waits",
         disabled("terminated"),
     ),
@@ -173,13 +173,21 @@ _LIFE_CYCLE = tuple(
         (_S.ABSENT, "a new instance is requested without being queued", _goes_to("queue_instance", _S.REQUESTED)),
         (_S.QUEUED, "a queued instance counts as launched", _goes_to("request_launch", _S.ALLOCATED)),
         (_S.REQUESTED, "a launched instance counts as running Ray", _goes_to("launched", _S.RAY_RUNNING)),
-        (_S.ALLOCATED, "Ray is taken to run where it is only to be installed", _goes_to("install_ray", _S.RAY_RUNNING)),
-        (_S.RAY_INSTALLING, "a new node is drained before it served", _goes_to("ray_started", _S.RAY_STOP_REQUESTED)),
+        (
+            _S.ALLOCATED,
+            "an instance counts as running Ray while Ray is being installed",
+            _goes_to("install_ray", _S.RAY_RUNNING),
+        ),
+        (_S.RAY_INSTALLING, "a new node is drained before it is used", _goes_to("ray_started", _S.RAY_STOP_REQUESTED)),
         (_S.RAY_RUNNING, "a node is drained without being asked", _goes_to("request_drain", _S.RAY_STOPPING)),
-        (_S.RAY_STOP_REQUESTED, "an accepted drain skips Ray's end", _goes_to("drain_accepted", _S.TERMINATING)),
-        (_S.RAY_STOPPING, "a node that stops is taken for a running one", _goes_to("ray_stopped", _S.RAY_RUNNING)),
-        (_S.RAY_STOPPED, "an instance is written off without the cloud", _goes_to("terminate", _S.TERMINATED)),
-        (_S.TERMINATING, "an instance at its end runs Ray again", _goes_to("terminated", _S.RAY_RUNNING)),
+        (_S.RAY_STOP_REQUESTED, "an accepted drain skips stopping Ray", _goes_to("drain_accepted", _S.TERMINATING)),
+        (_S.RAY_STOPPING, "a stopping node counts as running", _goes_to("ray_stopped", _S.RAY_RUNNING)),
+        (
+            _S.RAY_STOPPED,
+            "an instance is marked terminated without asking the cloud",
+            _goes_to("terminate", _S.TERMINATED),
+        ),
+        (_S.TERMINATING, "a terminating instance runs Ray again", _goes_to("terminated", _S.RAY_RUNNING)),
         (
             _S.TERMINATED,
             "a late report of Ray revives a terminated instance",
@@ -187,7 +195,7 @@ _LIFE_CYCLE = tuple(
         ),
         (
             _S.ALLOCATION_FAILED,
-            "the cloud delivers late, and the failed row is used",
+            "a failed launch completes late, and the failed instance is used",
             with_guard("launched", "REQUESTED", _also(_S.ALLOCATION_FAILED)),
         ),
     )

@@ -64,7 +64,7 @@ def _counts_without_placing(m: Machine) -> Body:
 MUTANTS: Final = (
     _mutant(
         "waiting_pods_are_kept",
-        "pods of different gangs interleave at Permit, and nothing gives back what a gang that got stuck holds",
+        "pods of different gangs interleave at Permit, and a stuck gang never releases its nodes",
         "every_gang_can_finish",
         rewritten("fail_pod", _leaves_waiting_pods, "fail_pod rejects no waiting pods"),
         parameters={"timeouts": False},
@@ -72,7 +72,7 @@ MUTANTS: Final = (
     ),
     _mutant(
         "no_timeout_of_the_gang",
-        "a gang of which one pod fits nowhere keeps the others assumed; neither rejection nor timeout ends that",
+        "a gang with an unschedulable pod keeps its other pods assumed, with no rejection or timeout",
         "nobody_holds_slots_for_ever",
         rewritten("fail_pod", _leaves_waiting_pods, "fail_pod rejects no waiting pods"),
         disabled("permit_times_out"),
@@ -81,9 +81,9 @@ MUTANTS: Final = (
     ),
     _mutant(
         "counts_pods_that_are_not_placed",
-        "Permit counts a pod of the gang that has not got a node",
+        "Permit counts a pod that has no node",
         "no_partial_gang_is_bound",
-        with_action("fail_pod", _counts_without_placing, "a pod that fits nowhere is counted all the same"),
+        with_action("fail_pod", _counts_without_placing, "an unschedulable pod is counted"),
         report="scheduler-plugins#930",
         consequences=(
             "assigned_is_true",
@@ -110,13 +110,13 @@ MUTANTS: Final = (
     ),
     _mutant(
         "slots_are_not_looked_at",
-        "Filter does not look at what is assumed",
+        "Filter ignores assumed pods",
         "slots_are_enough",
         without_guard("schedule_pod", "< 2"),
     ),
     _mutant(
         "rejected_pods_still_count",
-        "the count of assigned pods is not taken back when waiting pods are rejected",
+        "the count of assigned pods is not reduced when waiting pods are rejected",
         "assigned_is_true",
         without_update("permit_times_out", "assigned"),
         consequences=(

@@ -11,7 +11,7 @@ _SIZE_S = {"apps": 4, "size": 3, "nodes": 2, "capacity": 4, "quota": 7}
 MUTANTS = (
     Mutant(
         "no_quota",
-        "the queue's quota is not looked at when a placeholder is bound",
+        "the queue's quota is ignored when a placeholder is bound",
         "quota_never_exceeded",
         gang,
         (without_guard("allocate", "< 7"),),
@@ -19,7 +19,7 @@ MUTANTS = (
     ),
     Mutant(
         "no_node_capacity",
-        "a node's free room is not looked at when a placeholder is bound",
+        "a node's free room is ignored when a placeholder is bound",
         "node_capacity",
         gang,
         (without_guard("allocate", "< 2"),),
@@ -33,14 +33,14 @@ MUTANTS = (
     ),
     Mutant(
         "placeholder_lost",
-        "a replacement takes the placeholder away and puts nothing in its place",
+        "a replacement removes the placeholder without allocating the real pod",
         "no_partial_gang_runs",
         gang,
         (without_update("replace", "reals"),),
     ),
     Mutant(
         "never_replaced",
-        "real pods never come",
+        "real pods are never requested",
         "every_app_finishes",
         gang,
         (disabled("replace"),),

@@ -132,7 +132,7 @@ _REPORTS = (
     ),
     _mutant(
         "victims_have_the_priority_of_their_pods",
-        "a victim counts with its pod's own priority, here lower than any group's, instead of its PodGroup's",
+        "a victim is ranked by its pod's priority instead of its PodGroup's",
         "victims_are_less_important",
         without_guard("post_filter", "(priority[v] < priority[g])"),
         report="kubernetes#139030",
@@ -140,7 +140,7 @@ _REPORTS = (
     ),
     _mutant(
         "preempts_while_victims_leave",
-        "whether victims of an earlier preemption still leave the nominated nodes is not looked at",
+        "preemption does not wait for earlier victims to leave the nominated nodes",
         "no_eviction_while_victims_leave",
         without_guard("post_filter", "~leaving"),
         parameters=_SINGLE_PODS,
@@ -152,7 +152,7 @@ _REPORTS = (
 _RESOURCES = (
     _mutant(
         "snapshot_without_a_resource",
-        "the snapshot knows a node's capacity of each resource, and of one of them not what its pods take",
+        "the snapshot omits the pods' usage of one resource",
         "node_capacity",
         without_update("pop", "memory_snapshot"),
         parameters=_MEMORY,
@@ -167,7 +167,7 @@ _RESOURCES = (
     ),
     _mutant(
         "only_the_first_resource",
-        "K9: Filter looks at the first resource of a node alone",
+        "K9: Filter checks only the first resource of a node",
         "node_capacity",
         without_guard("place_pod", "memory_snapshot[n]"),
         parameters=_MEMORY,
@@ -187,7 +187,7 @@ _CYCLE = (
     ),
     _mutant(
         "no_filter",
-        "K9: Filter does not look at a node's room",
+        "K9: Filter ignores a node's room",
         "node_capacity",
         without_guard("place_pod", "snapshot[n] + proposed[g, n]"),
         consequences=(
@@ -216,14 +216,14 @@ _CYCLE = (
     ),
     _mutant(
         "gives_up_with_a_node_left",
-        "K12: a pod counts as one that fits nowhere although a node has room for it",
+        "K12: a pod is marked unschedulable although a node has room for it",
         "a_group_is_placed_if_it_can_be",
         without_guard("fail_pod", "all_("),
         consequences=_STUCK,
     ),
     _mutant(
         "scheduled_pods_are_not_counted",
-        "K6: pods that come later have to be a gang by themselves",
+        "K6: pods that are added later must reach minCount by themselves",
         "later_pods_join_their_group",
         without_update("pop", "counted"),
         parameters=_EXTRAS,
@@ -247,7 +247,7 @@ _CYCLE = (
     ),
     _mutant(
         "a_snapshot_for_each_pod",
-        "K4: the snapshot is taken anew for each pod of a group",
+        "K4: a new snapshot is taken for each pod of a group",
         "snapshot_is_kept",
         with_action("pop", _takes_a_new_snapshot, "the snapshot is refreshed between pods"),
     ),
@@ -265,7 +265,7 @@ _CYCLE = (
     ),
     _mutant(
         "failure_binds_what_fits",
-        "K7: what a failed cycle found is assumed all the same",
+        "K7: the placements of a failed cycle are assumed anyway",
         "failure_binds_nothing",
         rewritten("decide_unschedulable", _binds_what_fits, "decide_unschedulable assumes the pods that have a node"),
         consequences=(
@@ -276,7 +276,7 @@ _CYCLE = (
     ),
     _mutant(
         "events_during_a_cycle_are_lost",
-        "what happens during a group's cycle does not keep it from the unschedulable ones",
+        "events during a group's cycle are lost, so it is marked unschedulable",
         "every_complete_gang_finishes",
         with_update("decide_unschedulable", "queue", lambda _: Queue.UNSCHEDULABLE),
         consequences=(
@@ -302,7 +302,7 @@ _BINDING = (
     ),
     _mutant(
         "bindings_never_fail",
-        "K5: binding is taken for a part of the decision",
+        "K5: binding is treated as part of the decision",
         "a_partial_gang_is_bound",
         disabled("bind_fails"),
     ),
@@ -318,19 +318,19 @@ _CONDITIONS = (
     ),
     _mutant(
         "true_for_nominations",
-        "K8, K21: a group that is nominated by preemption is told to be scheduled, and nothing of it is placed yet",
+        "K8, K21: a group that is only nominated is reported as Scheduled",
         "true_means_min_count",
         with_update("preempt", "condition", lambda _: Condition.SCHEDULED),
     ),
     _mutant(
         "gated_groups_are_told",
-        "K21: a group that never had a cycle is told to be unschedulable",
+        "K21: a group is reported as Unschedulable before its first cycle",
         "unschedulable_ends_a_cycle",
         with_action("pre_enqueue", _tells_gated_groups, "gated groups get the condition"),
     ),
     _mutant(
         "every_failure_is_an_error",
-        "K21: a lack of room is told as SchedulerError",
+        "K21: a lack of room is reported as SchedulerError",
         "scheduler_error_means_misfit",
         with_update("decide_unschedulable", "condition", lambda _: Condition.SCHEDULER_ERROR),
         parameters=_MISFIT,
@@ -355,7 +355,7 @@ _PREEMPTION = (
     ),
     _mutant(
         "nominations_are_bound",
-        "K8: PostFilter's success is taken for a decision",
+        "K8: a successful PostFilter is treated as a scheduling decision",
         "decision_is_atomic",
         with_action("preempt", _binds_nominations, "nominated pods are bound"),
         consequences=(
@@ -365,14 +365,14 @@ _PREEMPTION = (
     ),
     _mutant(
         "eligibility_outside_the_snapshot",
-        "K4: whether victims are leaving is asked of the present, and whether there is room of the older snapshot",
+        "K4: terminating victims are read from the cache, but free room from the older snapshot",
         "every_complete_gang_finishes",
-        with_action("place_pod", _sees_victims_gone, "that victims have left is seen during the cycle"),
+        with_action("place_pod", _sees_victims_gone, "the cycle sees that victims have left"),
         parameters=_SINGLE_PODS,
     ),
     _mutant(
         "never_preempts",
-        "K7: PodGroupPostFilter finds victims and lets them be",
+        "K7: PodGroupPostFilter finds victims but does not evict them",
         "a_group_is_evicted",
         disabled("preempt"),
         consequences=_STUCK,

@@ -95,19 +95,19 @@ def _borrows_by_itself(m: Machine) -> Body:
 MUTANTS: Final = (
     _mutant(
         "priority_preempts_whatever_the_shares",
-        "borrowWithinCohort, a rule without shares, is heeded with fair sharing: a more important workload of the "
-        "ClusterQueue with the higher share preempts, and is preempted by share",
+        "borrowWithinCohort is applied together with fair sharing, so a workload preempts by priority and is "
+        "preempted back by share",
         "preemption_comes_to_rest",
-        rewritten("take_fair_target", _priority_is_enough, "a less important workload may be taken at any share"),
+        rewritten("take_fair_target", _priority_is_enough, "a lower-priority workload can be preempted at any share"),
         parameters=_MORE_IMPORTANT,
         report="kueue#3779",
         consequences=("victims_are_allowed_in_the_end",),
     ),
     _mutant(
         "weightless_queues_are_alike",
-        "the share of a ClusterQueue with weight 0 is the largest there is, so that two such are always equal",
+        "every ClusterQueue with weight 0 gets the maximum share, so two such queues always tie",
         "preemption_comes_to_rest",
-        rewritten("take_fair_target", _weightless_are_alike, "between ClusterQueues of weight 0 any may be taken"),
+        rewritten("take_fair_target", _weightless_are_alike, "ClusterQueues of weight 0 can always preempt each other"),
         parameters=_WEIGHTLESS,
         report="kueue#6774",
         consequences=("victims_are_allowed_in_the_end",),
@@ -122,8 +122,8 @@ MUTANTS: Final = (
     ),
     _mutant(
         "borrowing_is_told_by_the_request",
-        "whether a workload borrows is computed from its request alone, not from what its queue uses already; without "
-        "fair sharing, as in the report, that alone decides who goes first",
+        "borrowing is computed from a workload's request alone, without its queue's usage, and decides the "
+        "order of admission",
         "nominal_quota_has_precedence",
         rewritten("admit", _borrows_by_itself, "admit compares requests with nominal quota"),
         parameters=_WITHIN_NOMINAL,
@@ -132,8 +132,8 @@ MUTANTS: Final = (
     ),
     _mutant(
         "overlapping_targets_are_issued_twice",
-        "two preemptors of one cycle have overlapping targets preempted: the first takes the room of those that both "
-        "want, and the others go for a second that does not fit",
+        "two preemptors in one cycle have overlapping targets, so some targets are evicted for a workload "
+        "that still does not fit",
         "no_useless_victim",
         without_guard("preempt", "leaving[t]"),
         parameters=_OVERLAP,
@@ -141,14 +141,14 @@ MUTANTS: Final = (
     ),
     _mutant(
         "targets_are_not_given_back",
-        "targets that turn out not to be needed are preempted all the same",
+        "targets that are not needed are preempted anyway",
         "no_useless_victim",
         without_guard("preempt", "all_(~(target[t]"),
         consequences=("preemption_comes_to_rest",),
     ),
     _mutant(
         "targets_are_taken_whatever_the_shares",
-        "the strategies are not asked",
+        "the preemption strategies are ignored",
         "victims_are_allowed_in_the_end",
         without_guard("take_fair_target", "weight["),
         parameters=_THREE,
@@ -156,14 +156,14 @@ MUTANTS: Final = (
     ),
     _mutant(
         "quota_is_not_looked_at",
-        "a head is admitted whatever the cohort has left",
+        "a head is admitted regardless of the cohort's free quota",
         "quota_never_exceeded",
         without_guard("admit", "+ size[w]) <= 4"),
         parameters=_SMALL,
     ),
     _mutant(
         "priority_is_not_looked_at",
-        "withinClusterQueue=LowerPriority: the priority of a target in the own queue is not looked at",
+        "withinClusterQueue=LowerPriority: the priority of a target in the own queue is ignored",
         "own_victims_are_less_important",
         with_guard("take_own_target", "priority[t]", lambda old: old | True),
         parameters=_RANKED,
@@ -171,7 +171,7 @@ MUTANTS: Final = (
     ),
     _mutant(
         "nobody_is_a_target",
-        "no targets are looked for in other ClusterQueues",
+        "targets in other ClusterQueues are never considered",
         "a_workload_is_to_be_preempted",
         disabled("take_fair_target"),
         parameters=_SMALL,

@@ -56,8 +56,7 @@ _REPORTS = (
     ),
     Mutant(
         "empty_role_is_a_key",
-        "pods without a role have the key that is empty, as if ps, worker and chief of a TFJob were of one role; since "
-        "2024 nothing is cached for them",
+        "pods without a role share the empty key, so the ps, worker and chief of a TFJob share errors",
         "every_job_is_scheduled",
         predicate_cache,
         (rewritten("check_node", _empty_key, "check_node keeps and reads errors of pods without a role"),),
@@ -70,7 +69,7 @@ _REPORTS = (
         "the error cache cannot be switched off, and pods of a DaemonSet, which differ in their affinity, share a key",
         "every_job_is_scheduled",
         predicate_cache,
-        (rewritten("check_node", _empty_key, "check_node keeps and reads errors though the switch is off"),),
+        (rewritten("check_node", _empty_key, "check_node keeps and reads errors although the switch is off"),),
         {"workload": Workload.DAEMONSET, "annotation": Annotation.NONE, "cache": False},
         consequences=("all_jobs_can_run",),
         report="volcano#2756",
@@ -80,7 +79,7 @@ _REPORTS = (
 _SEEDED = (
     Mutant(
         "cache_outlives_session",
-        "errors of one session are read in the next, when there may be room",
+        "errors of one session are reused in the next, when there may be room",
         "no_suitable_node_is_refused",
         predicate_cache,
         (without_update("open_session", "error"),),
@@ -88,10 +87,10 @@ _SEEDED = (
     ),
     Mutant(
         "no_room_checked",
-        "the predicate does not look at what is free",
+        "the predicate ignores free resources",
         "node_capacity",
         predicate_cache,
-        (rewritten("check_node", _without_room, "check_node does not look at room"),),
+        (rewritten("check_node", _without_room, "check_node ignores room"),),
         {"cache": False},
     ),
     Mutant(
@@ -121,7 +120,7 @@ _SEEDED = (
     ),
     Mutant(
         "never_finished",
-        "what runs never ends, so the second job finds no room",
+        "running jobs never end, so the second job finds no room",
         "all_jobs_can_run",
         predicate_cache,
         (disabled("finish"),),

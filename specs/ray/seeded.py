@@ -28,7 +28,7 @@ def _moves(source: Status, target: Status, phase: Loop) -> Edit:
 
         return moved
 
-    return with_action("terminated", write, f"a row moves from {source.name} to {target.name} in {phase.name}")
+    return with_action("terminated", write, f"an instance moves from {source.name} to {target.name} in {phase.name}")
 
 
 def _choosing_again(m: Machine) -> Callable[[Instance], None]:
@@ -74,7 +74,7 @@ _TABLE = (
     ),
     _mutant(
         "starts_as_requested",
-        "R10: a new row is not queued first",
+        "R10: a new instance is not queued first",
         "new_rows_begin_as_published",
         with_update("queue_instance", "status", lambda _: Status.REQUESTED),
         consequences=("subscribers_are_told",),
@@ -87,7 +87,7 @@ _TABLE = (
     ),
     _mutant(
         "timeout_is_queued_again",
-        "an instance that never ran Ray is launched again in the same row, which forgets the instance",
+        "an instance that never ran Ray is launched again, and its cloud instance is forgotten",
         "allocation_timeout_is_left_as_published",
         _moves(Status.ALLOCATION_TIMEOUT, Status.QUEUED, Loop.TERMINATE),
         parameters={"timers": Timers.FREE, "retries": 0},
@@ -98,7 +98,7 @@ _TABLE = (
     ),
     _mutant(
         "installs_again",
-        "a failed installation is tried again by the reconciler, after the installer's own three attempts",
+        "a failed installation is retried by the reconciler, after the installer's own three attempts",
         "ray_install_failed_is_left_as_published",
         _moves(Status.RAY_INSTALL_FAILED, Status.RAY_INSTALLING, Loop.STUCK),
         consequences=(
@@ -109,7 +109,7 @@ _TABLE = (
     ),
     _mutant(
         "running_is_installed",
-        "a node that runs Ray is installed anew",
+        "Ray is installed again on a running node",
         "ray_running_is_left_as_published",
         _moves(Status.RAY_RUNNING, Status.RAY_INSTALLING, Loop.INSTALL),
         consequences=("subscribers_are_told",),
@@ -126,13 +126,13 @@ _TABLE = (
     ),
     _mutant(
         "stopping_runs_on",
-        "a node that drains is taken to run on",
+        "a draining node is marked as running",
         "ray_stopping_is_left_as_published",
         _moves(Status.RAY_STOPPING, Status.RAY_RUNNING, Loop.STUCK),
     ),
     _mutant(
         "stopped_runs_on",
-        "a raylet that is started again brings its stopped row back",
+        "a restarted raylet revives its stopped instance",
         "ray_stopped_is_left_as_published",
         _moves(Status.RAY_STOPPED, Status.RAY_RUNNING, Loop.SCALE),
         consequences=(
@@ -160,7 +160,7 @@ _TABLE = (
     ),
     _mutant(
         "terminated_twice",
-        "a row that is over asks the cloud again",
+        "a terminated instance is requested from the cloud again",
         "terminated_is_left_as_published",
         _moves(Status.TERMINATED, Status.TERMINATING, Loop.TERMINATE),
         consequences=(
@@ -170,7 +170,7 @@ _TABLE = (
     ),
     _mutant(
         "failed_launch_is_queued",
-        "a row whose launch was given up is queued again, without end",
+        "an instance whose launch failed for good is queued again, without limit",
         "allocation_failed_is_left_as_published",
         _moves(Status.ALLOCATION_FAILED, Status.QUEUED, Loop.SCALE),
     ),
@@ -179,7 +179,7 @@ _TABLE = (
 _LOOP = (
     _mutant(
         "rows_move_between_loops",
-        "R15: a side effect moves the row, before any sync",
+        "R15: a side effect moves the instance, before any sync",
         "only_loops_move_rows",
         _moves(Status.RAY_INSTALLING, Status.RAY_INSTALL_FAILED, Loop.REST),
         consequences=(
@@ -195,7 +195,7 @@ _LOOP = (
     ),
     _mutant(
         "over_before_it_is_gone",
-        "R11: a row is TERMINATED while the cloud still lists its instance",
+        "R11: an instance is TERMINATED while the cloud still lists its instance",
         "instances_belong_to_rows",
         without_guard("terminated", "cloud"),
         consequences=(
@@ -210,14 +210,14 @@ _LOOP = (
 _LIMITS = (
     _mutant(
         "maximum_ignored",
-        "R9: rows are queued beyond the maximum",
+        "R9: instances are queued beyond the maximum",
         "queued_within_maximum",
         without_guard("queue_instance", "most"),
         parameters={**CALM, "max_workers": 1},
     ),
     _mutant(
         "maximum_of_a_group_ignored",
-        "R1: the maximum of all groups is looked at, and that of the group is not",
+        "R1: the cluster's maximum is checked, but the group's is not",
         "queued_within_maximum",
         without_guard("queue_instance", "< most"),
         parameters={**CALM, "types": 2, "instances": 3, "max_workers": 1, "kuberay": True, "timers": Timers.OFF},
@@ -231,14 +231,14 @@ _LIMITS = (
     ),
     _mutant(
         "concurrency_ignored",
-        "R13: max_concurrent_launches is not looked at",
+        "R13: max_concurrent_launches is ignored",
         "launches_within_concurrency",
         without_guard("launch", "REQUESTED"),
         parameters={**CALM, "max_concurrent_launches": 1},
     ),
     _mutant(
         "drains_in_flight_count",
-        "a drain that is under way counts toward the minimum: what the current edition does, see findings/",
+        "a draining node counts toward the minimum, as in Ray 2.60",
         "idle_termination_keeps_minimum",
         rewritten("terminate_idle", _counts_drains, "terminate_idle counts nodes that are asked to drain already"),
         parameters={**CALM, "min_workers": 1, "repaired": True},
@@ -249,9 +249,9 @@ _LIMITS = (
 _ONE_MORE = (
     _mutant(
         "chosen_twice",
-        "a row that is asked to drain is chosen again: what the current edition does when the maximum is lowered",
+        "a draining instance is chosen for termination again, as in Ray 2.60",
         "every_choice_moves_a_row",
-        with_action("terminate_idle", _choosing_again, "terminate_idle may choose a row that drains"),
+        with_action("terminate_idle", _choosing_again, "terminate_idle may choose an instance that drains"),
     ),
 )
 
@@ -275,7 +275,7 @@ _REACHABLE = (
     ),
     _mutant(
         "never_retried",
-        "a launch that takes too long is left alone",
+        "a launch never times out",
         "a_launch_is_tried_again",
         disabled("request_timed_out"),
         consequences=(
@@ -286,7 +286,7 @@ _REACHABLE = (
     ),
     _mutant(
         "ray_never_seen",
-        "R11: Ray nodes that run are not looked at",
+        "R11: Ray nodes that run are ignored",
         "the_maximum_runs",
         disabled("ray_running"),
         consequences=(

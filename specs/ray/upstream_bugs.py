@@ -150,7 +150,7 @@ _TABLE = (
     _report(
         "ray#59219",
         "queued_rows_are_drained",
-        "rows over the maximum are terminated by one event, whatever their status: QUEUED becomes RAY_STOP_REQUESTED",
+        "instances over the maximum are drained regardless of status, so QUEUED becomes RAY_STOP_REQUESTED",
         "queued_is_left_as_published",
         with_update("cancel_queued", "status", lambda _: Status.RAY_STOP_REQUESTED),
         parameters=_RECONFIGURED,
@@ -159,7 +159,7 @@ _TABLE = (
     _report(
         "ray#50868",
         "pending_pods_are_drained",
-        "a maximum lowered while pods are pending drains ALLOCATED rows, which run no Ray",
+        "a maximum lowered while pods are pending drains ALLOCATED instances, which run no Ray",
         "allocated_is_left_as_published",
         with_update("terminate_unstarted", "status", lambda _: Status.RAY_STOP_REQUESTED),
         parameters={**_RECONFIGURED, "kuberay": True},
@@ -172,7 +172,7 @@ _TABLE = (
     _report(
         "ray#60412",
         "installing_rows_are_drained",
-        "of the rows that run no Ray yet, only ALLOCATED ones are terminated at once; RAY_INSTALLING is drained",
+        "ALLOCATED instances over the maximum are terminated directly, but RAY_INSTALLING ones are drained",
         "ray_installing_is_left_as_published",
         rewritten("terminate_unstarted", _drains_installing, "terminate_unstarted drains RAY_INSTALLING rows"),
         parameters=_RECONFIGURED,
@@ -192,7 +192,7 @@ _TABLE = (
     _report(
         "ray#63424",
         "running_with_a_stale_node",
-        "a drain that timed out goes back to RAY_RUNNING though the GCS has forgotten its node",
+        "a drain that timed out goes back to RAY_RUNNING although the GCS has forgotten its node",
         "running_rows_have_a_node",
         disabled("ray_node_missing"),
         consequences=("pending_jobs_run",),
@@ -203,19 +203,17 @@ _EDGES = (
     _report(
         "ray#60566",
         "failed_termination_is_gone",
-        "the table has no edge from TERMINATION_FAILED to TERMINATED, so each loop ends where sync finds the "
-        "instance gone",
+        "TERMINATION_FAILED cannot change to TERMINATED, so every loop fails once the cloud instance is gone",
         "everything_can_end",
-        rewritten("terminated", _refuses(Status.TERMINATION_FAILED), "terminated ends the loop for such a row"),
+        rewritten("terminated", _refuses(Status.TERMINATION_FAILED), "terminated ends the loop for such an instance"),
         parameters={"crash": False, "errors": True, "retries": 0},
     ),
     _report(
         "ray#61382",
         "timed_out_allocation_is_gone",
-        "the table has no edge from ALLOCATION_TIMEOUT to TERMINATED, so each loop ends where sync finds the "
-        "instance gone",
+        "ALLOCATION_TIMEOUT cannot change to TERMINATED, so every loop fails once the cloud instance is gone",
         "everything_can_end",
-        rewritten("terminated", _refuses(Status.ALLOCATION_TIMEOUT), "terminated ends the loop for such a row"),
+        rewritten("terminated", _refuses(Status.ALLOCATION_TIMEOUT), "terminated ends the loop for such an instance"),
         parameters={"crash": False, "errors": True, "retries": 0, "timers": Timers.FREE},
     ),
 )
@@ -224,7 +222,7 @@ _LAUNCHES = (
     _report(
         "ray#63766",
         "launches_first",
-        "one loop launches before it terminates, so what is about to go still counts at the maximum",
+        "a loop launches before it terminates, so departing instances still count toward the maximum",
         "releases_before_launches",
         rewritten("next_phase", _launches_first, "the launches come before the terminations"),
         parameters=CALM,
@@ -232,17 +230,17 @@ _LAUNCHES = (
     _report(
         "ray#60655",
         "request_id_before_success",
-        "the id of a launch request is recorded before the cloud has taken it, so a retry is not sent again",
+        "a launch request's ID is recorded before the cloud accepts it, so a retry is never sent",
         "subscribers_are_told",
-        rewritten("launch", _resends_nothing, "launch tells the cloud about first tries only"),
+        rewritten("launch", _resends_nothing, "launch sends only the first attempt to the cloud"),
         parameters=CALM,
     ),
     _report(
         "ray#65694",
         "capped_requests_for_ever",
-        "a request that the maximum capped is marked as processed: nothing is launched, said, or tried again",
+        "a request capped by the maximum is marked as processed, and is never launched, reported or retried",
         "requests_are_answered",
-        with_action("launch_instance", _swallows_capped_requests, "a request at the maximum is taken as done"),
+        with_action("launch_instance", _swallows_capped_requests, "a request at the maximum is marked as done"),
         parameters={**CALM, "timers": Timers.OFF, "max_workers": 1},
         consequences=(
             "everything_can_end",
@@ -252,7 +250,7 @@ _LAUNCHES = (
     _report(
         "ray#50259",
         "conservative_mode_ignored",
-        "the limit of upscaling_speed is not applied: all queued rows are launched in one loop",
+        "the limit of upscaling_speed is not applied: all queued instances are launched in one loop",
         "launches_within_speed",
         without_guard("launch", "chosen"),
         parameters=CALM,
@@ -260,7 +258,7 @@ _LAUNCHES = (
     _report(
         "kuberay#3794",
         "stuck_in_queued",
-        "the limiter multiplies by the running nodes, of which a cold cluster has none",
+        "the launch limit is a multiple of the running nodes, which is zero in a cold cluster",
         "pending_jobs_run",
         rewritten("launch", _scales_with_running, "launch is limited by the running nodes, without a floor of one"),
         parameters=CALM,
@@ -274,7 +272,7 @@ _LAUNCHES = (
     _report(
         "kuberay#4226",
         "boots_longer_than_the_timeout",
-        "a default, no line of code: ALLOCATED times out after 300 seconds, and the pods boot for eight minutes",
+        "the default timeout of ALLOCATED is 300 seconds, but the pods need eight minutes to start",
         "pending_jobs_run",
         parameters={**CALM, "kuberay": True},
         changed={"timers": Timers.FREE},
@@ -285,7 +283,7 @@ _SCALING = (
     _report(
         "ray#52264",
         "subscriber_raises",
-        "the subscriber raises after the row was stored as TERMINATING: nobody asks the cloud",
+        "the subscriber raises after the instance is stored as TERMINATING, so the cloud is never asked",
         "released_instances_leave",
         without_update("terminate", "order"),
         parameters=CALM,
@@ -300,13 +298,13 @@ _SCALING = (
         "needed_node_is_idle",
         "an idle node that a pending placement group needs is terminated, and launched again",
         "needed_nodes_are_not_idle",
-        rewritten("terminate_idle", _needs_no_job, "terminate_idle looks at the minimum only"),
+        rewritten("terminate_idle", _needs_no_job, "terminate_idle checks only the minimum"),
         parameters=CALM,
     ),
     _report(
         "ray#40212",
         "placed_bundles_count_again",
-        "what is placed already is counted as pending too, so more is launched than is needed",
+        "placed demand also counts as pending, so too many instances are launched",
         "queued_for_a_need",
         rewritten("queue_instance", _counts_running_jobs_again, "queue_instance counts running jobs as pending"),
         parameters={**CALM, "jobs": 1},
@@ -314,7 +312,7 @@ _SCALING = (
     _report(
         "ray#34019",
         "terminated_without_drain",
-        "an idle node is terminated without a drain, so a job that comes meanwhile dies with it",
+        "an idle node is terminated without a drain, so a job that arrives meanwhile is lost",
         "terminated_instances_are_idle",
         rewritten("terminate_idle", _terminates_what_is_idle, "terminate_idle terminates at once"),
         parameters=CALM,

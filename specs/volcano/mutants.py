@@ -90,7 +90,7 @@ def _lowest(value: Expr) -> Expr:
 _REPORTS = (
     Mutant(
         "statement_dropped",
-        "a job that is too large for what is idle keeps what its statement took, for the rest of the session",
+        "a job that does not fit keeps its statement's resources for the rest of the session",
         "statements_are_committed_or_discarded",
         volcano,
         (rewritten("discard", _dropped, "discard does not undo the statement"),),
@@ -117,7 +117,7 @@ _SEEDED = (
     ),
     Mutant(
         "overused_queue_popped",
-        "whether a queue is overused is not looked at",
+        "overused queues are not skipped",
         "no_overused_queue_gets_more",
         volcano,
         (rewritten("pop_job", _overused_too, "any job may be popped"),),
@@ -140,14 +140,14 @@ _SEEDED = (
     ),
     Mutant(
         "no_namespace_order",
-        "the order of namespaces is not looked at",
+        "the order of namespaces is ignored",
         "turns_follow_namespace_shares",
         volcano,
         (without_guard("pop_job", "* weight["),),
     ),
     Mutant(
         "no_namespace_order_as_shipped",
-        "the order of namespaces, over all queues together, is not looked at",
+        "the order of namespaces, over all queues together, is ignored",
         "turns_follow_namespace_shares",
         volcano,
         (without_guard("pop_job", "* weight["),),
@@ -155,7 +155,7 @@ _SEEDED = (
     ),
     Mutant(
         "no_queue_order",
-        "the order of queues is not looked at",
+        "the order of queues is ignored",
         "turns_follow_queue_shares",
         volcano,
         (without_guard("pop_job", _QUEUES),),
@@ -163,7 +163,7 @@ _SEEDED = (
     ),
     Mutant(
         "no_queue_order_as_shipped",
-        "the order of a namespace's queues is not looked at",
+        "the order of a namespace's queues is ignored",
         "turns_follow_queue_shares",
         volcano,
         (without_guard("pop_job", _QUEUES),),
@@ -171,7 +171,7 @@ _SEEDED = (
     ),
     Mutant(
         "queue_before_namespace",
-        "what was released takes the queue first again, and there the namespace, by its share in all queues",
+        "as released, the queue is chosen first, then the namespace by its share across all queues",
         "turns_follow_namespace_shares",
         volcano,
         (rewritten("pop_job", _queue_first, "pop_job takes the first queue of all, then its namespaces"),),
@@ -179,7 +179,7 @@ _SEEDED = (
     ),
     Mutant(
         "tried_for_ever",
-        "V4: a job that did not fit in one session is not tried in a later one either",
+        "V4: a job that did not fit in one session is never retried",
         "every_submitted_job_ends",
         volcano,
         (without_update("open_session", "tried"),),
@@ -195,7 +195,7 @@ _SEEDED = (
     ),
     Mutant(
         "broken_gang_waits_its_turn",
-        "whether a gang lost a task is not looked at, nor anything else that jobs are ordered by",
+        "job order is ignored, including whether a gang has lost a task",
         "broken_gangs_come_first",
         volcano,
         (without_guard("pop_job", "dominant[k]) <"),),
@@ -203,7 +203,7 @@ _SEEDED = (
     ),
     Mutant(
         "no_default_weight",
-        "a namespace without a valid quota weighs nothing",
+        "a namespace without a valid quota has weight 0",
         "weights_are_positive",
         volcano,
         (with_update("open_session", "weight", _without_default),),
@@ -228,7 +228,7 @@ _SEEDED = (
     ),
     Mutant(
         "closes_early",
-        "a session closes though jobs may still be popped",
+        "a session closes although jobs may still be popped",
         "no_job_that_fits_is_left_out",
         volcano,
         (without_guard("close_session", "all_"),),
@@ -236,7 +236,7 @@ _SEEDED = (
     ),
     Mutant(
         "never_finished",
-        "what runs never ends",
+        "running jobs never end",
         "all_jobs_can_end",
         volcano,
         (disabled("finish"),),

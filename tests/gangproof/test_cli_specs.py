@@ -71,7 +71,7 @@ def test_explain_what_is_out_of_reach_and_what_is_unknown(capsys: pytest.Capture
     both = "all(running[j] for j in Job)"
     status, parsed, _ = answer(capsys, "explain", toy, "--state", both, "--action", "stop(job1)")
     assert (status, parsed["state"]["verdict"], parsed["action"]) == (4, "unreachable", None)
-    assert parsed["state"]["how"] == "unreachable, in no state of all 3 states"
+    assert parsed["state"]["how"] == "unreachable in all 3 states"
     status, parsed, _ = answer(capsys, "explain", toy, "--state", both, "--max-states", "2")
     assert (status, parsed["state"]["verdict"]) == (3, "unknown")
 

@@ -83,13 +83,13 @@ def test_they_are_cases_for_pytest(tmp_path: Path) -> None:
 @pytest.mark.parametrize(
     ("end", "message"),
     [
-        ("", "mine.py: it has no MUTANTS: expected MUTANTS = (Mutant(...), ...)"),
-        ("MUTANTS = TWO", "mine.py: MUTANTS is of type Mutant: expected a tuple of specs.mutant.Mutant"),
+        ("", "mine.py: no MUTANTS"),
+        ("MUTANTS = TWO", "mine.py: MUTANTS must be a tuple of specs.mutant.Mutant, not Mutant"),
         ("MUTANTS = (TWO, 7)", "mine.py: MUTANTS[1] is of type int: expected a specs.mutant.Mutant"),
-        ("MUTANTS = (TWO, TWO)", "mine.py: MUTANTS has 'two' twice: expected a name for each"),
+        ("MUTANTS = (TWO, TWO)", "mine.py: MUTANTS has two entries named 'two'"),
         (
             "MUTANTS = (Mutant('x', '', 'one_at_a_time', other, ()),)",
-            "mine.py: MUTANTS has none of toy: expected one whose build is toy",
+            "mine.py: no entry of MUTANTS builds toy",
         ),
         (
             "MUTANTS = (Mutant('x', '', 'nothing', toy, ()),)",

@@ -268,20 +268,20 @@ def test_every_property_has_a_fault() -> None:
 @pytest.mark.parametrize(
     ("parameters", "message"),
     [
-        ({"size": 0}, "size is an integer from 1 to 100, found 0"),
-        ({"size": 10**9}, "size is an integer from 1 to 100, found 1000000000"),
-        ({"instances": 0}, "instances is an integer from 1 to 100, found 0"),
-        ({"capacity": -1}, "capacity is an integer from 1 to 1000, found -1"),
-        ({"retries": -1}, "retries is an integer from 0 to 9, found -1"),
-        ({"max_concurrent_launches": 0}, "max_concurrent_launches is an integer from 1 to 100, found 0"),
-        ({"spare_rows": -1}, "spare_rows is an integer from 0 to 100, found -1"),
-        ({"apps": 0}, "apps is an integer from 1 to 100, found 0"),
-        ({"apps": 101}, "apps is an integer from 1 to 100, found 101"),
+        ({"size": 0}, "size must be an integer from 1 to 100, not 0"),
+        ({"size": 10**9}, "size must be an integer from 1 to 100, not 1000000000"),
+        ({"instances": 0}, "instances must be an integer from 1 to 100, not 0"),
+        ({"capacity": -1}, "capacity must be an integer from 1 to 1000, not -1"),
+        ({"retries": -1}, "retries must be an integer from 0 to 9, not -1"),
+        ({"max_concurrent_launches": 0}, "max_concurrent_launches must be an integer from 1 to 100, not 0"),
+        ({"spare_rows": -1}, "spare_rows must be an integer from 0 to 100, not -1"),
+        ({"apps": 0}, "apps must be an integer from 1 to 100, not 0"),
+        ({"apps": 101}, "apps must be an integer from 1 to 100, not 101"),
         (
             {"apps": 20, "instances": 9},
-            r"apps x \(instances \+ spare_rows\) is at most 100, found 20 x 10 = 200",
+            r"apps x \(instances \+ spare_rows\) must be at most 100, not 20 x 10 = 200",
         ),
-        ({"policy": "fifo"}, "policy is one of fifo, fair, found 'fifo'"),
+        ({"policy": "fifo"}, "policy must be one of fifo, fair, not 'fifo'"),
     ],
     ids=str,
 )
@@ -293,11 +293,11 @@ def test_a_senseless_parameter_is_named(parameters: dict[str, Any], message: str
 @pytest.mark.parametrize(
     ("parameters", "message"),
     [
-        ({"apps": 1001}, "apps is an integer from 1 to 100, found 1001"),
-        ({"size": 10**6}, "size is an integer from 1 to 100, found 1000000"),
-        ({"nodes": 0}, "nodes is an integer from 1 to 100, found 0"),
-        ({"quota": 1001}, "quota is an integer from 1 to 1000, found 1001"),
-        ({"apps": 50, "nodes": 50}, "apps x nodes is at most 100, found 50 x 50 = 2500"),
+        ({"apps": 1001}, "apps must be an integer from 1 to 100, not 1001"),
+        ({"size": 10**6}, "size must be an integer from 1 to 100, not 1000000"),
+        ({"nodes": 0}, "nodes must be an integer from 1 to 100, not 0"),
+        ({"quota": 1001}, "quota must be an integer from 1 to 1000, not 1001"),
+        ({"apps": 50, "nodes": 50}, "apps x nodes must be at most 100, not 50 x 50 = 2500"),
     ],
     ids=str,
 )

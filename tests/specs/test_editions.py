@@ -75,7 +75,7 @@ def test_a_spec_without_editions() -> None:
             ["deletions=0"],
             "yunikorn: deletions is for edition=current; edition=seed has policy, reject_fair, gate instead",
         ),
-        (["edition=current", "size=2,2"], "yunikorn: size is an integer from 1 to 6, found (2, 2)"),
+        (["edition=current", "size=2,2"], "yunikorn: size must be an integer from 1 to 6, not (2, 2)"),
         (["edition=old"], "yunikorn: edition: expected seed|design|current, found 'old'"),
     ],
 )

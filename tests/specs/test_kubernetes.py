@@ -194,12 +194,12 @@ def test_a_group_may_nominate_the_node_of_a_less_important_one() -> None:
         (
             "composite",
             ["children=8", "slots=" + ",".join(["2"] * 13)],
-            "children x racks is at most 96, found 8 x 13 = 104",
+            "children x racks must be at most 96, not 8 x 13 = 104",
         ),
         (
             "composite",
             ["slots=" + ",".join(["2"] * 33)],
-            "the number of racks in slots is an integer from 1 to 32, found 33",
+            "the number of racks in slots must be an integer from 1 to 32, not 33",
         ),
         ("composite", ["slots=-1,2,2,2"], "slots of rack 1 is an integer from 0 to 16, found -1"),
         ("composite", ["failures=-1"], "failures is an integer from 0 to 8, found -1"),

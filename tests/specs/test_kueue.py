@@ -65,5 +65,5 @@ def test_a_larger_scope_holds(row: tuple[str, ...]) -> None:
 
 
 def test_two_preemptors_at_most() -> None:
-    with pytest.raises(SpecLoadError, match="preemptors is an integer from 1 to 2, found 3"):
+    with pytest.raises(SpecLoadError, match="preemptors must be an integer from 1 to 2, not 3"):
         load_spec("kueue", ["preemptors=3"])

@@ -153,8 +153,8 @@ def test_values_may_be_python_values() -> None:
         ("gagn", f"no spec is named 'gagn': expected one of {', '.join(SHIPPED)}, or FILE.py:FUNCTION"),
         ("", "no spec is named ''"),
         ("gang:gang", "no spec is named 'gang:gang'"),
-        ("nowhere/x.py:f", "nowhere/x.py: there is no such file"),
-        ("nowhere/x.py", "nowhere/x.py: there is no such file"),
+        ("nowhere/x.py:f", "nowhere/x.py: no such file"),
+        ("nowhere/x.py", "nowhere/x.py: no such file"),
     ],
 )
 def test_a_spec_that_is_not_there(spec: str, said: str) -> None:
@@ -163,7 +163,7 @@ def test_a_spec_that_is_not_there(spec: str, said: str) -> None:
 
 def test_a_directory_is_no_spec_file(tmp_path: Path) -> None:
     (tmp_path / "d.py").mkdir()
-    assert message(f"{tmp_path}/d.py:f") == f"{tmp_path}/d.py: there is no such file"
+    assert message(f"{tmp_path}/d.py:f") == f"{tmp_path}/d.py: no such file"
 
 
 @pytest.mark.parametrize("name", ["nothing", "LIMIT", "Thing"])
@@ -207,7 +207,7 @@ def test_a_parameter_given_twice(user: str) -> None:
         ("converts", 'return int("many")', "ValueError: invalid literal for int() with base 10: 'many'"),
         ("parses", 'json.loads("{")', "JSONDecodeError: Expecting property name enclosed in double quotes"),
         ("leaves", "raise SystemExit(3)", "SystemExit: 3"),
-        ("misuses", "m.sort(Thing, 0)", "Thing: size is an integer from 1 to 1000, found 0"),
+        ("misuses", "m.sort(Thing, 0)", "Thing: size must be an integer from 1 to 1000, not 0"),
     ],
 )
 def test_an_error_in_the_users_function_is_told_with_its_line(user: str, function: str, line: str, said: str) -> None:
@@ -223,8 +223,8 @@ def test_an_error_in_the_users_function_is_told_with_its_line(user: str, functio
         ("wants", "wants: parameter x has no default"),
         ("many", "many: parameter x has no default"),
         ("unknown_hint", "unknown_hint: a parameter's annotation cannot be read: name 'Missing' is not defined"),
-        ("text", "text: parameter x must be an int, a bool, an enum or a tuple of int, it is str"),
-        ("fraction", "fraction: parameter x must be an int, a bool, an enum or a tuple of int, it is float"),
+        ("text", "text: parameter x must be an int, a bool, an enum or a tuple of int, not str"),
+        ("fraction", "fraction: parameter x must be an int, a bool, an enum or a tuple of int, not float"),
     ],
 )
 def test_a_function_that_is_no_spec_function(user: str, function: str, said: str) -> None:
@@ -261,12 +261,12 @@ def test_a_file_that_cannot_be_loaded(tmp_path: Path, content: bytes, said: str)
 @pytest.mark.parametrize("value", ["0", "-1", "1001", "9" * 50])
 def test_sizes_of_gang_that_make_no_sense(name: str, value: str) -> None:
     most = 1000 if name in ("capacity", "quota") else 100
-    assert message("gang", f"{name}={value}") == f"gang: {name} is an integer from 1 to {most}, found {value}"
+    assert message("gang", f"{name}={value}") == f"gang: {name} must be an integer from 1 to {most}, not {value}"
 
 
 @pytest.mark.parametrize("value", [True, 1.0, "1", None])
 def test_a_size_is_an_integer(value: object) -> None:
-    with pytest.raises(ValueError, match=re.escape(f"n is an integer from 1 to 1000, found {value!r}")):
+    with pytest.raises(ValueError, match=re.escape(f"n must be an integer from 1 to 1000, not {value!r}")):
         check_size("n", value)  # type: ignore[arg-type]
 
 

@@ -92,7 +92,7 @@ def _quota(**also: object) -> Mutant:
         (
             Mutant("x", "a reason to be", "every_app_finishes", gang, (disabled("replace"),), report="a report"),
             Fate.SURVIVES,
-            "it breaks deadlock_free too, which it does not list",
+            "it also breaks deadlock_free, which it does not list",
         ),
         (
             Mutant("x", "a reason to be", "every_app_finishes", gang, (disabled("replace"),)),
@@ -102,7 +102,7 @@ def _quota(**also: object) -> Mutant:
         (
             Mutant("x", "a reason to be", "every_app_finishes", gang, (disabled("replace"),), {"quota": 1}),
             Fate.SURVIVES,
-            "without the fault too every_app_finishes is vacuous",
+            "every_app_finishes is vacuous even without the fault",
         ),
     ],
 )
@@ -181,7 +181,7 @@ def test_nothing_is_violated_without_the_fault_that_a_report_tells() -> None:
     assert trials._judged(_quota(report=""), base, faulty) == (Fate.CAUGHT, "")
     fate, because = trials._judged(_quota(), base, faulty)
     assert fate is Fate.SURVIVES
-    assert re.fullmatch(r"without the fault too .*deadlock_free.* is violated", because)
+    assert re.fullmatch(r".*deadlock_free.* is violated even without the fault", because)
 
 
 MANY = ("yunikorn", "ray")
@@ -300,7 +300,7 @@ def test_an_action_written_anew_and_one_more() -> None:
 
 def test_an_action_is_written_anew_once() -> None:
     anew = rewritten("turn_on", replay, "goes off again")
-    with pytest.raises(SpecError, match="turn_on is written anew by two edits"):
+    with pytest.raises(SpecError, match="two edits replace turn_on"):
         mutated(switch, anew, rewritten("turn_on", replay, "again"))
 
 

@@ -130,7 +130,7 @@ def test_selector_and_affinity_both_count_and_terms_are_alternatives() -> None:
 
 @pytest.mark.parametrize("assignment", ["jobs=0", "jobs=5", "workers=0", "room=9"])
 def test_sizes_that_make_no_sense(assignment: str) -> None:
-    with pytest.raises(SpecLoadError, match="is an integer from"):
+    with pytest.raises(SpecLoadError, match="must be an integer from"):
         load("predicate_cache", assignment)
 
 

@@ -135,12 +135,12 @@ def test_a_finding_is_shown_by_its_parameters(parameters: str, name: str, last: 
 @pytest.mark.parametrize(
     ("assignments", "message"),
     [
-        (["instances=0"], "ray: instances is an integer from 1 to 6, found 0"),
-        (["max_workers=3"], "ray: max_workers is an integer from 1 to 2, found 3"),
-        (["min_workers=3"], "ray: min_workers is an integer from 0 to 2, found 3"),
-        (["types=3"], "ray: types is an integer from 1 to 2, found 3"),
-        (["types=2"], "ray: max_workers is an integer from 1 to 1, found 2"),
-        (["types=2", "max_workers=1", "max_nodes=3"], "ray: max_nodes is an integer from 0 to 2, found 3"),
+        (["instances=0"], "ray: instances must be an integer from 1 to 6, not 0"),
+        (["max_workers=3"], "ray: max_workers must be an integer from 1 to 2, not 3"),
+        (["min_workers=3"], "ray: min_workers must be an integer from 0 to 2, not 3"),
+        (["types=3"], "ray: types must be an integer from 1 to 2, not 3"),
+        (["types=2"], "ray: max_workers must be an integer from 1 to 1, not 2"),
+        (["types=2", "max_workers=1", "max_nodes=3"], "ray: max_nodes must be an integer from 0 to 2, not 3"),
         (
             ["types=2", "max_workers=1", "min_workers=1", "max_nodes=1"],
             "max_nodes must be at least types x min_workers, which is 2; found 1",

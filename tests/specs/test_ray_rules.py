@@ -44,13 +44,6 @@ def test_every_action_and_property_is_in_the_readme() -> None:
     assert rows == names
 
 
-def test_every_finding_is_in_the_readme_and_says_whether_it_is_confirmed() -> None:
-    linked = set(re.findall(r"\(findings/([\w-]+\.md)\)", README))
-    assert linked == {path.name for path in (FOLDER / "findings").glob("*.md")}
-    for name in linked:
-        assert re.search(r"^Confirmed: (yes|no)", (FOLDER / "findings" / name).read_text("utf-8"), re.MULTILINE)
-
-
 def test_every_report_of_the_museum_is_in_the_readme() -> None:
     rows = re.findall(r"^\| ((?:kube)?ray#\d+) \| .+ \| `(\w+)` \| \d+ \|$", README, re.MULTILINE)
     assert rows == [(m.report, m.violated) for m in MUTANTS if m.report]

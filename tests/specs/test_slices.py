@@ -136,8 +136,8 @@ def test_what_is_proved_of_a_slice_is_what_the_spec_claims(spec: str, scope: str
         ("yunikorn", "terminal_holds_nothing", "no_partial_gang_runs", "terminal_holds_nothing does not follow from "),
         ("volcano", "no_partial_gang_is_bound", "jobs_do_not_grow", "no_partial_gang_is_bound does not follow"),
         ("volcano", "usage_is_conserved", "usage_is_conserved", "usage_is_conserved does not follow from "),
-        ("volcano", "cluster_capacity", "only_ready_jobs_are_committed", "cluster_capacity is about states, and only"),
-        ("kubernetes", "node_capacity", "nothing", "node_capacity is said to follow from nothing, which the slice "),
+        ("volcano", "cluster_capacity", "only_ready_jobs_are_committed", "cluster_capacity is a state property"),
+        ("kubernetes", "node_capacity", "nothing", "node_capacity is derived from nothing"),
     ],
 )
 def test_what_does_not_follow_is_refused(spec: str, claim: str, premise: str, message: str) -> None:
@@ -210,7 +210,7 @@ def test_a_fault_that_breaks_what_is_proved_leaves_the_slice() -> None:
     assert bad.call.startswith("allocate_placeholder(app")
     assert bad.distance == 6
     said = " ".join(bad.text.split())
-    assert said.startswith(f"step 7, {bad.call}, is no step of the slice: {bad.why} in the full spec: asks[")
+    assert said.startswith(f"step 7, {bad.call}, is not a step of the slice: {bad.why} in the full spec: asks[")
     assert f" in the slice: asks[{bad.call[21:25]}]: 1 -> 0 " in said
 
 
@@ -243,14 +243,16 @@ def test_what_a_slice_forgets_to_name_is_told() -> None:
     def refused(**changed: Any) -> str:
         with pytest.raises(SliceError) as error:
             check_names(replace(slice_, **changed), full, small)
-        return str(error.value).removeprefix("volcano_slice is no slice of volcano: ").removeprefix("volcano_slice: ")
+        return (
+            str(error.value).removeprefix("volcano_slice is not a slice of volcano: ").removeprefix("volcano_slice: ")
+        )
 
     without = {name: why for name, why in slice_.removed.items() if name not in ("tried", "submit")}
     assert refused(removed=without) == (
         "variable tried is neither seen nor removed; action submit is neither mapped nor removed"
     )
     assert refused(removed={**slice_.removed, "bound": "why", "commit": "why"}) == (
-        "variable bound is removed, and yet seen; action commit is removed, and yet mapped"
+        "variable bound is both removed and seen; action commit is both removed and mapped"
     )
     view = slice_.view(full)
     assert (
@@ -266,7 +268,7 @@ def test_an_action_that_is_to_change_nothing_changes_nothing() -> None:
     actions = {name: others for name, others in slice_.actions.items() if name != "pop_job"}
     bad = check_slice(replace(slice_, actions=actions, removed={**slice_.removed, "pop_job": "nothing"})).first_bad
     assert bad is not None
-    assert bad.why == "pop_job is to change nothing there"
+    assert bad.why == "pop_job must not change the slice's state"
 
 
 def test_a_slice_that_starts_otherwise_is_told() -> None:
@@ -276,7 +278,9 @@ def test_a_slice_that_starts_otherwise_is_told() -> None:
     bad = compare(replace(slice_, view=lambda _: {**view, "drained": lambda: 1}), full, small).first_bad
     assert bad is not None
     assert (bad.call, bad.why) == ("", "drained is 1, outside 0..0")
-    assert bad.text.startswith("the full spec starts where the slice does not: drained is 1, outside 0..0\n    turn = ")
+    assert bad.text.startswith(
+        "an initial state of the full spec is not one of the slice: drained is 1, outside 0..0\n    turn = "
+    )
 
 
 def test_a_view_that_sees_too_little_is_told() -> None:
@@ -316,12 +320,12 @@ def test_a_scope_that_a_slice_does_not_have_is_refused(spec: str, scope: str, me
 def test_specs_without_a_slice() -> None:
     for spec in set(SHIPPED) - set(SLICED):
         with pytest.raises(
-            SpecLoadError, match=f"^{spec} has no slice: there are slices of yunikorn, kubernetes, volcano$"
+            SpecLoadError, match=f"^{spec} has no slice; these specs have one: yunikorn, kubernetes, volcano$"
         ):
             load_spec(f"{spec}:slice")
     with pytest.raises(SpecLoadError, match="no spec is named 'nothing:slice'"):
         load_spec("nothing:slice")
-    with pytest.raises(SpecLoadError, match="yunikorn:slice: size is an integer from 1"):
+    with pytest.raises(SpecLoadError, match="yunikorn:slice: size must be an integer from 1"):
         load_spec("yunikorn:slice", ["size=0"])
 
 

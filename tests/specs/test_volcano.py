@@ -248,8 +248,8 @@ def test_the_design_does_not_violate_it(parameters: str) -> None:
 @pytest.mark.parametrize(
     ("spec", "assignments", "message"),
     [
-        ("volcano", ["queues=3"], "queues is an integer from 1 to 2"),
-        ("volcano", ["minimum=4"], "minimum is an integer from 1 to 3"),
+        ("volcano", ["queues=3"], "queues must be an integer from 1 to 2"),
+        ("volcano", ["minimum=4"], "minimum must be an integer from 1 to 3"),
         ("volcano", ["namespace_weight=1,2,3"], "one per namespace"),
         ("volcano", ["memory=1"], "must be set together"),
         ("volcano", ["memory=1", "memory_capacity=4"], "queues share units only"),
@@ -275,7 +275,7 @@ def test_the_design_does_not_violate_it(parameters: str) -> None:
         (
             "volcano_reclaim",
             ["width=1,1,1"],
-            "width has a number for each queue, of which there are 2; found 3 numbers",
+            "width needs one number per queue (2), not 3",
         ),
     ],
 )

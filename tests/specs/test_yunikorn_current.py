@@ -1,5 +1,4 @@
-"""The current edition of the yunikorn spec: what it shows in which scope, its life cycles beside the published ones,
-and the findings: what the code of today does that a property forbids."""
+"""The current edition of the yunikorn spec: what it shows in which scope, its life cycles beside the published ones."""
 
 from __future__ import annotations
 
@@ -11,7 +10,6 @@ from functools import cache
 from pathlib import Path
 
 import pytest
-from finding_traces import SHOWN, rewritten
 from samples import one_in
 from tables import assert_same_counts, found, load, rows, told
 
@@ -33,10 +31,6 @@ HERE = Path(specs.yunikorn.current.__file__).parent
 README = (HERE / "README.md").read_text(encoding="utf-8")
 ROWS = rows(README)
 CURRENT = "edition=current"
-FINDING = re.compile(
-    r"^Shown by `gangproof check yunikorn edition=current (.+) --property (\w+)`: `\w+` is violated after (\d+)"
-)
-FINDINGS = {path.stem: path.read_text(encoding="utf-8") for path in sorted((HERE / "findings").glob("*.md"))}
 
 
 @cache
@@ -174,28 +168,6 @@ def test_a_real_pod_replaces_a_placeholder_of_its_group() -> None:
     assert {dict(s.arguments(i))["p"] for i in enabled} == {"member2"}
 
 
-# ---- findings
-
-
-@pytest.mark.parametrize("name", FINDINGS)
-def test_a_finding_is_found(name: str) -> None:
-    told = FINDING.search(FINDINGS[name].split("\n", 2)[2])
-    assert told is not None
-    verdict = checked(told[1])
-    trace = verdict[told[2]].trace
-    assert verdict[told[2]].outcome is Outcome.VIOLATED
-    assert trace is not None
-    assert len(trace) == int(told[3])
-    assert f"findings/{name}.md" in README
-    assert re.search(r"^Confirmed: (yes|no)\b", FINDINGS[name], re.MULTILINE)
-
-
-@pytest.mark.parametrize("name", one_in(6, FINDINGS))
-def test_a_finding_has_the_trace_that_is_printed(name: str) -> None:
-    assert SHOWN.search(FINDINGS[name])
-    assert rewritten(FINDINGS[name]) == FINDINGS[name]
-
-
 # ---- life cycles
 
 PUBLISHED = Path(__file__).parent / "data" / "yunikorn_transitions.csv"
@@ -299,9 +271,9 @@ def test_a_report_is_in_the_museum_or_left_out_for_a_reason() -> None:
 @pytest.mark.parametrize(
     ("assignments", "message"),
     [
-        (["apps=0"], "yunikorn: apps is an integer from 1 to 4, found 0"),
-        (["groups=3"], "yunikorn: groups is an integer from 1 to 2, found 3"),
-        (["groups=2", "size=1"], "yunikorn: groups is an integer from 1 to 1, found 2"),
+        (["apps=0"], "yunikorn: apps must be an integer from 1 to 4, not 0"),
+        (["groups=3"], "yunikorn: groups must be an integer from 1 to 2, not 3"),
+        (["groups=2", "size=1"], "yunikorn: groups must be an integer from 1 to 1, not 2"),
         (["queues=3"], "yunikorn: queues: expected one_leaf|two_leaves, found '3'"),
         (["leaf_quota=5"], "leaf_quota must be at most quota, which is 4; found 5"),
         (["memory=2"], "memory, placeholder_memory and real_memory must be set together; found 2, 0, 0"),

@@ -37,9 +37,9 @@ _RESERVED = frozenset(_WORDS.split())
 _MOST_STARTS = 5_000
 _WIDTH = 100
 _NOT_SAID = {
-    PropertyKind.POSSIBLE: "Spin cannot say that a state stays reachable",
-    PropertyKind.EVENTUALLY: "Spin knows no fairness of actions",
-    PropertyKind.LEADS_TO: "Spin knows no fairness of actions",
+    PropertyKind.POSSIBLE: "Spin cannot express that a state stays reachable",
+    PropertyKind.EVENTUALLY: "Spin has no fairness for actions",
+    PropertyKind.LEADS_TO: "Spin has no fairness for actions",
 }
 
 
@@ -70,7 +70,7 @@ class _Model:
         self._taken: set[str] = set(_RESERVED)
         for variable in machine.variables:
             if isinstance(variable.domain, range) and not -MOST <= variable.domain.start < variable.domain.stop <= MOST:
-                raise SpecError(f"{variable.name}: Spin has integers of 32 bits, the range leaves them", variable.at)
+                raise SpecError(f"{variable.name}: the range exceeds Spin's 32-bit integers", variable.at)
         self.names = {
             id(v): self.fresh(v.name if v.name != v.name.upper() else f"{v.name}_") for v in machine.variables
         }
@@ -115,7 +115,9 @@ class _Model:
         starts = Semantics(self.machine).initial_states()
         if len(starts) > _MOST_STARTS:
             first = self.machine.variables[0]
-            raise SpecError(f"{len(starts):,} initial states; each is written out, at most {_MOST_STARTS:,}", first.at)
+            raise SpecError(
+                f"{len(starts):,} initial states; the Promela export allows at most {_MOST_STARTS:,}", first.at
+            )
         loop = list(self.loop())
         lines = [
             *self.head(),
@@ -143,8 +145,8 @@ class _Model:
         yield from comment(f"The spec {name}{f' with {given}' if given else ''}, written by gangproof.", "")
         run = f"spin -o2 -a {name}.pml; gcc -O2 -w -DSAFETY -DNOREDUCE -DVECTORSZ=8192 -o pan pan.c; ./pan -m1000000"
         yield f"/* {run} */"
-        yield "/* -o2 keeps in the state what is never read; without it Spin stores fewer states. */"
-        yield "/* with -DBFS the trail of a violation is shortest; a bad state is told one step later. */"
+        yield "/* -o2 keeps variables that are never read; without it Spin stores fewer states. */"
+        yield "/* -DBFS gives a shortest trail. A bad state is reported one step later. */"
         yield ""
 
     def definitions(self) -> Iterator[str]:
@@ -191,7 +193,7 @@ class _Model:
 
     def hidden(self) -> Iterator[str]:
         """What is no part of the state."""
-        yield "/* What a failed assertion names is the claim that does not hold; a claim that holds stays true. */"
+        yield "/* A failed assertion names the violated property. */"
         used = [f for f in self.flags.values() if f in self.steps.used]
         yield from (f"bool {flag} = true;" for flag in used)
         if self.steps.most:
@@ -234,7 +236,7 @@ class _Model:
                 yield from self._never(p, terms.negation(self.grounder.ground(p.condition, {})))
             elif p.kind is PropertyKind.SOMETIMES:
                 holds = self.grounder.ground(p.condition, {})
-                yield from comment(f"{p.name}: {p.doc} To be led there, take the next option out of its comment.")
+                yield from comment(f"{p.name}: {p.doc} Uncomment the next option to get a witness.")
                 if self.claims is None or p.name not in self.claims:
                     lines = list(self._never(p, holds, count=False))
                     yield from (f"  /*{line[2:]}" + (" */" if line is lines[-1] else "") for line in lines[:1])

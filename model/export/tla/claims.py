@@ -14,7 +14,7 @@ from model.language.walking import walk
 _DEADLOCK, _RANGE, _WRITE = BUILT_IN
 _MOST_STRONG = 6
 """TLC looks at two cases for each strong fairness: with more than these it would not come to an end."""
-_NO_POSSIBLE = "TLA+ cannot say that a state stays reachable"
+_NO_POSSIBLE = "TLA+ cannot express that a state stays reachable"
 
 
 class Claims:
@@ -61,14 +61,16 @@ class Claims:
                     yield f"{never} == ~{self.name(p)}"
                 case PropertyKind.POSSIBLE:
                     self.left_out.append((p.name, _NO_POSSIBLE))
-                    claim = "that from every reachable state one where it holds can be reached"
+                    claim = "that a state where it holds is reachable from every reachable state"
                     doc = f"{p.doc}\n\nNot checked, as {_NO_POSSIBLE}: {claim}."
                     yield from ("", *self._definition(doc, self.name(p), self._block(p)))
                 case _:
                     strong = sum(self._demands(f) for f in p.fairness if f.strong)
                     if strong > _MOST_STRONG:
                         self.too_strong.append((self.name(p), strong))
-                        why = f"it assumes {strong} strong fairnesses, of which TLC would look at 2^{strong} cases"
+                        why = (
+                            f"it has {strong} strong fairness conditions, for which TLC would examine 2^{strong} cases"
+                        )
                         self.left_out.append((p.name, f"{why}: it is in the module, not in the configuration"))
                     else:
                         self.temporal.append(self.name(p))
@@ -174,20 +176,20 @@ class Claims:
         """The text of the .cfg: what TLC is to check."""
         lines = [
             f"\\* java -cp tla2tools.jar tlc2.TLC -deadlock {self.writer.naming.module}.tla",
-            f"\\* (-deadlock: TLC's own check is off; {self.deadlock_free} is one that knows the intended ends)",
+            rf"\* (-deadlock turns off TLC's own check; {self.deadlock_free} allows terminal states)",
             f"SPECIFICATION {spec}",
         ]
         if sets:
             lines += ["CONSTANTS", *(f"  {name} {elements}" for name, elements in sets)]
         lines += ["INVARIANTS", *(f"  {name}" for name in self.invariants)]
         for name, never in self.goals:
-            lines += [f"  \\* {never}", f"  \\* (where it is violated, {name} is reached: the trace leads there)"]
+            lines += [f"  \\* {never}", rf"  \* (a violation is a witness that {name} is reachable)"]
         if self.temporal:
             lines += ["PROPERTIES", *(f"  {name}" for name in self.temporal)]
         for name, strong in self.too_strong:
             lines += [
                 f"  \\* {name}",
-                f"  \\* (assumes {strong} strong fairnesses: TLC would look at 2^{strong} cases)",
+                rf"  \* ({strong} strong fairness conditions: TLC would examine 2^{strong} cases)",
             ]
         return "\n".join(lines) + "\n"
 

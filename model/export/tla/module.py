@@ -243,14 +243,14 @@ def _check_numbers(machine: Machine) -> None:
     """SpecError for a number that TLC cannot hold."""
     for variable in machine.variables:
         if isinstance(variable.domain, range) and not -MOST <= variable.domain.start < variable.domain.stop <= MOST:
-            raise SpecError(f"{variable.name}: TLC has integers of 32 bits, the range leaves them", variable.at)
+            raise SpecError(f"{variable.name}: the range exceeds TLC's 32-bit integers", variable.at)
     for table in machine.tables:
         if any(abs(v) > MOST for v in table.values.values()):
-            raise SpecError(f"{table.name}: TLC has integers of 32 bits, a value leaves them", None)
+            raise SpecError(f"{table.name}: a value exceeds TLC's 32-bit integers", None)
     for expr in expressions(machine):
         for part in walk(expr):
             if isinstance(part, Const) and abs(part.raw) > MOST:
-                raise SpecError(f"TLC has integers of 32 bits, {part.raw} leaves them", part.at)
+                raise SpecError(f"{part.raw} exceeds TLC's 32-bit integers", part.at)
 
 
 def _cases(indices: Sequence[str], names: Sequence[Sequence[str]], values: Sequence[str]) -> list[str]:

@@ -97,7 +97,7 @@ def is_module_name(name: str) -> bool:
 def quoted(text: str) -> str:
     """``text`` as a string of TLA+. SpecError where it is not ASCII, which TLC does not read."""
     if not text.isascii():
-        raise SpecError(f"TLA+ is written in ASCII: the name {text!r} cannot stand in it", None)
+        raise SpecError(f"the name {text!r} is not ASCII, which TLA+ requires", None)
     return '"' + text.replace("\\", "\\\\").replace('"', '\\"') + '"'
 
 

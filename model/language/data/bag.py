@@ -45,8 +45,8 @@ class Bag(Store):
             sizes *= len(self.machine.values(domain))
             if sizes > MOST_CONTENTS:
                 raise SpecError(
-                    f"{self.name}: with {field} a message has {sizes:,} contents, and order=Order.ANY counts messages "
-                    f"of each; at most {MOST_CONTENTS}",
+                    f"{self.name}: with {field} there are {sizes:,} distinct messages; order=Order.ANY allows "
+                    f"at most {MOST_CONTENTS}",
                     where(),
                 )
         if len(self.over) + len(of.elements) > 3:

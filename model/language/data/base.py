@@ -6,11 +6,12 @@ guards and updates, so that no engine and no export needs to know of it.
 
 from __future__ import annotations
 
+import sys
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any, NoReturn, TypeAlias
 
-from model.language.errors import Location, SpecError, where
+from model.language.errors import Location, SpecError, is_language, where
 from model.language.expressions import Const, Expr, Op, Quantified, Read, Symbol, arithmetic, boolean, ite
 from model.language.indexing import bound_symbol, element_of
 from model.language.sorts import Sort, is_sort
@@ -57,6 +58,13 @@ class Handle:
     """What a spec's Python name may hold that is no plain variable: setting the name in an action is a mistake."""
 
     __slots__ = ()
+
+    if not TYPE_CHECKING:
+
+        def __setattr__(self, name, value):
+            if OPEN.recording is not None and name != "next" and not is_language(sys._getframe(1).f_code):
+                raise SpecError(f"{self!r}.{name} cannot be set, and would not change the state", where())
+            super().__setattr__(name, value)
 
 
 class Derived(Handle):
@@ -119,7 +127,7 @@ def sorts_of(machine: Machine, name: str, index: object, most: int) -> tuple[typ
     checked: list[type[Sort]] = []
     for sort in sorts:
         if not (isinstance(sort, type) and is_sort(sort) and issubclass(sort, Sort)):
-            raise SpecError(f"{name}: an index is a sort, found {sort!r}", where())
+            raise SpecError(f"{name}: an index must be a sort, not {sort!r}", where())
         if sort not in machine.sorts:
             raise SpecError(f"{name}: declare the sort first, with m.sort({sort.__name__}, ...)", where())
         checked.append(sort)
@@ -190,7 +198,7 @@ def at_top(use: str) -> Recording:
     """The action that is being read, outside of its loops, when blocks and generators: a part of its guard."""
     current = in_action(use)
     if current.loops or current.conditions or OPEN.quantifiers:
-        raise SpecError(f"{use} inside a for statement, a when block or a generator; it belongs before it", where())
+        raise SpecError(f"{use} inside a for statement, a when block or a generator; move it before the block", where())
     return current
 
 

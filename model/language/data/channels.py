@@ -136,7 +136,7 @@ class Channel(NoPythonValue, Handle):
 class ChannelFamily(Derived, Generic[I]):
     """A channel for each element (or pair): ``inbox[n]``."""
 
-    _hint = "; each of its channels is, by its element"
+    _hint = "; index it to get one channel"
 
     def __init__(self, machine: Machine, name: str, store: Store) -> None:
         super().__init__(machine, name)
@@ -167,9 +167,9 @@ def declare_channel(
     """What ``m.channel(...)`` returns."""
     of = record_type(name, fields)
     if type(capacity) is not int or not 1 <= capacity <= Store.most:
-        raise SpecError(f"{name}: capacity is a number from 1 to {Store.most}, found {capacity!r}", where())
+        raise SpecError(f"{name}: capacity must be a number from 1 to {Store.most}, not {capacity!r}", where())
     if not isinstance(order, Order):
-        raise SpecError(f"{name}: order is Order.FIFO or Order.ANY, found {order!r}", where())
+        raise SpecError(f"{name}: order must be Order.FIFO or Order.ANY, not {order!r}", where())
     for option, value in (("blocking", blocking), ("duplicates", duplicates), ("lossy", lossy)):
         if not isinstance(value, bool):
             raise SpecError(f"{name}: {option} is True or False, found {value!r}", where())

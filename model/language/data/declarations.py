@@ -165,7 +165,7 @@ class DataDeclarations:
         """Declare an action that a construct brings along; it stands on the user's line that declares the construct."""
         at, machine = where(), self._machine
         if not name.isidentifier():
-            raise SpecError(f"an action's name is a Python identifier, found {name!r}", at)
+            raise SpecError(f"an action's name must be a Python identifier, not {name!r}", at)
 
         def act() -> None:
             body()

@@ -110,7 +110,7 @@ class ElementScalar(ElementValue[S], Handle):
 class ElementArray(Derived, Generic[I, S]):
     """A variable of this kind for each element of one or two sorts: ``node[p]``, ``node[p] = n``."""
 
-    _hint = "; its values are, by element"
+    _hint = "; index it to get one value"
 
     def __init__(self, machine: Machine, name: str, label: str, variable: VariableBase) -> None:
         super().__init__(machine, name)
@@ -142,7 +142,7 @@ def declare_element(
     if init is not None:
         size = machine.sorts[of[0]].size
         if type(init) is not int or not -size <= init < size:
-            raise SpecError(f"{name}: init is a position from {-size} to {size - 1}, found {init!r}", where())
+            raise SpecError(f"{name}: init must be a position from {-size} to {size - 1}, not {init!r}", where())
         initial = [position == init % size for position in range(size)]
         for outer in reversed(sorts):
             initial = [initial] * machine.sorts[outer].size

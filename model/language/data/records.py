@@ -88,7 +88,7 @@ def record_type(use: str, given: object) -> RecordType:
     """``given`` as a record type, or SpecError."""
     if isinstance(given, RecordType):
         return given
-    raise SpecError(f"{use}: the fields are given by record(...), found {given!r}", where())
+    raise SpecError(f"{use}: the fields must come from record(...), not {given!r}", where())
 
 
 class Record(Derived):

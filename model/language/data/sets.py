@@ -128,7 +128,7 @@ class SetValue(NoPythonValue, Generic[T]):
         def __iter__(self):
             sorts = ", ".join(s.__name__ for s in self._sorts)
             raise SpecError(
-                f"{self._name} has no elements while the spec is read; go through {sorts} and ask "
+                f"{self._name} has no elements while the spec is read; iterate over {sorts} and use "
                 f"{self._name}.contains(...)",
                 where(),
             )
@@ -211,9 +211,9 @@ class SetHandle(Derived):
         self.over = sorts_of(machine, name, over, 2)
         self.of = sorts_of(machine, name, of, 3 - len(self.over))
         if not self.of:
-            raise SpecError(f"{name}: a set holds elements of a sort, found {of!r}", where())
+            raise SpecError(f"{name}: a set must hold elements of a sort, not {of!r}", where())
         if not isinstance(full, bool):
-            raise SpecError(f"{name}: full is True or False, found {full!r}", where())
+            raise SpecError(f"{name}: full must be True or False, not {full!r}", where())
         self.variable = variable_over(machine, name, (*self.over, *self.of), bool, full)
         machine.views.append(View((self.variable,), self.show, {}, Holder(name, self.over, False, self._size)))
 
@@ -243,7 +243,7 @@ class SetHandle(Derived):
 class SetFamily(Derived, Generic[I, T]):
     """A set for each element (or pair): ``members[q]``."""
 
-    _hint = "; each of its sets is, by its element"
+    _hint = "; index it to get one set"
 
     def __init__(self, handle: SetHandle) -> None:
         super().__init__(handle.machine, handle.name)

@@ -84,8 +84,8 @@ class Traffic:
         loops = tuple(s for s in current.loops if not any(s is mine for mine in self.loops))
         if loops and self.store.ordered:
             raise SpecError(
-                f"{self.store.name}.send() inside a for statement over {type(loops[0]).__name__}: in which order the "
-                "messages are sent is not said; use order=Order.ANY, or a channel for each element",
+                f"{self.store.name}.send() inside a for statement over {type(loops[0]).__name__}: the order "
+                "of the messages is undefined; use order=Order.ANY, or a channel for each element",
                 where(),
             )
         self.sent.append(Sent(values, loops, conjunction(tuple(current.conditions)), where()))
@@ -94,8 +94,8 @@ class Traffic:
         """Note that a message leaves; one in a step."""
         if self.taken is not None:
             raise SpecError(
-                f"{self.store.name} is received from at line {self.taken.at.line} and here again; an action receives "
-                "one message of a channel",
+                f"{self.store.name} is received from at line {self.taken.at.line} and again here; an action "
+                "can receive one message per channel",
                 where(),
             )
         self.taken = Taken(what, condition, where())

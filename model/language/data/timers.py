@@ -59,9 +59,9 @@ class Timer(Derived, Generic[I]):
     def __init__(self, machine: Machine, name: str, index: object, most: object, urgent: object) -> None:
         super().__init__(machine, name)
         if type(most) is not int or not 1 <= most <= LARGEST:
-            raise SpecError(f"{name}: most is a number of units, at least 1, found {most!r}", where())
+            raise SpecError(f"{name}: most must be a number of units, at least 1, not {most!r}", where())
         if not isinstance(urgent, bool):
-            raise SpecError(f"{name}: urgent is True or False, found {urgent!r}", where())
+            raise SpecError(f"{name}: urgent must be True or False, not {urgent!r}", where())
         self.sorts = sorts_of(machine, name, index, 2)
         self.most = most
         self.urgent = urgent
@@ -103,7 +103,7 @@ class Timer(Derived, Generic[I]):
         value = integer(self.most if units is None else units, f"{self.name}.start()")
         if isinstance(value, Const):
             if not EXPIRED <= value.raw <= self.most:
-                raise SpecError(f"{self.name}: units lie within 0..{self.most}, found {value.raw}", where())
+                raise SpecError(f"{self.name}: units must be within 0..{self.most}, not {value.raw}", where())
         else:  # -1 would be a timer that is off
             value = ite(compare("<", value, EXPIRED), OFF - 1, value)
         self.variable._write(indices, value)
@@ -135,12 +135,12 @@ class Timer(Derived, Generic[I]):
 def declare_clock(machine: Machine, timers: tuple[Any, ...], name: str, unless: Callable[[], Operand] | None) -> Any:
     """What ``m.clock(...)`` returns: the action by which a unit of time passes."""
     if not timers:
-        raise SpecError(f"clock {name} needs the timers that it moves, as in m.clock(timeout)", where())
+        raise SpecError(f"clock {name} needs the timers that it advances, as in m.clock(timeout)", where())
     for timer in timers:
         if not isinstance(timer, Timer) or timer.machine is not machine:
             raise SpecError(f"clock {name} takes timers of this machine, found {timer!r}", where())
         if timer.name not in machine.timers_without_clock:
-            raise SpecError(f"clock {name}: timer {timer.name} has a clock already", where())
+            raise SpecError(f"clock {name}: timer {timer.name} already has a clock", where())
         del machine.timers_without_clock[timer.name]
 
     def tick() -> None:

@@ -61,7 +61,7 @@ def one_number(name: str, value: int | Sequence[int]) -> int:
     """``value`` if it is the same for all. ValueError if it is not."""
     values = {value} if isinstance(value, int) else set(value)
     if len(values) != 1:
-        raise ValueError(f"a slice has one {name} for all; found {value}")
+        raise ValueError(f"a slice needs a single value of {name}, not {value}")
     return int(next(iter(values)))
 
 

@@ -47,11 +47,13 @@ class BadStep:
     def text(self) -> str:
         """The step for people: what changes in the full machine, and in the slice."""
         if not self.call:
-            return "\n    ".join([f"the full spec starts where the slice does not: {self.why}", *summary(self.after)])
+            return "\n    ".join(
+                [f"an initial state of the full spec is not one of the slice: {self.why}", *summary(self.after)]
+            )
         return "\n".join(
             [
                 textwrap.fill(
-                    f"step {self.distance + 1}, {self.call}, is no step of the slice: {self.why}",
+                    f"step {self.distance + 1}, {self.call}, is not a step of the slice: {self.why}",
                     _WIDTH,
                     subsequent_indent="  ",
                 ),
@@ -236,7 +238,7 @@ class _Comparison:
             row = self._rows[self._classes[number]]
             if row not in starts:
                 state = self._named(number)
-                why = self._projection.outside(row) or "the slice starts otherwise"
+                why = self._projection.outside(row) or "the slice has other initial states"
                 named = self._projection.named(row)
                 return BadStep("", 0, state, state, named, named, why)
         return None
@@ -246,7 +248,7 @@ class _Comparison:
         called = self._full.instances[instance]
         others = self._slice.actions.get(called.action.name, ())
         near = [self._differs(i, before, after) for i in self._small.instances if i.action.name in others]
-        is_none = min(near)[1] if near else f"{called.action.name} is to change nothing there"
+        is_none = min(near)[1] if near else f"{called.action.name} must not change the slice's state"
         return BadStep(
             self._full.call(called),
             depth,

@@ -64,15 +64,15 @@ class _Question:
         of_step = self._kinds[name] is PropertyKind.STEP
         for premise in premises:
             if premise not in self._premises:
-                raise SliceError(f"{name} is said to follow from {premise}, which the slice does not claim")
+                raise SliceError(f"{name} is derived from {premise}, which is not a property of the slice")
             if not of_step and self._small_kinds[premise] is PropertyKind.STEP:
-                raise SliceError(f"{name} is about states, and {premise}, from which it is to follow, about steps")
+                raise SliceError(f"{name} is a state property, but is derived from the step property {premise}")
         count = 2 if of_step else 1
         known = [*self._room[:count]]
         known += [self._premise(p, at, at) for p in premises if not self._of_step(p) for at in range(count)]
         stepwise = [p for p in premises if self._of_step(p)]
         for premise in stepwise:
-            self._refuse([*known, z3.Not(self._premise(premise, 0, 0))], f"{premise} may fail where nothing changes")
+            self._refuse([*known, z3.Not(self._premise(premise, 0, 0))], f"{premise} may fail on a stuttering step")
         known += [self._premise(p, 0, 1) for p in stepwise]
         claim = self._encoding.holds(self._claims[name], View(self._states[0], self._states[1]))
         self._refuse([*known, z3.Not(claim)], f"{name} does not follow from {', '.join(premises)}")

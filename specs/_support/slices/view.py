@@ -27,12 +27,12 @@ def projection_of(slice_: Slice, full: Machine, small: Machine) -> Projection:
     variables = [v.name for v in full.variables]
     found = [
         *(f"variable {name} is neither seen nor removed" for name in variables if name not in reads | removed),
-        *(f"variable {name} is removed, and yet seen" for name in variables if name in reads & removed),
+        *(f"variable {name} is both removed and seen" for name in variables if name in reads & removed),
         *(f"action {a.name} is neither mapped nor removed" for a in full.actions if a.name not in mapped | removed),
-        *(f"action {a.name} is removed, and yet mapped" for a in full.actions if a.name in mapped & removed),
+        *(f"action {a.name} is both removed and mapped" for a in full.actions if a.name in mapped & removed),
     ]
     if found:
-        raise SliceError(f"{small.name} is no slice of {full.name}: " + "; ".join(found))
+        raise SliceError(f"{small.name} is not a slice of {full.name}: " + "; ".join(found))
     return projection
 
 

@@ -94,7 +94,8 @@ _ONE_EACH: Final = {"size": 1, "nodes": 1, "claims": Claims.UNTIL, "repaired": T
 _REPORTS = (
     Mutant(
         "single_task_jobs_evict_each_other",
-        "gang lets jobs with minAvailable 1 be evicted altogether, so two jobs of one task evict each other forever",
+        "the gang plugin lets a job with minAvailable 1 be evicted completely, so two one-task jobs evict "
+        "each other forever",
         "every_job_ends",
         volcano_reclaim,
         (without_guard("evict", _GANG),),
@@ -104,7 +105,8 @@ _REPORTS = (
     ),
     Mutant(
         "ping_pong",
-        "a queue may claim until it has what it deserves or more, so each takes the odd task back from the other",
+        "a queue may reclaim until it reaches or exceeds its deserved share, so two queues take one task "
+        "back and forth",
         "every_job_ends",
         volcano_reclaim,
         parameters={"needs": Needs.PENDING},
@@ -113,7 +115,7 @@ _REPORTS = (
     ),
     Mutant(
         "pending_tasks_reclaim",
-        "reclaim looks at whether a job has pending tasks, not at whether it has fewer than minAvailable",
+        "reclaim runs for any job with pending tasks, not only for those below minAvailable",
         "only_starving_jobs_reclaim",
         volcano_reclaim,
         (rewritten("start_reclaim", _all_with_pending_tasks, "all jobs with pending tasks line up for reclaim"),),
@@ -123,7 +125,7 @@ _REPORTS = (
     ),
     Mutant(
         "full_cluster_bars_enqueue",
-        "enqueue asks for room in the cluster only, and reclaim looks at Inqueue jobs only",
+        "enqueue requires idle room in the cluster, and reclaim considers only Inqueue jobs",
         "a_lacking_queue_is_let_in",
         volcano_reclaim,
         (rewritten("enqueue", _room_only, "enqueue lets a job in only while a node has idle room"),),
@@ -132,7 +134,7 @@ _REPORTS = (
     ),
     Mutant(
         "evicts_without_statement",
-        "reclaim evicts at once and not by a statement: if the gang cannot start, its victims are gone for nothing",
+        "reclaim evicts without a statement, so victims are lost even if the gang cannot start",
         "evictions_let_a_gang_start",
         volcano_reclaim,
         (rewritten("evict", _at_once, "evict is carried out at once"),),
@@ -142,8 +144,7 @@ _REPORTS = (
     ),
     Mutant(
         "victims_nodes_only",
-        "nodes without victims are not considered, so a gang that needs a free node, too, gets nothing; the report is "
-        "of the preempt action, which had this loop",
+        "nodes without victims are skipped, so a gang that also needs a free node gets nothing (reported for preempt)",
         "no_statement_is_discarded_while_a_node_fits",
         volcano_reclaim,
         (
@@ -156,7 +157,7 @@ _REPORTS = (
     ),
     Mutant(
         "pipelined_rolled_back",
-        "allocate takes back what it pipelines, as pipelined tasks make no job ready; so the task evicts one more",
+        ("allocate discards pipelined tasks because they do not make the job ready, so the task evicts another victim"),
         "evictions_are_needed",
         volcano_reclaim,
         (rewritten("pipeline", _idle_only, "allocate places tasks on idle room only"),),
@@ -176,7 +177,7 @@ _SEEDED = (
     ),
     Mutant(
         "binds_before_termination",
-        "pipelined tasks are bound while their victims still run down",
+        "pipelined tasks are bound while their victims are still terminating",
         "node_capacity",
         volcano_reclaim,
         (without_guard("bind", "<="),),
@@ -184,7 +185,7 @@ _SEEDED = (
     ),
     Mutant(
         "room_promised_twice",
-        "what is promised to pipelined tasks is not looked at",
+        "resources promised to pipelined tasks are ignored",
         "room_is_promised_once",
         volcano_reclaim,
         (without_guard("pipeline", "evicting[q, j, n]) for q"),),
@@ -193,7 +194,7 @@ _SEEDED = (
     ),
     Mutant(
         "gang_not_asked",
-        "victims are those of capacity alone",
+        "only the capacity plugin selects victims",
         "victims_are_chosen_by_every_plugin",
         volcano_reclaim,
         (without_guard("evict", _GANG),),
@@ -201,7 +202,7 @@ _SEEDED = (
     ),
     Mutant(
         "priority_not_asked",
-        "victims of preempt are those of gang alone",
+        "only the gang plugin selects the victims of preempt",
         "victims_are_chosen_by_every_plugin",
         volcano_reclaim,
         (without_guard("preempt", "priority[j] > priority[i]"),),
@@ -224,7 +225,7 @@ _SEEDED = (
     ),
     Mutant(
         "never_terminated",
-        "evicted tasks never go",
+        "evicted tasks never terminate",
         "all_jobs_can_end",
         volcano_reclaim,
         (disabled("terminated"),),

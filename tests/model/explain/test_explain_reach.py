@@ -36,7 +36,7 @@ def check(machine: Machine, text: str) -> Outcome:
     else:
         assert found.outcome is Outcome.VACUOUS
         count = len(explored.distance)
-        assert found.how == f"unreachable, in no state of all {count:,} state{'' if count == 1 else 's'}"
+        assert found.how == f"unreachable in all {count:,} state{'' if count == 1 else 's'}"
         assert found.states == count
     return found.outcome
 
@@ -80,7 +80,7 @@ def test_a_budget_that_runs_out_is_unknown() -> None:
     query = read_condition(machine, "sum(reals[a, n] for a in App for n in Node) > 7")
     found = nearest(machine, query, max_states=1000)
     assert found.outcome is Outcome.UNKNOWN
-    assert found.how.startswith("state budget of 1,000 ran out; no state of the 1,000 states found")
+    assert found.how.startswith("state budget of 1,000 ran out; no match in the 1,000 states")
     assert nearest(machine, query).outcome is Outcome.VACUOUS
 
 

@@ -177,9 +177,9 @@ def counter(names: tuple[str, ...] = ("a",)) -> Machine:
 
 
 def test_what_is_too_large_is_refused_in_words() -> None:
-    with pytest.raises(GraphTooLarge, match="more than 5 states: state budget of 5 ran out; take smaller"):
+    with pytest.raises(GraphTooLarge, match="more than 5 states: state budget of 5 ran out; use smaller"):
         state_graph(counter(), max_states=5)
-    with pytest.raises(GraphTooLarge, match=r"merged by x\[a\] the graph has more than 400 nodes"):
+    with pytest.raises(GraphTooLarge, match=r"projected on x\[a\] has more than 400 nodes"):
         merged_graphs(counter(), [read_queries(counter(), "x[a]")])
     with pytest.raises(QueryError, match=r"no enum-valued variable.*--project"):
         life_cycles(counter())

@@ -161,7 +161,7 @@ def test_numbers_that_spin_has_no_room_for() -> None:
     def grow() -> None:
         x.next += 1
 
-    with pytest.raises(SpecError, match="x: Spin has integers of 32 bits"):
+    with pytest.raises(SpecError, match="x: the range exceeds Spin's"):
         promela(m)
     m = Machine("product")
     y = m.scalar("y", range(2**20), init=0)
@@ -172,7 +172,7 @@ def test_numbers_that_spin_has_no_room_for() -> None:
         y.next += 1
 
     with pytest.raises(
-        SpecError, match=r"test_promela.py:\d+: Spin has integers of 32 bits, this may take values from 0"
+        SpecError, match=r"test_promela.py:\d+: Spin's integers have 32 bits, but this expression ranges from 0"
     ):
         promela(m)
 
@@ -181,7 +181,7 @@ def test_what_is_left_out_is_told(capsys: pytest.CaptureFixture[str]) -> None:
     assert run(["export", "composite", "--to", "promela"]) == 0
     out = capsys.readouterr()
     assert out.err.splitlines() == [
-        "not exported: the_root_can_finish (Spin cannot say that a state stays reachable)",
-        "not exported: a_complete_hierarchy_finishes (Spin knows no fairness of actions)",
+        "not exported: the_root_can_finish (Spin cannot express that a state stays reachable)",
+        "not exported: a_complete_hierarchy_finishes (Spin has no fairness for actions)",
     ]
     assert "the_root_can_finish" not in out.out

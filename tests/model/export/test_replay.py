@@ -171,7 +171,7 @@ def test_the_command(capsys: pytest.CaptureFixture[str], tmp_path: Path) -> None
     assert f"error: {file}: invalid JSON" in capsys.readouterr().err
     file.write_text("[" * 100_000)
     assert run(["replay", "gang", "--trace", str(file)]) == 2
-    assert "its JSON is nested too deeply" in capsys.readouterr().err
+    assert "the JSON is nested too deeply" in capsys.readouterr().err
 
 
 @pytest.mark.parametrize(("spec", "given"), MACHINES)

@@ -192,7 +192,7 @@ def test_every_construct() -> None:
         "WF_vars(Next)",
     )
     has(module.configuration, '  App = {"app1", "app2"}\n  Node <- NodeElements\n')
-    assert module.left_out == (("empty", "TLA+ cannot say that a state stays reachable"),)
+    assert module.left_out == (("empty", "TLA+ cannot express that a state stays reachable"),)
     assert "  one_write_per_cell\n  values_in_range\n" in module.configuration
     assert module.configuration.endswith("PROPERTIES\n  grows\n  ends\n")
 
@@ -288,7 +288,7 @@ def test_numbers_that_tlc_has_no_room_for() -> None:
     def grow() -> None:
         x.next += 1
 
-    with pytest.raises(SpecError, match=r"test_tla.py:\d+: x: TLC has integers of 32 bits"):
+    with pytest.raises(SpecError, match=r"test_tla.py:\d+: x: the range exceeds TLC's"):
         tla(m)
 
 
@@ -319,7 +319,7 @@ def test_the_command(capsys: pytest.CaptureFixture[str], tmp_path: Path) -> None
         "    return m\n"
     )
     assert run(["export", str(spec), "--to", "tla"]) == 2
-    assert "large.py:5: x: TLC has integers of 32 bits, the range leaves them" in capsys.readouterr().err
+    assert "large.py:5: x: the range exceeds TLC's 32-bit integers" in capsys.readouterr().err
 
 
 def test_names_that_are_not_ascii() -> None:
@@ -334,7 +334,7 @@ def test_names_that_are_not_ascii() -> None:
     def fill(r: Rack) -> None:
         full[r] = True
 
-    with pytest.raises(SpecError, match="TLA\\+ is written in ASCII: the name 's\u00fcd' cannot stand in it"):
+    with pytest.raises(SpecError, match="the name 's\u00fcd' is not ASCII"):
         tla(m)
 
 

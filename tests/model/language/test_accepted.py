@@ -58,7 +58,7 @@ def test_names_of_elements() -> None:
     ]
     m.rename(Node, ["gpu-a", "gpu-b"])
     assert m.show_cell(m.cells()[1]) == "held[spark-pi, gpu-b]"
-    with pytest.raises(SpecError, match="as many as size"):
+    with pytest.raises(SpecError, match="one per element"):
         m.rename(Node, ["only-one"])
 
 

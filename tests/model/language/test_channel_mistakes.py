@@ -72,7 +72,7 @@ def message_of_another_sort() -> None:
         s.bag.send(color=Color.RED, app=n)  # ERR
 
 
-@mistakes("line.send() belongs in an action")
+@mistakes("line.send() is allowed only in an action")
 def message_sent_by_a_property() -> None:
     s = rich()
 
@@ -92,7 +92,7 @@ def message_received_under_a_condition() -> None:
             s.line.receive(app=a)  # ERR
 
 
-@mistakes("bag is received from at line", "an action receives one message of a channel")
+@mistakes("bag is received from at line", "one message per channel")
 def two_messages_received() -> None:
     s = rich()
 
@@ -102,7 +102,7 @@ def two_messages_received() -> None:
         s.bag.receive(color=Color.RED)  # ERR
 
 
-@mistakes("line.send() inside a for statement over App: in which order the messages are sent is not said")
+@mistakes("line.send() inside a for statement over App: the order of the messages is undefined")
 def queue_filled_in_a_loop() -> None:
     s = rich()
 
@@ -160,17 +160,17 @@ def length_of_a_channel() -> None:
         return len(s.line) < 2  # ERR
 
 
-@mistakes("late: capacity is a number from 1 to 64, found 0")
+@mistakes("late: capacity must be a number from 1 to 64, not 0")
 def channel_without_room() -> None:
     rich().m.channel("late", record(app=App), 0)  # ERR
 
 
-@mistakes("late: order is Order.FIFO or Order.ANY, found 'fifo'")
+@mistakes("late: order must be Order.FIFO or Order.ANY, not 'fifo'")
 def channel_of_an_unknown_order() -> None:
     rich().m.channel("late", record(app=App), 2, "fifo")  # ERR
 
 
-@mistakes("late: with size a message has 2,000 contents", "at most 256")
+@mistakes("late: with size there are 2,000 distinct messages", "at most 256")
 def bag_of_too_many_contents() -> None:
     rich().m.channel("late", record(color=Color, size=range(1000)), 2, Order.ANY)  # ERR
 
@@ -196,18 +196,18 @@ def timer_without_a_clock() -> None:
     s.m.finish()
 
 
-@mistakes("clock tick2: timer timer has a clock already")
+@mistakes("clock tick2: timer timer already has a clock")
 def timer_with_two_clocks() -> None:
     s = rich()
     s.m.clock(s.timer, name="tick2")  # ERR
 
 
-@mistakes("clock tick needs the timers that it moves")
+@mistakes("clock tick needs the timers that it advances")
 def clock_without_timers() -> None:
     Machine("m").clock()  # ERR
 
 
-@mistakes("timer: units lie within 0..3, found 4")
+@mistakes("timer: units must be within 0..3, not 4")
 def timer_started_too_high() -> None:
     s = rich()
 
@@ -244,7 +244,7 @@ def timer_as_a_variable() -> None:
         return all_(s.timer[a] == 0 for a in App)  # ERR
 
 
-@mistakes("late: most is a number of units, at least 1, found 0")
+@mistakes("late: most must be a number of units, at least 1, not 0")
 def timer_of_no_time() -> None:
     rich().m.timer("late", App, most=0)  # ERR
 

@@ -23,7 +23,7 @@ def in_a_set() -> None:
         return all_(a in s.waiting for a in App)  # ERR
 
 
-@mistakes("waiting has no elements while the spec is read; go through App")
+@mistakes("waiting has no elements while the spec is read; iterate over App")
 def loop_over_a_set() -> None:
     s = rich()
 
@@ -97,7 +97,7 @@ def proper_subset() -> None:
         return s.waiting < s.members  # ERR
 
 
-@mistakes("members is not assigned; each of its sets is, by its element")
+@mistakes("members is not assigned; index it to get one set")
 def family_in_place_of_a_set() -> None:
     s = rich()
 
@@ -127,7 +127,7 @@ def set_read_after_it_was_written() -> None:
         require(s.waiting.size() < 2)  # ERR
 
 
-@mistakes("waiting is written at line", "one cell takes one value")
+@mistakes("waiting is written at line", "only once")
 def element_added_twice() -> None:
     s = rich()
 
@@ -137,7 +137,7 @@ def element_added_twice() -> None:
         s.waiting.discard(a)  # ERR
 
 
-@mistakes("writing waiting belongs in an action")
+@mistakes("writing waiting is allowed only in an action")
 def set_changed_in_a_property() -> None:
     s = rich()
 
@@ -146,7 +146,7 @@ def set_changed_in_a_property() -> None:
         return all_(s.waiting.add(a) for a in App)  # ERR
 
 
-@mistakes("waiting.clear() belongs in an action, found it in a property")
+@mistakes("waiting.clear() is allowed only in an action, not in a property")
 def set_cleared_in_a_property() -> None:
     s = rich()
 
@@ -161,7 +161,7 @@ def set_of_an_unknown_sort() -> None:
     rich().m.set("late", Ghost)  # ERR
 
 
-@mistakes("late: an index is a sort, found <enum 'State'>")
+@mistakes("late: an index must be a sort, not <enum 'State'>")
 def set_of_an_enum() -> None:
     rich().m.set("late", State)  # ERR
 
@@ -303,12 +303,12 @@ def start_of_an_element() -> None:
     rich().m.record("late", App, record(state=State, node=Node), init={"state": State.NEW, "node": 0})  # ERR
 
 
-@mistakes("late: the fields are given by record(...), found {'state': <enum 'State'>}")
+@mistakes("late: the fields must come from record(...), not {'state': <enum 'State'>}")
 def record_from_a_dict() -> None:
     rich().m.record("late", App, {"state": State}, init={"state": State.NEW})  # ERR
 
 
-@mistakes("tries: a domain is bool, an enum class or range(...), found <class 'int'>")
+@mistakes("tries: a domain must be bool, an enum class or range(...), not <class 'int'>")
 def field_that_is_any_integer() -> None:
     record(tries=int)  # ERR
 

@@ -38,73 +38,73 @@ def the_base_of_all_sorts() -> None:
     m.sort(Sort, 3)  # ERR
 
 
-@mistakes("App: an ordered sort is not symmetric")
+@mistakes("App: a sort cannot be both ordered and symmetric")
 def ordered_and_symmetric() -> None:
     m = Machine("m")
     m.sort(App, 2, ordered=True, symmetric=True)  # ERR
 
 
-@mistakes("App: size is an integer from 1 to 1000, found 0")
+@mistakes("App: size must be an integer from 1 to 1000, not 0")
 def sort_without_elements() -> None:
     m = Machine("m")
     m.sort(App, 0)  # ERR
 
 
-@mistakes("App: size is an integer from 1 to 1000, found 1000000000")
+@mistakes("App: size must be an integer from 1 to 1000, not 1000000000")
 def enormous_sort() -> None:
     m = Machine("m")
     m.sort(App, 10**9)  # ERR
 
 
-@mistakes("App: size is an integer from 1 to 1000, found 2.0")
+@mistakes("App: size must be an integer from 1 to 1000, not 2.0")
 def size_of_a_float() -> None:
     m = Machine("m")
     m.sort(App, 4 / 2)  # ERR
 
 
-@mistakes("App: size is an integer from 1 to 1000, found True")
+@mistakes("App: size must be an integer from 1 to 1000, not True")
 def size_of_a_bool() -> None:
     m = Machine("m")
     m.sort(App, True)  # ERR
 
 
-@mistakes("App: size is an integer from 1 to 1000, found None")
+@mistakes("App: size must be an integer from 1 to 1000, not None")
 def no_size() -> None:
     m = Machine("m")
     m.sort(App)  # ERR
 
 
-@mistakes("App: names must be different and as many as size, found ['a', 'a']")
+@mistakes("App: names must be distinct, one per element, not ['a', 'a']")
 def equal_names() -> None:
     m = Machine("m")
     m.sort(App, names=["a", "a"])  # ERR
 
 
-@mistakes("App: names must be different and as many as size")
+@mistakes("App: names must be distinct")
 def fewer_names_than_elements() -> None:
     m = Machine("m")
     m.sort(App, 3, names=["a", "b"])  # ERR
 
 
-@mistakes("App: names is a list of 1 to 1000 names, found 'ab'")
+@mistakes("App: names must be a list of 1 to 1000 names, not 'ab'")
 def names_as_a_string() -> None:
     m = Machine("m")
     m.sort(App, names="ab")  # ERR
 
 
-@mistakes("App: names is a list of 1 to 1000 names, found []")
+@mistakes("App: names must be a list of 1 to 1000 names, not []")
 def no_names() -> None:
     m = Machine("m")
     m.sort(App, names=[])  # ERR
 
 
-@mistakes("App: a name is a text without , [ ] { } ( ), found 'a, b'")
+@mistakes("App: a name must be a string without , [ ] { } ( ), not 'a, b'")
 def name_that_looks_like_two() -> None:
     m = Machine("m")
     m.sort(App, names=["a, b", "c"])  # ERR
 
 
-@mistakes("App: a name is a text without", "found 7")
+@mistakes("App: a name must be a string without", "not 7")
 def name_that_is_a_number() -> None:
     m = Machine("m")
     m.sort(App, names=[7, 8])  # ERR
@@ -119,20 +119,20 @@ def variable_over_an_undeclared_sort() -> None:
     m.variable("x", Ghost, bool, init=False)  # ERR
 
 
-@mistakes("x: an index is a sort, found <enum 'State'>")
+@mistakes("x: an index must be a sort, not <enum 'State'>")
 def variable_over_an_enum() -> None:
     m = Machine("m")
     m.variable("x", State, bool, init=False)  # ERR
 
 
-@mistakes("x is indexed by one to three sorts, found 4")
+@mistakes("x must be indexed by one to three sorts, not 4")
 def variable_over_four_sorts() -> None:
     m = Machine("m")
     m.sort(App, 2)
     m.variable("x", (App, App, App, App), bool, init=False)  # ERR
 
 
-@mistakes("x is indexed by one to three sorts, found 0")
+@mistakes("x must be indexed by one to three sorts, not 0")
 def variable_over_no_sort() -> None:
     m = Machine("m")
     m.variable("x", (), bool, init=False)  # ERR
@@ -161,37 +161,37 @@ def variable_and_table_of_one_name() -> None:
     m.variable("x", App, bool, init=False)  # ERR
 
 
-@mistakes("a name is a Python identifier, found 'free slots'")
+@mistakes("a name must be a Python identifier, not 'free slots'")
 def name_with_a_space() -> None:
     m = Machine("m")
     m.scalar("free slots", range(3), init=0)  # ERR
 
 
-@mistakes("x: a domain is bool, an enum class or range(...), found <class 'int'>")
+@mistakes("x: a domain must be bool, an enum class or range(...), not <class 'int'>")
 def domain_int() -> None:
     m = Machine("m")
     m.scalar("x", int, init=0)  # ERR
 
 
-@mistakes("x: a domain is bool, an enum class or range(...), found [1, 2]")
+@mistakes("x: a domain must be bool, an enum class or range(...), not [1, 2]")
 def domain_list() -> None:
     m = Machine("m")
     m.scalar("x", [1, 2], init=1)  # ERR
 
 
-@mistakes("x: a range needs step 1 and at least one value, found range(3, 3)")
+@mistakes("x: a range must have step 1 and at least one value, not range(3, 3)")
 def empty_range() -> None:
     m = Machine("m")
     m.scalar("x", range(3, 3), init=3)  # ERR
 
 
-@mistakes("x: a range needs step 1 and at least one value, found range(0, 9, 2)")
+@mistakes("x: a range must have step 1 and at least one value, not range(0, 9, 2)")
 def range_with_a_step() -> None:
     m = Machine("m")
     m.scalar("x", range(0, 9, 2), init=0)  # ERR
 
 
-@mistakes("x: a range lies within -2**40..2**40")
+@mistakes("x: a range must be within -2**40..2**40")
 def enormous_range() -> None:
     m = Machine("m")
     m.scalar("x", range(10**30), init=0)  # ERR
@@ -311,21 +311,21 @@ def table_of_the_wrong_length() -> None:
     m.constant("c", App, [1])  # ERR
 
 
-@mistakes("c[0, 1]: a constant is an int", "found 'far'")
+@mistakes("c[0, 1]: a constant must be an int", "not 'far'")
 def table_of_strings() -> None:
     m = Machine("m")
     m.sort(App, 2)
     m.constant("c", (App, App), [[0, "far"], [1, 0]])  # ERR
 
 
-@mistakes("c[1]: a constant is an int", "found True")
+@mistakes("c[1]: a constant must be an int", "not True")
 def table_of_booleans() -> None:
     m = Machine("m")
     m.sort(App, 2)
     m.constant("c", App, [0, True])  # ERR
 
 
-@mistakes("c[1]: a constant is an int within -2**40..2**40, found 10")
+@mistakes("c[1]: a constant must be an int within -2**40..2**40, not 10")
 def table_with_an_enormous_value() -> None:
     m = Machine("m")
     m.sort(App, 2)
@@ -428,7 +428,7 @@ def table_written() -> None:
 # ---- actions
 
 
-@mistakes("action act returns (tasks[a] < 3); an action returns nothing")
+@mistakes("action act returns (tasks[a] < 3); an action must not return a value")
 def action_that_returns() -> None:
     s = small()
 
@@ -515,19 +515,19 @@ def annotation_misspelt() -> None:
         s.tasks[a] = 1
 
 
-@mistakes("an action is declared by a function with a name, found <function", "<lambda>")
+@mistakes("an action must be declared by a named function, not <function", "<lambda>")
 def lambda_as_an_action() -> None:
     s = small()
     s.m.action(lambda: None)  # ERR
 
 
-@mistakes("an action is declared by a function with a name, found 'act'")
+@mistakes("an action must be declared by a named function, not 'act'")
 def decorator_with_a_name() -> None:
     s = small()
     s.m.action("act")  # ERR
 
 
-@mistakes("act: the body of an action is an ordinary function, without yield and async")
+@mistakes("act: the body of an action must be an ordinary function, without yield or async")
 def action_with_yield() -> None:
     s = small()
 
@@ -622,7 +622,7 @@ def property_that_returns_two() -> None:
         return s.busy, s.clock < 3
 
 
-@mistakes("property claim takes no parameters; speak of all elements with all_")
+@mistakes("property claim takes no parameters; quantify with all_")
 def property_with_a_parameter() -> None:
     s = small()
 
@@ -644,7 +644,7 @@ def two_properties_of_one_name() -> None:
         return s.busy
 
 
-@mistakes("deadlock_free is a property that every machine has; choose another name")
+@mistakes("deadlock_free is a built-in property; choose another name")
 def property_with_a_built_in_name() -> None:
     s = small()
 
@@ -653,7 +653,7 @@ def property_with_a_built_in_name() -> None:
         return s.busy
 
 
-@mistakes("a property is declared by a function with a name")
+@mistakes("a property must be declared by a named function")
 def property_without_a_function() -> None:
     s = small()
     s.m.always(s.busy)  # ERR
@@ -738,7 +738,7 @@ def enabled_of_a_later_action() -> None:
         s.tasks[a] = 1
 
 
-@mistakes("action late comes after", "which speaks of all actions; declare it before")
+@mistakes("action late comes after", "refers to all actions")
 def action_after_any_enabled() -> None:
     s = small()
 

@@ -53,7 +53,7 @@ def machine() -> Any:
 # ---- mistakes
 
 
-@mistakes("@m.eventually names the fairness that it assumes", "fairness=[] assumes none")
+@mistakes("@m.eventually needs a fairness assumption", "fairness=[]")
 def eventually_without_fairness() -> None:
     s = machine()
 
@@ -62,7 +62,7 @@ def eventually_without_fairness() -> None:
         return s.busy
 
 
-@mistakes("@m.leads_to names the fairness that it assumes", "@m.leads_to(fairness=[weak(finish)])")
+@mistakes("@m.leads_to needs a fairness assumption", "@m.leads_to(fairness=[weak(finish)])")
 def leads_to_without_fairness() -> None:
     s = machine()
 
@@ -71,7 +71,7 @@ def leads_to_without_fairness() -> None:
         return s.busy, s.busy
 
 
-@mistakes("@m.eventually: fairness is a list", "found weak(tick)")
+@mistakes("@m.eventually: fairness must be a list", "not weak(tick)")
 def fairness_that_is_no_list() -> None:
     s = machine()
 
@@ -80,7 +80,7 @@ def fairness_that_is_no_list() -> None:
         return s.busy
 
 
-@mistakes("@m.eventually: fairness is made by weak(), strong() or m.progress(), found <function")
+@mistakes("@m.eventually: fairness must come from weak(), strong() or m.progress(), not <function")
 def an_action_instead_of_its_fairness() -> None:
     s = machine()
 
@@ -89,7 +89,7 @@ def an_action_instead_of_its_fairness() -> None:
         return s.busy
 
 
-@mistakes("@m.leads_to: fairness is made by weak(), strong() or m.progress(), found each(start)")
+@mistakes("@m.leads_to: fairness must come from weak(), strong() or m.progress(), not each(start)")
 def each_without_weak_or_strong() -> None:
     s = machine()
 
@@ -145,13 +145,13 @@ def progress_but_another_machines_action() -> None:
     machine().m.progress(but=[machine().tick])  # ERR
 
 
-@mistakes("progress() needs an action that counts")
+@mistakes("progress() excludes every action")
 def progress_of_nothing() -> None:
     s = machine()
     s.m.progress(but=[s.tick, s.start])  # ERR
 
 
-@mistakes("action late comes after", "which speaks of all actions; declare it before")
+@mistakes("action late comes after", "refers to all actions")
 def an_action_after_progress() -> None:
     s = machine()
     s.m.progress()
@@ -161,7 +161,7 @@ def an_action_after_progress() -> None:
         s.busy.next = True
 
 
-@mistakes("done must return a pair, what comes first and what follows, found")
+@mistakes("done must return a pair")
 def leads_to_of_one_condition() -> None:
     s = machine()
 
@@ -170,7 +170,7 @@ def leads_to_of_one_condition() -> None:
         return implies(s.busy, s.clock == 0)
 
 
-@mistakes("done must return a pair", "found None")
+@mistakes("done must return a pair", "not None")
 def leads_to_of_nothing() -> None:
     s = machine()
 
@@ -224,7 +224,7 @@ def a_parameter_of_an_undeclared_sort() -> None:
         return s.busy
 
 
-@mistakes("after() belongs in a step property, found it in a property")
+@mistakes("after() is allowed only in a step property, not in a property")
 def the_state_after() -> None:
     s = machine()
 

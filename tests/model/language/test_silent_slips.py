@@ -9,6 +9,7 @@ from typing import Any
 import pytest
 
 from model.language import Machine, SpecError
+from model.language.undeclared import check_declared
 
 SPEC = """
 import collections, itertools, random, sys
@@ -158,6 +159,8 @@ def test_similar_code_that_means_what_it_says(tmp_path: Path, line: str, guards:
         "x[j] == 1",
         "require(x[j] is True)",
         "x = 1",
+        "n = x[j]; n += 1",
+        "holder.value = j",
         "require(*[idle(k) for k in Job])",
         "require(*[x[k] < w for w in weights for k in Job])",
         "for k in list(Job): x[k] = 1",
@@ -174,3 +177,12 @@ def test_slips_are_found_without_source_and_in_code_that_python_has_optimised(li
             names["spec"]()
         assert caught.value.at is not None
         assert SPEC.splitlines()[caught.value.at.line - 1].strip() == "{action}"
+
+
+def test_an_action_without_its_decorator_is_an_error(tmp_path: Path) -> None:
+    source = SPEC.format(action="require(~done)", claim="pass")
+    for name, text in (("sound.py", source), ("slip.py", source.replace("    @m.action\n", ""))):
+        (tmp_path / name).write_text(text)
+    check_declared(runpy.run_path(str(tmp_path / "sound.py"))["spec"])
+    with pytest.raises(SpecError, match=r"slip.py:\d+: act "):
+        check_declared(runpy.run_path(str(tmp_path / "slip.py"))["spec"])

@@ -413,7 +413,7 @@ def a_quantifier_is_true() -> None:
 # ---- forgotten calls and indices
 
 
-@mistakes("total is a function: what is meant is what it returns, total(...)")
+@mistakes("total is a function; call it: total(...)")
 def function_compared() -> None:
     s = small()
 

@@ -483,7 +483,7 @@ def boolean_is_added() -> None:
         s.tasks[a] += s.ready[a]  # ERR
 
 
-@mistakes("an integer lies within -2**40..2**40, found 1099511627777")
+@mistakes("an integer must be within -2**40..2**40, not 1099511627777")
 def enormous_integer() -> None:
     s = small()
 
@@ -492,7 +492,7 @@ def enormous_integer() -> None:
         return s.clock < 2**40 + 1  # ERR
 
 
-@mistakes("claim: an expression of too many levels")
+@mistakes("claim: the expression is nested too deeply")
 def sum_of_thousands() -> None:
     s = small()
 
@@ -515,7 +515,7 @@ def flag_domain() -> None:
     m.scalar("perm", Perm, init=Perm.READ)  # ERR
 
 
-@mistakes("choose(): a domain is bool, an enum class or range(...), found 'RED'")
+@mistakes("choose(): a domain must be bool, an enum class or range(...), not 'RED'")
 def choice_of_a_string() -> None:
     s = small()
 

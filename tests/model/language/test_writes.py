@@ -210,7 +210,7 @@ def addition_to_a_name_that_is_added_on() -> None:
 # ---- two writes of one cell
 
 
-@mistakes("act: tasks is written at line", "and here again; one cell takes one value in a step")
+@mistakes("act: tasks is written at line", "only once")
 def two_assignments() -> None:
     s = small()
 
@@ -251,7 +251,7 @@ def two_assignments_in_one_loop() -> None:
             s.held[a, n] = 0  # ERR
 
 
-@mistakes("act: tasks is written once for each Node, and one cell takes one value in a step")
+@mistakes("act: tasks is written once for each Node")
 def assignment_that_forgets_the_loop() -> None:
     s = small()
 
@@ -274,7 +274,7 @@ def scalar_assigned_in_a_loop() -> None:
 # ---- where writes and statements belong
 
 
-@mistakes("writing tasks belongs in an action, found it in a property")
+@mistakes("writing tasks is allowed only in an action, not in a property")
 def write_in_a_property() -> None:
     s = small()
     kept = []
@@ -290,7 +290,7 @@ def write_in_a_property() -> None:
         return s.busy
 
 
-@mistakes("writing clock belongs in an action, found it in a property")
+@mistakes("writing clock is allowed only in an action, not in a property")
 def scalar_written_in_a_property() -> None:
     s = small()
 
@@ -300,7 +300,7 @@ def scalar_written_in_a_property() -> None:
         return s.clock == 0
 
 
-@mistakes("writing clock belongs in an action, found it in a step property")
+@mistakes("writing clock is allowed only in an action, not in a step property")
 def write_in_a_step_property() -> None:
     s = small()
 
@@ -310,13 +310,13 @@ def write_in_a_step_property() -> None:
         return s.busy
 
 
-@mistakes("writing clock belongs in an action, found it outside of any action and property")
+@mistakes("writing clock is allowed only in an action, not outside of any action and property")
 def write_outside_any_body() -> None:
     s = small()
     s.clock.next = 1  # ERR
 
 
-@mistakes("require() belongs in an action, found it in a property")
+@mistakes("require() is allowed only in an action, not in a property")
 def require_in_a_property() -> None:
     s = small()
 
@@ -326,7 +326,7 @@ def require_in_a_property() -> None:
         return s.busy
 
 
-@mistakes("require() belongs in an action, found it outside of any action and property")
+@mistakes("require() is allowed only in an action, not outside of any action and property")
 def require_outside_any_body() -> None:
     s = small()
     require(s.busy)  # ERR
@@ -394,7 +394,7 @@ def when_a_number() -> None:
             s.tasks[a] = 0
 
 
-@mistakes("when() belongs in an action, found it in a property")
+@mistakes("when() is allowed only in an action, not in a property")
 def when_in_a_property() -> None:
     s = small()
 
@@ -404,7 +404,7 @@ def when_in_a_property() -> None:
             return s.busy
 
 
-@mistakes("choose() belongs in an action, found it in a property")
+@mistakes("choose() is allowed only in an action, not in a property")
 def choose_in_a_property() -> None:
     s = small()
 
@@ -443,7 +443,7 @@ def choose_in_a_generator() -> None:
         s.clock.next = 1
 
 
-@mistakes("choose(): a range needs step 1 and at least one value, found range(0, 0)")
+@mistakes("choose(): a range must have step 1 and at least one value, not range(0, 0)")
 def choose_from_nothing() -> None:
     s = small()
 
@@ -452,7 +452,7 @@ def choose_from_nothing() -> None:
         s.tasks[a] = choose(range(0))  # ERR
 
 
-@mistakes("choose(): a name is a Python identifier, found 'how many'")
+@mistakes("choose(): a name must be a Python identifier, not 'how many'")
 def choice_with_a_bad_name() -> None:
     s = small()
 
@@ -471,7 +471,7 @@ def too_many_instances() -> None:
         s.clock.next = 1
 
 
-@mistakes("after() belongs in a step property, found it in a property")
+@mistakes("after() is allowed only in a step property, not in a property")
 def after_in_an_invariant() -> None:
     s = small()
 
@@ -480,7 +480,7 @@ def after_in_an_invariant() -> None:
         return implies(s.busy, after(s.busy))  # ERR
 
 
-@mistakes("after() belongs in a step property, found it in an action")
+@mistakes("after() is allowed only in a step property, not in an action")
 def after_in_an_action() -> None:
     s = small()
 

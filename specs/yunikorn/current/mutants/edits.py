@@ -27,7 +27,7 @@ def keeps_state(action: str, state: Any) -> Edit:
         new = replace(update, value=lift(ite(now == state, state, update.value)))
         return replace(old, updates=tuple(new if u is update else u for u in old.updates))
 
-    return Edit(action, f"{action} leaves an application that is {state.name} as it is", change)
+    return Edit(action, f"{action} does not change an application that is {state.name}", change)
 
 
 def also(other: Any) -> Callable[[Expr], Operand]:

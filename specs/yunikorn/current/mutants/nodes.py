@@ -109,7 +109,7 @@ NODES = (
     report(
         "854",
         "replacement_forgotten",
-        "the removal of a node drops a placeholder, and forgets the real pod that is parked behind it",
+        "removing a node drops a placeholder and forgets the real pod that is replacing it",
         "real_pods_are_counted_once",
         without_update("remove_placeholder_of_node", "real_asks"),
         parameters=NODE,
@@ -121,7 +121,7 @@ NODES = (
     report(
         "854",
         "parked_pod_forgotten",
-        "the removal of a node does not look for real pods that are parked on it, their placeholder elsewhere",
+        "removing a node misses real pods on it that are replacing a placeholder on another node",
         "lost_nodes_are_empty",
         disabled("unpark_real_pod_of_node"),
         with_guard("node_removed", "== 0", _nothing_allocated),
@@ -139,7 +139,7 @@ NODES = (
     report(
         "",
         "user_usage_leaks",
-        "the removal of an application leaves the user's usage as it is if a real ask is pending",
+        "removing an application with a pending real ask does not reduce the user's usage",
         "user_usage_is_what_applications_hold",
         counts_only_if("remove_application", "user_used", lambda cell: cell("real_asks") == 0),
         parameters={"app_removals": 1, "reals": 2, "repaired": True},
@@ -155,9 +155,9 @@ NODES = (
     report(
         "3332",
         "reserves_when_time_is_up",
-        "after a restart placeholders are created although their time is up, and time out at once",
+        "after a restart, placeholders are created although their timeout has passed",
         "reservation_ends_with_its_time",
-        rewritten("restart", _whatever_the_time, "a reservation is gone on with whether its time is over or not"),
+        rewritten("restart", _whatever_the_time, "reservation continues even after its timeout"),
         # Soft: an application whose time is up goes on. With a pod for each placeholder none has but placeholders left.
         parameters={"restarts": 1, "repaired": True, "reals": 2},
     ),
@@ -166,14 +166,14 @@ NODES = (
         "reserves_again",
         "after a restart placeholders are created for an application whose real pods run",
         "no_reservation_beside_real_pods",
-        rewritten("restart", _whatever_runs, "a reservation is gone on with whether real pods were started or not"),
+        rewritten("restart", _whatever_runs, "reservation continues even after real pods have started"),
         parameters=RESTART,
         consequences=("deadlock_free", "every_application_can_end"),
     ),
     report(
         "1161",
         "no_timer_after_restart",
-        "the timeout of the placeholders is not passed on at recovery, so a gang in part waits for ever",
+        "recovery omits the placeholder timeout, so a partial gang waits forever",
         "every_admitted_gang_is_decided",
         counts_only_if("restart", "placeholder_timer", lambda _: False),
         parameters={"restarts": 1, "repaired": True, "style": Style.HARD, "nodes": 1, "capacity": 1},
@@ -182,7 +182,7 @@ NODES = (
     report(
         "1197",
         "replaced_during_recovery",
-        "a recovered placeholder counts as a pod that was started, so real pods are submitted before all are there",
+        ("a recovered placeholder counts as a started pod, so real pods are submitted before the gang is reserved"),
         "real_pods_wait_for_the_gang",
         rewritten("restart", _placeholders_count, "a placeholder that is bound counts as a real pod that was started"),
         parameters=RESTART,
@@ -192,7 +192,7 @@ NODES = (
         "terminated_pods_recovered",
         "pods that have ended are recovered, and bring their application back",
         "ends_are_final",
-        rewritten("restart", _ended_too, "pods that have ended are not left out of what is recovered"),
+        rewritten("restart", _ended_too, "recovery includes pods that have ended"),
         parameters=RESTART,
         consequences=(
             "deadlock_free",
@@ -216,7 +216,7 @@ NODES = (
     report(
         "1920",
         "parent_limit_without_usage",
-        "all of the user's limit in a parent queue is taken to be free, whatever is used of it",
+        "the user's usage is ignored when its limit in a parent queue is checked",
         "user_within_limit",
         without_guard("allocate_placeholder", "user_used"),
         parameters={"apps": 2, "size": 1, "queues": Queues.TWO_LEAVES, "user_limit": 1, "timers": Timers.OFF},
@@ -224,7 +224,7 @@ NODES = (
     report(
         "2012",
         "limit_reset",
-        "when the configuration is read anew a limit is reset, though it is still in it",
+        "reloading the configuration resets a limit that is still configured",
         "user_within_limit",
         with_update("update_configuration", "limit", lambda _: 0),
         parameters={**THREE, "user_limit": 1, "config_updates": 1},
@@ -232,7 +232,7 @@ NODES = (
     report(
         "631",
         "nothing_of_a_type_not_listed",
-        "a type that the maximum of a queue does not list is taken for one of which it may use nothing",
+        "a resource type that a queue's maximum omits is treated as limited to 0",
         "every_admitted_gang_is_decided",
         with_guard("allocate_placeholder", "(parent_used + 1) <= 4", _nothing_where_nothing_is_listed),
         with_guard("allocate_real", "(parent_used + 1) <= 4", _nothing_where_nothing_is_listed),
@@ -248,7 +248,7 @@ NODES = (
     report(
         "2789",
         "rejected_for_a_type_not_listed",
-        "the least maximum on a path is nothing of a type that one level does not list, so a gang is too large",
+        "the smallest maximum on the queue path is 0 for a type that one level omits, so the gang is rejected",
         "oversized_gangs_are_rejected",
         rewritten("accept_application", _least_of_all_levels, "a leaf that lists no maximum counts as one of 0"),
         parameters={"leaf_quota": 0},
@@ -257,9 +257,9 @@ NODES = (
     report(
         "3148",
         "head_room_used_twice",
-        "each leaf asks the autoscaler for nodes as if all of the parent's head room were its own",
+        "each leaf asks the autoscaler for nodes as if it had all of the parent's headroom",
         "nodes_are_wanted_for_head_room",
-        rewritten("tell_autoscaler", _each_leaf, "what one leaf asks for is not taken from the parent's head room"),
+        rewritten("tell_autoscaler", _each_leaf, "one leaf's requests are not subtracted from the parent's headroom"),
         parameters={
             "apps": 2,
             "queues": Queues.TWO_LEAVES,
@@ -272,7 +272,7 @@ NODES = (
     report(
         "",
         "no_quota",
-        "the head room of a queue is not looked at when a placeholder is allocated",
+        "a queue's headroom is ignored when a placeholder is allocated",
         "quota_on_every_level",
         without_guard("allocate_placeholder", "leaf_used"),
         parameters={"apps": 2, "leaf_quota": 2, "timers": Timers.OFF},

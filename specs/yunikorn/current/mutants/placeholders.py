@@ -20,7 +20,7 @@ from specs.yunikorn.current.timers import (
 
 PREEMPTION: Final = {"preemptions": 1, "repaired": True}
 DELETION: Final = {"deletions": 1, "repaired": True}
-RELEASED_TOO: Final = "a victim is chosen, released or not"
+RELEASED_TOO: Final = "a victim is chosen even if it is already released"
 MEMORY: Final = {"nodes": 3, "memory": 3, "placeholder_memory": 2, "real_memory": 1}
 SMALLER: Final = {"placeholder": 2, "capacity": 4}
 
@@ -135,23 +135,23 @@ PLACEHOLDERS = (
     report(
         "528",
         "second_release",
-        "a replacement that is confirmed twice is looked up in the core without asking whether it is still there",
+        "a second confirmation of a replacement uses a placeholder that no longer exists",
         "core_does_not_crash",
-        rewritten("ignore_confirmation", _trusting, "whether the replaced placeholder is still there is not asked"),
+        rewritten("ignore_confirmation", _trusting, "the replaced placeholder is assumed to exist"),
         parameters={"duplicates": 1},
     ),
     report(
         "3379",
         "replacement_without_a_pod",
-        "a confirmed replacement whose real pod is parked no more is taken for one that has it",
+        "a confirmed replacement dereferences a real pod that has been unlinked",
         "core_does_not_crash",
-        rewritten("confirm_without_real_pod", _unchecked, "whether a real pod is parked is not asked"),
+        rewritten("confirm_without_real_pod", _unchecked, "the placeholder is assumed to have a real pod"),
         parameters={"node_removals": 1, "repaired": True},
     ),
     report(
         "677",
         "messages_cross",
-        "the release of a pod that ends while the core allocates it is taken for that of an ask",
+        "the release of a pod that ends during its allocation is treated as the release of an ask",
         "gone_pods_are_released",
         with_action("confirm_removal", _ask_release, "the core ignores the release of an ask that is allocated"),
         without_update("hear_allocation", "confirm"),
@@ -178,7 +178,7 @@ PLACEHOLDERS = (
     report(
         "2146",
         "replaces_a_victim",
-        "the replacement does not look at the mark of a preempted placeholder",
+        "a preempted placeholder can be chosen for replacement",
         "released_for_one_reason",
         with_guard("replace_on_same_node", "mark[a, p]", also(Reason.PREEMPTED)),
         with_guard("replace_on_other_node", "mark[a, p]", also(Reason.PREEMPTED)),
@@ -187,7 +187,7 @@ PLACEHOLDERS = (
     report(
         "3188",
         "victim_is_released",
-        "victims for the pod of a daemon set are chosen and marked without looking whether they are released already",
+        "victims for a DaemonSet pod are marked even if they are already released",
         "released_for_one_reason",
         rewritten("preempt_placeholder", _choose(Reason.NONE, Reason.REPLACED, Reason.TIMEOUT), RELEASED_TOO),
         with_action("preempt_placeholder", _mark, "the victim is marked in a step of its own"),
@@ -200,10 +200,10 @@ PLACEHOLDERS = (
     report(
         "3190",
         "released_before_it_is_marked",
-        "that a victim is not released is checked first and marked later, when a replacement or a timeout has taken it",
+        "a victim is checked first and marked later, when a replacement or timeout may have released it",
         "released_for_one_reason",
         rewritten("preempt_placeholder", _choose(Reason.NONE), "a victim is chosen if it is not released"),
-        with_action("preempt_placeholder", _mark, "the victim is marked later, whatever became of it"),
+        with_action("preempt_placeholder", _mark, "the victim is marked later without another check"),
         parameters=PREEMPTION,
         consequences=(
             "parked_pod_has_its_placeholder",
@@ -213,7 +213,7 @@ PLACEHOLDERS = (
     report(
         "3003",
         "preempts_twice",
-        "what is preempted already is not left out of the victims",
+        "preempted pods can be chosen as victims again",
         "victims_are_preempted_once",
         with_guard("preempt_placeholder", "Reason.NONE", also(Reason.PREEMPTED)),
         parameters={"preemptions": 2, "repaired": True},
@@ -221,15 +221,15 @@ PLACEHOLDERS = (
     report(
         "2025",
         "echo",
-        "the shim's confirmation of a preemption is sent back to it as one more release",
+        "the shim's confirmation of a preemption is echoed back as another release",
         "confirmations_are_not_echoed",
-        rewritten("confirm_removal", _echoes, "a confirmed preemption is told to the shim once more"),
+        rewritten("confirm_removal", _echoes, "a confirmed preemption is sent to the shim again"),
         parameters=PREEMPTION,
     ),
     report(
         "2926",
         "removed_at_once_not_counted",
-        "placeholders that go with all that their application has, when it is removed, are not counted as timed out",
+        "placeholders of a removed application are not counted as timed out",
         "placeholders_that_go_are_counted",
         without_update("remove_application", "timed_out"),
         parameters={"app_removals": 1},
@@ -249,7 +249,7 @@ PLACEHOLDERS = (
     report(
         "1242",
         "waits_for_used_placeholders",
-        "whether a real ask has to wait for a placeholder is judged by all of the group, not by those that are left",
+        "a real ask waits for a placeholder if its group ever had one, even when none is left",
         "every_real_ask_is_served",
         with_guard("allocate_real", "count[a] >", _all_of_the_group),
         parameters={"size": 1, "reals": 2},
@@ -276,7 +276,7 @@ PLACEHOLDERS = (
     report(
         "1712",
         "node_keeps_the_difference",
-        "when a smaller pod replaces its placeholder the node changes one of its two totals only",
+        "when a smaller pod replaces its placeholder, the node updates only one of its two totals",
         "node_usage_is_what_is_on_it",
         without_update("confirm_on_same_node", "due_node"),
         parameters=SMALLER,
@@ -284,7 +284,7 @@ PLACEHOLDERS = (
     report(
         "",
         "no_room_looked_at",
-        "Y18: the room of another node is not looked at when a replacement goes there",
+        "Y18: the room of another node is ignored when a replacement goes there",
         "node_capacity",
         with_guard("replace_on_other_node", "node_used", first_half),
         parameters={"apps": 2, "size": 1, "capacity": 1},
@@ -292,7 +292,7 @@ PLACEHOLDERS = (
     report(
         "",
         "no_memory_looked_at",
-        "whether a pod fits on a node is judged by the first resource only",
+        "only the first resource is checked when a pod is placed on a node",
         "node_capacity",
         with_guard("allocate_placeholder", "due_memory", first_half),
         with_guard("replace_on_other_node", "due_memory", first_half),
@@ -302,7 +302,7 @@ PLACEHOLDERS = (
     report(
         "",
         "loses_the_ask",
-        "a parked pod whose placeholder is deleted by hand stays parked behind nothing",
+        "a real pod keeps waiting to replace a placeholder that was deleted",
         "parked_pod_has_its_placeholder",
         without_update("confirm_removal", "linked"),
         parameters=DELETION,
@@ -315,9 +315,9 @@ PLACEHOLDERS = (
     report(
         "",
         "times_out_real_asks",
-        "the placeholder timeout takes whatever is pending for a placeholder ask",
+        "the placeholder timeout treats every pending ask as a placeholder",
         "only_placeholders_time_out",
-        rewritten("placeholder_timeout", _takes_all, "the timeout takes real asks, too"),
+        rewritten("placeholder_timeout", _takes_all, "the timeout also releases real asks"),
         parameters=PREEMPTION,
         consequences=(
             "deadlock_free",

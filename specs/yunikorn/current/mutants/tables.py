@@ -31,7 +31,7 @@ TABLES = (
     report(
         "",
         "from_accepted",
-        "an application whose placeholders time out has completed",
+        "an application whose placeholders time out becomes Completed",
         "accepted_is_left_as_published",
         with_update("placeholder_timeout", "core", _instead(Core.RESUMING, Core.EXPIRED)),
         consequences=("terminal_holds_nothing",),
@@ -39,7 +39,7 @@ TABLES = (
     report(
         "",
         "from_running",
-        "an application completes with its last pod, without a while in which more may come",
+        "an application completes with its last pod, skipping Completing",
         "running_is_left_as_published",
         with_update("finish_pod", "core", _instead(Core.COMPLETING, Core.COMPLETED)),
         consequences=("terminal_holds_nothing",),
@@ -47,14 +47,14 @@ TABLES = (
     report(
         "",
         "from_completing",
-        "an application that is done has failed",
+        "a finished application becomes Failed",
         "completing_is_left_as_published",
         with_update("completing_timeout", "core", _instead(Core.COMPLETED, Core.FAILED)),
     ),
     report(
         "",
         "from_resuming",
-        "an application runs when its placeholders are gone, before a pod of it does",
+        "an application runs once its placeholders are gone, before any of its pods does",
         "resuming_is_left_as_published",
         with_update("confirm_removal", "core", _instead(Core.ACCEPTED, Core.RUNNING)),
         consequences=("running_applications_are_counted",),
@@ -62,7 +62,7 @@ TABLES = (
     report(
         "",
         "from_failing",
-        "an application that fails completes",
+        "a Failing application becomes Completed",
         "failing_is_left_as_published",
         with_update("confirm_removal", "core", _instead(Core.FAILED, Core.COMPLETED)),
         parameters=HARD,
@@ -85,7 +85,7 @@ TABLES = (
     report(
         "",
         "unbound_by_a_copy",
-        "an allocation that is told again is taken for the first: the task of a bound placeholder is to be bound anew",
+        "a repeated allocation message makes the shim bind a bound placeholder again",
         "task_follows_its_table",
         with_update("hear_allocation", "task", lambda _: Task.ALLOCATED),
         parameters={"duplicates": 1},
@@ -119,7 +119,7 @@ TABLES = (
     report(
         "",
         "never_times_out",
-        "Y23: the placeholder timeout never fires, so a gang that does not fit waits for ever",
+        "Y23: the placeholder timeout never fires, so a gang that does not fit waits forever",
         "every_admitted_gang_is_decided",
         disabled("placeholder_timeout"),
         parameters={"nodes": 1, "capacity": 1},

@@ -171,7 +171,7 @@ def test_what_a_machine_is_asked_about_sizes_is_unknown(asked: str) -> None:
         ASKED[asked](m)
         return m
 
-    with pytest.raises(Unreadable, match=r"^jobs is asked of the machine at .*test_family_uses\.py:\d+"):
+    with pytest.raises(Unreadable, match=r"^jobs is read from the machine at .*test_family_uses\.py:\d+"):
         family_of(build, {"jobs": 2, "slots": 2})
 
 
