@@ -20,16 +20,16 @@ HEAD = """# The rules that the specs follow
 
 Specs, mutants and `gangproof lint` cite the rules of the systems' designs by number, as in Y11. This page lists each
 rule with the actions and properties that state it, or with the reason why it is left out. YuniKorn's code of today has
-[a table of its own](../specs/yunikorn/current/README.md) for the same rules.
+[a table of its own](../specs/yunikorn/current/reference.md) for the same rules.
 
-`python tests/examples/test_rules_page.py` writes this page from the READMEs of the specs.
+`python tests/examples/test_rules_page.py` writes this page from the reference pages of the specs.
 """
 
 
 def page() -> str:
     parts = [HEAD]
     for letter, count, title, folder in TABLES:
-        readme = f"specs/{folder}/README.md"
+        readme = f"specs/{folder}/reference.md"
         rows = re.findall(rf"^\| {letter}\d+ \|.*", (ROOT / readme).read_text(encoding="utf-8"), re.MULTILINE)
         assert [row.split()[1] for row in rows] == [f"{letter}{n + 1}" for n in range(count)]
         assert all(row.split(" | ")[1] == RULES[row.split()[1]] for row in rows)

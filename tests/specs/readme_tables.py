@@ -1,8 +1,4 @@
-"""The tables of actions and properties in the READMEs of the shipped specs, from the docstrings; as a script it writes
-them anew.
-
-They stand between two comments. A README's table is of all machines that it has figures of, in every edition.
-"""
+"""The tables of actions and properties in each spec's reference.md. Run this file to rewrite them."""
 
 from __future__ import annotations
 
@@ -26,20 +22,16 @@ END: Final = "<!-- end -->"
 SECTION: Final = re.compile(re.escape(BEGIN) + r"\n.*?" + re.escape(END) + r"\n", re.DOTALL)
 
 
-BY_HAND: Final = ("gang", "autoscaled_gang")
-"""Their tables say more; tests of their own hold them."""
-
-
 def readmes(spec: str) -> Iterator[tuple[Path, tuple[str, ...]]]:
-    """The READMEs that tell of ``spec``, each with the editions that it tells of."""
+    """The reference pages that tell of ``spec``, each with the editions that it tells of."""
     folder = Path(str(importlib.import_module(SHIPPED[spec]).__file__)).parent
     names = editions(spec_function(spec))
-    own = [(folder / each / "README.md", (each,)) for each in names if (folder / each / "README.md").exists()]
-    yield from own or [(folder / "README.md", names or ("",))]
+    own = [(folder / each / "reference.md", (each,)) for each in names if (folder / each / "reference.md").exists()]
+    yield from own or [(folder / "reference.md", names or ("",))]
 
 
 def machines(spec: str, readme: Path, names: Iterable[str]) -> Iterator[Machine]:
-    """The machines that the README has figures of, and those that have what no figure is of."""
+    """The machines that the page has figures of, and those that have what no figure is of."""
     scopes = [row.split() if row != "(default)" else [] for row in rows(_figures(readme))]
     for edition in names:
         chosen = [f"edition={edition}"] if edition else []
@@ -48,14 +40,14 @@ def machines(spec: str, readme: Path, names: Iterable[str]) -> Iterator[Machine]
         for scope in scopes:
             named = [each for each in scope if each.startswith("edition=")]
             if not named or named == chosen:
-                # A README may have figures of two specs, or of one edition only; other tests hold them.
+                # A page may have figures of two specs, or of one edition only; other tests hold them.
                 with contextlib.suppress(SpecLoadError):
                     yield load_spec(spec, scope if named else [*chosen, *scope])
 
 
 def _figures(readme: Path) -> str:
-    """The README with the figures: that of the system, if this one has none."""
-    text, above = readme.read_text(encoding="utf-8"), readme.parent.parent / "README.md"
+    """The page with the figures: that of the system, if this one has none."""
+    text, above = readme.read_text(encoding="utf-8"), readme.parent.parent / "reference.md"
     return above.read_text(encoding="utf-8") if not rows(text) and above.exists() else text
 
 
@@ -77,18 +69,11 @@ def documented(spec: str, readme: Path, names: Iterable[str]) -> tuple[Docs, Doc
 
 def written(readme: Path, actions: Docs, properties: Docs) -> str:
     """The tables, with the comments around them."""
-    lines = ["## Actions", "", "| action | what happens |", "|---|---|"]
+    lines = ["## Actions", "", "| action | meaning |", "|---|---|"]
     lines += [f"| `{name}` | {_first(doc)} |" for name, (_, doc) in actions.items()]
-    lines += ["", "## Properties", "", "| property | kind | what must hold |", "|---|---|---|"]
+    lines += ["", "## Properties", "", "| property | kind | meaning |", "|---|---|---|"]
     lines += [f"| `{name}` | {kind} | {_first(doc)} |" for name, (kind, doc) in properties.items()]
-    pages = sorted(readme.parent.glob("*.life_cycle.md")) or sorted(readme.parent.parent.glob("*.life_cycle.md"))
-    links = ", ".join(f"[{page.name}]({_link(readme, page)})" for page in pages)
-    lines += ["", f"Pictures and tables of the life cycles: {links}."]
     return "\n".join([BEGIN, *lines, END]) + "\n"
-
-
-def _link(readme: Path, page: Path) -> str:
-    return page.name if page.parent == readme.parent else f"../{page.name}"
 
 
 def _first(doc: str) -> str:
@@ -98,7 +83,7 @@ def _first(doc: str) -> str:
 
 if __name__ == "__main__":
     for each in SHIPPED:
-        for file, those in () if each in BY_HAND else readmes(each):
+        for file, those in readmes(each):
             text = file.read_text(encoding="utf-8")
             assert SECTION.search(text), f"{file} has no place for its tables"
             table = written(file, *documented(each, file, those))

@@ -1,6 +1,4 @@
-"""A README's table of the rules of a design: each is followed by the actions and properties that it names, or left out
-and why. The table and the docstrings must cite each other: a rule that a docstring claims is in its row, and the other
-way round."""
+"""A spec's table of design rules. The table and the docstrings must cite each other."""
 
 from __future__ import annotations
 

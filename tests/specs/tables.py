@@ -1,8 +1,9 @@
-"""The tables of a spec's README that say what is found in which scope, and what is found there."""
+"""The tables of a spec's reference.md, and what the explorer finds for their rows."""
 
 from __future__ import annotations
 
 import re
+from pathlib import Path
 
 from model import semantics
 from model.explore import explore
@@ -15,6 +16,11 @@ _ROW = re.compile(
     r"\| (?P<depth>\d+) \| (?P<answer>.+) \|$",
     re.MULTILINE,
 )
+
+
+def reference(folder: Path) -> str:
+    """The reference.md in ``folder``, with links to upstream reduced to their text."""
+    return re.sub(r"\[([^]]+)\]\(https://[^)]+\)", r"\1", (folder / "reference.md").read_text(encoding="utf-8"))
 
 
 def rows(readme: str) -> dict[str, re.Match[str]]:

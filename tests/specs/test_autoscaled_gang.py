@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import csv
-import re
 from collections.abc import Mapping
 from pathlib import Path
 from typing import Any
@@ -12,7 +11,6 @@ import pytest
 from autoscaled_gang_by_hand import World
 from tables import assert_same_counts
 
-import specs.autoscaled_gang
 from model.explore import explore
 from model.language import Machine, PropertyKind
 from model.semantics import Semantics
@@ -28,7 +26,6 @@ from specs.ray.parameters import Edition
 # A tracer would take more time here than the tests do; what they run is run by others too.
 pytestmark = pytest.mark.no_cover
 
-README = (Path(specs.autoscaled_gang.__file__).parent / "README.md").read_text(encoding="utf-8")
 
 # What may follow each state in Ray 2.48.
 with (Path(__file__).parent / "data" / "ray-transitions.csv").open(encoding="utf-8") as file:
@@ -310,21 +307,3 @@ def test_the_largest_sizes_can_be_explored() -> None:
     assert explore(gang(apps=10, size=100, nodes=10), max_states=10).coverage.distinct_states
     largest = autoscaled_gang(apps=10, size=100, instances=9, retries=9)
     assert explore(largest, max_states=10).coverage.distinct_states
-
-
-# ---- rules
-
-
-def test_readme_and_docstrings_cite_the_same_rules() -> None:
-    """Each action and each property names the rules of its row, and the table of rules has those and no others."""
-    machines = [autoscaled_gang(vanish=True), autoscaled_gang(kuberay=True)]
-    docs = {e.name: e.doc for m in machines for e in (*m.actions, *m.properties)}
-    cited = {name: set(re.findall(r"\b[YR]\d+\b", doc)) for name, doc in docs.items()}
-    assert all(cited.values())
-    rows = {
-        name: set(re.findall(r"\b[YR]\d+\b", rest))
-        for name, rest in re.findall(r"^\| `(\w+)`(?: \([^)]*\))? \| (.*) \|$", README, re.MULTILINE)
-    }
-    assert rows == {name: rules for name, rules in cited.items() if not name.endswith("_is_left_as_allowed")}
-    listed = re.findall(r"^\| ([YR]\d+) \|", README, re.MULTILINE)
-    assert listed == sorted(set().union(*cited.values()), key=lambda rule: (rule[0] == "R", int(rule[1:])))

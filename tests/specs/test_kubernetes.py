@@ -1,4 +1,4 @@
-"""The specs of Kubernetes PodGroups, composite groups, coscheduling and Kueue: what their READMEs say is found."""
+"""The specs of Kubernetes, coscheduling, Kueue and the autoscaled gang answer as their reference pages say."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 from rules import Rules
 from samples import one_in
-from tables import found, load, rows, told
+from tables import found, load, reference, rows, told
 
 import specs
 from model.explore import explore
@@ -26,11 +26,11 @@ from specs.kubernetes import Cycle, kubernetes
 pytestmark = pytest.mark.no_cover
 
 FOLDER = Path(str(specs.__file__)).parent
-NAMES = ("kubernetes", "composite", "coscheduling", "kueue")
+NAMES = ("kubernetes", "composite", "coscheduling", "kueue", "autoscaled_gang")
 
 
 def readme(spec: str) -> str:
-    return (FOLDER / spec / "README.md").read_text(encoding="utf-8")
+    return reference(FOLDER / spec)
 
 
 ROWS = {(spec, parameters): row for spec in NAMES for parameters, row in rows(readme(spec)).items()}

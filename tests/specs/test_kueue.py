@@ -6,7 +6,7 @@ import re
 from pathlib import Path
 
 import pytest
-from tables import assert_same_counts, load, violated
+from tables import assert_same_counts, load, reference, violated
 
 import specs.kueue
 from model.explore import explore
@@ -17,7 +17,7 @@ from specs._support.loading import SpecLoadError, load_spec
 pytestmark = pytest.mark.no_cover
 
 FOLDER = Path(specs.kueue.__file__).parent
-README = (FOLDER / "README.md").read_text(encoding="utf-8")
+REFERENCE = reference(FOLDER)
 FINDINGS = sorted((FOLDER / "findings").glob("*.md"))
 
 
@@ -36,7 +36,6 @@ def test_todays_code_violates_it_without_a_fault_and_repaired_it_does_not(file: 
     assert traces
     assert all(Semantics(load("kueue", parameters)).replay(trace) is None for trace in traces)
     assert violated(explore(load("kueue", f"{parameters} repaired=true"))) == {}
-    assert f"(findings/{file.name})" in README
 
 
 @pytest.mark.parametrize(
@@ -55,7 +54,7 @@ def test_the_golden_interpreter_agrees(parameters: str) -> None:
 
 @pytest.mark.slow
 @pytest.mark.parametrize(
-    "row", re.findall(r"^\| (nominal=[^|]+) \| ([\d,]+) \| ([\d,]+) \| (\d+) \|$", README, re.MULTILINE)
+    "row", re.findall(r"^\| (nominal=[^|]+) \| ([\d,]+) \| ([\d,]+) \| (\d+) \|$", REFERENCE, re.MULTILINE)
 )
 def test_a_larger_scope_holds(row: tuple[str, ...]) -> None:
     verdict = explore(load("kueue", row[0]))

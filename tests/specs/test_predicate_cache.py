@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 from rules import Rules
-from tables import assert_same_counts, found, load, rows, told, vacuous, violated
+from tables import assert_same_counts, found, load, reference, rows, told, vacuous, violated
 
 import specs.predicate_cache
 from model.explore import explore
@@ -19,8 +19,8 @@ from specs.predicate_cache.selectors import Operator, Requirement, Selection
 pytestmark = pytest.mark.no_cover
 
 FOLDER = Path(specs.predicate_cache.__file__).parent
-README = (FOLDER / "README.md").read_text(encoding="utf-8")
-ROWS = rows(README)
+REFERENCE = reference(FOLDER)
+ROWS = rows(REFERENCE)
 NEVER = {"all_jobs_can_run", "every_job_is_scheduled", "no_suitable_node_is_refused"}
 
 
@@ -77,7 +77,7 @@ def test_editions_differ_for_pods_without_a_role_only() -> None:
 
 # ---- rules
 
-RULES = Rules("T", README, [predicate_cache()])
+RULES = Rules("T", REFERENCE, [predicate_cache()])
 
 
 def test_no_rule_is_lost() -> None:

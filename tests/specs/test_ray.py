@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 from samples import one_in
-from tables import assert_same_counts, found, load, rows, told, vacuous, violated
+from tables import assert_same_counts, found, load, reference, rows, told, vacuous, violated
 
 import specs.ray
 from gangproof.cli import run
@@ -24,8 +24,8 @@ from specs.ray.life_cycle import published
 # A tracer would take more time here than the tests do; what they run is run by others too.
 pytestmark = pytest.mark.no_cover
 
-README = (Path(specs.ray.__file__).parent / "README.md").read_text(encoding="utf-8")
-ROWS = rows(README)
+REFERENCE = reference(Path(specs.ray.__file__).parent)
+ROWS = rows(REFERENCE)
 SMALL = [name for name, row in ROWS.items() if int(row["states"].replace(",", "")) < 100_000]
 
 

@@ -1,5 +1,4 @@
-"""Every rule of Ray's design text is in the README's table: with the actions and properties that follow it, or left out
-and why; and every finding and every action is told of."""
+"""Ray's reference page lists every design rule, action, property and upstream bug."""
 
 from __future__ import annotations
 
@@ -8,13 +7,14 @@ from pathlib import Path
 
 import pytest
 from rules import Rules
+from tables import reference
 
 import specs.ray
 from specs.ray import Edition, Timers, ray
 from specs.ray.mutants import MUTANTS
 
 FOLDER = Path(specs.ray.__file__).parent
-README = (FOLDER / "README.md").read_text(encoding="utf-8")
+REFERENCE = reference(FOLDER)
 # Together these have every action and every property.
 MACHINES = (
     ray(),
@@ -26,7 +26,7 @@ MACHINES = (
     ray(vanish=False, crash=False),
     ray(split=True, jobs=1),
 )
-RULES = Rules("R", README, MACHINES)
+RULES = Rules("R", REFERENCE, MACHINES)
 
 
 def test_no_rule_is_lost() -> None:
@@ -39,11 +39,11 @@ def test_a_rule_is_followed_or_left_out_with_a_reason(rule: str) -> None:
 
 
 def test_every_action_and_property_is_in_the_readme() -> None:
-    rows = set(re.findall(r"^\| `(\w+)` \|", README, re.MULTILINE))
+    rows = set(re.findall(r"^\| `(\w+)` \|", REFERENCE, re.MULTILINE))
     names = {each.name for m in MACHINES for each in (*m.actions, *m.properties)}
     assert rows == names
 
 
 def test_every_report_of_the_museum_is_in_the_readme() -> None:
-    rows = re.findall(r"^\| ((?:kube)?ray#\d+) \| .+ \| `(\w+)` \| \d+ \|$", README, re.MULTILINE)
+    rows = re.findall(r"^\| ((?:kube)?ray#\d+) \| .+ \| `(\w+)` \| \d+ \|$", REFERENCE, re.MULTILINE)
     assert rows == [(m.report, m.violated) for m in MUTANTS if m.report]

@@ -1,4 +1,4 @@
-"""What the READMEs say of the reports that were re-created: which property each breaks, and in how many steps."""
+"""The mutants of upstream bugs violate the properties that the reference pages name, in as many steps."""
 
 from __future__ import annotations
 
@@ -7,6 +7,7 @@ from collections import defaultdict
 from pathlib import Path
 
 import pytest
+from tables import reference
 
 import specs
 from specs._support.trials import run_trials
@@ -18,8 +19,8 @@ ROOT = Path(specs.__file__).parent
 REPORTS = {(spec, m.name): m for spec in SHIPPED for m in mutants(spec) if m.report}
 ROWS = [
     [cell.strip() for cell in line.strip("|").split("|")]
-    for page in sorted(ROOT.glob("**/README.md"))
-    for line in page.read_text(encoding="utf-8").splitlines()
+    for page in sorted(ROOT.glob("**/reference.md"))
+    for line in reference(page.parent).splitlines()
     if line.startswith("|")
 ]
 

@@ -6,6 +6,7 @@ import re
 from pathlib import Path
 
 import pytest
+from tables import reference
 
 import specs
 from specs.registry import SHIPPED, mutants
@@ -17,8 +18,8 @@ OURS = ("volcano", "kueue", "predicate_cache")
 
 
 def told(folder: str) -> set[str]:
-    """The reports that begin a row of a table in the READMEs of a folder."""
-    lines = [line for page in ROOT.glob(f"{folder}/README.md") for line in page.read_text("utf-8").splitlines()]
+    """The reports that begin a row of a table in the reference pages of a folder."""
+    lines = [line for page in ROOT.glob(f"{folder}/reference.md") for line in reference(page.parent).splitlines()]
     cells = [line.strip("| ").split(" | ")[0] for line in lines if line.startswith("| ")]
     return {report for cell in cells for report in re.findall(r"[\w-]+#\d+", cell)}
 

@@ -8,6 +8,7 @@ from collections import Counter
 from pathlib import Path
 
 import pytest
+from tables import reference
 
 import specs
 from specs.registry import mutants
@@ -19,8 +20,8 @@ _ROW = re.compile(r"^\| ((?:[\w-]+#\d+(?:, )?)+) \| (.+) \|$", re.MULTILINE)
 
 
 def tables(spec: str) -> tuple[list[str], dict[str, str]]:
-    """Reports that a README has as mutants, and those that it has not, with the reason."""
-    text = (FOLDER / spec / "README.md").read_text(encoding="utf-8")
+    """Reports that a reference page has as mutants, and those that it has not, with the reason."""
+    text = reference(FOLDER / spec)
     told: list[str] = []
     left: dict[str, str] = {}
     for ids, rest in _ROW.findall(text):

@@ -1,4 +1,4 @@
-"""Every rule of "Namespace fair share" is in the README's table: with what follows it, or left out and why.
+"""Every rule of "Namespace fair share" is in the reference page's table: with what follows it, or left out and why.
 
 The table and the docstrings must cite each other.
 """
@@ -10,12 +10,13 @@ from pathlib import Path
 
 import pytest
 from rules import Rules
+from tables import reference
 
 import specs.volcano
 from specs.volcano import Edition, Layout, volcano
 from specs.volcano.reclaim import volcano_reclaim
 
-README = (Path(specs.volcano.__file__).parent / "README.md").read_text(encoding="utf-8")
+REFERENCE = reference(Path(specs.volcano.__file__).parent)
 # Together these have every action and every property.
 MACHINES = (
     volcano(),
@@ -25,7 +26,7 @@ MACHINES = (
     volcano_reclaim(jobs=2, minimum=2, preempt=True),
     volcano_reclaim(repaired=True),
 )
-RULES = Rules("V", README, MACHINES)
+RULES = Rules("V", REFERENCE, MACHINES)
 
 
 def test_no_rule_is_lost() -> None:

@@ -10,7 +10,7 @@ import pytest
 from hypothesis import event, given, settings
 from hypothesis import strategies as st
 from samples import one_in
-from tables import assert_same_counts, found, load, rows, told, vacuous, violated
+from tables import assert_same_counts, found, load, reference, rows, told, vacuous, violated
 
 import specs.yunikorn.seed
 from model.explore import explore
@@ -25,8 +25,8 @@ from specs.yunikorn.seed.parameters import scope
 # A tracer would take more time here than the tests do; what they run is run by others too.
 pytestmark = pytest.mark.no_cover
 
-README = (Path(specs.yunikorn.seed.__file__).parent / "README.md").read_text(encoding="utf-8")
-ROWS = rows(README)
+REFERENCE = reference(Path(specs.yunikorn.seed.__file__).parent)
+ROWS = rows(REFERENCE)
 STUCK = "no_starving_gangs"
 
 
@@ -171,7 +171,7 @@ def test_no_scope_is_vacuous_and_only_progress_can_be_violated(p: dict[str, Any]
         assert STUCK in violated(verdict)
 
 
-LARGER = dict(re.findall(r"^\| (apps=\d capacity=4 quota=7) \| ([\d,]+ \| [\d,]+ \| \d+) \|$", README, re.MULTILINE))
+LARGER = dict(re.findall(r"^\| (apps=\d capacity=4 quota=7) \| ([\d,]+ \| [\d,]+ \| \d+) \|$", REFERENCE, re.MULTILINE))
 
 
 def larger(parameters: str, *, every_property: bool) -> None:

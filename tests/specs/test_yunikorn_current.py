@@ -11,7 +11,7 @@ from pathlib import Path
 
 import pytest
 from samples import one_in
-from tables import assert_same_counts, found, load, rows, told
+from tables import assert_same_counts, found, load, reference, rows, told
 
 import specs.yunikorn.current
 from model.explore import explore
@@ -28,8 +28,8 @@ from specs.registry import mutants
 pytestmark = pytest.mark.no_cover
 
 HERE = Path(specs.yunikorn.current.__file__).parent
-README = (HERE / "README.md").read_text(encoding="utf-8")
-ROWS = rows(README)
+REFERENCE = reference(HERE)
+ROWS = rows(REFERENCE)
 CURRENT = "edition=current"
 
 
@@ -84,7 +84,7 @@ def test_each_event_has_a_scope_in_which_the_spec_holds(event: str) -> None:
 # ---- capacity and quotas
 
 BINDS = re.findall(
-    r"^\| (node|leaf|parent|root) \| (.+) \| (.+) \| (node_capacity|quota_on_every_level) \|$", README, re.MULTILINE
+    r"^\| (node|leaf|parent|root) \| (.+) \| (.+) \| (node_capacity|quota_on_every_level) \|$", REFERENCE, re.MULTILINE
 )
 GUARDS = {"node": "node_used", "leaf": "leaf_used", "parent": "(parent_used + 1) <= {quota}", "root": "<= total"}
 """What the guard of a level reads."""
@@ -238,7 +238,7 @@ def test_the_museum_has_its_reports() -> None:
     assert len(reports) >= 25
     assert all(re.fullmatch(r"YUNIKORN-\d+", report) for report in reports)
     assert all(m.lines <= 10 for m in mutants("yunikorn"))
-    listed = set(re.findall(r"^\| (YUNIKORN-\d+) \|", README, re.MULTILINE))
+    listed = set(re.findall(r"^\| (YUNIKORN-\d+) \|", REFERENCE, re.MULTILINE))
     assert reports <= listed
 
 
@@ -256,7 +256,7 @@ GATHERED = (Path(__file__).parent / "data" / "yunikorn_reports.txt").read_text(e
 
 def test_a_report_is_in_the_museum_or_left_out_for_a_reason() -> None:
     modelled = {m.report for m in mutants("yunikorn") if m.report}
-    table = README.split("Looked at and not modelled:")[1].split("\n## ")[0]
+    table = REFERENCE.split("## Reports without a mutant")[1].split("\n## ")[0]
     left_out = re.findall(r"^\| ((?:[\w-]+#?\d+(?:, )?)+) \| .{10,} \|$", table, re.MULTILINE)
     ids = [each for row in left_out for each in row.split(", ")]
     assert len(ids) == len(set(ids))

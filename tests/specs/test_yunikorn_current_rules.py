@@ -1,5 +1,4 @@
-"""Every rule of YuniKorn's design is in the README's table: with the actions and properties that follow it in the code
-of today, or left out and why. The table and the docstrings must cite each other."""
+"""The current edition follows every rule of YuniKorn's design, or says why not."""
 
 from __future__ import annotations
 
@@ -8,11 +7,12 @@ from pathlib import Path
 
 import pytest
 from rules import Rules
+from tables import reference
 
 import specs.yunikorn.current
 from specs.yunikorn.current import Style, yunikorn_current
 
-README = (Path(specs.yunikorn.current.__file__).parent / "README.md").read_text(encoding="utf-8")
+REFERENCE = reference(Path(specs.yunikorn.current.__file__).parent)
 # Together these have every action and every property.
 MACHINES = (
     yunikorn_current(
@@ -29,7 +29,7 @@ MACHINES = (
     yunikorn_current(size=5),
     yunikorn_current(split_timeout=True, async_asks=True, user_limit=2, config_updates=1, autoscaler=True),
 )
-RULES = Rules("Y", README, MACHINES)
+RULES = Rules("Y", REFERENCE, MACHINES)
 
 
 def test_no_rule_is_lost() -> None:

@@ -1,9 +1,4 @@
-"""Every rule of the design is in the README's table: with the actions and properties that follow it, or left out and
-why.
-
-The table and the docstrings must cite each other: a rule that a docstring claims is in its row, and the other way
-round.
-"""
+"""The design edition follows every rule of YuniKorn's design, or says why not."""
 
 from __future__ import annotations
 
@@ -11,11 +6,12 @@ from pathlib import Path
 
 import pytest
 from rules import Rules
+from tables import reference
 
 import specs.yunikorn.seed
 from specs.yunikorn.seed import Policy, Queues, yunikorn_seed
 
-README = (Path(specs.yunikorn.seed.__file__).parent / "README.md").read_text(encoding="utf-8")
+REFERENCE = reference(Path(specs.yunikorn.seed.__file__).parent)
 # Together these have every action and every property.
 MACHINES = (
     yunikorn_seed(),
@@ -23,7 +19,7 @@ MACHINES = (
     yunikorn_seed(size=(3, 5)),
     yunikorn_seed(queues=Queues.TWO_LEAVES),
 )
-RULES = Rules("Y", README, MACHINES)
+RULES = Rules("Y", REFERENCE, MACHINES)
 
 
 def test_no_rule_is_lost() -> None:

@@ -42,6 +42,7 @@ def of_events(
     for event in events:
         if event.type == Subject.APP and event.subject not in plain:
             by_app.setdefault(event.subject, []).append(event)
+    refuse(len(by_app) > _MAX_APPS, f"more than {_MAX_APPS} gangs", given, "apps")
     faults: Counter[str] = Counter()
     gangs = [_gang_of_events(own, faults, given) for own in by_app.values()]
     refuse(plain and any(gang.size == 1 for gang in gangs), "gangs of one beside plain applications", given, "size")
@@ -150,7 +151,6 @@ def of_dumps(applications: Iterable[Fields], nodes: int, given: Mapping[str, str
 
 def _sizes(gangs: Sequence[_Gang], nodes: int, given: Mapping[str, str]) -> dict[str, object]:
     refuse(not gangs, "no application with task groups")
-    refuse(len(gangs) > _MAX_APPS, f"more than {_MAX_APPS} gangs", given, "apps")
     states = {state for gang in gangs for state in gang.states}
     refuse("REJECTED" in states, "a rejected application", given, "size", "quota", "leaf_quota")
     refuse({"FAILING", "RESUMING"} <= states, "both Soft and Hard gangs")
