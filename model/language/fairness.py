@@ -86,9 +86,9 @@ def strong(action: Callable[..., Any] | Action | Each, *others: Callable[..., An
 
 
 def each(action: Callable[..., Any] | Action, *parameters: str) -> Each:
-    """Every combination of the action's arguments separately; with ``parameters``, of those only, the rest being any.
+    """Apply fairness to each combination of the action's arguments, or only of those named in ``parameters``.
 
-    The outcome of a ``choose()`` is never meant separately.
+    Fairness never applies to the outcomes of a ``choose()``.
     """
     found = _declared("each()", action)
     if not found.parameters:

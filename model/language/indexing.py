@@ -47,7 +47,7 @@ class ComputedElement(NoPythonValue, ABC, Generic[S_co]):
         return self._name
 
     def is_none(self) -> Expr:
-        """Whether it is no element."""
+        """Whether it is none."""
         symbol = bound_symbol(self._sort)
         return Quantified("all", (symbol,), ~self._holds(symbol))
 

@@ -137,7 +137,7 @@ class Machine(DataDeclarations, Displayed):
         return found
 
     def rename(self, sort: type[Sort], names: Sequence[str]) -> None:
-        """Give the elements of ``sort`` the names that people know them by; one for each, all different."""
+        """Name the elements of ``sort``. The names must be distinct."""
         declared = self.sorts[sort]
         self.sorts[sort] = replace(declared, names=checks.element_names(sort, declared.size, names))
 
@@ -308,7 +308,7 @@ class Machine(DataDeclarations, Displayed):
         return body
 
     def sometimes(self, body: F) -> F:
-        """Holds in some reachable state: guards against a spec that can do nothing."""
+        """Holds in some reachable state: use it to check that the spec can make progress."""
         self._property(PropertyKind.SOMETIMES, body, self.properties)
         return body
 
@@ -336,12 +336,12 @@ class Machine(DataDeclarations, Displayed):
         return liveness.declaration(self, PropertyKind.LEADS_TO, body, fairness)
 
     def terminal(self, body: F) -> F:
-        """A state where it holds may have no step: an intended end, not a deadlock."""
+        """Declare an intended end: a state where ``body`` holds is not a deadlock."""
         self._property(PropertyKind.TERMINAL, body, self.terminals)
         return body
 
     def initially(self, body: F) -> F:
-        """Narrows the initial states to those where it holds."""
+        """Restrict the initial states to those where ``body`` holds."""
         self._property(PropertyKind.INITIALLY, body, self.initial_constraints)
         return body
 
@@ -350,15 +350,15 @@ class Machine(DataDeclarations, Displayed):
         return enabling.enabled(self._action_of(action, "enabled()"), arguments)
 
     def any_enabled(self, *, but: Sequence[Callable[..., Any] | Action] = ()) -> Expr:
-        """Whether any action can fire, those in ``but`` not counted. Every action must be declared before."""
+        """Whether any action can fire, except those in ``but``. Declare all actions first."""
         left_out = [self._action_of(a, "any_enabled(but=...)") for a in but]
         self._actions_fixed_at = where()
         return enabling.any_enabled([a for a in self.actions if not any(a is b for b in left_out)])
 
     def progress(self, *, but: Sequence[Callable[..., Any]] = ()) -> Fairness:
-        """The fairness that some action is taken as long as any is enabled, those in ``but`` not counted.
+        """The fairness that some action is taken as long as any is enabled, except those in ``but``.
 
-        Every action must be declared before.
+        Declare all actions first.
         """
         left_out = [self._action_of(a, "progress(but=...)") for a in but]
         self._actions_fixed_at = where()

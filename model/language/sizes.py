@@ -66,7 +66,7 @@ class Size:
         at = spec_line(sys._getframe(1))
         in_raise = linecache.getline(at.file, at.line).lstrip().startswith("raise ")
         into = self._record.told if in_raise or self._record.failed else self._record.uses
-        into.append(Use(self._name, "becomes a text", at))
+        into.append(Use(self._name, "is converted to a string", at))
         return str(self._number)
 
     def _compare(self, other: object, how: Callable[[Any, Any], Any]) -> Any:
@@ -152,7 +152,7 @@ def _method(name: str, what: str) -> Callable[..., Any]:
     return use
 
 
-_CALCULATION: Final = "is calculated with"
+_CALCULATION: Final = "is used in arithmetic"
 for _name in ("add", "sub", "mul", "floordiv", "truediv", "mod", "pow", "lshift", "rshift", "and", "or", "xor"):
     _plain = f"{_name}_" if _name in ("and", "or") else _name
     setattr(Size, f"__{_name}__", _recorded(_plain, _CALCULATION))

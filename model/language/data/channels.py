@@ -75,7 +75,7 @@ class Channel(NoPythonValue, Handle):
         return self._store.lose_action
 
     def send(self, **fields: Any) -> None:
-        """Puts a message in, with a value for every field. Several in one action keep their order."""
+        """Send a message with a value for every field. Messages of one action keep their order."""
         use = f"{self._name}.send()"
         current, of = in_action(use), self._store.type
         values = of.check(use, fields)
@@ -85,9 +85,9 @@ class Channel(NoPythonValue, Handle):
         self._store.pending(current, self._over).send(current, values)
 
     def receive(self, **fields: Any) -> Message:
-        """Takes a message out: the action happens only if there is one with these ``fields``.
+        """Receive a message with these ``fields``. The action is enabled only if there is one.
 
-        The first message of a queue, any of a bag. Fields that are not given can be read from what is returned.
+        This is the first message of a FIFO channel, or any with ``Order.ANY``. The result has its other fields.
         """
         use = f"{self._name}.receive()"
         current, of = at_top(use), self._store.type
@@ -100,11 +100,11 @@ class Channel(NoPythonValue, Handle):
         return self._store.length_now(self._over)
 
     def is_empty(self) -> Expr:
-        """Whether it holds none."""
+        """Whether the channel is empty."""
         return compare("==", self.length(), 0)
 
     def is_full(self) -> Expr:
-        """Whether it holds as many as it can."""
+        """Whether the channel is full."""
         return compare("==", self.length(), self._store.capacity)
 
     def count(self, **fields: Any) -> Expr:
@@ -118,7 +118,7 @@ class Channel(NoPythonValue, Handle):
         return compare(">", self.count(**fields), 0)
 
     def consistent(self) -> Expr:
-        """What is true of its cells in every reachable state: an invariant for provers that do not explore."""
+        """The channel's representation invariant, for use in proofs."""
         return self._store.consistent(self._over)
 
     if not TYPE_CHECKING:

@@ -154,7 +154,7 @@ class DataDeclarations:
     def clock(
         self, *timers: Timer[Any], name: str = "tick", unless: Callable[[], Operand] | None = None
     ) -> Callable[[], None]:
-        """The action, called ``name``, by which a unit of time passes for ``timers``; not where ``unless`` holds."""
+        """Declare the action ``name``, which advances ``timers`` by one unit unless ``unless`` holds."""
         return cast("Callable[[], None]", declare_clock(self._machine, timers, name, unless))
 
     @property

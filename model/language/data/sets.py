@@ -75,7 +75,7 @@ class SetValue(NoPythonValue, Generic[T]):
         return quantified("count", symbols, self._holds(symbols))
 
     def is_empty(self) -> Expr:
-        """Whether it has none."""
+        """Whether the set is empty."""
         symbols = fresh(self._sorts)
         return quantified("all", symbols, negation(self._holds(symbols)))
 
@@ -173,15 +173,15 @@ class BoundedSet(SetValue[T], Handle):
             self._variable._write((*self._over, *symbols), value)
 
     def add(self, element: T | ComputedElement[T]) -> None:
-        """``element`` is in the set after the step."""
+        """Add ``element``."""
         self._write(element, "add", True)
 
     def discard(self, element: T | ComputedElement[T]) -> None:
-        """``element`` is not in the set after the step."""
+        """Remove ``element``."""
         self._write(element, "discard", False)
 
     def assign(self, value: SetValue[T]) -> None:
-        """After the step the set is what ``value`` is before it."""
+        """Replace the set by ``value``."""
         symbols = fresh(self._sorts)
         self._assign("assign", symbols, self._other(value, "assign()")._holds(symbols))
 

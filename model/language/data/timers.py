@@ -80,7 +80,7 @@ class Timer(Derived, Generic[I]):
         return compare(">", read(self.variable, self._indices(elements, "running")), EXPIRED)
 
     def expired(self, *elements: I) -> Expr:
-        """Whether its time is over, and nobody has handled it."""
+        """Whether it has expired and is not yet turned off."""
         return compare("==", read(self.variable, self._indices(elements, "expired")), EXPIRED)
 
     def off(self, *elements: I) -> Expr:
@@ -88,16 +88,16 @@ class Timer(Derived, Generic[I]):
         return compare("==", read(self.variable, self._indices(elements, "off")), OFF)
 
     def left(self, *elements: I) -> Expr:
-        """Units left; 0 where it does not run."""
+        """The units left, or 0 if it is not running."""
         value = read(self.variable, self._indices(elements, "left"))
         return ite(compare(">", value, EXPIRED), value, 0)
 
     # ---- in an action
 
     def start(self, *elements: I, units: Operand | None = None) -> None:
-        """From now it has ``units`` left, ``most`` by default; also where it runs. With 0 it has expired.
+        """Start or restart the timer with ``units``, by default ``most``. With 0 it expires at once.
 
-        More than ``most``, or less than 0, is a fault.
+        A value outside 0 to ``most`` is a violation.
         """
         indices = self._indices(elements, "start")
         value = integer(self.most if units is None else units, f"{self.name}.start()")
@@ -109,11 +109,11 @@ class Timer(Derived, Generic[I]):
         self.variable._write(indices, value)
 
     def stop(self, *elements: I) -> None:
-        """It is off after the step, whatever it was."""
+        """Turn the timer off."""
         self.variable._write(self._indices(elements, "stop"), OFF)
 
     def expire(self, *elements: I) -> None:
-        """The action happens only where the timer has expired, and switches it off."""
+        """Require that the timer has expired, and turn it off."""
         current = at_top(f"{self.name}.expire()")
         current.guards.append(Guard(self.expired(*elements), where()))
         self.stop(*elements)

@@ -45,19 +45,19 @@ class Chapter:
 CHAPTERS: Final = (
     Chapter(
         "Sorts",
-        "A spec speaks of kinds of things. A sort is a class; `m.sort` says how many of them there are.",
+        "A sort is a finite set of things, declared as a subclass of `Sort`.",
         ("sort", "rename"),
         Machine,
         "m.",
     ),
     Chapter(
         "Variables and constants",
-        "What a state is made of. A domain is `bool`, an enum, or a `range` of integers.",
+        "A domain is `bool`, an enum, or a `range` of integers.",
         ("variable", "scalar", "constant", "initially"),
         Machine,
         "m.",
     ),
-    Chapter("Initial values", "Where a variable may start with one of several.", ("one_of",)),
+    Chapter("Initial values", "", ("one_of",)),
     Chapter(
         "Actions",
         "A function whose parameters are sorts. Reads see the state before the step, and all writes happen at once.",
@@ -80,43 +80,43 @@ CHAPTERS: Final = (
     ),
     Chapter(
         "Properties",
-        "A decorated function that returns the condition; its name and docstring are what people read.",
+        "A decorated function that returns the condition; its name and docstring appear in the results.",
         ("always", "step", "sometimes", "possible", "eventually", "leads_to", "auxiliary"),
         Machine,
         "m.",
     ),
     Chapter("In a step property", "", ("after",)),
     Chapter(
-        "Fairness", "What runs are assumed to do; each liveness property names its own.", ("weak", "strong", "each")
+        "Fairness", "Each liveness property states the fairness that it assumes.", ("weak", "strong", "each")
     ),
-    Chapter("Fairness of everything", "", ("progress",), Machine, "m."),
+    Chapter("Progress", "", ("progress",), Machine, "m."),
     Chapter(
         "Data",
-        "Each of these is made of plain variables, and a trace shows it as one value.",
+        "These are built from plain variables, and a trace shows each as one value.",
         ("set", "element", "record", "channel", "timer", "clock"),
         Machine,
         "m.",
     ),
     Chapter("Fields of records and messages", "", ("record",)),
     Chapter(
-        "Of a set", "", ("add", "discard", "assign", "clear", "contains", "is_empty", "size"), BoundedSet, "waiting."
+        "Set methods", "", ("add", "discard", "assign", "clear", "contains", "is_empty", "size"), BoundedSet, "waiting."
     ),
-    Chapter("Of an element or none", "", ("is_", "is_none"), ElementScalar, "holder."),
-    Chapter("Of a record", "", ("assign",), Record, "pod."),
+    Chapter("Element methods", "", ("is_", "is_none"), ElementScalar, "holder."),
+    Chapter("Record methods", "", ("assign",), Record, "pod."),
     Chapter(
-        "Of a channel",
+        "Channel methods",
         "",
         ("send", "receive", "has", "count", "length", "is_empty", "is_full", "consistent"),
         Channel,
         "line.",
     ),
-    Chapter("Of a timer", "", ("start", "stop", "expire", "running", "expired", "off", "left"), Timer, "timeout."),
+    Chapter("Timer methods", "", ("start", "stop", "expire", "running", "expired", "off", "left"), Timer, "timeout."),
 )
 
 
 def page() -> str:
     """The whole reference, as Markdown."""
-    text = ["# The language of specs", "", _preface(), ""]
+    text = ["# Spec language reference", "", _preface(), ""]
     for chapter in CHAPTERS:
         text += [f"## {chapter.title}", ""]
         if chapter.about:
@@ -124,7 +124,7 @@ def page() -> str:
         for word in chapter.words:
             text += [f"### `{chapter.shown}{word}{_signature(getattr(chapter.of, word))}`", ""]
             text += [_described(getattr(chapter.of, word)), ""]
-    text += ["## Choices by name", "", "| name | values | |", "|---|---|---|"]
+    text += ["## Enums", "", "| name | values | |", "|---|---|---|"]
     for kind in (data_words.Order, data_words.Delivery):
         values = ", ".join(f"`{kind.__name__}.{member.name}`" for member in kind)
         text.append(f"| `{kind.__name__}` | {values} | {_first_line(kind)} |")
@@ -141,11 +141,9 @@ def left_out() -> set[str]:
 
 
 def _preface() -> str:
-    return """Written from the docstrings of [model/language](../model/language/__init__.py). The
-[tutorial](tutorial.md) has a first spec and the mistakes that Python invites;
-[model/semantics/__init__.py](../model/semantics/__init__.py) says exactly what a spec means.
-Below, `m` is a `Machine`; an operand is an
-expression, a number, a boolean or a member of an enum."""
+    return """Start with the [tutorial](tutorial.md). This page is generated from the docstrings of
+[model/language](../model/language/__init__.py), and [the interpreter](../model/semantics/__init__.py) defines the semantics.
+Below, `m` is a `Machine`. Wherever an expression is expected, an integer, a boolean or an enum member also works."""
 
 
 def _signature(word: Callable[..., Any]) -> str:

@@ -1,6 +1,6 @@
-"""The table of docs/conformance.md: how many logs are refused after one record was spoilt, in each format.
+"""The table of docs/conformance.md: how many logs are refused after one record was corrupted, in each format.
 
-Each log has to conform before it is spoilt. Of a spoilt one that still conforms, the run that explains it is replayed
+Each log has to conform before it is corrupted. Of a corrupted one that still conforms, the run that explains it is replayed
 by the interpreter; ``pytest -s`` prints these cases.
 """
 
@@ -24,8 +24,10 @@ import test_simulated_log
 import test_yunikorn_log
 from ray_lines import lines_of
 from test_ray_real_log import played
+from test_yunikorn_real_logs import LOGS
 from yunikorn_events import dumps_of, events_of
 
+import gangproof
 from gangproof import simulated_logs
 from model.conform import Ending, Log, conform
 from model.errors import FileError
@@ -44,7 +46,7 @@ SEEDS = range(3 * RUNS)
 
 @dataclass(frozen=True)
 class Source:
-    """Logs as lines. A line that ``record`` matches may be spoilt; altering gives the match another of ``values``.
+    """Logs as lines. A line that ``record`` matches may be corrupted; altering gives the match another of ``values``.
     ``stamp`` matches a time or an id: it stays in place when lines are swapped."""
 
     machine: Callable[[], Machine]
@@ -126,7 +128,7 @@ SOURCES = {
 }
 
 
-def spoilt(source: Source, lines: list[str], how: str, chance: Random) -> tuple[list[str], list[str]]:
+def corrupted(source: Source, lines: list[str], how: str, chance: Random) -> tuple[list[str], list[str]]:
     """The log with one record dropped, swapped with the next, doubled or altered; and the lines concerned."""
     records = [n for n, line in enumerate(lines) if re.search(source.record, line)]
     at, new = chance.choice(records), list(lines)
@@ -146,7 +148,7 @@ def spoilt(source: Source, lines: list[str], how: str, chance: Random) -> tuple[
 
 @pytest.mark.slow
 @pytest.mark.parametrize("name", SOURCES)
-def test_how_many_spoilt_logs_are_refused(name: str, ask_ray: Any, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_how_many_corrupted_logs_are_refused(name: str, ask_ray: Any, monkeypatch: pytest.MonkeyPatch) -> None:
     source, engine = SOURCES[name], importlib.import_module("model.conform.conform")
     machine = source.machine()
     program = engine.pack(machine)
@@ -161,7 +163,7 @@ def test_how_many_spoilt_logs_are_refused(name: str, ask_ray: Any, monkeypatch: 
     for seed, lines in zip(range(RUNS), itertools.islice(usable, RUNS), strict=True):
         assert conform(machine, source.read(machine, lines, "log")).ending is Ending.CONFORMS, seed
         for how in KINDS:
-            changed, concerned = spoilt(source, lines, how, Random(f"{how} {seed}"))
+            changed, concerned = corrupted(source, lines, how, Random(f"{how} {seed}"))
             try:
                 found = conform(machine, source.read(machine, changed, "log"))
             except FileError as error:
@@ -175,6 +177,27 @@ def test_how_many_spoilt_logs_are_refused(name: str, ask_ray: Any, monkeypatch: 
                 assert found.run is not None
                 assert Semantics(machine).replay(found.run) is None
                 print(how, "conforms:", *concerned)
+    check_row(name, refused)
+
+
+def check_row(name: str, refused: Counter[str]) -> None:
     row = f"| {name} | {' | '.join(str(refused[how]) for how in KINDS)} |"
     print(row)
     assert row in (Path(__file__).parents[3] / "docs" / "conformance.md").read_text()
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("edition", ["", "current"])
+def test_how_many_corrupted_real_logs_are_refused(edition: str, tmp_path: Path) -> None:
+    logs, path = [as_lines(each["events"]) for each in LOGS.values()], tmp_path / "events.json"
+    source = SOURCES["`yunikorn`"]
+    refused: Counter[str] = Counter()
+    for seed, how in itertools.product(range(RUNS), KINDS):
+        changed, concerned = corrupted(source, logs[seed % len(logs)], how, Random(f"{how} {seed}"))
+        path.write_text("\n".join(changed))
+        found = gangproof.conform("yunikorn", path, **({"edition": edition} if edition else {}))
+        if found.ending is Ending.DIVERGES:
+            refused[how] += 1
+        else:
+            print(how, "conforms:", *concerned)
+    check_row(f"`yunikorn`, real core, {'inferred parameters' if edition else 'audit'}", refused)
