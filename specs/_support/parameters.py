@@ -74,10 +74,8 @@ def parameters_of(function: Callable[..., Machine]) -> list[Parameter]:
         kinds = _kinds(hint)
         if not kinds:
             raise ParameterError(
-                (
-                    f"{function.__name__}: parameter {p.name} must be an int, a bool, an enum or a tuple of int, "
-                    f"not {getattr(hint, '__name__', hint)}"
-                )
+                f"{function.__name__}: parameter {p.name} must be an int, a bool, an enum or a tuple of int, "
+                f"not {getattr(hint, '__name__', hint)}"
             )
         found.append(_parameter(p.name, kinds, p.default, edition))
     return found
@@ -135,7 +133,7 @@ def check_product(values: Mapping[str, int], most: int) -> None:
 def check_member(name: str, value: object, kind: type[enum.Enum]) -> None:
     """ValueError that names the parameter and what is possible, if ``value`` is no member of ``kind``."""
     if not isinstance(value, kind):
-        raise ValueError(f"{name} must be one of {', '.join((str(m.value) for m in kind))}, not {value!r}")
+        raise ValueError(f"{name} must be one of {', '.join(str(m.value) for m in kind)}, not {value!r}")
 
 
 def check_each(name: str, values: tuple[int, ...], count: int, of: str, least: int = 1, most: int = 1000) -> None:

@@ -147,7 +147,7 @@ def test_a_finding_is_shown_by_its_parameters(parameters: str, name: str, last: 
         ),
         (["types=2", "max_workers=1", "reconfigure=true"], "types=2 requires late_launches=0, reconfigure=false"),
         (["max_nodes=1"], "max_nodes requires types=2"),
-        (["retries=-1"], "ray: retries is an integer from 0 to 9, found -1"),
+        (["retries=-1"], "ray: retries must be an integer from 0 to 9, not -1"),
         (["late_launches=1"], "late_launches requires timers=free"),
         (["split=true", "timers=free"], "split requires timers=off or slow"),
         (["edition=2.48"], "ray: edition: expected seed|design|current, found '2.48'"),

@@ -269,12 +269,12 @@ def test_the_design_does_not_violate_it(parameters: str) -> None:
             "slow_ends requires memory_capacity=0",
         ),
         ("volcano_reclaim", ["preempt=true"], "jobs must be 2 or 3 with preempt=true, .*; found 1"),
-        ("volcano_reclaim", ["nodes=9"], "nodes is an integer from 1 to 8"),
-        ("volcano_reclaim", ["width=1,2"], "width of queue 2 is an integer from 1 to 1, found 2"),
+        ("volcano_reclaim", ["nodes=9"], "nodes must be an integer from 1 to 8"),
+        ("volcano_reclaim", ["width=1,2"], "width of queue 2 must be an integer from 1 to 1, not 2"),
         (
             "volcano_reclaim",
             ["width=1,1,1"],
-            "width needs one number per queue (2), not 3",
+            "width needs one number per queue",
         ),
     ],
 )

@@ -278,7 +278,7 @@ def test_a_report_is_in_the_museum_or_left_out_for_a_reason() -> None:
         (["leaf_quota=5"], "leaf_quota must be at most quota, which is 4; found 5"),
         (["memory=2"], "memory, placeholder_memory and real_memory must be set together; found 2, 0, 0"),
         (["config_updates=1"], "config_updates requires a user_limit to raise; found 1"),
-        (["restarts=3"], "restarts is an integer from 0 to 2, found 3"),
+        (["restarts=3"], "restarts must be an integer from 0 to 2, not 3"),
         (["style=firm"], "yunikorn: style: expected soft|hard, found 'firm'"),
     ],
 )

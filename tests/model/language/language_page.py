@@ -86,9 +86,7 @@ CHAPTERS: Final = (
         "m.",
     ),
     Chapter("In a step property", "", ("after",)),
-    Chapter(
-        "Fairness", "Each liveness property states the fairness that it assumes.", ("weak", "strong", "each")
-    ),
+    Chapter("Fairness", "Each liveness property states the fairness that it assumes.", ("weak", "strong", "each")),
     Chapter("Progress", "", ("progress",), Machine, "m."),
     Chapter(
         "Data",
