@@ -298,8 +298,8 @@ def test_a_view_that_sees_too_little_is_told() -> None:
     ("spec", "scope", "message"),
     [
         ("yunikorn", "edition=current", "the slice of yunikorn requires edition=design, found current"),
-        ("yunikorn", "size=2,3", "a slice has one size for all; found (2, 3)"),
-        ("yunikorn", "capacity=2,3", "a slice has one capacity for all; found (2, 3)"),
+        ("yunikorn", "size=2,3", "a slice needs a single value of size, not (2, 3)"),
+        ("yunikorn", "capacity=2,3", "a slice needs a single value of capacity, not (2, 3)"),
         (
             "kubernetes",
             "cycle=pod_by_pod misfits=0",

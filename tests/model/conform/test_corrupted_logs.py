@@ -1,7 +1,7 @@
 """The table of docs/conformance.md: how many logs are refused after one record was corrupted, in each format.
 
-Each log has to conform before it is corrupted. Of a corrupted one that still conforms, the run that explains it is replayed
-by the interpreter; ``pytest -s`` prints these cases.
+Each log must conform before it is corrupted. If it still does, the interpreter replays the run that explains it.
+``pytest -s`` prints these cases.
 """
 
 from __future__ import annotations

@@ -140,8 +140,9 @@ def left_out() -> set[str]:
 
 def _preface() -> str:
     return """Start with the [tutorial](tutorial.md). This page is generated from the docstrings of
-[model/language](../model/language/__init__.py), and [the interpreter](../model/semantics/__init__.py) defines the semantics.
-Below, `m` is a `Machine`. Wherever an expression is expected, an integer, a boolean or an enum member also works."""
+[model/language](../model/language/__init__.py), and [the interpreter](../model/semantics/__init__.py)
+defines the semantics. Below, `m` is a `Machine`. An integer, a boolean or an enum member
+works wherever an expression does."""
 
 
 def _signature(word: Callable[..., Any]) -> str:
