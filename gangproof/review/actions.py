@@ -10,8 +10,16 @@ from gangproof.fixes import Problem
 from gangproof.review.build import Review
 from reference.cluster import ReasonCode
 from solver_placement.explain.diagnosis import Diagnosis, Outlook
+from solver_placement.verification import Question
 
 _EXAMPLES: Final = 2
+_TITLES: Final = {
+    Question.DEADLOCK: ("Gangs can deadlock", "Gangs are deadlocked"),
+    Question.BELOW_MINIMUM: ("A gang can fall below its minimum", "A gang is below its minimum"),
+    Question.QUOTA: ("A quota can be exceeded", "A quota is not honoured"),
+    Question.NEVER_STARTS: ("A gang can wait forever", "A gang cannot start"),
+}
+"""For a possible run, and for the snapshot itself."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -34,10 +42,9 @@ def actions(review: Review) -> Iterator[Action]:
         if violations := check.result.violations:
             first = violations[0]
             evidence = [f"{gang}: {reason}" for gang, reason in first.reasons.items()][:_EXAMPLES]
-            when = "now" if first.in_snapshot else "in a possible run"
             covered.update(check.result.gangs)
             yield Action(
-                f"“{check.title.capitalize()}” is violated {when}",
+                _TITLES[check.result.question][first.in_snapshot],
                 check.summary,
                 evidence,
                 f"check-{number}",

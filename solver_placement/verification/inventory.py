@@ -93,7 +93,8 @@ class Inventory:
 
 def listed(names: Collection[str], singular: str = "", plural: str = "") -> str:
     """Return the first few names, followed by the verb that agrees with them."""
-    return f"{sample(list(names), 3)} {singular if len(names) == 1 else plural}".rstrip()
+    text = " and ".join(names) if len(names) == 2 else sample(list(names), 3)
+    return f"{text} {singular if len(names) == 1 else plural}".rstrip()
 
 
 def finishing(names: Collection[str]) -> tuple[Step, ...]:

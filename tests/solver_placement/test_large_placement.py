@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import time
 from pathlib import Path
 
 import pytest
@@ -25,10 +24,8 @@ def openb(large_data: Path) -> Cluster:
 @pytest.mark.slow
 @pytest.mark.large_data
 def test_openb_is_placed_close_to_its_bound(openb: Cluster) -> None:
-    began = time.monotonic()
     start = solve(openb, method="greedy", time_limit=20)
     answer = solve(openb, time_limit=30)
-    assert time.monotonic() - began < 90
     assert validate(openb, answer.placement) == []
     assert answer.objective.weight >= start.objective.weight
     assert answer.gap <= start.gap

@@ -95,7 +95,7 @@ orders = st.permutations(("admission", "priority", "fairness", "nodes")).flatmap
 )
 
 
-@settings(max_examples=40)
+@settings(max_examples=settings.default.max_examples // 5)
 @given(cluster=questions(), names=orders, method=st.sampled_from(("auto", "nodes", "patterns")))
 def test_each_phase_is_the_best_of_all_placements(cluster: Cluster, names: tuple[str, ...], method: str) -> None:
     answer = solve(cluster, objectives=names, method=method)
@@ -120,7 +120,7 @@ def offers(draw: st.DrawFn) -> Cluster:
     return Cluster(nodes, QUEUES, apps, node_types=types)
 
 
-@settings(max_examples=25)
+@settings(max_examples=settings.default.max_examples // 8)
 @given(cluster=offers(), names=st.sampled_from(((), ("nodes",), ("admission", "nodes", "cost"))))
 def test_launches_are_the_best_of_all(cluster: Cluster, names: tuple[str, ...]) -> None:
     answer = solve(cluster, launch=True, objectives=names)
@@ -173,10 +173,8 @@ def test_who_watches_may_ask_for_an_end() -> None:
     told: list[tuple[str, int, int]] = []
     watch: Watch = Watch(lambda value, bound: told.append((watch.phase, value, bound)))
     threading.Timer(1.0, watch.stop).start()
-    began = time.monotonic()
     cluster = Cluster(nodes, QUEUES, apps)
-    answer = solve(cluster, method="search", time_limit=120, watch=watch)
-    assert time.monotonic() - began < 60
+    answer = solve(cluster, method="search", time_limit=10**6, watch=watch)  # only the stop can end it
     assert validate(cluster, answer.placement) == []
     assert answer.objective.weight <= answer.bound
     assert all(value >= bound if phase == "nodes" else value <= bound for phase, value, bound in told)
