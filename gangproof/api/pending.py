@@ -9,7 +9,7 @@ from dataclasses import dataclass, replace
 from gangproof.api.arguments import with_checked_limits
 from gangproof.api.inputs import RAY, Input, check_policy, is_ray_input, paths_of, reading
 from gangproof.errors import UsageError
-from gangproof.systems import run_scheduler
+from gangproof.systems import default_policy, run_scheduler
 from reference.cluster import Caveat, Cluster, Placement
 from reference.cluster.features import reduce_with_caveats
 from reference.errors import InputError, sample
@@ -33,6 +33,7 @@ from solver_placement.explain import (
     explain_pending as explain_fit,
 )
 from solver_placement.explain.ray_demand import diagnose_ray
+from solver_placement.verification.deadlocked import deadlocked
 
 
 @dataclass(frozen=True, slots=True)
@@ -103,10 +104,17 @@ def why_pending(
     check_sizes([app for app in cluster.applications if app.name == name])
     run = run_scheduler(cluster, policy, options)
     placement, deadline = run.placement, time.monotonic() + time_limit
+    is_own = run.policy == default_policy(cluster) and not options
+    stuck = deadlocked(cluster, time_limit / 2) if is_own else {}
     if name is None:
-        pending = diagnose(cluster, run.policy, run, options=options, time_limit=time_limit)
-        return PendingReport(run.policy, pending, placement.admitted, caveats=run.caveats)
-    pending = diagnose(cluster, run.policy, run, options=options, gangs={name}, time_limit=time_limit / 2)
+        diagnoses = diagnose(cluster, run.policy, run, options=options, time_limit=time_limit)
+        pending = (*stuck.values(), *(each for each in diagnoses if each.gang not in stuck))
+        starting = tuple(each for each in placement.admitted if each not in stuck)
+        return PendingReport(run.policy, pending, starting, caveats=run.caveats)
+    if name in stuck:
+        pending, placement = (stuck[name],), Placement((), ())  # the snapshot as it is, before any timeout
+    else:
+        pending = diagnose(cluster, run.policy, run, options=options, gangs={name}, time_limit=time_limit / 2)
     caveats = tuple(each for each in run.caveats if each.gang in ("", name))
     if not pending and policy is None and not cluster.system:
         # The input names no scheduler, so the default policy may have dropped the very rule that blocks the gang.

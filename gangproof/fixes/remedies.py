@@ -2,27 +2,30 @@
 
 from __future__ import annotations
 
+import contextlib
 import itertools
 import re
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from functools import partial
 from typing import Any, Final
 
 import yaml
 
 from gangproof.fixes.edits import Addition, Edit, assign, edited_value
-from gangproof.fixes.setting import Change, Remedy, Scope, Setting, amounts, number, quantity, switch
-from reference.cluster import VCORE, GangStyle, Node, Queue, Resources
+from gangproof.fixes.setting import Change, Remedy, Scope, Setting, amounts, number, one_of, quantity, switch
+from reference.cluster import VCORE, GangStyle, Node, Queue, Resources, TaskGroup
 from reference.cluster.settings.volcano import VolcanoSettings
+from reference.errors import InputError
 from reference.manifests import PlaceOf
 from reference.manifests.amounts import amount_of, kubernetes_resources
 from reference.manifests.objects import CORE
 from reference.manifests.quantity import base_name, is_gpu
 from reference.manifests.templates import at, section, text_at
 from reference.manifests.volcano.configuration import scheduler_conf
-from reference.parsing.document import Field, value_field
+from reference.parsing.document import Field, embedded_yaml, value_field
 
 _POLICY: Final = "yunikorn.apache.org/schedulingPolicyParameters"
+_NAMESPACE_QUOTA: Final = "yunikorn.apache.org/namespace.quota"
 _HOSTNAME: Final = "kubernetes.io/hostname"
 _MAX_WEIGHT: Final = 100
 _MAX_NODE_TYPES: Final = 3
@@ -68,6 +71,13 @@ def _quotas(scope: Scope) -> Iterator[Setting]:
                     what, old, max(demand.amount(name), old), partial(quantity, each, "nominalQuota", name), name
                 )
     namespaces = {gang.namespace for gang in scope.gangs}
+    for space in (each for each in index.of(CORE, "Namespace") if each.name in namespaces):
+        annotation = space.annotations().first(_NAMESPACE_QUOTA)
+        if annotation is not None and scope.source.cluster.system == "yunikorn":
+            with contextlib.suppress(InputError):  # YuniKorn ignores a quota that it cannot read
+                for stated in embedded_yaml(annotation):
+                    what = f"the annotation {_NAMESPACE_QUOTA} of namespace {space.name}"
+                    yield from amounts(what, stated, kubernetes_resources(stated), demand)
     for quota in (*index.of(CORE, "ResourceQuota"), *index.of("scheduling.x-k8s.io", "ElasticQuota")):
         for key in ("hard", "min", "max") if quota.namespace in namespaces else ():
             stated = section(quota.spec, key)
@@ -156,42 +166,49 @@ def _volcano(scope: Scope) -> Iterator[Remedy]:
         filter(None, (scheduler_conf(each.field) for each in index.of(CORE, "ConfigMap"))), None
     )
     if conf is not None:
-        yield from ([switch(text, *edits)] for text, edits in _volcano_switches(conf))
+        yield from ([one_of([Change(text, (edit,)) for text, edit in steps])] for steps in _volcano_switches(conf))
         return
     stock = VolcanoSettings()
     tiers = [{"plugins": [{"name": p.name, **dict.fromkeys(p.disabled, False)} for p in tier]} for tier in stock.tiers]
-    conf = value_field({"actions": ", ".join(stock.actions), "tiers": tiers})
-    for text, edits in _volcano_switches(conf):
+    stock_conf = value_field({"actions": ", ".join(stock.actions), "tiers": tiers})
+
+    def from_stock(text: str, edit: Edit) -> Change:
         config_map = {
             "apiVersion": "v1",
             "kind": "ConfigMap",
             "metadata": {"name": "volcano-scheduler-configmap", "namespace": "volcano-system"},
-            "data": {"volcano-scheduler.conf": yaml.safe_dump(edited_value(conf, edits), sort_keys=False)},
+            "data": {"volcano-scheduler.conf": yaml.safe_dump(edited_value(stock_conf, [edit]), sort_keys=False)},
         }
         addition = Addition(scope.source.collection.documents[-1].document.file, config_map)
-        yield [switch(f"{text}, starting from the stock configuration", additions=(addition,))]
+        return Change(f"{text}, starting from the stock configuration", additions=(addition,))
+
+    yield from ([one_of([from_stock(*step) for step in steps])] for steps in _volcano_switches(stock_conf))
 
 
-def _volcano_switches(conf: Field) -> Iterator[tuple[str, list[Edit]]]:
+def _volcano_switches(conf: Field) -> Iterator[list[tuple[str, Edit]]]:
+    """Yield each change of the scheduler's configuration as a list of steps, the smallest first."""
+
+    def with_actions(names: Iterable[str]) -> Edit:
+        return Edit(conf, "actions", ", ".join(names))
+
     actions = [each.strip() for each in text_at(conf, "actions").split(",")]
     plugins = {text_at(each, "name"): each for tier in conf.list_of("tiers") for each in tier.list_of("plugins")}
     for flag in ("enablePreemptable", "enableReclaimable"):
         if "gang" in plugins and plugins["gang"].mapping().get(flag) is False:
-            yield f"set {flag} of the gang plugin to true", [Edit(plugins["gang"], flag, True)]
+            yield [(f"set {flag} of the gang plugin to true", Edit(plugins["gang"], flag, True))]
     if conf.get("configurations") is None:
         arguments = [{"name": "allocate", "arguments": {"predicateErrorCacheEnable": False}}]
-        yield "set predicateErrorCacheEnable of allocate to false", [Edit(conf, "configurations", arguments)]
+        yield [("set predicateErrorCacheEnable of allocate to false", Edit(conf, "configurations", arguments))]
     if "proportion" in plugins and "capacity" not in plugins:
-        yield "replace the proportion plugin with capacity", [Edit(plugins["proportion"], "name", "capacity")]
+        yield [("replace the proportion plugin with capacity", Edit(plugins["proportion"], "name", "capacity"))]
     for action in ("reclaim", "preempt", "enqueue"):
         if action in actions:
-            yield f"remove the {action} action", [Edit(conf, "actions", ", ".join(a for a in actions if a != action))]
+            yield [(f"remove the {action} action", with_actions(a for a in actions if a != action))]
         elif action != "enqueue":
-            yield f"add the {action} action", [Edit(conf, "actions", ", ".join([*actions, action]))]
-        if action != "enqueue" and action not in actions and "enqueue" in actions:
             # A full cluster enqueues nothing, and only an enqueued job may evict.
-            changed = ", ".join(each for each in (*actions, action) if each != "enqueue")
-            yield f"add the {action} action and remove enqueue", [Edit(conf, "actions", changed)]
+            both = with_actions(a for a in (*actions, action) if a != "enqueue")
+            added = (f"add the {action} action", with_actions([*actions, action]))
+            yield [added, *[(f"add the {action} action and remove enqueue", both)] * ("enqueue" in actions)]
 
 
 def _kueue(scope: Scope) -> Iterator[Remedy]:
@@ -220,6 +237,20 @@ def _kubernetes(scope: Scope) -> Iterator[Remedy]:
     ]
 
 
+def unplaceable(scope: Scope) -> list[str]:
+    """Return the gangs with a pod that no node could run even if it were empty."""
+    nodes = scope.source.cluster.nodes
+    return [
+        gang.name
+        for gang in scope.gangs
+        if any(not any(_can_run(node, group) for node in nodes) for group in gang.task_groups if group.min_member)
+    ]
+
+
+def _can_run(node: Node, group: TaskGroup) -> bool:
+    return node.admits(group.constraints) and node.counted(group.pod_resource).fits_in(node.capacity)
+
+
 def _nodes(scope: Scope) -> Iterator[Setting]:
     """Yield copies of existing nodes: for each kind of pod, of the smallest node that can run it."""
     cluster = scope.source.cluster
@@ -227,7 +258,7 @@ def _nodes(scope: Scope) -> Iterator[Setting]:
     nodes = sorted(cluster.nodes, key=lambda n: (sum(map(is_gpu, n.capacity)), n.capacity.amount(VCORE)))
     for group in (group for gang in scope.gangs for group in gang.task_groups):
         for node in (*models.values(), *nodes):
-            if node.admits(group.constraints) and node.counted(group.pod_resource).fits_in(node.capacity):
+            if _can_run(node, group):
                 models[node.name] = node
                 break
     pods = sum(group.most for app in cluster.applications for group in app.task_groups)

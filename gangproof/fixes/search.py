@@ -12,7 +12,7 @@ from typing import Final
 
 from gangproof.fixes.edits import NotEditable, outermost
 from gangproof.fixes.patches import ObjectPatch, base_directory, object_patches, unified_diff
-from gangproof.fixes.remedies import remedies
+from gangproof.fixes.remedies import remedies, unplaceable
 from gangproof.fixes.setting import Change, Remedy, Scope
 from gangproof.fixes.source import Source
 from gangproof.systems import run_scheduler
@@ -49,6 +49,8 @@ class Problem:
     complete: bool = False
     """Whether the search ended within the time limit."""
     queues: tuple[str, ...] = ()
+    unplaceable: tuple[str, ...] = ()
+    """Those of the gangs that have a pod which fits no node."""
 
     @property
     def name(self) -> str:
@@ -62,6 +64,7 @@ class Fixes:
 
     problems: tuple[Problem, ...] = ()
     base: Path = Path()
+    is_quick: bool = False
 
 
 def find_fixes(*paths: str | Path, system: str | None = None, time_limit: float = 60.0, quick: bool = False) -> Fixes:
@@ -75,7 +78,7 @@ def find_fixes(*paths: str | Path, system: str | None = None, time_limit: float 
         return Fixes()
     search = _Search(source, time.monotonic() + time_limit)
     problems = [each for each in search.problems(time_limit) if each.question or not quick]
-    return Fixes(tuple(search.solve(each, quick) for each in problems), search.base)
+    return Fixes(tuple(search.solve(each, quick) for each in problems), search.base, quick)
 
 
 class _OutOfTime(Exception):
@@ -126,6 +129,7 @@ class _Search:
             self._seconds()
             gangs = self._source.cluster.gangs()
             scope = Scope(self._source, tuple(gangs[name].definition for name in problem.gangs), problem.queues)
+            problem = replace(problem, unplaceable=tuple(unplaceable(scope)))
             for remedy in remedies(scope):
                 if (fix := self._smallest(problem, [each for each in remedy if each.steps > 0])) is not None:
                     found.setdefault(fix.changes, fix)

@@ -73,9 +73,14 @@ class Scope:
         return self.source.collection.notices.source(PlaceOf.QUEUE, queue.name)
 
 
-def switch(text: str, *edits: Edit, additions: tuple[Addition, ...] = ()) -> Setting:
+def switch(text: str, *edits: Edit) -> Setting:
     """Return a setting with a single other value."""
-    return Setting(1, lambda _: Change(text, edits, additions))
+    return one_of([Change(text, edits)])
+
+
+def one_of(changes: Sequence[Change]) -> Setting:
+    """Return a setting with these other values, the smallest change first."""
+    return Setting(len(changes), lambda step: changes[step - 1])
 
 
 def number(what: str, old: int, limit: int, write: Callable[[int], Edit], resource: str = "") -> Iterator[Setting]:

@@ -19,6 +19,7 @@ from reference.cluster.features import RULES, features
 from reference.manifests import System
 from solver_placement import explain
 from solver_placement.verification import Result, Verdict, verify
+from solver_placement.verification.deadlocked import deadlocked
 
 QUICK_FIX_SECONDS = 20.0
 MOST_EXPLAINED = 5
@@ -116,7 +117,7 @@ def build(
         subject,
         checks,
         placed,
-        tuple(_waiting(cluster, placed, budget, options)),
+        tuple(_waiting(cluster, placed, budget, options, deadlocked(cluster, budget.check_seconds, verified.results))),
         tuple(cautions),
         tuple(each for each in verified.results if each.verdict is Verdict.NOT_CHECKED),
         advisories(subject),
@@ -141,7 +142,11 @@ def with_fixes(review: Review, *, time_limit: float = 60.0, quick: bool = False)
 
 
 def _waiting(
-    cluster: Cluster, placed: Placed, budget: Budget, options: Mapping[str, object] | None
+    cluster: Cluster,
+    placed: Placed,
+    budget: Budget,
+    options: Mapping[str, object] | None,
+    stuck: Mapping[str, explain.Diagnosis],
 ) -> Iterator[Waiting]:
     holds, left = cluster.on_hold(), {app.name for app in placed.cluster.applications}
     greedy, optimal = {**holds, **placed.greedy.pending}, {**holds, **placed.solution.placement.pending}
@@ -150,14 +155,16 @@ def _waiting(
     diagnoses = {}
     if placed.run:
         found = explain.diagnose(cluster, placed.policy, placed.run, options=options, time_limit=budget.check_seconds)
-        diagnoses = {each.gang: each for each in found}
+        diagnoses = {each.gang: stuck.get(each.gang, each) for each in found}
     explained = []
     if (
         len(cluster.nodes) <= MAX_DETAILED_NODES
         and not placed.refusals
         and features(placed.cluster) & RULES <= explain.KNOWS
     ):
-        explained = [app.name for app in gangs if app.name in greedy and app.name in left][:MOST_EXPLAINED]
+        explained = [app.name for app in gangs if app.name in greedy and app.name in left - stuck.keys()][
+            :MOST_EXPLAINED
+        ]
     for app in gangs:
         corrections = _corrections(placed, app.name, budget.place_seconds / 20) if app.name in explained else ()
         reasons = greedy.get(app.name, "admitted"), optimal.get(app.name, "admitted")

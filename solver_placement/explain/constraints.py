@@ -294,6 +294,7 @@ def _cordon(cluster: Cluster) -> Iterator[Constraint]:
 
 def _running(cluster: Cluster, app: Application) -> Iterator[Constraint]:
     owner = owners(cluster, app)
+    gangs = cluster.gangs()
     ending = {owner(pod) for pod in cluster.running if not edits.stays(pod)}
     for key, count in sorted(Counter(map(owner, cluster.running)).items()):
         if key == COMPANY:
@@ -303,13 +304,13 @@ def _running(cluster: Cluster, app: Application) -> Iterator[Constraint]:
         whose = f"{'other queues in' if inner else 'queue'} {queue}" if queue else "other queues"
         whose = f"{'gang' if key in ending else 'service'} {application}" if application else whose
         pods = "1 running pod" if count == 1 else f"{count} running pods"
+        relax = f"wait for the running pods of {whose} to end, or preempt them"
+        if key not in ending:
+            relax = f"scale down {whose}"
+        elif (gang := gangs.get(application)) and gang.definition.is_gang and count + gang.succeeded < gang.minimum:
+            pods, relax = pods.replace("running", "bound"), f"delete {whose}, which is below its own minimum"
         yield Constraint(
-            Kind.RUNNING_PODS,
-            queue,
-            application,
-            f"{pods} of {whose}",
-            f"wait for the running pods of {whose} to end, or preempt them" if key in ending else f"scale down {whose}",
-            edits.without_running(owner, key),
+            Kind.RUNNING_PODS, queue, application, f"{pods} of {whose}", relax, edits.without_running(owner, key)
         )
 
 
@@ -325,11 +326,7 @@ def _capacity(cluster: Cluster, app: Application, asked: dict[str, int]) -> Iter
             f"(largest pod {show(name, least)}); "
             f"{show(name, sum(room))} free, at most {show(name, max(room))} on one node"
         )
-        yield Constraint(
-            Kind.NODE_CAPACITY,
-            "",
-            name,
-            text,
-            f"add nodes with {resource_name(name, cluster.system)}, or use larger ones",
-            edits.roomy(app, name),
-        )
+        relax = f"add nodes with {resource_name(name, cluster.system)}, or use larger ones"
+        if name != PODS and 0 < max(node.capacity.amount(name) for node in cluster.nodes) < least:
+            relax = f"add nodes with at least {show(name, least)} {resource_name(name, cluster.system)} each"
+        yield Constraint(Kind.NODE_CAPACITY, "", name, text, relax, edits.roomy(app, name))

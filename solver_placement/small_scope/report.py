@@ -18,7 +18,7 @@ enumerated, up to renaming, and [solved exhaustively](../solver_placement/small_
 name and age, so each case runs under every order of its nodes, gangs, groups and pods. Only cases in which some gang
 fits are counted.
 
-`make small-scope` regenerates this page and [its data](../solver_placement/small_scope/results.json), which also has the
+`make small-scope` regenerates this page and [its data](../solver_placement/small_scope/results.json), which has the
 smallest missed case of every policy. The policies are this project's reference schedulers.
 
 ## What Kubernetes promises

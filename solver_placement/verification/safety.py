@@ -52,7 +52,7 @@ def below_minimum(rules: Rules, runs: Runs, evicts_between_requests: Callable[[]
     if already := _already_below(runs):
         return Result.violated(question, already)
     if rules.is_atomic and not rules.evicts():
-        return Result(question, Verdict.HOLDS, "this configuration never evicts a pod", by_design=True)
+        return Result(question, Verdict.HOLDS, "this configuration never preempts a pod", by_design=True)
     threats = list(itertools.islice(rules.threats(), MAX_THREATS))
     if not threats and (rules.is_atomic or not any(now.gangs[name].minimum > 1 for name in rules.contended)):
         return Result(question, Verdict.HOLDS, "no waiting gang can evict a pod that another gang needs")

@@ -21,6 +21,7 @@ from review_objects import (
     yunikorn_pod,
 )
 
+from gangproof import explain_pending
 from gangproof.fixes import find_fixes
 from gangproof.review import changes, review
 
@@ -149,3 +150,21 @@ def test_reclaim_on_a_full_cluster_needs_enqueue_removed(tmp_path: Path) -> None
         written(tmp_path / "cluster.json", [*VOLCANO, queue("b"), HOG, volcano_job("g", 2)])
     ).problems
     assert [fix.loses for fix in problem.fixes if "reclaim" in fix.changes[0]] == [("default/hog",)]
+
+
+def test_both_sides_of_a_deadlock_are_stuck_although_one_starts_after_the_timeout() -> None:
+    example = Path(__file__).resolve().parents[3] / "examples" / "stuck-gangs"
+    report = explain_pending(example)
+    assert ([each.outlook.value for each in report.pending], report.starting) == (["stuck", "stuck"], ())
+    steps = [step for each in explain_pending(example, gang="speech").explanation.corrections for step in each.steps]
+    assert any(step.startswith("delete gang vision") for step in steps)
+
+
+def test_a_namespace_quota_annotation_is_raised(tmp_path: Path) -> None:
+    text = "partitions: [{name: default, placementrules: [{name: tag, value: namespace, create: true}], queues: [%s]}]"
+    conf = obj("v1", "ConfigMap", "yunikorn-configs", data={"queues.yaml": text % "{name: root, submitacl: '*'}"})
+    space = obj("v1", "Namespace", "default", {"annotations": {"yunikorn.apache.org/namespace.quota": '{"cpu": "2"}'}})
+    found = find_fixes(
+        written(tmp_path / "cluster.json", [node(4), conf, space, yunikorn_pod("g", members=3)]), quick=True
+    )
+    assert [each["value"] for each in found.problems[0].fixes[0].patches[0].operations] == ['{"cpu": "3"}']

@@ -21,7 +21,7 @@ from solver_placement.small_scope.world import Gang, Group, Machine, Member, Wor
 
 ROWS: list[dict[str, Any]] = json.loads(RESULTS.read_text(encoding="utf-8"))
 PLAIN = [name for name, scope in SCOPES.items() if "yunikorn" in scope.plays]
-QUICK = ["topology, two kinds of pods", "affinity of equal pods", "anti-affinity to another role"]
+QUICK = ["affinity of equal pods"]
 
 
 def row(name: str) -> dict[str, Any]:
