@@ -243,3 +243,9 @@ def test_admitted_pods_preempt_a_pod_of_negative_priority() -> None:
     balloon = {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "balloon"}, "spec": spec}
     placement = run(*queue("q", {"b": 4}), balloon, waiting("w", 4)).placement
     assert (placement.admitted, [each.victim for each in placement.evictions]) == (("default/w",), ["default/balloon"])
+
+
+def test_an_admitted_workload_whose_job_is_still_suspended_is_a_caveat() -> None:
+    workload, _ = admitted(1, conditions=[{"type": "Admitted", "status": "True"}])
+    workload["metadata"]["ownerReferences"] = [{"apiVersion": "batch/v1", "kind": "Job", "name": "j"}]
+    assert [each.subject for each in run(*queue("q", {"a": 4}), workload, job("j", 1)).caveats] == ["spec.suspend"]

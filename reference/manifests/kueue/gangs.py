@@ -178,6 +178,13 @@ class KueueGangs:
             finished=is_finished,
             message=condition.optional("message", Field.string, "") if condition and admission is None else "",
         )
+        job = next((pod.workload for pod in pods if pod.workload and pod.workload.suspended), None)
+        if job and each.has_condition("Admitted") and not is_finished and not workload.is_evicted:
+            text = (
+                f"the Workload is admitted, but {job.source.kind} {job.source.full_name} is still suspended: "
+                "it is assumed that Kueue resumes it; if this lasts, check that nothing else sets spec.suspend"
+            )
+            builder.notices.caveat(each.field, Caveat("spec.suspend", text, status.name))
         self._record(workload, status)
 
     def _record(self, workload: Workload, status: GangStatus) -> None:
