@@ -70,7 +70,8 @@ def features(cluster: Cluster) -> frozenset[Feature]:
             found.add(Feature.RESERVED)
         if queue.limits:
             found.add(Feature.USER_LIMITS)
-        if queue.weight != 1 or queue.priority or not queue.deserved.is_zero():
+        # Every queue of Kueue has a nominal quota, which is its deserved amount.
+        if queue.weight != 1 or queue.priority or not (queue.deserved.is_zero() or cluster.system == "kueue"):
             found.add(Feature.SHARES)
     if Feature.POD_AFFINITY not in found and repelling_terms(cluster):
         found.add(Feature.POD_AFFINITY)

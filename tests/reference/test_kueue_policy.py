@@ -249,3 +249,9 @@ def test_an_admitted_workload_whose_job_is_still_suspended_is_a_caveat() -> None
     workload, _ = admitted(1, conditions=[{"type": "Admitted", "status": "True"}])
     workload["metadata"]["ownerReferences"] = [{"apiVersion": "batch/v1", "kind": "Job", "name": "j"}]
     assert [each.subject for each in run(*queue("q", {"a": 4}), workload, job("j", 1)).caveats] == ["spec.suspend"]
+
+
+def test_a_cluster_queue_without_a_namespace_selector_admits_nothing() -> None:
+    objects = queue("q", {"a": 4}, namespaceSelector=None)
+    del objects[0]["metadata"]["uid"]
+    assert codes(run(*objects, waiting("w", 1))) == {"w": ReasonCode.REJECTED}

@@ -31,7 +31,7 @@ from reference.manifests.kubernetes.resource_quotas import within_quotas
 from reference.manifests.kueue.admission import read_assignment
 from reference.manifests.kueue.queue_specs import stop_policy
 from reference.manifests.kueue.queues import GROUP, Flavor, KueueQueues
-from reference.manifests.metadata import is_stored, timestamp
+from reference.manifests.metadata import timestamp
 from reference.manifests.neighbours import NAMESPACE_NAME, read_label_selector
 from reference.manifests.objects import CORE, Object, whole_number
 from reference.manifests.pods import Pod, PodState
@@ -210,6 +210,8 @@ class KueueGangs:
             hold = Reason(text, ReasonCode.QUEUE_CLOSED, queue=workload.queue)
         elif hold is None and not workload.namespace_matches:
             text = f"the namespaceSelector of ClusterQueue {queue} does not match namespace {namespace}"
+            if cluster_queue.spec.get("namespaceSelector") is None:
+                text = f"ClusterQueue {queue} admits nothing without a namespaceSelector: set it to {{}} to accept all"
             hold = Reason(text, ReasonCode.REJECTED, queue=workload.queue)
         return workload, None if workload.admission else hold
 
@@ -217,14 +219,13 @@ class KueueGangs:
         stated, known = queue.spec.get("namespaceSelector"), self.builder.index.find(CORE, "Namespace", namespace)
         selector = read_label_selector(stated)
         labels = {**(known.labels().raw if known else {}), NAMESPACE_NAME: namespace}
-        if stated is None and not is_stored(queue.field):
-            text = f"ClusterQueue {queue.name} admits nothing without a namespaceSelector: {{}} is assumed"
-        elif stated is not None and known is None and any(each.key != NAMESPACE_NAME for each in selector):
+        if stated is None:
+            return False
+        if known is None and any(each.key != NAMESPACE_NAME for each in selector):
             text = f"Namespace {namespace} is not given: it is assumed to match ClusterQueue {queue.name}"
-        else:
-            return all(each.matches(labels) for each in selector)
-        self.builder.notices.caveats[Caveat("spec.namespaceSelector", text)] = None
-        return True
+            self.builder.notices.caveats[Caveat("spec.namespaceSelector", text)] = None
+            return True
+        return all(each.matches(labels) for each in selector)
 
     def _with_pods(self, pod_sets: _PodSets, pods: Sequence[Pod]) -> _PodSets:
         """Assign each pod to the pod set that it names, or else to one with its request that has room."""

@@ -210,9 +210,7 @@ class _Reader:
         if stated is not None:
             found.update((name, self._quantity(each)) for name, each in stated.members())
         if "CPU" not in found:
-            raise group.invalid(
-                "the autoscaler fails for a group without CPUs: set num-cpus or a cpu limit"
-            )
+            raise group.invalid("the autoscaler fails for a group without CPUs: set num-cpus or a cpu limit")
         return {name: amount for name, amount in found.items() if amount}
 
     def _container(self, group: Field) -> dict[str, Amount]:

@@ -88,10 +88,10 @@
       nodeLabels: {disk: ssd}, tolerations: [{key: spot, operator: Exists}], topologyName: t}}
   - {apiVersion: kueue.x-k8s.io/v1beta2, kind: Topology, metadata: {name: t}, spec: {
       levels: [{nodeLabel: block}, {nodeLabel: rack}]}}
-  - {apiVersion: kueue.x-k8s.io/v1beta2, kind: ClusterQueue, metadata: {name: a}, spec: {cohortName: c, resourceGroups: [
+  - {apiVersion: kueue.x-k8s.io/v1beta2, kind: ClusterQueue, metadata: {name: a}, spec: {namespaceSelector: {}, cohortName: c, resourceGroups: [
       {coveredResources: [cpu], flavors: [{name: f, resources: [
         {name: cpu, nominalQuota: 9, borrowingLimit: 1, lendingLimit: 2}]}]}]}}
-  - {apiVersion: kueue.x-k8s.io/v1beta1, kind: ClusterQueue, metadata: {name: c}, spec: {cohort: c, resourceGroups: [
+  - {apiVersion: kueue.x-k8s.io/v1beta1, kind: ClusterQueue, metadata: {name: c}, spec: {namespaceSelector: {}, cohort: c, resourceGroups: [
       {coveredResources: [cpu], flavors: [{name: f, resources: [{name: cpu, nominalQuota: 3}]}]}]}}
   - {apiVersion: kueue.x-k8s.io/v1beta2, kind: Cohort, metadata: {name: c}, spec: {parentName: top, resourceGroups: [
       {coveredResources: [cpu], flavors: [{name: f, resources: [{name: cpu, nominalQuota: 1, lendingLimit: 4}]}]}],
@@ -105,7 +105,7 @@
     root.top.c_cohort.a: "max 10000; deserved 9000; reserved 7000", root.top.c_cohort.c: "deserved 3000"}
 - id: kueue without cohort, two flavors, a resource without quota
   objects:
-  - {apiVersion: kueue.x-k8s.io/v1beta2, kind: ClusterQueue, metadata: {name: a.b}, spec: {resourceGroups: [
+  - {apiVersion: kueue.x-k8s.io/v1beta2, kind: ClusterQueue, metadata: {name: a.b}, spec: {namespaceSelector: {}, resourceGroups: [
       {coveredResources: [cpu], flavors: [{name: f, resources: [{name: cpu, nominalQuota: 4}]},
         {name: g, resources: [{name: cpu, nominalQuota: 2}]}]}], preemption: {withinClusterQueue: Never},
       fairSharing: {weight: 500m}}}
@@ -124,7 +124,7 @@
   - *flavor
   - {apiVersion: kueue.x-k8s.io/v1beta2, kind: Topology, metadata: {name: t}, spec: {
       levels: [{nodeLabel: block}, {nodeLabel: rack}]}}
-  - {apiVersion: kueue.x-k8s.io/v1beta2, kind: ClusterQueue, metadata: {name: a}, spec: {resourceGroups: [
+  - {apiVersion: kueue.x-k8s.io/v1beta2, kind: ClusterQueue, metadata: {name: a}, spec: {namespaceSelector: {}, resourceGroups: [
       {coveredResources: [cpu], flavors: [{name: f, resources: [{name: cpu, nominalQuota: 9}]}]}]}}
   - {apiVersion: kueue.x-k8s.io/v1beta2, kind: LocalQueue, metadata: {name: lq, namespace: ns}, spec: {clusterQueue: a}}
   - {apiVersion: kueue.x-k8s.io/v1beta2, kind: Workload, metadata: {name: w, namespace: ns}, spec: {queueName: lq,
@@ -135,7 +135,7 @@
     w = 2 of w-0 w-1; x = 2 of l w near block; on disk=ssd spot"}
 - id: kueue workload that is admitted and runs
   objects:
-  - {apiVersion: kueue.x-k8s.io/v1beta2, kind: ClusterQueue, metadata: {name: a}, spec: {}}
+  - {apiVersion: kueue.x-k8s.io/v1beta2, kind: ClusterQueue, metadata: {name: a}, spec: {namespaceSelector: {}}}
   - {apiVersion: kueue.x-k8s.io/v1beta2, kind: LocalQueue, metadata: {name: lq, namespace: ns}, spec: {clusterQueue: a}}
   - {apiVersion: kueue.x-k8s.io/v1beta2, kind: Workload, metadata: {name: w, namespace: ns, ownerReferences: [
       {kind: Job, name: j}]}, spec: {queueName: lq, podSets: [{count: 1, template: *one}]}, status: {admission: {}}}
@@ -222,7 +222,7 @@
       spec: {headGroupSpec: {template: *one}, workerGroupSpecs: [{groupName: a, replicas: 2, template: *one}]}}
   - {apiVersion: ray.io/v1, kind: RayCluster, metadata: {name: s, namespace: ns}, spec: {headGroupSpec: {template: *one}}}
   - *flavor
-  - {apiVersion: kueue.x-k8s.io/v1beta2, kind: ClusterQueue, metadata: {name: a}, spec: {resourceGroups: [
+  - {apiVersion: kueue.x-k8s.io/v1beta2, kind: ClusterQueue, metadata: {name: a}, spec: {namespaceSelector: {}, resourceGroups: [
       {coveredResources: [memory], flavors: [{name: f, resources: [{name: memory, nominalQuota: 9}]}]}]}}
   - {apiVersion: kueue.x-k8s.io/v1beta2, kind: LocalQueue, metadata: {name: lq, namespace: ns}, spec: {clusterQueue: a}}
   gangs: {ns/r: "root.a; headgroup 1 x 1000, a 2 x 1000", ns/s: "root.unmanaged; headgroup 1 x 1000"}
@@ -239,7 +239,7 @@
   running: {ns/p: n1 root.q ns/r headgroup}
 - id: kueue workload of a single pod
   objects:
-  - {apiVersion: kueue.x-k8s.io/v1beta2, kind: ClusterQueue, metadata: {name: a}, spec: {}}
+  - {apiVersion: kueue.x-k8s.io/v1beta2, kind: ClusterQueue, metadata: {name: a}, spec: {namespaceSelector: {}}}
   - {apiVersion: kueue.x-k8s.io/v1beta2, kind: LocalQueue, metadata: {name: lq, namespace: ns}, spec: {clusterQueue: a}}
   - {apiVersion: kueue.x-k8s.io/v1beta2, kind: Workload, metadata: {name: w, namespace: ns, ownerReferences: [
       {kind: Pod, name: p}]}, spec: {queueName: lq, podSets: [{count: 1, template: *one}]}}
