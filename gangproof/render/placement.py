@@ -2,15 +2,16 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 
 from gangproof.render.amounts import show_resources
-from gangproof.render.text import paragraph, table
+from gangproof.render.text import WIDTH, paragraph, table
 from reference.cluster import PODS, Caveat, Cluster, Placement
 from reference.cluster.progress import PartlyPlaced, below_minimum, partly_placed
 from reference.errors import one_line, sample
 from reference.validate import Violation
 
+_NO_BREAK = "\N{NO-BREAK SPACE}"
 LONG = 40
 """The maximum number of rows in a table. ``--json`` has them all."""
 
@@ -19,10 +20,10 @@ def placement_text(cluster: Cluster, placement: Placement) -> str:
     """Return the pods on each node, the moves and evictions, and why gangs are pending."""
     by_node: dict[str, list[str]] = {}
     for a in (*placement.assignments, *placement.partial):
-        by_node.setdefault(a.node, []).append(f"{a.application}/{a.task_group} x{a.count}")
+        by_node.setdefault(a.node, []).append(f"{a.application}/{a.task_group}{_NO_BREAK}x{a.count}")
     rows = [(n.name, ", ".join(by_node[n.name])) for n in cluster.nodes if n.name in by_node]
     parts = (
-        [cut(["node", "pods"], rows)]
+        [cut(["node", "pods"], rows).replace(_NO_BREAK, " ")]
         if rows
         else ["No gang is placed." if placement.pending else "Nothing is waiting."]
     )
@@ -36,8 +37,20 @@ def placement_text(cluster: Cluster, placement: Placement) -> str:
         flavors = dict.fromkeys((f"{f.application}/{f.pod_set}", f.flavor) for f in placement.flavors)
         parts += ["", cut(["pod set", "flavor"], list(flavors))]
     if placement.pending:
-        parts += ["", cut(["pending", "because"], list(placement.pending.items()))]
+        parts += ["", cut(["pending", "because"], _pending_rows(placement.pending))]
     return "\n".join(parts)
+
+
+def _pending_rows(pending: Mapping[str, str]) -> list[tuple[str, str]]:
+    """Group the gangs by reason, and print a long reason once."""
+    gangs: dict[str, list[str]] = {}
+    for gang, reason in pending.items():
+        gangs.setdefault(str(reason), []).append(gang)
+    return [
+        (gang, "the same reason" if number and len(reason) > WIDTH else reason)
+        for reason, names in gangs.items()
+        for number, gang in enumerate(names)
+    ]
 
 
 def snapshot_text(cluster: Cluster, placement: Placement, caveats: Sequence[Caveat]) -> str:

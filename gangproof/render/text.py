@@ -10,18 +10,17 @@ WIDTH = 80
 
 
 _LEAST = 16
-"""Columns that the last column of a table has at least."""
+_LEAST_OF_TWO = 40
+"""The minimum width of the last column: of any table, and of one with two columns."""
 
 
 def table(head: Sequence[str], rows: Sequence[Sequence[object]], width: int = WIDTH) -> str:
-    """Rows under a head, columns as wide as their longest entry; the last column is wrapped to ``width``.
-
-    Where that leaves it too little, the longest entries of the first column have a line of their own.
-    """
+    """Return a table whose last column is wrapped. An entry too long for the first column gets a line of its own."""
     cells = [[str(x) for x in row] for row in rows]
     widths = [max(map(len, column)) for column in zip(head, *cells, strict=True)]
     beside = sum(widths[1:-1]) + 2 * (len(widths) - 1)
-    widths[0] = max(min(widths[0], width - _LEAST - beside), len(head[0]), 1)
+    room = width - beside - (min(_LEAST_OF_TWO, widths[-1]) if len(head) == 2 else _LEAST)
+    widths[0] = max(1, len(head[0]), *(len(row[0]) for row in cells if len(row[0]) <= room))
     indent = widths[0] + beside if len(widths) > 1 else 0
     last = max(_LEAST, width - indent)
     lines: list[str] = []
@@ -30,7 +29,7 @@ def table(head: Sequence[str], rows: Sequence[Sequence[object]], width: int = WI
             lines.append(row[0])
             row[0] = ""
         left = "".join(f"{x:<{w}}  " for x, w in zip(row[:-1], widths[:-1], strict=True))
-        first, *rest = textwrap.wrap(row[-1], last, break_on_hyphens=False) or [""]
+        first, *rest = textwrap.wrap(row[-1], last, break_on_hyphens=False, break_long_words=False) or [""]
         lines.append((left + first).rstrip())
         lines += [" " * indent + more for more in rest]
     return "\n".join(lines)

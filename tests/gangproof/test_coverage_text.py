@@ -51,4 +51,4 @@ def test_a_table_fits_whatever_its_first_column_holds() -> None:
     assert max(map(len, told.splitlines())) <= 80
     rows = told.splitlines()
     assert rows[3] == "long_" * 12
-    assert rows[4].split() == ["always", "a", "reason", "of", "its"]
+    assert rows[4].split() == ["always", "a", "reason", "of", "its", "own"]
