@@ -2,8 +2,7 @@
 
 from __future__ import annotations
 
-import hashlib
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 from importlib.metadata import version
 from typing import Final
@@ -13,7 +12,7 @@ from gangproof.sweeps.grid import assignments_of
 from gangproof.sweeps.source import Source
 from model.explore import explore
 from model.language import Machine, SpecError
-from model.language.describe import describe
+from model.language.digest import accepted_digests
 from model.verdict import Outcome
 from specs._support.loading import SpecLoadError
 
@@ -55,9 +54,9 @@ class Point:
         return "" if self.verdict == "invalid" else f"{self.distinct_states:,}{'' if self.complete else '+'}"
 
 
-def digest_of(machine: Machine, options: Options) -> str:
-    """A digest of all that a complete answer depends on. Budgets are not part of it."""
-    return hashlib.sha256(f"{version('gangproof')} {options.symmetry} {describe(machine)}".encode()).hexdigest()
+def digests_of(machine: Machine, options: Options) -> Iterator[str]:
+    """Yield the digest of all that a complete answer depends on, then its earlier forms. Limits are not part of it."""
+    return accepted_digests(machine, f"{version('gangproof')} {options.symmetry} ")
 
 
 def check_point(source: Source, parameters: Mapping[str, str], options: Options) -> Point:
@@ -86,5 +85,5 @@ def check_point(source: Source, parameters: Mapping[str, str], options: Options)
         covered.depth,
         round(covered.seconds + covered.compile_seconds, 3),
         covered.complete and "unknown" not in properties.values(),
-        digest_of(machine, options),
+        next(digests_of(machine, options)),
     )

@@ -15,7 +15,7 @@ from gangproof.sweeps.backends import workers_of
 from gangproof.sweeps.grid import Grid, assignments_of, read_grid
 from gangproof.sweeps.journal import open_journal
 from gangproof.sweeps.plot import plot
-from gangproof.sweeps.points import EXIT_STATUS, Options, Point, check_point, digest_of
+from gangproof.sweeps.points import EXIT_STATUS, Options, Point, check_point, digests_of
 from gangproof.sweeps.source import Source, source_of
 from model.explore.search.memory import default_budget
 from specs._support.loading import SpecLoadError, find_function
@@ -105,8 +105,8 @@ def _still_true(
     for parameters in wanted:
         if by_digest := known.get(_key(parameters)):
             try:
-                digest = digest_of(source.machine(assignments_of(parameters)), options)
+                digests = digests_of(source.machine(assignments_of(parameters)), options)
             except SpecLoadError:
                 continue  # a worker will report it as invalid
-            if digest in by_digest:
+            if digest := next(filter(by_digest.__contains__, digests), None):
                 yield replace(by_digest[digest], parameters=parameters)

@@ -8,7 +8,7 @@ from __future__ import annotations
 import enum
 import itertools
 import keyword
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Mapping
 from typing import Any
 
 from model import language
@@ -28,9 +28,9 @@ Names = dict[int, str]
 _INDENT = "    "
 
 
-def describe(machine: Machine) -> str:
-    """``machine`` as the source of a module with one spec function."""
-    return "\n".join(_Writer(machine).module()) + "\n"
+def describe(machine: Machine, docs: Mapping[str, str] | None = None) -> str:
+    """``machine`` as the source of a module with one spec function. ``docs`` replaces all docstrings, by name."""
+    return "\n".join(_Writer(machine, docs).module()) + "\n"
 
 
 def describe_expression(machine: Machine, expr: Expr) -> str:
@@ -39,8 +39,8 @@ def describe_expression(machine: Machine, expr: Expr) -> str:
 
 
 class _Writer:
-    def __init__(self, machine: Machine) -> None:
-        self.machine = machine
+    def __init__(self, machine: Machine, docs: Mapping[str, str] | None = None) -> None:
+        self.machine, self.docs = machine, docs
         taken = {*language.__all__, "Enum", "Machine", "m", *keyword.kwlist}
         taken |= {a.name for a in machine.actions} | {p.name for p in self._properties()}
         taken |= {s.name for e in self._expressions() for s in _symbols(e)}
@@ -142,8 +142,8 @@ class _Writer:
             yield from (_INDENT + line for line in self.action(action))
 
     def action(self, action: Action) -> Iterator[str]:
-        if action.doc:
-            yield repr(action.doc)
+        if doc := action.doc if self.docs is None else self.docs.get(action.name):
+            yield repr(doc)
         names: Names = {p.uid: p.name for p in action.parameters}
         for choice in action.choices:
             names[choice.uid] = _fresh(choice.name, {*self.taken, *names.values()} - {choice.name} | self._variables())
@@ -207,8 +207,8 @@ class _Writer:
             parameters = ", ".join(f"{p.name}: {self.classes[p.domain]}" for p in each.parameters)  # type: ignore[index]
             result = "Expr | bool" if each.trigger is None else "tuple[Expr | bool, Expr | bool]"
             yield from ("", f"@m.{each.kind.value}{fair}", f"def {each.name}({parameters}) -> {result}:")
-            if each.doc:
-                yield f"{_INDENT}{each.doc!r}"
+            if doc := each.doc if self.docs is None else self.docs.get(each.name):
+                yield f"{_INDENT}{doc!r}"
             parts = (each.condition,) if each.trigger is None else (each.trigger, each.condition)
             yield f"{_INDENT}return {', '.join(self.bare(part, names) for part in parts)}"
 

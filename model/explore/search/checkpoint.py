@@ -38,7 +38,7 @@ from model.explore.packing import PackedProgram
 from model.explore.search.initial import initial_batches
 from model.explore.search.search import Found, Occurrence, Search
 from model.explore.search.shard import Block, Rows
-from model.language.describe import describe
+from model.language import digest as digests
 
 _NAME: Final = b"gangproof checkpoint "
 _VERSION: Final = 1
@@ -178,7 +178,7 @@ def identity(program: PackedProgram) -> dict[str, Any]:
     return {
         "spec": machine.name,
         "parameters": parameters,
-        "machine": hashlib.sha256(describe(machine).encode()).hexdigest(),
+        "machine": digests.digest(machine),
         "code": hashlib.sha256(f"{program.layout}{program.events}{sys.byteorder}".encode()).hexdigest(),
         "symmetry": program.canonical is not None,
     }
@@ -245,10 +245,12 @@ def _other(header: dict[str, Any], search: Search) -> str | None:
     mine = identity(search.program)
     if (header["spec"], header["parameters"]) != (mine["spec"], mine["parameters"]):
         return f"is a checkpoint of {_named(header)}, not of {_named(mine)}"
-    if header["machine"] != mine["machine"]:
+    if header["machine"] not in digests.accepted_digests(search.program.machine):
         return f"is stale: the spec {mine['spec']} has changed since it was written"
     # The first release wrote no "symmetry", and as "code" a digest of generated code: `_fits` checks those files.
-    if header["shards"] != search.native.shards or ("symmetry" in header and any(header[k] != mine[k] for k in mine)):
+    if header["shards"] != search.native.shards or (
+        "symmetry" in header and any(header[k] != mine[k] for k in ("code", "symmetry"))
+    ):
         return _INCOMPATIBLE
     return None
 
