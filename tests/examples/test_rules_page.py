@@ -1,4 +1,4 @@
-"""docs/rules.md is the rule tables of the specs on one page. Run this file with Python to write it anew."""
+"""docs/rules.md lists the design rules of all specs. Run this file with Python to regenerate it."""
 
 from __future__ import annotations
 
@@ -16,24 +16,25 @@ TABLES = (
     ("T", 6, "Volcano's task-spec and predicate cache", "predicate_cache"),
     ("K", 22, "Kubernetes' PodGroup scheduling", "kubernetes"),
 )
-HEAD = """# The rules that the specs follow
+HEAD = """# Design rules
 
-Specs, mutants and `gangproof lint` cite the rules of the systems' designs by number, as in Y11. This page lists each
-rule with the actions and properties that state it, or with the reason why it is left out. YuniKorn's code of today has
-[a table of its own](../specs/yunikorn/current/reference.md) for the same rules.
+Specs, mutants and `gangproof lint` cite the rules of the upstream designs by ID, such as Y11. Each spec's reference
+lists the actions and properties that model a rule, or says why it is left out. YuniKorn's current code has
+[its own table](../specs/yunikorn/current/reference.md).
 
-`python tests/examples/test_rules_page.py` writes this page from the reference pages of the specs.
+`python tests/examples/test_rules_page.py` generates this page.
 """
 
 
 def page() -> str:
     parts = [HEAD]
     for letter, count, title, folder in TABLES:
-        readme = f"specs/{folder}/reference.md"
-        rows = re.findall(rf"^\| {letter}\d+ \|.*", (ROOT / readme).read_text(encoding="utf-8"), re.MULTILINE)
-        assert [row.split()[1] for row in rows] == [f"{letter}{n + 1}" for n in range(count)]
-        assert all(row.split(" | ")[1] == RULES[row.split()[1]] for row in rows)
-        parts += [f"## {title}\n\nFrom [{readme}](../{readme}).\n", "| id | rule | where |\n|---|---|---|", *rows, ""]
+        reference = f"specs/{folder}/reference.md"
+        text = (ROOT / reference).read_text(encoding="utf-8")
+        rules = re.findall(rf"^\| ({letter}\d+) \| (.*?) \|", text, re.MULTILINE)
+        assert rules == [(f"{letter}{n + 1}", RULES[f"{letter}{n + 1}"]) for n in range(count)]
+        parts += [f"## {title}\n\nSee [the spec's reference](../{reference}).\n", "| ID | rule |\n|---|---|"]
+        parts += [*(f"| {name} | {rule} |" for name, rule in rules), ""]
     return "\n".join(parts)
 
 
