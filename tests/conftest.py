@@ -7,6 +7,7 @@ import json
 import os
 import signal
 import subprocess
+import tempfile
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any
@@ -23,17 +24,19 @@ settings.register_profile(
     "default", deadline=None, derandomize=True, print_blob=True, suppress_health_check=[HealthCheck.too_slow]
 )
 settings.register_profile("thorough", settings.get_profile("default"), derandomize=False, max_examples=1000)
-# What is compiled is compiled here, whatever earlier runs have left; tests of the cache name a directory of their own.
-os.environ["GANGPROOF_CACHE"] = ""
 settings.load_profile(os.environ.get("HYPOTHESIS_PROFILE", "default"))
 # A shell ignores Ctrl-C for what it runs in the background, and the processes that tests interrupt would inherit that.
 signal.signal(signal.SIGINT, signal.default_int_handler)
 
 
 def pytest_configure(config: pytest.Config) -> None:
-    """In a worker of xdist, pytest-cov 7.1 starts one tracer early and a second one later, and reports only the second.
-    ``no_cover`` pauses the second, which resumes the first: the test would be as slow, and count for nothing."""
-    if hasattr(config, "workerinput") and (early := coverage.Coverage.current()) and config.getoption("cov_source"):
+    if not hasattr(config, "workerinput"):
+        # One fresh cache for this run: workers and subprocesses share it, and earlier runs cannot affect it.
+        cache = tempfile.TemporaryDirectory(prefix="gangproof-cache-")
+        config.add_cleanup(cache.cleanup)
+        os.environ["GANGPROOF_CACHE"] = cache.name
+    elif (early := coverage.Coverage.current()) and config.getoption("cov_source"):
+        # pytest-cov 7.1 starts two tracers in an xdist worker, and `no_cover` pauses only the second.
         early.stop()
 
 
