@@ -23,6 +23,7 @@ from decimal import Decimal
 from pathlib import Path
 from typing import Final
 
+from reference.cluster import Caveat
 from reference.errors import InputWarning
 from reference.manifests.metadata import texts
 from reference.manifests.notices import Notices
@@ -80,6 +81,11 @@ class RayFiles:
     def warnings(self) -> tuple[InputWarning, ...]:
         """What was not looked at or assumed."""
         return self.notices.result()
+
+    @property
+    def caveats(self) -> tuple[Caveat, ...]:
+        """The assumptions that could change the answer."""
+        return tuple(self.notices.caveats)
 
 
 def read_files(paths: Sequence[Path | str], arithmetic: Arithmetic = DOUBLES) -> RayFiles:
@@ -142,7 +148,8 @@ class _Reader:
         unread(spec, self._notices, "a RayCluster", "headGroupSpec", "workerGroupSpecs", "autoscalerOptions",
                "enableInTreeAutoscaling", "rayVersion")  # fmt: skip
         if not spec.optional("enableInTreeAutoscaling", Field.boolean, False):
-            self._notices.add(spec, "enableInTreeAutoscaling is off: the autoscaler would not run")
+            text = "enableInTreeAutoscaling is off: no node is launched or terminated until you turn it on"
+            self._notices.caveat(spec, Caveat("enableInTreeAutoscaling", text))
         options = spec.get("autoscalerOptions")
         unread(options, self._notices, "autoscalerOptions", "idleTimeoutSeconds", "version")
         idle = float(options.optional("idleTimeoutSeconds", _count, 60)) if options else 60.0

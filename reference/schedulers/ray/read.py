@@ -33,7 +33,7 @@ from reference.manifests.quantity import INT64_MAX
 from reference.parsing.document import Field, ManifestError, json_field, only_keys
 from reference.parsing.files import read_text
 from reference.schedulers.ray.arithmetic import DOUBLES, Amount, Arithmetic
-from reference.schedulers.ray.cluster_files import RayNodes, read_files
+from reference.schedulers.ray.cluster_files import RayFiles, RayNodes, read_files
 from reference.schedulers.ray.gcs_snapshot import is_snapshot, read_snapshot
 from reference.schedulers.ray.request import (
     Counted,
@@ -67,10 +67,17 @@ def load(path: Path | str, arithmetic: Arithmetic = DOUBLES) -> SchedulingReques
 def load_files(
     paths: Sequence[Path | str], arithmetic: Arithmetic = DOUBLES
 ) -> tuple[SchedulingRequest, tuple[InputWarning, ...]]:
-    """The request in some files, and what was not looked at in them: the JSON as above or, in its place or beside it, a
-    RayCluster or cluster YAML with the node types (``cluster_files``). Beside one of these, a snapshot of the GCS may
-    stand for the JSON (``gcs_snapshot``), or the text of ``ray status -v`` (``status_text``).
-    Raises ManifestError."""
+    """Return the request in some files, and the warnings of `load_request`."""
+    request, files = load_request(paths, arithmetic)
+    return request, files.warnings
+
+
+def load_request(paths: Sequence[Path | str], arithmetic: Arithmetic = DOUBLES) -> tuple[SchedulingRequest, RayFiles]:
+    """Return the request in some files, and the files with their warnings and caveats. Raises ManifestError.
+
+    Node types come from the JSON above, a RayCluster or a cluster YAML (``cluster_files``). Demand comes from that
+    JSON, a GCS snapshot (``gcs_snapshot``) or ``ray status -v`` (``status_text``).
+    """
     files = read_files(paths, arithmetic)
     if files.cluster is None and files.request is None:
         raise ManifestError(
@@ -78,11 +85,11 @@ def load_files(
         )
     root, reader = files.request, Reader(arithmetic, files.cluster)
     if root is not None and not is_snapshot(root):
-        return reader.problem(root), files.warnings
+        return reader.problem(root), files
     if files.cluster is None:
         raise ManifestError("a snapshot of the GCS alone", "a RayCluster or cluster YAML beside it", str(paths[0]))
     configured = reader.problem(Field(files.cluster.source.document, (), {}))
-    return configured if root is None else read_snapshot(root, configured, reader.bundle), files.warnings
+    return configured if root is None else read_snapshot(root, configured, reader.bundle), files
 
 
 def read_problem(root: Field, arithmetic: Arithmetic = DOUBLES) -> SchedulingRequest:

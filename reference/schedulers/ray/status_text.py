@@ -12,6 +12,7 @@ from collections.abc import Mapping
 from decimal import Decimal
 from typing import Any, Final
 
+from reference.cluster import Caveat
 from reference.errors import shorten
 from reference.manifests.notices import Notices
 from reference.parsing.document import Document, Field, ManifestError
@@ -84,11 +85,11 @@ class _Status(Document):
         if self._listed != self._counted or self._node is not None:
             found = f"the usage of {self._listed.total() - (self._node is not None)} of {self._counted.total()} nodes"
             raise ManifestError(found, "every node: the whole text of `ray status -v`, with -v", self.file)
-        self._notices.add_general(
+        text = (
             "ray status shows no labels or label selectors, and rounds memory: nodes get the labels of their type, "
-            "and demand selects none",
-            self.file,
+            "and demand selects none"
         )
+        self._notices.general_caveat(Caveat("ray status", text), self.file)
         return Field(self, (), self._parts)
 
     def _error(self, expected: str) -> ManifestError:
