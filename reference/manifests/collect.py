@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import itertools
 import unicodedata
 from collections.abc import Iterator, Mapping
 from dataclasses import replace
@@ -20,7 +21,7 @@ from reference.manifests.objects import CORE, Object
 from reference.manifests.openb import Table
 from reference.manifests.pods import Pod, read_pod
 from reference.manifests.systems import QUEUE_SYSTEMS
-from reference.manifests.templates import at
+from reference.manifests.templates import at, merged, text_at
 from reference.manifests.workloads import ADAPTERS, SUPPORTING_KINDS
 from reference.manifests.yunikorn.dump import Dump, read_dump_node
 from reference.manifests.yunikorn.queue_source import KEY, carried_config
@@ -70,6 +71,9 @@ class Collection:
         """Why each skipped live object cannot be read, by name."""
         self.named_files: set[str] = set()
         self.count = 0
+        self._generated: dict[tuple[str, str, str], Iterator[int]] = {}
+        self._skipped_kinds: dict[str, Field] = {}
+        self._fragments: list[Field] = []
         self._groups: dict[str, list[str]] = {}
         for group, kind in known_kinds():
             self._groups.setdefault(kind, []).append(group)
@@ -124,8 +128,12 @@ class Collection:
             self.notices.add(root, "skipping a document that is not a manifest", "not a manifest")
         elif isinstance(content, dict) and "partitions" in content and "kind" not in content:
             self.configs.append(root)
-        elif is_named and isinstance(content, dict) and (text := root.get(KEY) or at(root, "yunikornDefaults", KEY)):
-            self.configs += embedded_yaml(text)  # the data of YuniKorn's ConfigMap, or the values of its Helm chart
+        elif isinstance(content, dict) and (text := root.get(KEY) or at(root, "yunikornDefaults", KEY)):
+            # the data of YuniKorn's ConfigMap, or the values of its Helm chart
+            if is_named:
+                self.configs += embedded_yaml(text)
+            else:
+                self._fragments.append(text)
         elif isinstance(content, dict) and (content.get("kind") == SCHEDULER_CONFIGURATION or "tiers" in content):
             self.scheduler_configs.append(root)
         elif isinstance(content, dict) and "kind" in content:
@@ -143,6 +151,17 @@ class Collection:
             raise root.error(_ANYTHING)
         else:
             self.notices.add(root, "skipping a document that is not a manifest", "not a manifest")
+
+    def finish(self) -> None:
+        """Report the skipped kinds, and use a lone queues.yaml fragment if there is no other configuration."""
+        if kinds := list(self._skipped_kinds):
+            text = f"skipping unsupported {'kinds' if kinds[1:] else 'kind'} {', '.join(kinds)}"
+            self.notices.add(self._skipped_kinds[kinds[0]], text)
+        for each in self._fragments:
+            if len(self._fragments) == 1 and not self.configs and not self.config_maps and "{{" not in each.string():
+                self.configs += embedded_yaml(each)
+            else:
+                self.notices.add(each, "skipping this queues.yaml: name its file to use it")
 
     def _note_not_collected(self, root: Field) -> None:
         metadata = root.get("metadata")
@@ -182,6 +201,13 @@ class Collection:
             )
             return
         obj = Object(field, kind, group, number)
+        if obj.metadata.get("name") is None and (prefix := text_at(obj.metadata, "generateName")):
+            # The name must not depend on other objects, so that two inputs can be compared.
+            names = (
+                f"{prefix}{i}" for i in self._generated.setdefault((kind, obj.namespace, prefix), itertools.count(1))
+            )
+            name = next(each for each in names if self.index.find(group, kind, each, obj.namespace) is None)
+            obj = replace(obj, field=merged(field, {"metadata": {"name": name}}))
         first = self.index.add(obj)
         if first is not obj and kind not in ("Node", "Pod") and is_stored(first.field) != is_stored(field):
             self._apply(*sorted((obj, first), key=lambda each: is_stored(each.field)))
@@ -224,7 +250,7 @@ class Collection:
         if not is_stored(field) and _has_containers(field.mapping().get("spec")) and kind != "CustomResourceDefinition":
             self.notices.caveat(field, Caveat(kind, f"{text}: the pods that it would create are not counted"))
         else:
-            self.notices.add(field, text, text)
+            self._skipped_kinds.setdefault(kind, field)
 
     def _repeated(self, obj: Object, first: Object, is_named: bool) -> None:
         """A folder may hold several variants of one object, but a named file must not."""
@@ -234,7 +260,8 @@ class Collection:
             )
         if obj.field.value != first.field.value:
             text = f"{obj.kind} {obj.display_name} is defined more than once: the one at {first.field.location} is used"
-            self.notices.caveat(obj.field, Caveat("duplicate object", text))
+            self.notices.finding(obj.field, text)
+            self.notices.caveats[Caveat("duplicate object", text)] = None
 
 
 def _is_helm_values(content: object) -> bool:

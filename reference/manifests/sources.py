@@ -27,6 +27,7 @@ def read_files(files: Sequence[tuple[Path, bool]], collection: Collection, progr
         return [str(path) for path, is_named in files if reader.read(path, is_named)]
     finally:
         reader.report_skipped()
+        collection.finish()
 
 
 class _Reader:

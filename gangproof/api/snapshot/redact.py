@@ -11,6 +11,8 @@ from reference.parsing.pruning import CONTAINER_RUNTIME_FIELDS
 _REMOVED: Final = frozenset({
     *CONTAINER_RUNTIME_FIELDS, "managedFields", "imagePullSecrets", "hostAliases", "dnsConfig", "ephemeralContainers",
     "image",
+    # a Secret or ConfigMap inside an AppWrapper
+    "data", "stringData", "binaryData",
     # Node
     "addresses", "nodeInfo", "providerID", "podCIDR", "podCIDRs", "volumesAttached", "volumesInUse",
     # Ray
@@ -42,8 +44,10 @@ _KEPT_SETTINGS: Final = {
 }
 _CLAIMS: Final = ("volumeClaim", "persistentVolumeClaim", "ephemeral")
 _CONFIGURATION: Final = re.compile(
-    r"""^["']?actions["']?:.*allocate|kubescheduler\.config\.k8s\.io/|config\.kueue\.x-k8s\.io/""", re.MULTILINE
+    r"""^["']?tiers["']?:\s*-?\s*\[?\s*\{?["']?plugins|kubescheduler\.config\.k8s\.io/|config\.kueue\.x-k8s\.io/""",
+    re.MULTILINE,
 )
+_TLS_KEY: Final = re.compile(r"""(keyData["']?\s*:\s*)(?:[|>]-?\s+)?["']?[\w+/=]+(?:\s+[\w+/=]{20,}(?![\w:]))*["']?""")
 
 
 def redact(obj: dict[str, Any]) -> dict[str, Any] | None:
@@ -57,6 +61,8 @@ def redact(obj: dict[str, Any]) -> dict[str, Any] | None:
 
 
 def _mapping(mapping: dict[str, Any], removed: frozenset[str]) -> dict[str, Any]:
+    if mapping.get("type") == "Finished":  # Kueue copies the job's own message into this condition
+        removed |= {"message"}
     return {key: _value(key, value, removed) for key, value in mapping.items() if key not in removed}
 
 
@@ -88,7 +94,11 @@ def _config_map(obj: dict[str, Any]) -> dict[str, Any] | None:
         return key.startswith("volcano-scheduler") or _CONFIGURATION.search(text) is not None
 
     parts = {
-        part: {key: text for key, text in (obj.get(part) or {}).items() if is_configuration(key, text)}
+        part: {
+            key: _TLS_KEY.sub(r'\1""', text)
+            for key, text in (obj.get(part) or {}).items()
+            if is_configuration(key, text)
+        }
         for part in ("data", "binaryData")
     }
     return _mapping(obj, _REMOVED) | parts if is_yunikorn or any(parts.values()) else None

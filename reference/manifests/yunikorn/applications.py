@@ -10,7 +10,18 @@ from dataclasses import replace
 from functools import reduce
 from typing import Final
 
-from reference.cluster import NOBODY, Application, Caveat, Constraints, GangState, Operator, Reason, TaskGroup, User
+from reference.cluster import (
+    NOBODY,
+    Application,
+    Caveat,
+    Constraints,
+    GangState,
+    Operator,
+    Reason,
+    ReasonCode,
+    TaskGroup,
+    User,
+)
 from reference.cluster.settings.yunikorn import UndersizedGroup
 from reference.manifests.admission import admitted, rejection
 from reference.manifests.amounts import largest
@@ -172,6 +183,10 @@ class ApplicationReader:
         is_user_known = not first.is_template or user != NOBODY
         queue = self._queues.place(Submission(asked, user, namespace, is_user_known))
         if isinstance(queue, Reason):
+            if not is_user_known and self._queues.rules_read_user():
+                text = f"its queue depends on who submits it: set the label {USER_LABEL} on its pods"
+                self._notices.caveat(first.source, Caveat(USER_LABEL, f"{name}: {text}"))
+                return Reason(text, ReasonCode.UNSUPPORTED)
             if not any(pod.is_bound for pod in pods):
                 return queue
             recovery = self._queues.recovery_queue()

@@ -90,12 +90,16 @@ class PlacementManager:
         text = f"no placement rule gives it a queue, and {DEFAULT_QUEUE} does not exist"
         return refusals[0] if refusals else Reason(text, ReasonCode.MISSING_QUEUE, queue=DEFAULT_QUEUE)
 
+    def rules_read_user(self) -> bool:
+        """Return whether the placement rules can give different users different queues."""
+        return any(map(_reads_user, self._config.rules))
+
     def depends_on_user(self, queue: str) -> bool:
         """Return whether another user could get another queue, be rejected, or have other limits in ``queue``."""
         acls = self._acls(queue)
         limits = (limit for level in _path(queue) for limit in self._queues[level].limits)
         has_named_limits = any(limit.groups or limit.users != (WILDCARD,) for limit in limits)
-        return bool(acls and EVERYONE not in acls) or has_named_limits or any(map(_reads_user, self._config.rules))
+        return bool(acls and EVERYONE not in acls) or has_named_limits or self.rules_read_user()
 
     def _acls(self, queue: str) -> list[Principals]:
         return [acl for level in _path(queue) for acl in self._config.acls.get(level, ())]

@@ -5,7 +5,9 @@ from __future__ import annotations
 from typing import Any
 
 VOLCANO = "scheduling.volcano.sh/v1beta1"
-CONFIGURATION = 'actions: "enqueue, allocate"\ntiers:\n- plugins:\n  - name: gang\n  - name: predicates\n'
+CONFIGURATION = (
+    'actions: "enqueue, allocate"\ntiers:\n- plugins: [{name: gang}, {name: predicates}, {name: proportion}]\n'
+)
 
 
 def make(version: str, kind: str, name: str, namespace: str | None = None, **parts: Any) -> dict[str, Any]:

@@ -136,3 +136,19 @@ def test_redaction_keeps_the_pods_of_a_workload(workload: dict[str, Any], tmp_pa
     expected = load(whole, require_nodes=False).cluster
     assert expected.gangs()
     assert load(redacted, require_nodes=False).cluster == expected
+
+
+def test_wrapped_secrets_job_messages_and_keys_are_removed() -> None:
+    def config_map(text: str) -> dict[str, object]:
+        return {"kind": "ConfigMap", "metadata": {"name": "c"}, "data": {"c.yaml": text}}
+
+    scheduler = "apiVersion: kubescheduler.config.k8s.io/v1\nextenders:\n- tlsConfig:\n    keyData: LEAK\n  weight: 1\n"
+    objects = [
+        {"kind": "AppWrapper", "spec": {"components": [{"template": {"kind": "Secret", "stringData": {"a": "LEAK"}}}]}},
+        {"kind": "Workload", "status": {"conditions": [{"type": "Finished", "message": "LEAK"}]}},
+        config_map("actions: [start, deallocate]\nsecret: LEAK"),
+        config_map(scheduler),
+    ]
+    assert "LEAK" not in str([redact(each) for each in objects])
+    assert "weight: 1" in str(redact(config_map(scheduler)))
+    assert redact(config_map("actions: allocate\ntiers:\n- plugins:\n  - name: gang\n")) is not None

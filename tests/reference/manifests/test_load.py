@@ -122,14 +122,11 @@ def test_byte_order_marks_and_windows_lines(write: Write) -> None:
     assert load(json_path, require_applications=False).cluster.nodes[0].name == "n1"
 
 
-def test_other_kinds_are_remarked_once_each(load_objects: Callable[..., LoadResult]) -> None:
+def test_other_kinds_are_listed_in_one_warning(load_objects: Callable[..., LoadResult]) -> None:
     others = [{"kind": kind, "metadata": {"name": "x"}} for kind in ("Service", "Lease", "Service", "FooList")]
     result = load_objects(node(), gang(), *others)
-    assert [w.text for w in result.warnings][:3] == [
-        "skipping unsupported kind Service (and 1 more like this)",
-        "skipping unsupported kind Lease",
-        "skipping unsupported kind FooList",
-    ]
+    [warning] = [each.text for each in result.warnings if "Service" in each.text]
+    assert warning.endswith("Service, Lease, FooList")
 
 
 def test_lists_in_lists(write: Write) -> None:

@@ -318,3 +318,24 @@ def test_the_last_of_a_repeated_spark_setting_wins(write):
     conf = "{spark.executor.instances: '1', spark.executor.instances: '3'}"
     app = write("a.yaml", f"kind: SparkApplication\nmetadata: {{name: s}}\nspec: {{sparkConf: {conf}}}")
     assert load(app, require_nodes=False).cluster.applications[0].members == 4
+
+
+def test_a_generated_name_does_not_depend_on_other_objects(load_objects):
+    generated = job() | {"metadata": {"generateName": "j-"}}
+    for others in ((), (node("n2"),)):
+        assert list(load_objects(node(), *others, generated, generated).cluster.gangs()) == [
+            "default/j-1",
+            "default/j-2",
+        ]
+
+
+def test_a_folder_may_hold_the_data_of_the_config_map(write):
+    write("repo/config.json", {"queues.yaml": (ACL % "*").replace("{name: default, sub", "{name: q, sub")})
+    assert load(write("repo/n.json", node()).parent).cluster.queues.find("root.q")
+
+
+def test_a_queue_that_depends_on_the_submitter_is_undecided(load_objects):
+    queues = "partitions: [{name: default, placementrules: [{name: user}], queues: [{name: ann}]}]"
+    assert [each.code for each in load_objects(node(), job(GANG), queues=queues).cluster.on_hold().values()] == [
+        ReasonCode.UNSUPPORTED
+    ]
