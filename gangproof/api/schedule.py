@@ -12,7 +12,7 @@ from gangproof.api.inputs import RAY, Input, check_policy, paths_of, reading
 from gangproof.api.usage import Usage, usage
 from gangproof.errors import UsageError
 from gangproof.systems import run_scheduler
-from reference.cluster import Cluster
+from reference.cluster import Caveat, Cluster
 from reference.manifests import LoadResult
 from reference.schedulers.result import ScheduleResult
 from reference.validate import Violation, validate
@@ -46,6 +46,7 @@ class Autoscaled:
     reply: SchedulingReply
     seconds: float
     warnings: tuple[str, ...]
+    caveats: tuple[Caveat, ...]
 
 
 @overload
@@ -97,8 +98,9 @@ def schedule(
 
 def _autoscale(paths: Sequence[str]) -> Autoscaled:
     from reference.schedulers import ray
+    from reference.schedulers.ray.read import load_request
 
-    request, warnings = ray.load_files(paths)
+    request, files = load_request(paths)
     started = time.monotonic()
     reply = ray.schedule(request)
-    return Autoscaled(reply, time.monotonic() - started, tuple(map(str, warnings)))
+    return Autoscaled(reply, time.monotonic() - started, tuple(map(str, files.warnings)), tuple(files.caveats))

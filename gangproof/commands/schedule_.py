@@ -35,7 +35,7 @@ def command(paths: tuple[str, ...], as_json: bool, **options: Any) -> int:
     from gangproof.render.schedule import schedule_text
 
     result = gangproof.schedule(paths, **options)
-    warn(result.warnings, result.caveats if isinstance(result, Scheduled) else ())
+    warn(result.warnings, result.caveats)
     if as_json:
         print_answer(result)
     elif isinstance(result, Scheduled):
@@ -43,7 +43,7 @@ def command(paths: tuple[str, ...], as_json: bool, **options: Any) -> int:
     else:
         from gangproof.render.ray import ray_text
 
-        click.echo(ray_text(result.reply, result.seconds))
+        click.echo(ray_text(result))
     if isinstance(result, Scheduled) and result.refusals:
         warn([refusals_text(result.refusals)])
         return 1

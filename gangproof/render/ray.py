@@ -5,14 +5,16 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterable
 
-from gangproof.render.placement import cut
+from gangproof.api.schedule import Autoscaled
+from gangproof.render.placement import caveats_text, cut
 from gangproof.render.text import paragraph
 from reference.schedulers.ray import NodeStatus, SchedulingReply, Source
 from reference.schedulers.ray.request import Counted, ResourceRequest
 
 
-def ray_text(reply: SchedulingReply, seconds: float) -> str:
-    """Return the nodes to launch and to terminate, and the infeasible demand."""
+def ray_text(result: Autoscaled) -> str:
+    """Return the nodes to launch and to terminate, the infeasible demand and the caveats."""
+    reply, seconds = result.reply, result.seconds
     launched = sum(reply.to_launch.values())
     head = f"ray: {launched} to launch, {len(reply.to_terminate)} to terminate ({seconds:.2f} s)"
     rows = [
@@ -33,6 +35,8 @@ def ray_text(reply: SchedulingReply, seconds: float) -> str:
         infeasible.append(("constraint", "the resources of request_resources()"))
     if infeasible:
         parts += ["", cut(["infeasible", "demand"], infeasible)]
+    if result.caveats:
+        parts += ["", caveats_text(result.caveats)]
     return "\n".join(parts)
 
 

@@ -102,6 +102,16 @@ def test_spec_commands_agree(agree, tmp_path):
     assert gangproof.export(toy, "tla", output=tmp_path).files == (tmp_path / "Toy.tla", tmp_path / "Toy.cfg")
 
 
+def test_rays_answer_says_that_autoscaling_is_off(tmp_path, capsys):
+    folder = gangproof.example("raycluster", tmp_path / "ray")
+    file = folder / "cluster.yaml"
+    file.write_text(file.read_text().replace("enableInTreeAutoscaling: true", "enableInTreeAutoscaling: false"))
+    caveats = gangproof.to_json(gangproof.schedule(folder, "ray"))["caveats"]
+    assert [each["subject"] for each in caveats] == ["enableInTreeAutoscaling"]
+    assert run(["schedule", str(folder), "--policy", "ray"]) == 0
+    assert "caveat: enableInTreeAutoscaling" in capsys.readouterr().out
+
+
 def test_a_keyword_goes_to_the_spec_first():
     def spec(steps: int = 1):
         return gangproof.machine("gang", apps=steps)

@@ -20,6 +20,7 @@ def narrow_terminal(monkeypatch: pytest.MonkeyPatch) -> None:
 
 
 def examples(name: str, capsys: pytest.CaptureFixture[str]) -> list[list[str]]:
+    capsys.readouterr()
     assert run([name, "--help"]) == 0
     text = capsys.readouterr().out
     assert max(map(len, text.splitlines())) <= 80

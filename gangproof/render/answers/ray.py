@@ -6,6 +6,7 @@ from collections.abc import Sequence
 from typing import Literal
 
 from gangproof.api.schedule import Autoscaled
+from reference.cluster import Caveat
 from reference.schedulers.ray.reply import ReplyJson, reply_json
 
 
@@ -15,6 +16,7 @@ class RayAnswer(ReplyJson):
     policy: Literal["ray"]
     seconds: float
     warnings: Sequence[str]
+    caveats: Sequence[Caveat]
 
 
 def ray_answer(result: Autoscaled) -> RayAnswer:
@@ -24,4 +26,5 @@ def ray_answer(result: Autoscaled) -> RayAnswer:
         **reply_json(result.reply),
         "seconds": round(result.seconds, 3),
         "warnings": result.warnings,
+        "caveats": result.caveats,
     }
