@@ -127,10 +127,10 @@ class Room:
             for shape, _ in claim.asks:
                 users.setdefault(shape, []).append(claim)
         for shape, own in users.items():
-            slots, among = self._slots_of(shape)[1], (own, rivals, self._coming, stuck)
-            short = set(self._short(slots, partial(self._slots_taken, shape), *among))
+            slots, coming = self._slots_of(shape)[1], self._coming
+            short = set(self._short(slots, partial(self._slots_taken, shape), own, rivals, coming, stuck))
             if short and shape.neighbours is None and slots:
-                short.intersection_update(self._short(*self._shares(shape), *among))
+                short.intersection_update(self._short(*self._shares(shape), own, rivals, coming, stuck))
             found |= short
         return found
 
