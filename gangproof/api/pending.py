@@ -15,7 +15,8 @@ from reference.cluster.features import reduce_with_caveats
 from reference.errors import InputError, sample
 from reference.manifests import LoadResult
 from reference.parsing.pipes import pipes_read_once
-from reference.schedulers.ray import SchedulingRequest, load_files, schedule
+from reference.schedulers.ray import SchedulingRequest, schedule
+from reference.schedulers.ray.read import load_request
 from solver_placement.classes.sizes import check_sizes
 from solver_placement.explain import (
     KNOWS,
@@ -82,8 +83,8 @@ def explain_pending(
     if policy == RAY or (may_be_ray and is_ray_input(paths_of(cluster))):
         if options or alone:
             raise UsageError("Ray's autoscaler does not support `options` or `alone`")
-        request, warnings = load_files(paths_of(cluster))
-        return replace(why_infeasible(request, gang), warnings=tuple(map(str, warnings)))
+        request, files = load_request(paths_of(cluster))
+        return replace(why_infeasible(request, gang), caveats=files.caveats, warnings=tuple(map(str, files.warnings)))
     with reading(cluster, system, gang_seed) as loaded:
         if alone and gang is not None:
             report = fit_alone(loaded.cluster, gang, time_limit)

@@ -121,7 +121,11 @@ def build(
         tuple(cautions),
         tuple(each for each in verified.results if each.verdict is Verdict.NOT_CHECKED),
         advisories(subject),
-        tuple(dict.fromkeys((*(each for check in checks for each in check.result.caveats), *placed.caveats))),
+        tuple(
+            dict.fromkeys(
+                (*(each for check in checks for each in check.result.caveats), *placed.caveats, *subject.caveats)
+            )
+        ),
     )
 
 

@@ -14,8 +14,8 @@ from reference.manifests import LoadResult, PlaceOf, System, load
 from reference.parsing.document import Field
 from reference.parsing.files import find_files
 from reference.parsing.pipes import pipes_read_once
-from reference.schedulers.ray import SchedulingRequest, load_files
-from reference.schedulers.ray.cluster_files import read_files
+from reference.schedulers.ray import SchedulingRequest
+from reference.schedulers.ray.read import load_request
 
 
 @dataclass(frozen=True, slots=True)
@@ -34,6 +34,8 @@ class Subject:
     """``file:line`` by gang, where it is known."""
     autoscales: bool = True
     """False for a RayCluster without ``enableInTreeAutoscaling``."""
+    caveats: tuple[Caveat, ...] = ()
+    """Those of Ray's files. A cluster has its own."""
 
 
 class _NoNodes(InputError):
@@ -120,12 +122,21 @@ def _are_versions(*subjects: Subject) -> bool:
 
 
 def _ray(paths: Sequence[str], title: str) -> Subject:
-    request, notices = load_files(paths)
-    nodes = read_files(paths).cluster
+    request, loaded = load_request(paths)
+    nodes, notices = loaded.cluster, loaded.warnings
     warnings, findings = tuple(map(str, notices)), tuple(ray_findings(nodes)) if nodes else ()
     spec = nodes.source.get("spec") if nodes else None
     autoscales = spec is None or spec.optional("enableInTreeAutoscaling", Field.boolean, False)
     files = tuple(str(path) for path, _ in find_files(paths))
     return Subject(
-        request, title, System.RAY, tuple(paths), warnings, findings, spec is not None, files, autoscales=autoscales
+        request,
+        title,
+        System.RAY,
+        tuple(paths),
+        warnings,
+        findings,
+        spec is not None,
+        files,
+        autoscales=autoscales,
+        caveats=loaded.caveats,
     )

@@ -6,7 +6,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 from typing import Final
 
-from reference.cluster import Caveat, Reason, ReasonCode
+from reference.cluster import Caveat, GangState, Reason, ReasonCode, TaintEffect
 from reference.cluster.status import Lifetime
 from reference.framework.neighbourhood import selects
 from reference.manifests.yunikorn.labels import TASK_GROUPS
@@ -34,6 +34,7 @@ _FILTERING: Final = frozenset(
     }
 )
 _UNENFORCED: Final = frozenset({"unenforced maximum"})
+_NODE_LOSS: Final = ("node.kubernetes.io/not-ready", "node.kubernetes.io/unreachable")
 _DEPENDS_ON: Final = "spec.tasks.dependsOn"
 _UNFILTERED: Final = "plugin predicates"
 
@@ -44,7 +45,7 @@ def qualified(result: Result, rules: Rules, caveats: Sequence[Caveat]) -> Result
     holds = {
         name: hold
         for name, hold in now.cluster.on_hold().items()
-        if not has_minimum(now.gangs[name], now.pods.get(name, ()))
+        if name not in now.pods or not has_minimum(now.gangs[name], now.pods[name])
     }
     refused = {name: hold for name, hold in holds.items() if _is_permanent(hold)}
     holds = {name: hold for name, hold in holds.items() if name not in refused}
@@ -77,8 +78,13 @@ def _against_holding(
     late = [each.gang for each in caveats if each.subject == _DEPENDS_ON and each.gang in now.left]
     if question is Question.NEVER_STARTS:
         for name, hold in holds.items():
-            if hold.code not in _DELIBERATE and (hold.code is not ReasonCode.SHORT_OF_PODS or _has_some_pods(hold)):
+            if hold.code not in _DELIBERATE and (
+                hold.code is not ReasonCode.SHORT_OF_PODS or _has_some_pods(now, name)
+            ):
                 yield f"{name} has not reached the scheduler: {hold}"
+        yield from _unplaceable_extras(now)
+    if question is Question.BELOW_MINIMUM:
+        yield from _taint_evictions(now)
     if question is Question.DEADLOCK:
         yield from _short_of_pods(now, holds)
         plain = (name for name, app in now.left.items() if not app.is_gang and now.gangs[name].kind in _NEED_ALL_PODS)
@@ -89,8 +95,27 @@ def _against_holding(
             yield f"{listed(names, 'has', 'have')} tasks with dependsOn, which may find no room after the others start"
 
 
-def _has_some_pods(hold: Reason) -> bool:
-    return hold.code is ReasonCode.SHORT_OF_PODS and bool(hold.details.get("available"))
+def _has_some_pods(now: Inventory, name: str) -> bool:
+    gang = now.gangs[name]
+    return gang.state is GangState.SHORT_OF_PODS and bool(gang.definition.task_groups)
+
+
+def _unplaceable_extras(now: Inventory) -> Iterator[str]:
+    """A pod outside the minimum, such as a driver in no task group, may be needed all the same."""
+    for name, app in now.left.items():
+        for group in (each for each in app.task_groups if not each.min_member):
+            nodes = (node for node in now.cluster.nodes if node.admits(group.constraints))
+            if not any(node.counted(group.pod_resource).fits_in(node.capacity) for node in nodes):
+                yield f"the pods of {group.name} in {name} fit no node, though they are not part of its minimum"
+
+
+def _taint_evictions(now: Inventory) -> Iterator[str]:
+    """Pods tolerate an unreachable node for five minutes by default. tolerationSeconds is not modelled."""
+    evicting = {n.name: t for n in now.cluster.nodes for t in n.taints if t.effect is TaintEffect.NO_EXECUTE}
+    for name, gang in now.gangs.items() if evicting else ():
+        for pod in now.pods.get(name, ()) if gang.definition.is_gang and gang.minimum > 1 else ():
+            if (taint := evicting.get(pod.node)) and taint.key in _NODE_LOSS:
+                yield f"{name} has a pod on {pod.node}, whose taint {taint.key} may evict it"
 
 
 def _short_of_pods(now: Inventory, holds: dict[str, Reason]) -> Iterator[str]:
@@ -103,7 +128,7 @@ def _short_of_pods(now: Inventory, holds: dict[str, Reason]) -> Iterator[str]:
         over = [name for name in names if name in holds and holds[name].code is ReasonCode.QUOTA]
         if over and names[1:]:
             yield f"{listed(over)} and other gangs share a ResourceQuota, which may let each create only some pods"
-        if len(short := [name for name in names if name in holds and _has_some_pods(holds[name])]) > 1:
+        if len(short := [name for name in names if name in holds and _has_some_pods(now, name)]) > 1:
             yield f"{listed(short)} each have only some of their pods; a ResourceQuota may keep it that way"
 
 

@@ -61,13 +61,16 @@ class Placeholders:
         settings = self._now.cluster.settings.yunikorn or YuniKornSettings()
         if undersized := sorted({each.gang for each in settings.undersized if each.gang in self._rules.contended}):
             raise Exhausted(f"the pods of {listed(undersized)} are larger than their placeholders")
-        return Result(question, Verdict.HOLDS, _HOLDS[question], caveats=tuple(self._caveats(question)))
+        has_soft = question is not Question.BELOW_MINIMUM or self._soft(self._divisible)
+        summary = _HOLDS[question] if has_soft else "no Soft gang can hold a part"
+        return Result(question, Verdict.HOLDS, summary, caveats=tuple(self._caveats(question)))
 
     # Counting
 
     def _drained(self) -> Replay:
-        """Return a core in which only the services run. It is reused, unless preemption may have changed it."""
-        if self._replay is None or (self._now.staying and self._rules.evicts()):
+        """Return a core in which only the services run. It is reused, unless they may have grown or shrunk."""
+        staying = set(self._now.staying)
+        if self._replay is None or (staying and self._rules.evicts()) or not staying.isdisjoint(self._now.coming):
             self._replay = Replay(self._now, [*self._now.running, *self._now.holders])
         else:
             self._replay.restart()

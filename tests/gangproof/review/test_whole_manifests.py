@@ -31,6 +31,7 @@ LATE = {"name": "late", "replicas": 1, "template": {"spec": spec()}, "dependsOn"
 WORKERS = {"pytorchReplicaSpecs": {"Worker": {"replicas": 3, "template": {"spec": spec()}}}}
 HOG = volcano_group("hog", 1, 4, "b", nodeName="n1")
 PRESSURE = {"key": "node.kubernetes.io/disk-pressure", "effect": "NoSchedule"}
+LOST = {"key": "node.kubernetes.io/unreachable", "effect": "NoExecute"}
 RAY = {"headGroupSpec": {"template": {"spec": spec()}}}
 
 
@@ -49,6 +50,11 @@ def late_job(name: str) -> dict:
 
 # The initials of the verdicts on deadlock, minimum, quota and start, and the outlook of each pending gang.
 CASES = {
+    "a gang runs on a lost node": (
+        [{**node(4), "spec": {"taints": [LOST]}}, queue("a"), volcano_group("g", 2, 2, nodeName="n1")],
+        "HUHH",
+        [],
+    ),
     "Spark drivers fill the queue": ([node(9), yunikorn_conf(a=2), spark("x"), spark("y")], "VHHV", ["stuck"] * 2),
     "one executor fits": ([node(9), yunikorn_conf(a=3), spark("x"), spark("y")], "HHHH", ["wait"]),
     "late tasks find no room": ([*VOLCANO, late_job("g"), late_job("h")], "UHHU", []),
