@@ -10,9 +10,9 @@ from model.explore.kernels.interpreter import expand
 from model.explore.kernels.primitives import I64, SHARDS, U32, atomic_increment, atomic_load, call, inline
 from model.explore.kernels.table import insert
 
-# Some hundred microseconds, longer than threads usually wait for each other. Then they sleep: a thread that only
+# About fifty microseconds, longer than threads usually wait for each other. Then they sleep: a thread that only
 # yields on a busy machine would wait for a whole time slice at every barrier.
-_SPINS: Final = 400_000
+_SPINS: Final = 150_000
 _NAP_MICROSECONDS: Final = 20
 _MORE: Final = 1
 _GROW: Final = 2

@@ -27,7 +27,7 @@ from model.explore.kernels.primitives import (
 
 BUCKET_BITS: Final = 4
 BUCKET: Final = 1 << BUCKET_BITS
-AHEAD: Final = 32
+AHEAD: Final = 64
 """Records between two stages of the pipeline."""
 
 # Odd numbers with well-mixed bits. Checkpoints depend on the hash, as it selects the shard of a state.
@@ -158,9 +158,15 @@ def insert(block: I64, given: I64, count: int, numbers: U32) -> None:
     table, bits, states, unknown = U32(block[c.TABLE]), block[c.BITS], I64(block[c.STATES]), U32(block[c.UNKNOWN])
     size, limit, wrong = block[c.COUNT], block[c.LIMIT], 0
     # Collect the records whose guess is wrong without a branch, which could not be predicted.
-    for j in range(count):
-        unknown[wrong] = j
-        wrong += 1 - ((size != 0) & same(states + numbers[j] * WORDS, given + j * (WORDS + 1)))
+    for first in range(0, count, 64):
+        misses = 0
+        for j in range(first, min(first + 64, count)):
+            misses |= 1 - ((size != 0) & same(states + numbers[j] * WORDS, given + j * (WORDS + 1))) << j - first
+        while misses:
+            unknown[wrong] = first + lowest_bit(misses)
+            prefetch(bucket_of(table, bits, given[unknown[wrong] * (WORDS + 1) + WORDS]))
+            misses &= misses - 1
+            wrong += 1
     for j in range(wrong):
         record = given + unknown[j] * (WORDS + 1)
         found = probe(table, bits, states, record)
@@ -187,8 +193,8 @@ def find(block: I64, given: I64, count: int, numbers: U32) -> None:
 
 
 def rehash(block: I64) -> None:
-    """Put every state into NEW_TABLE, which is empty and large enough."""
-    table, bits, states, count = U32(block[c.NEW_TABLE]), block[c.NEW_BITS], I64(block[c.STATES]), block[c.COUNT]
+    """Put every state into the table, which is empty and large enough."""
+    table, bits, states, count = U32(block[c.TABLE]), block[c.BITS], I64(block[c.STATES]), block[c.COUNT]
     for number in range(count):
         prefetch(bucket_of(table, bits, hash_of(states + min(number + AHEAD, count - 1) * WORDS)))
         hashed = hash_of(states + number * WORDS)

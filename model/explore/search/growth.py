@@ -9,11 +9,12 @@ from typing import Final
 
 from model.explore.codegen.native import Kernels
 from model.explore.kernels import context as c
-from model.explore.search.memory import Array, default_budget
+from model.explore.search.memory import default_budget
 from model.explore.search.shard import FULL, Shard
 from model.explore.search.spill import Spill
 
 MOST_BITS = 32
+_SHARED_BITS = 16  # smaller tables are not worth starting a thread
 _NEVER = 1 << 62
 _FRESH = 0.05
 # States are moved to disk as long as there are so many times more in memory than a round can add.
@@ -185,25 +186,25 @@ class Growth:
         if bits > MOST_BITS:
             self._final = f"the limit of {shards * int(FULL * (1 << MOST_BITS)):,} states was reached"
             return
-        # All the larger tables, and beside the last of them, while they are filled, their smaller ones.
-        while self.memory + shards * size // 2 + min(self._threads, shards) * size // 2 > self.limit:
+        while self.memory + shards * size // 2 > self.limit:
             # However few they are: once everything is final, no more states are moved.
             if self._spill is None or not self._spill.move(self._shards):
                 self._final = self._memory_words()
                 return
         self._expect(in_order=True)
-        # As many at a time as there are threads: so many smaller tables are there beside their larger ones.
-        with ThreadPoolExecutor(self._threads) as pool:
-            for first in range(0, shards, self._threads):
-                some = self._shards[first : first + self._threads]
-                larger = [Array(size) for _ in some]
-                self.peak = max(self.peak, self.memory + len(some) * size)
-                for shard, table in zip(some, larger, strict=True):
-                    shard.block.words[c.NEW_TABLE], shard.block.words[c.NEW_BITS] = table.address, bits
-                for _ in pool.map(self._kernels.rehash, [s.block.address for s in some]):
-                    pass
-                for shard, table in zip(some, larger, strict=True):
-                    shard.table, shard.bits = table, bits
+
+        def rebuild(shard: Shard) -> None:
+            shard.enlarge_table(bits)
+            self._kernels.rehash(shard.block.address)
+
+        if self._threads == 1 or bits < _SHARED_BITS:
+            for shard in self._shards:
+                rebuild(shard)
+        else:
+            with ThreadPoolExecutor(self._threads) as pool:
+                for each in [pool.submit(rebuild, shard) for shard in self._shards]:
+                    each.result()
+        self.peak = max(self.peak, self.memory)
         self._expect(in_order=False)
 
     def _expect(self, in_order: bool) -> None:
@@ -226,7 +227,7 @@ class Growth:
         if self.memory + tables + states > self.limit:
             raise MemoryError
         for shard, b, capacity in zip(self._shards, bits, room, strict=True):
-            shard.bits, shard.table = b, Array(4 << b)
+            shard.enlarge_table(b)
             shard.rows.grow(max(capacity * self._row, shard.rows.size))
 
     def relieve(self) -> None:
@@ -239,8 +240,7 @@ class Growth:
         """Put all states into the tables, which are empty."""
         self._expect(in_order=True)
         for shard in self._shards:
-            words = shard.block.words
-            words[c.STATES], words[c.NEW_TABLE], words[c.NEW_BITS] = shard.rows.address, shard.table.address, shard.bits
+            shard.block.words[c.STATES] = shard.rows.address
             self._kernels.rehash(shard.block.address)
         self._expect(in_order=False)
         self.peak = max(self.peak, self.memory)

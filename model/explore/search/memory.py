@@ -21,7 +21,8 @@ import psutil
 from numpy.typing import NDArray
 
 _HUGE = 2 << 20
-_LARGE = 4 << 20
+LARGE = 2 << 20
+"""Arrays of this size ask for huge pages."""
 _BEYOND = 16
 _MAP_FIXED = 0x10  # Linux, BSD and macOS alike
 _SHARE = 0.8
@@ -148,7 +149,7 @@ def _addresses_count() -> bool:
 
 
 def _ask_for_huge_pages(where: mmap.mmap, first: int, size: int) -> None:
-    if size >= _LARGE and hasattr(mmap, "MADV_HUGEPAGE"):
+    if size >= LARGE and hasattr(mmap, "MADV_HUGEPAGE"):
         try:
             where.madvise(mmap.MADV_HUGEPAGE, first, size // mmap.PAGESIZE * mmap.PAGESIZE)
         except OSError:
@@ -197,4 +198,4 @@ def default_budget() -> int:
     return int(available_memory() * _SHARE)
 
 
-__all__ = ["Array", "available_memory", "default_budget", "reserve", "sparse"]
+__all__ = ["LARGE", "Array", "available_memory", "default_budget", "reserve", "sparse"]

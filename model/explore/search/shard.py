@@ -16,7 +16,7 @@ from numpy.typing import NDArray
 from model.explore.kernels import context as c
 from model.explore.layout import INSTANCE_BITS, INSTANCES
 from model.explore.packing import PackedProgram
-from model.explore.search.memory import Array, reserve
+from model.explore.search.memory import LARGE, Array, reserve
 
 LOAD = 3 / 4  # tables grow beyond this
 _LINES = 128  # processors fetch cache lines of 64 bytes in pairs
@@ -124,6 +124,18 @@ class Shard:
         self.bits = bits
         self.table = Array(4 << bits)
         self.rows = Array(self.row_bytes * (2 * self.most + (1 << bits)), reserve(beyond))
+
+    def enlarge_table(self, bits: int) -> None:
+        """Replace the table by an empty one of ``2**bits`` slots. On MemoryError the table is unchanged."""
+        if self.table.size < LARGE:
+            self.table = Array(4 << bits, reserve() if 4 << bits >= LARGE else 0)
+        else:
+            # Clearing pages is several times faster than getting new ones.
+            used = self.table.size
+            self.table.grow(4 << bits)
+            self.table.view(used // 8).fill(0)
+        self.bits = bits
+        self.block.words[c.TABLE], self.block.words[c.BITS] = self.table.address, bits
 
     @property
     def count(self) -> int:

@@ -14,7 +14,6 @@ from model.explore.codegen.native import Kernels, Native
 from model.explore.kernels import context as c
 from model.explore.kernels.table import AHEAD, BUCKET
 from model.explore.packing import pack
-from model.explore.search.memory import Array
 from model.explore.search.shard import Shard
 from model.language import Machine
 
@@ -71,11 +70,8 @@ class Table:
         return found
 
     def grow(self, bits: int) -> None:
-        larger = Array(4 << bits)
-        words = self.shard.block.words
-        words[c.NEW_TABLE], words[c.NEW_BITS] = larger.address, bits
+        self.shard.enlarge_table(bits)
         self.kernels.rehash(self.shard.block.address)
-        self.shard.table, self.shard.bits = larger, bits
         self.connect()
 
     @property
