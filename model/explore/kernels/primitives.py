@@ -93,6 +93,12 @@ def prefetch(address: int) -> None:
 
 
 @inline
+@llvm("%p = inttoptr i64 %address to ptr\ncall void @llvm.prefetch.p0(ptr %p, i32 0, i32 2, i32 1)\nret i64 0")
+def prefetch_far(address: int) -> None:
+    """The same from main memory into the second-level cache, which can have more loads in flight than the first."""
+
+
+@inline
 @llvm("%n = call i64 @llvm.cttz.i64(i64 %word, i1 false)\nret i64 %n")
 def lowest_bit(word: int) -> int:
     """The position of the lowest set bit, or 64."""

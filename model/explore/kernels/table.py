@@ -22,6 +22,7 @@ from model.explore.kernels.primitives import (
     llvm,
     lowest_bit,
     prefetch,
+    prefetch_far,
     unrolled,
 )
 
@@ -112,9 +113,9 @@ def guess(table: U32, bits: int, states: I64, hashed: int) -> int:
     near = slots_between(bucket, tag_of(bits, hashed) + 1, numbers)
     number = (bucket[lowest_bit(near) & BUCKET - 1] & numbers) - 1 & -(near != 0)
     state = states + number * WORDS
-    prefetch(state)
+    prefetch_far(state)
     if WORDS > 2:
-        prefetch(state + (WORDS - 1))
+        prefetch_far(state + (WORDS - 1))
     return number
 
 
@@ -140,12 +141,12 @@ def guess_all(block: I64, given: I64, count: int, guesses: U32) -> None:
     table, bits, states = U32(block[c.TABLE]), block[c.BITS], I64(block[c.STATES])
     hashes = given + WORDS
     for j in range(min(count, AHEAD)):
-        prefetch(bucket_of(table, bits, hashes[j * (WORDS + 1)]))
+        prefetch_far(bucket_of(table, bits, hashes[j * (WORDS + 1)]))
     for j in range(count):
         ahead = hashes + min(j + AHEAD, count - 1) * (WORDS + 1)
-        prefetch(bucket_of(table, bits, ahead[0]))
+        prefetch_far(bucket_of(table, bits, ahead[0]))
         # Another thread may have written the records.
-        prefetch(ahead + 2 * AHEAD * (WORDS + 1))
+        prefetch_far(ahead + 2 * AHEAD * (WORDS + 1))
         guesses[j] = guess(table, bits, states, hashes[j * (WORDS + 1)])
 
 
@@ -196,7 +197,7 @@ def rehash(block: I64) -> None:
     """Put every state into the table, which is empty and large enough."""
     table, bits, states, count = U32(block[c.TABLE]), block[c.BITS], I64(block[c.STATES]), block[c.COUNT]
     for number in range(count):
-        prefetch(bucket_of(table, bits, hash_of(states + min(number + AHEAD, count - 1) * WORDS)))
+        prefetch_far(bucket_of(table, bits, hash_of(states + min(number + AHEAD, count - 1) * WORDS)))
         hashed = hash_of(states + number * WORDS)
         bucket = U32(bucket_of(table, bits, hashed))
         while not slots_between(bucket, 0, 1):
