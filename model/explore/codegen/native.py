@@ -23,6 +23,7 @@ from model.lowering.ground import Node
 
 SHARDS: Final = 4
 _ALIGNMENT: Final = 128
+_COMPILING: Final = threading.Lock()
 
 Predicates = Callable[[int, int, int], None]
 """Takes the address of packed states, their number, and the address of one output word for each."""
@@ -79,7 +80,8 @@ def _analyses() -> Code:
 @functools.cache
 def analysis_kernel(source: Kernel) -> Callable[..., int]:
     """The compiled form of a kernel of `model.explore.kernels.analyses`."""
-    return _analyses().kernel(source)
+    with _COMPILING:
+        return _analyses().kernel(source)
 
 
 class _Workspaces(threading.local):

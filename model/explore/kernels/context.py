@@ -26,6 +26,7 @@ LOG_COUNT: Final = 9  # entries in the log
 PAUSE: Final = 10  # return to grow when a round could exceed this number of states
 NEXT: Final = 11  # the next state to expand
 END: Final = 12  # where to stop expanding
+CAPACITY: Final = 13  # room for states
 UNKNOWN: Final = 15  # address of 32 bits per record of a buffer: scratch space for `insert`
 ROOM: Final = 16  # a buffer holds this many records, plus the successors of one state
 MOST: Final = 17  # most records that this shard can receive in one round

@@ -7,12 +7,12 @@ from typing import Final
 from model.explore.kernels import context as c
 from model.explore.kernels.edges import record_count, record_edges
 from model.explore.kernels.interpreter import expand
-from model.explore.kernels.primitives import I64, SHARDS, U32, atomic_increment, atomic_load, call, inline
+from model.explore.kernels.primitives import I64, SHARDS, U8, U32, WORDS, atomic_increment, atomic_load, call, inline
 from model.explore.kernels.table import insert
 
-# About fifty microseconds, longer than threads usually wait for each other. Then they sleep: a thread that only
+# About a hundred microseconds, longer than threads usually wait for each other. Then they sleep: a thread that only
 # yields on a busy machine would wait for a whole time slice at every barrier.
-_SPINS: Final = 150_000
+_SPINS: Final = 300_000
 _NAP_MICROSECONDS: Final = 20
 _MORE: Final = 1
 _GROW: Final = 2
@@ -48,6 +48,8 @@ def run(blocks: I64, low: int, high: int, shared: I64, threads: int, me: int, wo
             if not begin_level(blocks, shared):
                 return 0
             continue
+        if threads > 1:
+            touch_states(blocks, low, high)
         for shard in range(low, high):
             block = I64(blocks[shard])
             first = block[c.NEXT]
@@ -55,12 +57,46 @@ def run(blocks: I64, low: int, high: int, shared: I64, threads: int, me: int, wo
         arrivals += threads
         if not barrier(shared, arrivals):
             return 2
+        if threads > 1:
+            touch_edges(blocks, low, high)
         for shard in range(low, high):
             for source in range(SHARDS):
                 block = I64(blocks[source])
                 if record_count(block, shard):
                     given, numbers = I64(block[c.BUFFERS + shard]), U32(block[c.NUMBERS + shard])
                     insert(I64(blocks[shard]), given, record_count(block, shard), numbers)
+
+
+def touch_states(blocks: I64, low: int, high: int) -> None:
+    """Write ahead of the states, at the same place in every shard.
+
+    A new huge page takes milliseconds to clear. This makes all threads do so in the same round, instead of each in
+    turn while the others wait.
+    """
+    ahead = furthest(blocks, c.COUNT)
+    for shard in range(low, high):
+        block = I64(blocks[shard])
+        if ahead < block[c.CAPACITY]:
+            I64(block[c.STATES])[ahead * WORDS] = 0
+
+
+def touch_edges(blocks: I64, low: int, high: int) -> None:
+    """The same for the edges."""
+    ahead = furthest(blocks, c.EDGE)
+    for shard in range(low, high):
+        block = I64(blocks[shard])
+        if block[c.TARGETS] and ahead < block[c.EDGE_LIMIT]:
+            U32(block[c.TARGETS])[ahead] = 0
+            U8(block[c.INSTANCES])[ahead * block[c.INSTANCE_BYTES]] = 0
+
+
+@inline
+def furthest(blocks: I64, counter: int) -> int:
+    """A value that the word ``counter`` of no shard passes in the next round. No thread may be changing that word."""
+    found = 0
+    for shard in range(SHARDS):
+        found = max(found, I64(blocks[shard])[counter] + I64(blocks[shard])[c.MOST])
+    return found
 
 
 def barrier(shared: I64, arrivals: int) -> int:

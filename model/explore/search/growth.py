@@ -142,6 +142,7 @@ class Growth:
         for number, (shard, last) in enumerate(zip(self._shards, self._last, strict=True)):
             words = shard.block.words
             words[c.STATES], words[c.TABLE], words[c.BITS] = shard.rows.address, shard.table.address, shard.bits
+            words[c.CAPACITY] = shard.capacity
             words[c.LIMIT] = last if left else shard.count
             room = _NEVER if self._final is not None or not left else self._room(number)
             words[c.PAUSE] = min(room, shard.count + left // len(self._shards)) if left else _NEVER
