@@ -5,6 +5,7 @@ from __future__ import annotations
 import ctypes
 import functools
 import hashlib
+import re
 import weakref
 from collections.abc import Callable, Sequence
 from pathlib import Path
@@ -77,7 +78,7 @@ def _cached(identity: str, text: Callable[[], str]) -> Code:
 def _object_code(text: str) -> bytes:
     machine = _machine()
     # A context of its own, so threads that compile at the same time share nothing.
-    module = llvm.parse_assembly(text, llvm.create_context())
+    module = llvm.parse_assembly(f"{text}\n{_declarations(text)}", llvm.create_context())
     module.verify()
     # Kernels are optimised by hand, so a few passes are enough.
     passes = llvm.create_new_module_pass_manager()
@@ -88,6 +89,15 @@ def _object_code(text: str) -> bytes:
     passes.add_simplify_cfg_pass()
     passes.run(module, llvm.create_pass_builder(machine, llvm.create_pipeline_tuning_options(speed_level=2)))
     return bytes(machine.emit_object(module))
+
+
+def _declarations(text: str) -> str:
+    """Declare the intrinsics that ``text`` calls. Only recent versions of LLVM do so themselves."""
+    calls = {name: (result, given) for result, name, given in re.findall(r"call (.+) (@llvm\.[\w.]+)\((.*)\)", text)}
+    return "\n".join(
+        f"declare {result} {name}({', '.join(each.rpartition(' ')[0] for each in given.split(', '))})"
+        for name, (result, given) in calls.items()
+    )
 
 
 @functools.cache
