@@ -8,6 +8,7 @@ from itertools import pairwise
 
 import numpy as np
 import pytest
+from agreement import assert_agrees
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
@@ -300,3 +301,26 @@ def test_operators_at_the_limits_of_register_widths(domain: range, padding: int)
         packed, bits = np.array([program.layout.pack(r) for r in rows], np.uint64), np.empty(len(rows), np.uint64)
         native.predicates_of([g.equal(node, expected)])(packed.ctypes.data, len(rows), bits.ctypes.data)
         assert bits.tolist() == [1, 0, 0] * (len(rows) // 3), node
+
+
+@pytest.mark.parametrize("start", [-(2**39), -200, -128, 100, 2**39])
+def test_computed_updates_of_wide_and_offset_cells(start: int) -> None:
+    m = Machine("wide")
+    small = m.scalar("small", range(-2, 3), init=-2)
+    x = m.scalar("x", range(start, start + 250), init=start)
+    y = m.scalar("y", range(-(2**40), 2**40), init=0)
+
+    @m.action
+    def mix() -> None:
+        require(small < 2)
+        small.next += 1
+        x.next += (small + 2) * choose(range(4)) % 7 * 20
+        y.next = -x - small
+
+    @m.action
+    def back() -> None:
+        require(y != 0, small == 0)
+        x.next = start + (x - start) // 3
+        y.next = 0
+
+    assert_agrees(m)
