@@ -20,6 +20,7 @@ class Rules:
 
     is_atomic = True
     """Whether it binds a gang's minimum all at once."""
+    picks_victims_at_random = False
 
     def __init__(self, inventory: Inventory) -> None:
         self.inventory = inventory

@@ -11,7 +11,7 @@ from reference.cluster import GangState, Reason, ReasonCode
 from solver_placement.verification.budget import Exhausted
 from solver_placement.verification.inventory import has_minimum, listed, prefixed
 from solver_placement.verification.quotas import exceeded, impossible_guarantees
-from solver_placement.verification.results import Question, Result, Verdict, Violation
+from solver_placement.verification.results import Event, Question, Result, Verdict, Violation
 from solver_placement.verification.rules import Rules
 from solver_placement.verification.runs import Runs, State
 
@@ -56,10 +56,15 @@ def below_minimum(rules: Rules, runs: Runs, evicts_between_requests: Callable[[]
     threats = list(itertools.islice(rules.threats(), MAX_THREATS))
     if not threats and (rules.is_atomic or not any(now.gangs[name].minimum > 1 for name in rules.contended)):
         return Result(question, Verdict.HOLDS, "no waiting gang can evict a pod that another gang needs")
+    at_risk, is_open = {victim for _, victim in threats}, False
     for state in _eviction_states(runs, threats):
+        if rules.picks_victims_at_random and any(step.event is Event.EVICT for step in state.steps):
+            is_open |= any(has_minimum(now.gangs[n], state.now.pods.get(n, ())) for n in at_risk)
         if state.broken:
             text = f"{listed(state.broken)} can be left running below the minimum"
             return Result.violated(question, now.violation(text, state.broken, state.steps))
+    if is_open:
+        raise Exhausted("no run breaks a gang, but pods are evicted and the scheduler may choose other victims")
     if evicts_between_requests():
         raise Exhausted("no order of arrival breaks a gang, but preemption between single requests is not explored")
     return Result(question, Verdict.HOLDS, "every order of arrival and completion was tried")

@@ -24,6 +24,8 @@ from solver_placement.verification.rules import Rules, full_size
 class VolcanoRules(Rules):
     """Reads the limits from a session of the reference scheduler on the empty cluster."""
 
+    picks_victims_at_random = True
+
     def __init__(self, inventory: Inventory) -> None:
         super().__init__(inventory)
         self._settings = inventory.cluster.settings.volcano
