@@ -313,9 +313,9 @@ def test_computed_updates_of_wide_and_offset_cells(start: int) -> None:
     @m.action
     def mix() -> None:
         require(small < 2)
-        small.next += 1
-        x.next += (small + 2) * choose(range(4)) % 7 * 20
         y.next = -x - small
+        x.next += (small + 2) * choose(range(4)) % 7 * 20
+        small.next += 1
 
     @m.action
     def back() -> None:
