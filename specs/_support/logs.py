@@ -78,10 +78,14 @@ def validate(
     given = {name: value for name, _, value in (each.partition("=") for each in assignments)}
     try:
         scopes: list[dict[str, object]] = reader.infer(lines, str(path), given)
+        tried: list[tuple[Machine, Conformance]] = []
         for machine, inferred in _attempts(spec, assignments, scopes, given):
             followed = replace(follow(machine, _read(machine, found, iter(lines), path)), inferred=inferred)
+            tried.append((machine, followed))
             if followed.ending is not Ending.DIVERGES:
                 break
+        else:  # the narrowest scope that explains the most records
+            machine, followed = max(tried, key=lambda each: each[1].matched)
     except BeyondSpecError as error:
         note = f"the full spec, because the log has {error}"
         return None, replace(audited, not_checked=(note, *audited.not_checked))

@@ -40,6 +40,7 @@ class Detail(enum.IntEnum):
     ALLOCATION = 200
     ASK = 201
     NEW = 203
+    ACCEPTED = 204
     STARTING = 205
     DECOMMISSION = 300
     ON_NODE = 303

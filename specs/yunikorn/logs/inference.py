@@ -8,6 +8,7 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
+from itertools import takewhile
 from typing import Final
 
 from model.conform.audit import refuse
@@ -66,7 +67,8 @@ def _returns(events: Iterable[Event], nodes: Collection[str]) -> bool:
 
 def _gang_of_events(events: Sequence[Event], faults: Counter[str], given: Mapping[str, str]) -> _Gang:
     news = [number for number, event in enumerate(events) if event.detail == Detail.NEW]
-    refuse(not news, "an application whose first records are missing", given, "apps", "size")
+    opening = {e.detail for e in takewhile(lambda e: e.detail in (Detail.ASK, Detail.ACCEPTED), events)}
+    refuse(not news and len(opening) < 2, "an application whose first records are missing", given, "apps", "size")
     refuse(news not in ([], [0]), "an application ID that is used twice")
     gang, is_replacing, is_removed = _Gang(), False, False
     asks: dict[str, bool] = {}  # whether the ask is a placeholder
@@ -146,7 +148,8 @@ def of_dumps(applications: Iterable[Fields], nodes: int, given: Mapping[str, str
     found = _sizes([*gangs.values()], nodes, given)
     # A dump does not show the pods, nodes and messages that are gone.
     more = {"reals": min(6, max(gang.reals for gang in gangs.values()) + 2), "nodes": min(4, nodes + 1)}
-    return [found, found | _RACES | more, found | _RACES | more | _UNSEEN_IN_DUMPS]
+    faults = [found | more | {"timers": "free", name: count} for name, count in _UNSEEN_IN_DUMPS.items()]
+    return [found, found | _RACES | more, *faults]
 
 
 def _sizes(gangs: Sequence[_Gang], nodes: int, given: Mapping[str, str]) -> dict[str, object]:
