@@ -13,7 +13,7 @@ import linecache
 import operator
 import random
 import sys
-from collections import deque
+from collections import Counter, defaultdict, deque
 from collections.abc import Iterable, Iterator, Mapping
 from types import CellType, CodeType, FrameType, FunctionType
 
@@ -108,9 +108,12 @@ class LoopState:
             self._visit(attributes, attributes, vars(value), vars(kind))
 
     def check(self) -> None:
-        """Raise SpecError if the loop has removed or replaced a value. Adding one, as a cache does, is harmless."""
+        """Raise SpecError if the loop has changed a value, a sequence or a counter. A cache may grow."""
         for name, value, before in self._before:
             now = _contents(value)
+            is_counter = isinstance(value, Counter) or (isinstance(value, defaultdict) and value.default_factory is int)
+            if len(now) > len(before) and (is_counter or isinstance(value, (list, deque))):
+                raise self._error(name)
             if len(now) < len(before) or not (isinstance(value, set) or all(map(operator.is_, before, now))):
                 raise self._error(name)
 

@@ -18,6 +18,8 @@ from specs.yunikorn.logs.common import EDGES
 from specs.yunikorn.logs.event_stream import ALLOCATION_REMOVALS, ASK_REMOVALS, STATES, Change, Detail, Event, Subject
 
 BEYOND: Final = "timers, gang sizes and the shim"
+_CYCLE_NANOSECONDS: Final = 10**9
+"""A scheduling cycle that is under way may still use a node that was removed this recently."""
 
 
 def expect_transition(before: str, after: str) -> None:
@@ -38,6 +40,10 @@ class _Application:
     allocations: dict[str, Mapping[str, int]] = field(default_factory=dict)
     replaced: Event | None = None
     """The release of the placeholder whose real pod is allocated next."""
+    requested: set[str] = field(default_factory=set)
+    """Every key that had an ask."""
+    placing: str = ""
+    """A pod that has a node record, and whose allocation must be the application's next."""
     is_starting: bool = False
     """Whether the last record is a change of state that only a new ask or allocation causes."""
 
@@ -45,11 +51,13 @@ class _Application:
 class _Ledger:
     """The state since the last gap."""
 
-    def __init__(self, has_resizes: bool) -> None:
+    def __init__(self, has_resizes: bool, is_from_start: bool = False) -> None:
+        self._is_from_start = is_from_start
+        self._removed_at: dict[str, int] = {}
         self._has_resizes = has_resizes
         self.applications: dict[str, _Application] = {}
         self._reused: set[str] = set()
-        self._pending: set[str] = set()
+        self._pending: dict[str, _Application] = {}
         self._allocated: set[str] = set()
         self._on_node: dict[str, tuple[str, Mapping[str, int]]] = {}
         self._keys: dict[str, set[str]] = {}
@@ -67,9 +75,11 @@ class _Ledger:
                 self.applications[name] = _Application(is_alone, "NEW" if is_alone else "")
                 if earlier is not None:
                     self._reused.add(name)
+                    earlier.is_whole = False
                     for amounts in earlier.allocations.values():
                         self._charge_queues(earlier, amounts, -1)
             case Subject.APP, _, _:
+                expect(name in self.applications or not self._is_from_start, "the record of a new application first")
                 self._application(self.applications.setdefault(name, _Application(False)), event)
             case Subject.QUEUE, Change.ADD, Detail.QUEUE_APP if key in self.applications:
                 self.applications[key].queue = name
@@ -81,11 +91,20 @@ class _Ledger:
                 self._limits[Subject.NODE, name] = event.resources
                 if event.change == Change.ADD:
                     self._whole_nodes.add(name)
+                    self._removed_at.pop(name, None)
             case Subject.NODE, Change.REMOVE, Detail.DECOMMISSION:
+                self._removed_at[name] = event.nanoseconds
                 for each in list(self._keys.get(name, ())):
                     self._take_off(each)
             case Subject.NODE, Change.ADD, Detail.ON_NODE:
                 expect(key not in self._on_node, "a pod that is on no node yet")
+                if name in self._removed_at:
+                    is_race = 0 < event.nanoseconds < self._removed_at[name] + _CYCLE_NANOSECONDS
+                    expect(is_race, "a node that has not been removed")
+                # Only a replacement takes its node ahead of its allocation, and it needs a placeholder.
+                if (app := self._pending.get(key)) and app.is_whole and not app.allocations:
+                    expect(app.placing not in self._on_node, f"the allocation of {app.placing} first")
+                    app.placing = key
                 self._put_on(name, event, is_scheduled=key in self._pending)
             case Subject.NODE, Change.REMOVE, Detail.ON_NODE:
                 expect(key not in self._allocated, "the release of the pod by its application first")
@@ -98,6 +117,8 @@ class _Ledger:
             is_cause = event.change == Change.ADD or (app.state, STATES.get(event.detail)) == ("ACCEPTED", "RUNNING")
             expect(is_cause or not app.is_starting, f"the ask or pod that made it {app.state.title()}")
             app.is_starting = False
+            if app.replaced and event.change != Change.SET and event.subject not in self._reused:
+                expect(event.detail == Detail.ALLOCATION, f"the real pod that replaces {app.replaced.key}")
         match event.change, event.detail:
             case Change.SET, Detail.STARTING:  # a state of YuniKorn 1.5 and earlier
                 app.is_whole, app.state = False, ""
@@ -112,15 +133,17 @@ class _Ledger:
             case Change.ADD, Detail.ASK:
                 expect(key not in app.asks, "an ask with a new key")
                 expect(app.state not in ("NEW", "REJECTED"), "the application to be accepted first")
+                expect(not app.has_left or event.subject in self._reused, "an application that is in a queue")
                 expect(app.state != "COMPLETING", "the application to run again first")
                 app.asks.add(key)
-                self._pending.add(key)
+                app.requested.add(key)
+                self._pending[key] = app
             case Change.ADD, Detail.ALLOCATION:
                 self._allocate(app, event)
             case Change.REMOVE, detail if detail in ASK_REMOVALS:
                 expect(key in app.asks or not app.is_whole, "an ask of this application")
                 app.asks.discard(key)
-                self._pending.discard(key)
+                self._pending.pop(key, None)
             case Change.REMOVE, detail if detail in ALLOCATION_REMOVALS:
                 expect(key in app.allocations or not app.is_whole, "an allocation of this application")
                 self._charge_queues(app, app.allocations.pop(key, {}), -1)
@@ -135,7 +158,10 @@ class _Ledger:
         key, placeholder, app.replaced = event.key, app.replaced, None
         expect(key not in app.allocations, "a pod that is not allocated yet")
         expect(app.state not in ("NEW", "REJECTED"), "the application to be accepted first")
+        expect(app.placing in ("", key) or app.placing not in self._on_node, f"the allocation of {app.placing} first")
+        app.placing = ""
         if placeholder is not None:
+            expect(key in app.requested or not app.is_whole, "an ask for the real pod first")
             fits = all(amount <= placeholder.resources.get(name, 0) for name, amount in event.resources.items())
             expect(fits or self._has_resizes, f"a pod that is no larger than its placeholder {placeholder.key}")
             # A replacement on the same node has no node record.
@@ -147,7 +173,7 @@ class _Ledger:
         self._charge_queues(app, event.resources, 1, is_scheduled=key in self._pending and placeholder is None)
         app.asks.add(key)  # a recovered pod has no record of its ask
         app.allocations[key] = event.resources
-        self._pending.discard(key)
+        self._pending.pop(key, None)
         self._allocated.add(key)
 
     def _put_on(self, node: str, event: Event, is_scheduled: bool) -> None:
@@ -174,9 +200,11 @@ class _Ledger:
         used, limit = self._used.setdefault(owner, Counter()), self._limits.get(owner, {})
         for name, amount in amounts.items():
             used[name] += sign * amount
-            if is_scheduled and amount and used[name] > limit.get(name, used[name]) and not self._has_resizes:
+            most = limit.get(name, 0 if limit and owner[0] == Subject.NODE else None)  # only a queue may omit a type
+            total = amount if self._has_resizes else used[name]  # any other pod may have shrunk
+            if is_scheduled and amount and most is not None and total > most:
                 raise RuleError(
-                    f"at most {limit[name]} of {name} in use on {owner[1]}, not {used[name]} "
+                    f"at most {most} of {name} in use on {owner[1]}, not {used[name]} "
                     "(unless a running pod was resized, which has no event)"
                 )
 
@@ -195,12 +223,15 @@ def _has_resizes(stream: Sequence[Event | str]) -> bool:
 def audit_events(stream: Sequence[Event | str]) -> Conformance:
     """Check events in order. A text stands for a gap."""
     has_resizes = _has_resizes(stream)
-    ledger, number, total = _Ledger(has_resizes), 0, sum(isinstance(each, Event) for each in stream)
+    first = stream[0] if stream else ""
+    is_from_start = isinstance(first, Event) and (first.change, first.subject, first.key) == (Change.ADD, "root", "")
+    ledger, number, total = _Ledger(has_resizes, is_from_start), 0, sum(isinstance(each, Event) for each in stream)
     broken: list[Broken] = []
     partial: set[str] = set()
+    ended: list[tuple[_Application, Event]] = []
     for event in stream:
         if isinstance(event, str):
-            ledger = _Ledger(has_resizes)
+            ledger, ended = _Ledger(has_resizes), []
             continue
         number += 1
         try:
@@ -213,7 +244,15 @@ def audit_events(stream: Sequence[Event | str]) -> Conformance:
                 partial.add(event.subject)
             if (app.state, event.change, event.detail) == ("COMPLETED", Change.ADD, Detail.ALLOCATION):
                 broken.append(Broken("terminal_holds_nothing", event.where, str(event)))
-    limits = "capacities and maxima, because pods were resized" if has_resizes else "queue maxima that the log omits"
+            elif STATES.get(event.detail) == "COMPLETED" and app.is_whole and not app.has_left and number < total:
+                ended.append((app, event))
+    # The release of the last placeholder follows the change of state, so this is certain only at the end.
+    broken += [
+        Broken("terminal_holds_nothing", event.where, str(event))
+        for app, event in ended
+        if app.is_whole and app.allocations
+    ]
+    limits = "sums on nodes and queues, because pods were resized" if has_resizes else "queue maxima that the log omits"
     notes = [BEYOND, limits]
     notes += [f"the earlier history of {len(partial):,} of the applications"] if partial else []
     return verdict(total, None, broken[:1], notes)

@@ -80,6 +80,7 @@ class Event:
     subject: str
     key: str
     resources: Mapping[str, int] = field(default_factory=dict)
+    nanoseconds: int = 0
 
     def __str__(self) -> str:
         kind = Subject(self.type).name
@@ -124,6 +125,7 @@ def parse(text: str, name: str) -> Iterator[Event | str]:
                     record.name("objectID"),
                     record.get("referenceID", str),
                     _resources(record),
+                    record.get("timestampNano", int),
                 )
         earlier |= {repr(each) for each in records if "timestampNano" in each}
 

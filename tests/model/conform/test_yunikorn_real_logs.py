@@ -17,6 +17,7 @@ from specs.yunikorn.logs.event_stream import parse
 
 LINES = (Path(__file__).parents[2] / "data/recorded/yunikorn_logs.jsonl").read_text().splitlines()
 LOGS = {each["name"]: each for each in map(json.loads, LINES)}
+AMPLE = {"memory": {"value": 2**40}, "pods": {"value": 110}}
 SHAPES = (Path(__file__).parents[2] / "data/recorded/yunikorn_event_shapes.jsonl").read_text().splitlines()
 
 
@@ -49,7 +50,9 @@ def test_applications_share_capacity_and_quota(kind: int, detail: int, name: str
     at = next(i for i, record in enumerate(records) if record["objectID"] == "web")
     limit = {"type": kind, "objectID": name, "eventChangeType": 1, "eventChangeDetail": detail}
     assert (
-        audited([*records[:at], limit | {"resource": {"resources": {"vcore": {"value": vcore}}}}, *records[at:]])
+        audited(
+            [*records[:at], limit | {"resource": {"resources": AMPLE | {"vcore": {"value": vcore}}}}, *records[at:]]
+        )
         is ending
     )
 
@@ -92,7 +95,12 @@ def with_limit(kind: int, detail: int, name: str, *more: dict[str, Any]) -> list
     records = LOGS["plain"]["events"]
     at = next(i for i, record in enumerate(records) if record["objectID"] == "web")
     limit = {"type": kind, "objectID": name, "eventChangeType": 1, "eventChangeDetail": detail}
-    return [*records[:at], limit | {"resource": {"resources": {"vcore": {"value": 1000}}}}, *more, *records[at:]]
+    return [
+        *records[:at],
+        limit | {"resource": {"resources": AMPLE | {"vcore": {"value": 1000}}}},
+        *more,
+        *records[at:],
+    ]
 
 
 def test_a_queue_that_is_created_again_has_no_maximum() -> None:
@@ -120,3 +128,24 @@ def test_pages_of_events_have_a_gap_only_where_records_are_missing(
         {"LowestID": 0, "HighestID": len(records) - 1, "EventRecords": records[10 + skipped :]},
     ]
     assert sum(isinstance(each, str) for each in parse(json.dumps(pages), "events.json")) == gaps
+
+
+@pytest.mark.parametrize(
+    "record",
+    [
+        {"type": 3, "objectID": "n1", "eventChangeType": 3, "eventChangeDetail": 300},
+        {"type": 3, "objectID": "n1", "eventChangeType": 1, "eventChangeDetail": 304, "resource": {"resources": AMPLE}},
+        {"type": 2, "objectID": "job", "eventChangeType": 3},
+    ],
+    ids=["removed node", "node without cpu", "removed application"],
+)
+def test_nothing_is_scheduled_on_what_is_not_there(record: dict[str, Any]) -> None:
+    records = LOGS["completed"]["events"]
+    at = next(i for i, each in enumerate(records) if each.get("eventChangeDetail") == 201) + 1
+    assert audited([*records[:at], record, *records[at:]]) is Ending.DIVERGES
+
+
+def test_a_completed_application_must_release_its_pods() -> None:
+    records = [each for each in LOGS["completed"]["events"] if each.get("eventChangeDetail") != 502]
+    records = [each for each in records if (each.get("eventChangeType"), each.get("eventChangeDetail")) != (3, 303)]
+    assert [each.property for each in events.audit([json.dumps(records)], "log").broken] == ["terminal_holds_nothing"]

@@ -161,6 +161,7 @@ def test_similar_code_that_means_what_it_says(tmp_path: Path, line: str, guards:
         "x = 1",
         "n = x[j]; n += 1",
         "holder.value = j",
+        "require(all_(x[k] < (weights.append(0) or len(weights)) for k in Job))",
         "require(*[idle(k) for k in Job])",
         "require(*[x[k] < w for w in weights for k in Job])",
         "for k in list(Job): x[k] = 1",
