@@ -10,6 +10,18 @@ from types import ModuleType
 from typing import Final
 
 RENAMED: Final[dict[str, str]] = {
+    "gangproof.text.amounts": "gangproof.render.amounts",
+    "gangproof.text.conformance": "gangproof.render.conformance",
+    "gangproof.text.coverage": "gangproof.render.coverage",
+    "gangproof.text.explain": "gangproof.render.explain",
+    "gangproof.text.metrics": "gangproof.render.metrics",
+    "gangproof.text.mutants": "gangproof.render.mutants",
+    "gangproof.text.placement": "gangproof.render.placement",
+    "gangproof.text.proof": "gangproof.render.proof",
+    "gangproof.text.simulation": "gangproof.render.simulation",
+    "gangproof.text.sweep": "gangproof.render.sweep",
+    "gangproof.text.verdict": "gangproof.render.verdict",
+    "gangproof.witness_rows": "gangproof.render.witness",
     "model.proof_limits": "model.limits",
     "model.query_holders": "model.query.holders",
     "model.semantics_expressions": "model.semantics.expressions",
@@ -42,6 +54,32 @@ RENAMED: Final[dict[str, str]] = {
 """The new name of each module that moved as a whole."""
 
 MOVED: Final[dict[str, dict[str, list[str]]]] = {
+    "gangproof.answers": {"gangproof.render.text": ["percent"]},
+    "gangproof.cluster_simulation": {"gangproof.render.cluster_simulation": ["span"]},
+    "gangproof.commands.review_": {"gangproof.systems": ["SYSTEMS"]},
+    "gangproof.commands.schedule_": {"gangproof.api.inputs": ["RAY"]},
+    "gangproof.inputs": {"gangproof.systems": ["STAND_INS"], "gangproof.commands.options": ["cluster_input"]},
+    "gangproof.interrupts": {"gangproof.commands.terminal": ["Interrupts"]},
+    "gangproof.namespace_usage": {"gangproof.api.usage": ["Usage", "usage"], "gangproof.render.usage": ["usage_text"]},
+    "gangproof.output": {
+        "gangproof.render.text": ["WIDTH", "paragraph", "table"],
+        "gangproof.commands.terminal": ["warn"],
+    },
+    "gangproof.ray_decision": {"gangproof.render.ray": ["NAMES"]},
+    "gangproof.review.summary": {"gangproof.render.answers.review": ["changes_json", "review_json"]},
+    "gangproof.sizes": {"gangproof.api.arguments": ["bytes_of"], "gangproof.commands.options": ["Seconds"]},
+    "gangproof.text": {},
+    "gangproof.text.any_size": {
+        "gangproof.api.prove": ["without_slice"],
+        "gangproof.render.any_size": ["any_size_text"],
+    },
+    "gangproof.text.progress": {"gangproof.commands.terminal": ["Bar"]},
+    "gangproof.trace_output": {"gangproof.render.trace": ["trace_text"]},
+    "model.explore.liveness.core": {
+        "model.explore.liveness.fair": ["Demanded", "Masks", "any_bit", "demanded_of", "edges_of"],
+        "model.explore.search.edges": ["smallest"],
+    },
+    "model.language.displayed": {"model.notebook": ["Displayed"]},
     "reference.manifests.applications": {"reference.manifests.gangs": ["MAX_WEIGHT", "weight_of"]},
     "reference.manifests.document": {
         "reference.parsing.document": [
@@ -202,7 +240,7 @@ MOVED: Final[dict[str, dict[str, list[str]]]] = {
     },
     "reference.validate_users": {"reference.validate.users": ["limits_broken"]},
 }
-"""For each old module: the modules that now define its names."""
+"""For each old module, the modules that define its names. An empty entry is a package whose modules have all moved."""
 
 
 class _Loader(SourceFileLoader):
@@ -235,7 +273,7 @@ class _Finder:
         spec = PathFinder.find_spec(name, path)
         if name in RENAMED:  # a user's own module of that name wins
             return spec or ModuleSpec(name, _RenamedLoader(name, ""))
-        spec = spec or ModuleSpec(name, None)
+        spec = spec or ModuleSpec(name, None, is_package=not MOVED[name])
         spec.loader = _Loader(name, spec.origin or "")
         return spec
 
