@@ -69,9 +69,11 @@ class Block:
 
     def send(self, shard: int, kernel: Callable[[int, int, int, int], None], target: Block) -> NDArray[np.uint32]:
         """Call the `insert` or `find` kernel of ``target`` on the records for ``shard``, and return their numbers."""
-        records = self.records(shard)
-        kernel(target.address, records.ctypes.data, len(records), self.numbers[shard].ctypes.data)
-        return self.numbers[shard, : len(records)]
+        buffer, cursor, numbers = (self.words.item(slot + shard) for slot in (c.BUFFERS, c.CURSORS, c.NUMBERS))
+        count = (cursor - buffer) // (8 * self.record_words)
+        if count:
+            kernel(target.address, buffer, count, numbers)
+        return self.numbers[shard, :count]
 
 
 def _zeros(shape: tuple[int, ...], kind: type[np.generic]) -> NDArray[Any]:

@@ -5,7 +5,7 @@ States get one numbering, shard by shard and in each shard in the order found, s
 
 from __future__ import annotations
 
-import itertools
+import functools
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from typing import Any, Final
@@ -17,11 +17,12 @@ from model.explore.kernels import context as c
 from model.explore.search.budget import Budget
 from model.explore.search.edges import smallest
 from model.explore.search.search import Found, Search
-from model.explore.search.shard import instances_of, rows_of
+from model.explore.search.shard import Block, instances_of, rows_of
 from model.lowering.ground import Node
 
 _ROOM = 1 << 14
 _STATES = 1 << 16
+_COPIED_WORDS = 1 << 16
 
 Numbers = NDArray[np.int64]
 
@@ -58,11 +59,21 @@ class Steps:
 
     def __init__(self, search: Search) -> None:
         self._search = search
-        self._blocks = search.scratch(_ROOM)
         self.offsets: Final[Numbers] = search.offsets
         self._offsets: Final[list[int]] = self.offsets.tolist()
         self.count: Final = search.count
         self.depth: Final = search.depth
+
+    @functools.cached_property
+    def _blocks(self) -> tuple[Block, list[Block]]:
+        """A block to expand states with, and one for each shard to look them up in."""
+        return Block(self._search.program, len(self._search.shards), _ROOM), self._search.scratch()
+
+    @functools.cached_property
+    def _copy(self) -> NDArray[np.uint64] | None:
+        """All states in one array, if they are few: small searches spend their time in calls of NumPy."""
+        few = self.count * self._search.program.layout.words <= _COPIED_WORDS
+        return np.concatenate([shard.states for shard in self._search.shards]) if few else None
 
     def found(self, number: int) -> Found:
         """The state with this number."""
@@ -71,6 +82,8 @@ class Steps:
 
     def packed(self, numbers: Numbers) -> NDArray[np.uint64]:
         """The packed states with these numbers, in any order: shape (n, words)."""
+        if self._copy is not None:
+            return self._copy.take(numbers, axis=0)
         shards = np.searchsorted(self.offsets[1:-1], numbers, side="right")
         out = np.empty((len(numbers), self._search.program.layout.words), np.uint64)
         for shard, offset in enumerate(self._offsets[:-1]):
@@ -122,30 +135,19 @@ class Steps:
 
     def batches(self, numbers: Numbers) -> Iterator[Batch]:
         """The steps from the states ``numbers``, which ascend; each state is in exactly one batch."""
-        bounds = np.searchsorted(numbers, self.offsets).tolist()
-        for shard, (low, high) in enumerate(itertools.pairwise(bounds)):
-            for first in range(low, high, _STATES):
-                yield from self._expand(shard, numbers[first : min(first + _STATES, high)])
+        for first in range(0, len(numbers), _STATES):
+            yield from self._expand(numbers[first : first + _STATES])
 
-    def _expand(self, shard: int, numbers: Numbers) -> Iterator[Batch]:
-        block, native = self._blocks[shard], self._search.native
-        states = np.ascontiguousarray(self._search.shards[shard].states[numbers - self.offsets[shard]])
-        real = int(block.words[c.STATES])
+    def _expand(self, numbers: Numbers) -> Iterator[Batch]:
+        (block, shards), native, states = self._blocks, self._search.native, self.packed(numbers)
+        block.seen[:] = np.uint64(2**64 - 1)
         first = 0
         while first < len(states):
             block.words[c.STATES] = states.ctypes.data
             last = native.expand(block.address, first, min(len(states), first + c.ROWS))
-            block.words[c.STATES] = real
-            none = np.zeros(0, np.int64)
-            rows, targets, instances = [none], [none], [none]
-            for to, target in enumerate(self._blocks):
-                records = block.records(to)
-                if not len(records):
-                    continue
-                rows.append(rows_of(records))
-                instances.append(instances_of(records))
-                targets.append(block.send(to, native.kernels.find, target).astype(np.int64) + self.offsets[to])
-            yield Batch(numbers[first:last], *map(np.concatenate, (rows, targets, instances)))
+            origins = np.concatenate([block.records(to)[:, -1:] for to in range(len(shards))])
+            targets = [block.send(to, native.kernels.find, shard) + self.offsets[to] for to, shard in enumerate(shards)]
+            yield Batch(numbers[first:last], rows_of(origins), np.concatenate(targets), instances_of(origins))
             first = last
 
 
