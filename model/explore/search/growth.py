@@ -187,7 +187,8 @@ class Growth:
         if bits > MOST_BITS:
             self._final = f"the limit of {shards * int(FULL * (1 << MOST_BITS)):,} states was reached"
             return
-        while self.memory + shards * size // 2 > self.limit:
+        # Larger tables are of no use unless some room is left for more states.
+        while self.memory + (shards + 1) * size // 2 > self.limit:
             # However few they are: once everything is final, no more states are moved.
             if self._spill is None or not self._spill.move(self._shards):
                 self._final = self._memory_words()
