@@ -142,14 +142,19 @@ def of_dumps(applications: Iterable[Fields], nodes: int, given: Mapping[str, str
         refuse(states[: len(gang.states)] != gang.states, "an application ID that is used twice")
         gang.states = states
         refuse(gang.size > _MAX_DUMPED_SIZE, f"a gang of more than {_MAX_DUMPED_SIZE} pods", given, "size")
-        gang.placeholder_sizes += [group.get("minResource", dict) for group in groups.values()]
-        gang.real_sizes += [pod.get("resource", dict) for pod in reals]
+        gang.placeholder_sizes += [_amounts(group, "minResource") for group in groups.values()]
+        gang.real_sizes += [_amounts(pod, "resource") for pod in reals]
     refuse(len(gangs) > 1, "several gangs", given, "apps")
     found = _sizes([*gangs.values()], nodes, given)
     # A dump does not show the pods, nodes and messages that are gone.
     more = {"reals": min(6, max(gang.reals for gang in gangs.values()) + 2), "nodes": min(4, nodes + 1)}
     faults = [found | more | {"timers": "free", name: count} for name, count in _UNSEEN_IN_DUMPS.items()]
     return [found, found | _RACES | more, *faults]
+
+
+def _amounts(of: Fields, key: str) -> Amounts:
+    amounts = Fields(of.get(key, dict), of.file, f"{of.where}.{key}")
+    return {name: amounts.get(name, int) for name in amounts.members}
 
 
 def _sizes(gangs: Sequence[_Gang], nodes: int, given: Mapping[str, str]) -> dict[str, object]:
@@ -162,7 +167,7 @@ def _sizes(gangs: Sequence[_Gang], nodes: int, given: Mapping[str, str]) -> dict
     size = _number(given, "size", max((gang.size for gang in started), default=2) or 2)
     refuse(size > _MAX_SIZE, f"a gang of more than {_MAX_SIZE} pods", given, "size")
     is_larger = any(
-        not isinstance(amount, int) or amount > placeholder.get(name, 0)
+        amount > placeholder.get(name, 0)
         for gang in gangs
         for real in gang.real_sizes
         for placeholder in gang.placeholder_sizes
