@@ -1,35 +1,37 @@
-# Every target brings its own .venv: all it takes is Python 3.11 to 3.14, pip and make.
-#   make review     the report on examples/spark-gangs, in report.html
-#   make test       the fast tests, with coverage by those that are traced
-#   make test-slow  the slow tests, with many more random examples
-#   make test-peers the exports, by Spin (spin, gcc) and TLC (java; its jar is fetched): fails where one is missing
-#   make crosswise  explorer, bounded search and Spin on every spec and mutant: same verdicts, same trace lengths
-#   make test-clusters  sweeps on real local Ray and Dask clusters, which get an environment of their own
-#   make test-reports   JUnit and SARIF against their published schemas, the workflow by actionlint (npm, actionlint)
-#   make test-page  the review page in the Chromium on the PATH: fails where there is none
-#   make test-snapshot  `gangproof snapshot` against a real API server on loopback (micromamba, openssl)
-#   make notebooks  runs the notebooks and stores their outputs
-#   make drills     malformed inputs, kill -9, no memory, a full disk, a read-only home, no fonts, a shared cache
-#   make mutants    every mutant of every spec: each must break the property that it names
-#   make bench      the speed benchmark
-#   make bench-explore  `check` against the last release, Spin, Stateright and TLC (TLC_JAR=tla2tools.jar)
-#   make bench-load     `schedule` and `review` on large JSON and YAML dumps, as a ratio to json.load
-#   make bench-prove    proofs for every depth, and traces by bounded search
-#   make bench-specs    what a check of each shipped spec costs
-#   make peer-ray       Ray, in environments of its own: the tests then hold the reference against the real scheduler
-#   make peer-kubernetes  build kube-apiserver and kube-scheduler (Go 1.26, 20 CPU minutes); running them needs etcd
-#   make peer-kueue     build Kueue's scheduler and controllers; running them needs kube-apiserver and etcd
-#   make features-ray   how often each feature decides a random problem for Ray's scheduler: 5 of 100 at least
-#   make bench-schedule the reference of Ray's scheduler against the real one, as ratios (after make peer-ray); each policy
-#                       on openb (GANGPROOF_DATA=DIR), on 5,000 nodes, and its growth in nodes
-#   make small-scope    all small worlds under every policy: the counts and witnesses of docs/small-scope.md
-#   make bench-place    placements of large clusters against their bounds, HiGHS and plain CP-SAT beside; vector bin
-#                       packing against published optima (GANGPROOF_DATA=DIR names the data)
-#   make test-newest  a review and the language tests on the newest Python on the path (NEWEST=/path/to/python)
-#   make lint       ruff and mypy
-#   make docs       the site, in build/site: every page of the repository; a link that leads nowhere fails
+# Every target creates .venv if needed. You need Python 3.11 to 3.14, pip and make.
+#   review           Review examples/spark-gangs and write report.html
+#   test             Run the fast tests, with coverage
+#   test-verdicts    Run the slow tests that check verdicts, fixes and real logs
+#   test-slow        Run all slow tests, with more random examples
+#   test-newest      Run a review and the language tests on the newest Python
+#   test-page        Test the review page (needs Chromium)
+#   test-snapshot    Test `snapshot` on a local API server (needs micromamba)
+#   test-peers       Check the exports with Spin and TLC (needs spin, gcc, java)
+#   test-clusters    Run sweeps on local Ray and Dask clusters
+#   test-reports     Validate JUnit and SARIF output (needs npm, actionlint)
+#   crosswise        Compare explorer, bounded search and Spin on every mutant
+#   drills           Test malformed input, kills, and full memory or disk
+#   mutants          Check that every mutant violates its property
+#   lint             Run ruff and mypy
+#   format           Fix and format the code with ruff
+#   generated        Rewrite the JSON schemas and the API reference
+#   notebooks        Run the notebooks and store their outputs
+#   small-scope      Recompute docs/small-scope.md
+#   docs             Build the site in build/site and check its links
+#   bench            Run bench-explore and bench-prove
+#   bench-explore    Time `check` against the last release, Spin and Stateright
+#   bench-prove      Time proofs and bounded search
+#   bench-specs      Time `check` on each bundled spec
+#   bench-load       Time `schedule` on large dumps against json.load
+#   bench-review     Time `review` on large dumps against json.load
+#   bench-schedule   Time the policies (needs peer-ray and GANGPROOF_DATA=DIR)
+#   bench-place      Time the solver against HiGHS (needs GANGPROOF_DATA=DIR)
+#   peer-ray         Install Ray for the differential tests
+#   peer-kubernetes  Build kube-apiserver and kube-scheduler (Go, 20 CPU minutes)
+#   peer-kueue       Build Kueue's scheduler and controllers (Go)
+#   features-ray     Count how often each feature decides a random Ray problem
 
-# Many tests start processes: what is imported is compiled once for all of them, whatever the environment says.
+# Many tests start processes, which should not each compile the source again.
 unexport PYTHONDONTWRITEBYTECODE
 
 SHELL    := /bin/bash
@@ -52,7 +54,7 @@ NEWEST       ?= $(call first_python,$(VERSIONED) $(PYTHON))
 .PHONY: crosswise help venv review test test-slow test-peers test-page notebooks peer-ray features-ray mutants bench bench-explore bench-prove bench-specs \
 	bench-schedule bench-place small-scope lint docs format clean
 .PHONY: test-newest test-clusters test-reports drills
-.PHONY: test-snapshot bench-load
+.PHONY: test-snapshot test-verdicts bench-load bench-review generated
 .DELETE_ON_ERROR:
 
 help:
@@ -92,6 +94,10 @@ test-newest:
 	$(MAKE) --no-print-directory VENV=$(NEWEST_VENV) PYTHON=$(NEWEST) review
 	@$(NEWEST_VENV)/bin/python -m pip install $(PIP_OPTS) --no-compile --constraint requirements.lock pytest pytest-timeout pytest-cov
 	$(NEWEST_VENV)/bin/python -m pytest -q -m "not slow" tests/model/language --ignore tests/model/language/test_typing.py
+
+test-verdicts: $(READY)
+	$(BIN)/python -m pytest -q -n $(WORKERS) --dist worksteal -m slow tests/solver_placement/verification \
+		tests/gangproof/fixes tests/gangproof/review tests/gangproof/test_api.py tests/model/conform/test_yunikorn_real_logs.py
 
 test-slow: $(READY)
 	GANGPROOF_PEERS=present HYPOTHESIS_PROFILE=thorough $(BIN)/python -m pytest -q -m slow --timeout=3600
@@ -195,6 +201,9 @@ bench: $(READY)
 bench-load: $(READY)
 	$(BIN)/python bench/load.py
 
+bench-review: $(READY)
+	$(BIN)/python bench/review.py
+
 bench-prove: $(READY)
 	$(BIN)/python bench/prove.py
 
@@ -215,6 +224,10 @@ bench-place: $(READY)
 	$(BIN)/python bench/place.py --peers
 	$(BIN)/python bench/vector_packing.py
 	$(BIN)/python bench/vector_packing.py --orlib
+
+generated: $(READY)
+	$(BIN)/python -m gangproof.render.answers.schemas
+	$(BIN)/python docs/site/api_reference.py
 
 lint: $(READY)
 	$(BIN)/ruff check .
