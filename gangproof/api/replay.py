@@ -44,7 +44,7 @@ def _read(file: Path) -> Any:
     except OSError as error:
         raise FileError(f"{file}: {error.strerror}") from None
     except RecursionError:
-        raise FileError(f"{file}: not a trace: its JSON is nested too deeply") from None
+        raise FileError(f"{file}: not a trace: the JSON is nested too deeply") from None
     except ValueError as error:
         raise FileError(f"{file}: invalid JSON: {error}") from None
 

@@ -99,14 +99,14 @@ def command(
             stop=interrupts.stop,
         )
     if only_trace:
-        _write_trace(machine, verdict, shown, form or "table", None)
+        write_trace(machine, verdict, shown, form or "table", None)
         click.echo(paragraph(headline(verdict), indent="  "), err=True)
     elif as_json:
         print_answer(verdict, shown)
     else:
         click.echo(verdict_text(machine, verdict, shown))
     if trace_file is not None:
-        _write_trace(machine, verdict, shown, form or "table", trace_file)
+        write_trace(machine, verdict, shown, form or "table", trace_file)
     reports.write(lambda: of_check(instance.words, machine, verdict))
     unfinished = not verdict.coverage.complete or any(p.outcome is Outcome.UNKNOWN for p in verdict.properties)
     if (saved := verdict.checkpoint) and unfinished:
@@ -120,7 +120,8 @@ def _warn(text: str) -> None:
     warn([text])
 
 
-def _write_trace(machine: Machine, verdict: Verdict, shown: str | None, form: str, file: Path | None) -> None:
+def write_trace(machine: Machine, verdict: Verdict, shown: str | None, form: str, file: Path | None) -> None:
+    """Write the trace of ``shown``, or of the first violation, to ``file`` or standard output."""
     from gangproof.render.trace import trace_text
 
     of = verdict[shown] if shown else verdict.first_violation

@@ -9,9 +9,11 @@ from gangproof.render.text import WIDTH
 from model.language import Machine
 from model.trace import Trace
 
+FORMATS = ("table", "json", "itf", "mermaid")
+
 
 def trace_text(machine: Machine, trace: Trace, form: str, about: str) -> str:
-    """Return ``trace`` in this format. ``about`` is its one-line title."""
+    """Return ``trace`` in one of ``FORMATS``. ``about`` is its one-line title."""
     from model.export.itf import itf
     from model.export.sequence import sequence_diagram
 

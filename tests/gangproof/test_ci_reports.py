@@ -136,7 +136,7 @@ def test_the_regressions_of_a_change() -> None:
     assert run(["review", before, after, "--junit=out.xml"]) == 2
     assert reported(f"review {after} {before} --fail-on-regression") == (0, [])
     status, told = reported(f"review {before} {after} --fail-on-regression")
-    assert (status, [r["ruleId"] for r in told]) == (1, ["gang-regression", "property-regression"])
+    assert (status, [r["ruleId"] for r in told]) == (1, ["gang-regression"] * 2 + ["property-regression"])
     assert told[0]["message"]["text"].startswith("gang ml/pretrain: admitted -> pending: queue root.training")
     assert "kind: Job" in text_at(told[0]["locations"][0])
     assert told[0]["locations"][0]["physicalLocation"]["region"] == {"startLine": 11}

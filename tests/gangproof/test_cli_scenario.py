@@ -93,13 +93,19 @@ def test_an_edition_of_the_file_is_that_of_scenarios_without_one(
         ({"scenarios": [counting(2)]}, "toy.json:1:1: system: required field is missing (expected one of "),
         ({"system": "cobalt", "scenarios": []}, "toy.json:2:12: system: found 'cobalt', expected one of "),
         ({"system": "toy", "scenarios": [], "more": 1}, "more: unknown key 'more'"),
-        ({"system": "toy", "scenarios": [counting(2), counting(2)]}, "scenarios[1].id: found '2', expected a unique id"),
+        (
+            {"system": "toy", "scenarios": [counting(2), counting(2)]},
+            "scenarios[1].id: found '2', expected a unique id",
+        ),
         ({"system": "toy", "scenarios": [counting(2, steps=[])]}, "scenarios[0].steps: found an empty list"),
         (
             {"system": "toy", "scenarios": [counting(2, steps=[{}])]},
             "scenarios[0].steps[0].op: required field is missing",
         ),
-        ({"system": "toy", "scenarios": [counting()]}, "scenarios[0].steps: found none, expected at least one expectation"),
+        (
+            {"system": "toy", "scenarios": [counting()]},
+            "scenarios[0].steps: found none, expected at least one expectation",
+        ),
         (
             {
                 "system": "toy",

@@ -161,7 +161,7 @@ def test_simulate_as_text_fits_80_columns(capsys: pytest.CaptureFixture[str]) ->
     text = capsys.readouterr().out
     assert max(map(len, text.splitlines())) <= 80
     assert "there may be a shorter one" in text
-    assert "random walks cannot check this property" in text
+    assert "random walks cannot check this property" in " ".join(text.split())
     assert run(["simulate", "gang", "--walks", "1", "--property", "every_app_finishes"]) == 3
     assert "no violation in 1 walk, seed 0" in capsys.readouterr().out.replace("\n  ", " ")
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import os
+import re
 import subprocess
 import sys
 from pathlib import Path
@@ -112,7 +113,7 @@ def test_a_page_may_go_into_a_pipe(tmp_path: Path) -> None:
 @pytest.mark.parametrize("name", ["", ".", "x" * 300 + ".html"])
 def test_a_page_without_a_possible_name_is_refused(capsys: pytest.CaptureFixture[str], name: str) -> None:
     assert run(["review", str(EXAMPLE), "-o", name]) == 2
-    assert "cannot be written" in capsys.readouterr().err
+    assert re.search("is a directory|name too long", capsys.readouterr().err)
 
 
 def test_a_review_that_decides_nothing_says_so(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
