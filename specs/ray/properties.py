@@ -40,8 +40,8 @@ def _is_left_as_published(m: Machine, source: Status, s: State, targets: tuple[S
         )
 
     legal.__name__ = f"{source.name.lower()}_is_left_as_published"
-    targets = " or ".join(each.name for each in allowed)
-    legal.__doc__ = f"{source.name} is followed only by {targets}.\n\nDesign rule: R11."
+    names = " or ".join(each.name for each in allowed)
+    legal.__doc__ = f"{source.name} is followed only by {names}.\n\nDesign rule: R11."
     m.step(legal)
 
 

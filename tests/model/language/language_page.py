@@ -18,7 +18,7 @@ ROOT: Final = Path(__file__).resolve().parents[3]
 PAGE: Final = ROOT / "docs" / "language.md"
 
 ENGINES: Final = frozenset(
-    """attach attached cells environment_action finish initial_choices reserve show show_cell values
+    """attach attached cells environment_action finish initial_choices reserve show show_cell values with_auxiliary
     """.split()
 )
 """Methods of a machine that engines call, and specs do not."""
