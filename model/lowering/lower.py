@@ -22,8 +22,6 @@ MOST_INSTANCES = 50_000
 MOST_IN_ALL = 1 << 20
 """Instances of all actions together; a record of a step holds their number in a few bits."""
 MOST_LIVE = 64
-MOST_POSSIBLE = 63
-"""`possible` properties: with the initial constraint they are the bits of one word."""
 
 
 class EventKind(enum.Enum):
@@ -173,12 +171,6 @@ class _Lowering:
                 yield LiveClaim(p, shown, trigger, ground(p.condition, env))
 
     def _check_size(self) -> None:
-        possible = [p for p in self.machine.properties if p.kind is PropertyKind.POSSIBLE]
-        if len(possible) > MOST_POSSIBLE:
-            raise SpecError(
-                f"at most {MOST_POSSIBLE} properties of kind possible can be explored, found {len(possible)}",
-                possible[MOST_POSSIBLE].at,
-            )
         in_all = 0
         for action in self.machine.actions:
             count = 1

@@ -11,7 +11,7 @@ import numpy as np
 from model.explore.kernels import context as c
 from model.explore.packing import PackedProgram
 from model.explore.search.growth import Growth
-from model.explore.search.memory import reserve, sparse
+from model.explore.search.memory import addresses_are_free, reserve, sparse
 from model.explore.search.shard import Block, Shard
 
 _LEAST_BUDGET = 64 << 20
@@ -60,7 +60,7 @@ class Recording:
         self._blocks: Final = [shard.block for shard in shards]
         self._growth: Final = growth
         self._edges: Edges | None = None
-        if wanted and growth.limit >= _LEAST_BUDGET:
+        if wanted and addresses_are_free() and growth.limit >= _LEAST_BUDGET:
             capacity = min(growth.limit, reserve()) // 4 // len(shards) // (4 + 2 * instance_type(program).itemsize)
             with contextlib.suppress(MemoryError):
                 self._edges = Edges(program, len(shards), capacity)

@@ -184,6 +184,11 @@ def available_memory() -> int:
     return min(free, _below_ulimit())
 
 
+def addresses_are_free() -> bool:
+    """Whether addresses that are mapped but never written cost nothing."""
+    return _below_ulimit() == sys.maxsize and not _addresses_count()
+
+
 def _below_ulimit() -> int:
     """Bytes that arrays may still map under ``ulimit -v`` and ``-d``, which count addresses, used or not."""
     left = sys.maxsize
@@ -198,4 +203,4 @@ def default_budget() -> int:
     return int(available_memory() * _SHARE)
 
 
-__all__ = ["LARGE", "Array", "available_memory", "default_budget", "reserve", "sparse"]
+__all__ = ["LARGE", "Array", "addresses_are_free", "available_memory", "default_budget", "reserve", "sparse"]

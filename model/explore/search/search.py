@@ -81,6 +81,7 @@ class Search:
     ``first`` has the first occurrence of each event. ``starts`` has, for each depth, the number in each shard of the
     first state of that depth. ``parents`` and ``children`` are parallel: from mark i on, parents from numbers
     ``parents[i]`` found states from numbers ``children[i]``. ``resumed``: all this was taken from a checkpoint.
+    With ``edges`` it records the state graph while memory is plentiful: see `take_edges`.
 
     ``stop`` is asked between two batches whether to end with the budget `INTERRUPTED`; so is the clock for the limit.
     A batch is up to 131,072 states: mostly milliseconds, but tenths of a second where many steps lead from each.
@@ -236,8 +237,7 @@ class Search:
             block = Block(self.program, self.native.shards, max(room, _ROOM))
             for slot in (c.STATES, c.COUNT, c.TABLE, c.BITS):
                 block.words[slot] = shard.block.words[slot]
-            # All events count as seen, so nothing is noted.
-            block.seen[:] = np.uint64(2**64 - 1)
+            block.ignore_events()
             blocks.append(block)
         return blocks
 

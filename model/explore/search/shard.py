@@ -58,6 +58,10 @@ class Block:
         used = self.shards * self.record_words * 8 * int(self.words[c.ROOM])
         return used + sum(a.nbytes for a in (self.words, self.numbers, self.unknown, self.seen, self.fired, self.log))
 
+    def ignore_events(self) -> None:
+        """Count all events as seen, so that none is evaluated or logged."""
+        self.seen[:] = np.uint64(2**64 - 1)
+
     def rewind(self) -> None:
         """Empty all buffers."""
         self.words[c.CURSORS : c.CURSORS + self.shards] = self.words[c.BUFFERS : c.BUFFERS + self.shards]

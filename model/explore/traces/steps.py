@@ -67,7 +67,9 @@ class Steps:
     @functools.cached_property
     def _blocks(self) -> tuple[Block, list[Block]]:
         """A block to expand states with, and one for each shard to look them up in."""
-        return Block(self._search.program, len(self._search.shards), _ROOM), self._search.scratch()
+        block = Block(self._search.program, len(self._search.shards), _ROOM)
+        block.ignore_events()
+        return block, self._search.scratch()
 
     @functools.cached_property
     def _copy(self) -> NDArray[np.uint64] | None:
@@ -140,7 +142,6 @@ class Steps:
 
     def _expand(self, numbers: Numbers) -> Iterator[Batch]:
         (block, shards), native, states = self._blocks, self._search.native, self.packed(numbers)
-        block.seen[:] = np.uint64(2**64 - 1)
         first = 0
         while first < len(states):
             block.words[c.STATES] = states.ctypes.data

@@ -187,7 +187,7 @@ def test_a_value_that_is_used_again_and_again_is_looked_at_once() -> None:
     assert explore(m)["largest"].outcome.value == "holds"
 
 
-def test_more_possible_properties_than_one_word_holds_are_refused() -> None:
+def test_more_possible_properties_than_one_word_holds() -> None:
     m = Machine("many")
     x = m.scalar("x", range(2), init=0)
 
@@ -202,5 +202,4 @@ def test_more_possible_properties_than_one_word_holds_are_refused() -> None:
 
         back.__name__ = f"back{i}"
         m.possible(back)
-    with pytest.raises(SpecError, match="at most 63 properties of kind possible"):
-        explore(m)
+    assert [p.outcome.value for p in explore(m).properties if p.kind == "possible"] == ["holds"] * 64
