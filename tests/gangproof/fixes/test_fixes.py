@@ -98,7 +98,7 @@ def apply_every_fix(source, tmp_path, capsys):
     """Return the changes that were proposed."""
 
     def review(folder, *more):
-        assert run(["review", str(folder), "--json", *more]) in (0, 3)
+        assert run(["review", str(folder), "--json", "--time-limit", "600", *more]) in (0, 3)
         return json.loads(capsys.readouterr().out)
 
     original = {path: path.read_bytes() for path in source.iterdir()}
