@@ -13,7 +13,7 @@ import yaml
 
 from gangproof.fixes.edits import Addition, Edit, assign, edited_value
 from gangproof.fixes.setting import Change, Remedy, Scope, Setting, amounts, number, one_of, quantity, switch
-from reference.cluster import VCORE, GangStyle, Node, Queue, Resources, TaskGroup
+from reference.cluster import VCORE, GangStyle, Node, Queue, Resources, TaskGroup, total
 from reference.cluster.settings.volcano import VolcanoSettings
 from reference.errors import InputError
 from reference.manifests import PlaceOf
@@ -23,6 +23,7 @@ from reference.manifests.quantity import base_name, is_gpu
 from reference.manifests.templates import at, section, text_at
 from reference.manifests.volcano.configuration import scheduler_conf
 from reference.parsing.document import Field, embedded_yaml, value_field
+from reference.schedulers.amounts import show
 
 _POLICY: Final = "yunikorn.apache.org/schedulingPolicyParameters"
 _NAMESPACE_QUOTA: Final = "yunikorn.apache.org/namespace.quota"
@@ -145,7 +146,7 @@ def _hard_styles(scope: Scope) -> Iterator[Setting]:
         if gang.style is GangStyle.SOFT and annotations is not None:
             others = re.sub(r"gangSchedulingStyle=\S*", "", text_at(annotations, _POLICY)).split()
             edit = Edit(annotations, _POLICY, " ".join([*others, "gangSchedulingStyle=Hard"]))
-            yield switch(f"resubmit {gang.name} with gangSchedulingStyle=Hard", edit)
+            yield switch(f"resubmit {gang.name} with gangSchedulingStyle=Hard", edit, recreates=True)
 
 
 def _guarantees(scope: Scope, *path: str) -> Iterator[Setting]:
@@ -231,6 +232,7 @@ def _kubernetes(scope: Scope) -> Iterator[Remedy]:
         switch(
             f"recreate {each.kind} {each.full_name} with disruptionMode all",
             Edit(each.spec, "disruptionMode", {"all": {}}),
+            recreates=True,
         )
         for each in scope.source.collection.index.of("scheduling.k8s.io", "PodGroup", "CompositePodGroup")
         if each.full_name in names
@@ -267,10 +269,24 @@ def _nodes(scope: Scope) -> Iterator[Setting]:
             yield Setting(min(max(pods, len(nodes)), _MAX_NEW_NODES), partial(_copies, scope, node, field))
 
 
+def _daemon_load(scope: Scope, node: Node) -> Resources:
+    """Return the requests of the DaemonSet and static pods, which a new node of this type would run too."""
+    cluster, names = scope.source.cluster, scope.source.daemons
+    return total(p.resources for p in (*cluster.running, *cluster.foreign) if p.node == node.name and p.name in names)
+
+
 def _copies(scope: Scope, node: Node, field: Field, count: int) -> Change:
     labels, status = section(field, "metadata", "labels").mapping(), section(field, "status")
     allocatable = {
         key: each.scalar() for key, each in (status.get("allocatable") or section(status, "capacity")).members()
+    }
+
+    daemons = _daemon_load(scope, node)
+    usable = {
+        key: show(name, max(node.capacity.amount(name) - daemons[name], 0))
+        if daemons.amount(name := base_name(key))
+        else value
+        for key, value in allocatable.items()
     }
 
     def copy(name: str) -> dict[str, Any]:
@@ -279,14 +295,14 @@ def _copies(scope: Scope, node: Node, field: Field, count: int) -> Change:
             "kind": "Node",
             "metadata": {"name": name, "labels": {**labels, _HOSTNAME: name}},
             "spec": {"taints": [{"key": t.key, "value": t.value, "effect": t.effect.value} for t in node.taints]},
-            "status": {"allocatable": dict(allocatable)},
+            "status": {"allocatable": dict(usable)},
         }
 
     names = (name for i in itertools.count(1) if (name := f"{node.name}-new-{i}") not in scope.source.collection.nodes)
     size = ", ".join(
         f"{key} {amount}" for key, amount in allocatable.items() if key in ("cpu", "memory") or is_gpu(key)
     )
-    text = f"add {count} empty node{'s' * (count > 1)} like {node.name} ({size})"
+    text = f"add {count} node{'s' * (count > 1)} like {node.name} ({size})"
     return Change(
         text, additions=tuple(Addition(field.document.file, copy(name)) for name in itertools.islice(names, count))
     )

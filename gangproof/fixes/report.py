@@ -107,6 +107,7 @@ def write_fixes(fixes: Fixes, directory: Path) -> None:
                     file := directory.resolve() / f"{stem}-{i}.jsonpatch", json.dumps(patch.operations, indent=2) + "\n"
                 )
                 lines.append(f"  To the cluster: {patch.command(str(file))}")
+            lines += [f"  By hand:        {one_line(each)}" for each in fix.manual]
     write_text(directory / "README.txt", "\n".join(lines) + "\n")
 
 

@@ -22,6 +22,8 @@ from reference.manifests import System
 from solver_placement.verification import Question, Result, Verdict, verify
 
 MAX_ALTERNATIVES: Final = 3
+_TRIAL_SECONDS: Final = 3.0
+"""One undecidable candidate must not use up the time of all the others."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -37,6 +39,8 @@ class Fix:
     """The checks whose verdict changes, with the verdict before and after."""
     diff: str
     patches: tuple[ObjectPatch, ...]
+    manual: tuple[str, ...] = ()
+    """The changes that no patch of a live object can make."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -111,11 +115,14 @@ class _Outcome:
 class _Search:
     def __init__(self, source: Source, deadline: float) -> None:
         self._source, self._deadline, self._before = source, deadline, _Outcome(source.cluster)
+        self._patience = _TRIAL_SECONDS
         self.base = base_directory([root.document.file for root in source.collection.documents])
 
     def problems(self, seconds: float) -> Iterator[Problem]:
         for question in Question:
+            began = time.monotonic()
             if (result := self._before.result(question, seconds)).verdict is Verdict.VIOLATED:
+                self._patience = max(self._patience, 10 * (time.monotonic() - began))
                 yield Problem(question, result.gangs, queues=result.queues)
         gangs = self._source.cluster.gangs()
         for name in sorted(self._before.placement.pending, key=lambda name: -gangs[name].definition.priority):
@@ -161,7 +168,7 @@ class _Search:
         return self._fix(*best) if best else None
 
     def _try(self, problem: Problem, changes: Sequence[Change]) -> _Outcome | None:
-        seconds = self._seconds()
+        seconds = min(self._seconds() / 4, self._patience)
         try:
             edits = outermost(edit for each in changes for edit in each.edits)
             after = _Outcome(self._source.changed(edits, [new for each in changes for new in each.additions]))
@@ -170,23 +177,26 @@ class _Search:
             # A gang that is rejected cannot violate anything, but that is no fix.
             if after.cluster.on_hold().keys() - self._source.cluster.on_hold().keys():
                 return None
-            return after if after.result(problem.question, seconds / 4).verdict is Verdict.HOLDS else None
+            return after if after.result(problem.question, seconds).verdict is Verdict.HOLDS else None
         except (InputError, NotEditable):
             return None
 
     def _fix(self, changes: Sequence[Change], after: _Outcome) -> Fix:
         before, documents = self._before, self._source.collection.documents
         old, new = set(before.placement.admitted), set(after.placement.admitted)
-        seconds = self._seconds() / 4
+        seconds = min(self._seconds() / 4, self._patience)
         verdicts = ((q, before.result(q, seconds).verdict, after.result(q, seconds).verdict) for q in Question)
         edits = outermost(edit for each in changes for edit in each.edits)
         return Fix(
             tuple(each.text for each in changes),
             tuple(sorted(new - old)),
             tuple(sorted((old - new) | (after.victims() - before.victims()))),
-            tuple(each for each in verdicts if each[1] is not each[2]),
+            tuple(
+                each for each in verdicts if each[1] is not each[2] and each[1:] != (Verdict.VIOLATED, Verdict.UNKNOWN)
+            ),
             unified_diff(documents, edits, [added for each in changes for added in each.additions], self.base),
-            tuple(object_patches(documents, edits)),
+            tuple(object_patches(documents, [] if any(each.recreates for each in changes) else edits)),
+            tuple(each.text for each in changes if each.additions or each.recreates),
         )
 
     def _seconds(self) -> float:

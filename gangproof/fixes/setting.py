@@ -24,6 +24,8 @@ class Change:
     text: str
     edits: tuple[Edit, ...] = ()
     additions: tuple[Addition, ...] = ()
+    recreates: bool = False
+    """Whether the edited object must be created again for the change to take effect."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -73,9 +75,9 @@ class Scope:
         return self.source.collection.notices.source(PlaceOf.QUEUE, queue.name)
 
 
-def switch(text: str, *edits: Edit) -> Setting:
+def switch(text: str, *edits: Edit, recreates: bool = False) -> Setting:
     """Return a setting with a single other value."""
-    return one_of([Change(text, edits)])
+    return one_of([Change(text, edits, recreates=recreates)])
 
 
 def one_of(changes: Sequence[Change]) -> Setting:

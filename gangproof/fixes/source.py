@@ -3,13 +3,16 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from functools import cached_property
 
 from gangproof.fixes.edits import Addition, Edit, edited_value
 from reference.cluster import Cluster
 from reference.manifests import System
 from reference.manifests.collect import Collection
+from reference.manifests.objects import CORE
 from reference.manifests.sources import read_files
 from reference.manifests.systems import read_cluster
+from reference.manifests.templates import text_at
 from reference.parsing.document import value_field
 from reference.parsing.files import find_files
 from reference.parsing.memory import collector_paused
@@ -30,6 +33,15 @@ class Source:
     def has_settings(self) -> bool:
         """False for traces and native files, which no real cluster reads."""
         return self.collection.native is None and not self.collection.tables
+
+    @cached_property
+    def daemons(self) -> set[str]:
+        """The names of the DaemonSet pods and static pods."""
+        return {
+            pod.full_name
+            for pod in self.collection.index.of(CORE, "Pod")
+            if any(text_at(each, "kind") in ("DaemonSet", "Node") for each in pod.metadata.list_of("ownerReferences"))
+        }
 
     def changed(self, edits: Sequence[Edit], additions: Sequence[Addition]) -> Cluster:
         """Return the cluster after the changes. Raises InputError if they make a configuration invalid."""

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections import Counter
 from dataclasses import dataclass, field
 from functools import cached_property
-from typing import Final
+from typing import Final, NamedTuple
 
 from model.trace import Step, Trace, Value
 from model.verdict import Coverage, Outcome, PropertyVerdict, Verdict
@@ -21,6 +21,12 @@ _STATES: Final = {
     Event.FINISH: "finished",
     Event.TIMEOUT: "timed out",
 }
+
+
+class _Abstraction(NamedTuple):
+    mapping: tuple[tuple[str, str], ...]
+    dropped: tuple[str, ...]
+    command: str
 
 
 @dataclass(frozen=True)
@@ -59,6 +65,12 @@ class Check:
     def counterexamples(self) -> list[PropertyVerdict]:
         """The violated property with the trace of its first violation, or nothing."""
         return [each for each in self.verdict.properties if each.trace is not None]
+
+    @property
+    def abstraction(self) -> _Abstraction:
+        """Deprecated: the cluster is verified as it is, so nothing is mapped. Use ``result.caveats``."""
+        dropped = tuple(dict.fromkeys(each.text for each in self.result.caveats))
+        return _Abstraction((), dropped, f"gangproof review --system {self.system} INPUT")
 
     def claim(self, name: str) -> str:
         """Return the statement of the property ``name``, or "" if this check is about another."""

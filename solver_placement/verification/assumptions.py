@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
+import itertools
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 from typing import Final
 
 from reference.cluster import Caveat, GangState, Reason, ReasonCode, TaintEffect
 from reference.cluster.status import Lifetime
+from reference.framework import Policy
 from reference.framework.neighbourhood import selects
 from reference.manifests.yunikorn.labels import TASK_GROUPS
 from solver_placement.explain.diagnosis import exceeds_limit, unhealthy_nodes
@@ -22,7 +24,9 @@ _NEED_ALL_PODS: Final = frozenset(
     {"JAXJob", "MPIJob", "MXJob", "PaddleJob", "PyTorchJob", "TFJob", "TrainJob", "XGBoostJob"}
 )
 # Caveat subjects. Others, such as a volume claim or a scoring plugin, rarely change a verdict.
-_EVICTING: Final = frozenset({"action gangpreempt", "action gangreclaim", "action shuffle", "foreign preemptor"})
+_EVICTING: Final = frozenset(
+    {"action gangpreempt", "action gangreclaim", "action shuffle", "foreign preemptor", "tolerationSeconds"}
+)
 _FILTERING: Final = frozenset(
     {
         "extenders",
@@ -39,7 +43,7 @@ _DEPENDS_ON: Final = "spec.tasks.dependsOn"
 _UNFILTERED: Final = "plugin predicates"
 
 
-def qualified(result: Result, rules: Rules, caveats: Sequence[Caveat]) -> Result:
+def qualified(result: Result, rules: Rules, caveats: Sequence[Caveat], policy: Policy) -> Result:
     """Return the result with the gangs on hold, the unmodelled parts of the input and all caveats accounted for."""
     now, question = rules.inventory, result.question
     holds = {
@@ -50,7 +54,8 @@ def qualified(result: Result, rules: Rules, caveats: Sequence[Caveat]) -> Result
     refused = {name: hold for name, hold in holds.items() if _is_permanent(hold)}
     holds = {name: hold for name, hold in holds.items() if name not in refused}
     if result.verdict is Verdict.HOLDS:
-        doubt = next(_against_holding(question, rules, holds, caveats), "")
+        doubts = _against_holding(question, rules, holds, caveats), _contradictions(question, now, caveats, policy)
+        doubt = next(itertools.chain(*doubts), "")
     else:
         doubt = next(_against_violation(result, now, caveats), "")
     if doubt:
@@ -83,6 +88,8 @@ def _against_holding(
             ):
                 yield f"{name} has not reached the scheduler: {hold}"
         yield from _unplaceable_extras(now)
+        if any(each.subject == "foreign service" for each in caveats) and now.waiting:
+            yield "another scheduler's waiting service may keep the room that a gang needs"
     if question is Question.BELOW_MINIMUM:
         yield from _taint_evictions(now)
     if question is Question.DEADLOCK:
@@ -91,8 +98,20 @@ def _against_holding(
         if len(names := _may_stall(now, plain)) > 1:
             yield f"{listed(names)} are not scheduled as gangs, so each may get some pods and wait for the rest"
     if question in (Question.DEADLOCK, Question.NEVER_STARTS):
+        held = [name for name in holds if name in now.pods]  # the runs take these for work that finishes
+        if held and (question is Question.NEVER_STARTS or len({*held, *now.holders}) > 1):
+            yield f"{listed(held, 'is', 'are')} on hold with a part of the minimum bound, and may never release it"
         if len(names := _may_stall(now, late)) > (question is Question.DEADLOCK):
             yield f"{listed(names, 'has', 'have')} tasks with dependsOn, which may find no room after the others start"
+
+
+def _contradictions(question: Question, now: Inventory, caveats: Sequence[Caveat], policy: Policy) -> Iterator[str]:
+    """If the real scheduler refuses a gang that ours admits, a field that is not modelled is the likely cause."""
+    reported = [each for each in caveats if each.gang in now.waiting and now.gangs[each.gang].message]
+    if question is Question.NEVER_STARTS and reported:
+        admitted = policy.schedule(now.cluster).placement.admitted
+        for each in (each for each in reported if each.gang in admitted):
+            yield f"{each.gang} fits here, but the cluster reports: {now.gangs[each.gang].message} ({each.text})"
 
 
 def _has_some_pods(now: Inventory, name: str) -> bool:

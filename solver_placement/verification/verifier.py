@@ -75,7 +75,7 @@ class _Verifier:
                 parts.append(analysis())
             except Exhausted as error:
                 parts.append(Result(question, Verdict.UNKNOWN, str(error)))
-        return qualified(_combined(parts), self._rules, (*runs.caveats, *caveats))
+        return qualified(_combined(parts), self._rules, (*runs.caveats, *caveats), self._policy)
 
     def _analyses(self, question: Question, runs: Runs) -> Iterator[Callable[[], Result]]:
         if question is Question.BELOW_MINIMUM:

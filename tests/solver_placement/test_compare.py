@@ -80,7 +80,7 @@ def test_the_witness_is_small_and_stands_alone() -> None:
     assert "(weight 50)" in witness.sentence
 
 
-@settings(max_examples=settings.default.max_examples // 17, suppress_health_check=[HealthCheck.filter_too_much])
+@settings(max_examples=12, suppress_health_check=[HealthCheck.filter_too_much])
 @given(cluster=clusters(max_nodes=3, max_apps=4))
 def test_a_minimal_witness_is_minimal(cluster: Cluster) -> None:
     assume(weight_of(cluster, yunikorn(cluster)) < best(cluster)[0])
@@ -104,7 +104,7 @@ def test_a_minimal_witness_is_minimal(cluster: Cluster) -> None:
         assert not falls_short(replace(small, running=tuple(p for p in small.running if p is not pod)))
 
 
-@settings(max_examples=settings.default.max_examples // 5)
+@settings(max_examples=40)
 @given(cluster=clusters(max_nodes=4, max_apps=4))
 def test_shrinking_without_a_reason_to_keep_anything_ends_at_nothing(cluster: Cluster) -> None:
     for shrink in passes():
@@ -115,14 +115,14 @@ def test_shrinking_without_a_reason_to_keep_anything_ends_at_nothing(cluster: Cl
     assert [q.name for q in cluster.queues] == ["root"]
 
 
-@settings(max_examples=settings.default.max_examples // 5)
+@settings(max_examples=40)
 @given(cluster=clusters(max_nodes=4, max_apps=4))
 def test_a_judge_that_refuses_all_leaves_the_cluster_alone(cluster: Cluster) -> None:
     for shrink in passes():
         assert shrink(cluster, lambda _: False) is cluster
 
 
-@settings(max_examples=settings.default.max_examples // 5)
+@settings(max_examples=40)
 @given(cluster=clusters(max_nodes=2, max_apps=2))
 def test_idle_queues_go_and_busy_ones_stay(cluster: Cluster) -> None:
     pruned = without_idle_queues(cluster)

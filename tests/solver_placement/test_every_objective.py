@@ -52,7 +52,7 @@ def hold_any(chance: random.Random, methods: Sequence[str]) -> None:
 
 
 @pytest.mark.parametrize("name", OBJECTIVES[1:])
-@settings(max_examples=settings.default.max_examples // 20)
+@settings(max_examples=10)
 @given(chance=st.randoms(use_true_random=True))
 def test_each_objective(name: str, chance: random.Random) -> None:
     first = name in ("priority", "guaranteed", "fairness")
@@ -60,13 +60,13 @@ def test_each_objective(name: str, chance: random.Random) -> None:
 
 
 @pytest.mark.parametrize("demand", DEMANDS)
-@settings(max_examples=settings.default.max_examples // 10)
+@settings(max_examples=20)
 @given(chance=st.randoms(use_true_random=True))
 def test_each_demand_on_neighbours(demand: str, chance: random.Random) -> None:
     hold(chance, ("admission", "nodes"), (demand,), list(METHODS))
 
 
-@settings(max_examples=settings.default.max_examples // 5)
+@settings(max_examples=40)
 @given(chance=st.randoms(use_true_random=False))
 def test_any_objectives_with_any_demands(chance: random.Random) -> None:
     hold_any(chance, list(METHODS))

@@ -85,7 +85,7 @@ def test_without_gpus_nothing_is_fragmented() -> None:
     assert (found.idle_gpu, found.fragmentation, found.jain) == (None, None, None)
 
 
-@settings(max_examples=settings.default.max_examples // 8)
+@settings(max_examples=25)
 @given(clusters(max_nodes=3, max_apps=4))
 def test_every_policy_stands_before_the_judge(cluster: Cluster) -> None:
     for name, policy in ALL_POLICIES.items():
@@ -124,7 +124,7 @@ def test_fgd_keeps_whole_what_others_break() -> None:
     assert place_gangs(cluster, GpuRule.BEST_FIT).admitted == ("a0",)
 
 
-@settings(max_examples=settings.default.max_examples // 8)
+@settings(max_examples=25)
 @given(clusters(max_nodes=4, max_apps=3))
 def test_compaction_is_the_shortest_beginning(cluster: Cluster) -> None:
     """First fit does not mind nodes that come later, so bisection is exact."""

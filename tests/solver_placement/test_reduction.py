@@ -157,7 +157,7 @@ def test_methods_that_cannot_be_used_are_named() -> None:
         solve(many, method="patterns")
 
 
-@settings(max_examples=settings.default.max_examples // 3)
+@settings(max_examples=60)
 @given(cluster=clusters(max_nodes=4, max_apps=6))
 def test_there_and_back(cluster: Cluster) -> None:
     problem = reduce_cluster(cluster)
@@ -168,7 +168,7 @@ def test_there_and_back(cluster: Cluster) -> None:
     assert len(placement.admitted) == sum(packing.gangs)
 
 
-@settings(max_examples=settings.default.max_examples // 3)
+@settings(max_examples=60)
 @given(cluster=clusters(max_nodes=4, max_apps=6))
 def test_the_check_notices_a_pod_too_many_and_a_gang_too_many(cluster: Cluster) -> None:
     problem = reduce_cluster(cluster)

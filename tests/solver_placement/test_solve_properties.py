@@ -46,7 +46,7 @@ tiny = clusters(max_nodes=3, max_apps=4, max_groups=2, max_members=3) | alike
 
 
 @pytest.mark.parametrize("method", EXACT)
-@settings(max_examples=settings.default.max_examples // 5)
+@settings(max_examples=40)
 @given(cluster=tiny)
 def test_the_optimum_is_the_one_of_enumeration(method: str, cluster: Cluster) -> None:
     answer = solve(cluster, method=method)
@@ -58,7 +58,7 @@ def test_the_optimum_is_the_one_of_enumeration(method: str, cluster: Cluster) ->
 
 
 @pytest.mark.parametrize("model", [NodeModel, lambda problem: PatternModel(problem, all_patterns(problem) or [])])
-@settings(max_examples=settings.default.max_examples // 5)
+@settings(max_examples=40)
 @given(cluster=tiny)
 def test_each_model_finds_the_optimum_from_nothing(model: Callable[[Problem], Formulation], cluster: Cluster) -> None:
     problem = reduce_cluster(cluster)
@@ -71,7 +71,7 @@ def test_each_model_finds_the_optimum_from_nothing(model: Callable[[Problem], Fo
 
 
 @pytest.mark.parametrize("method", INEXACT)
-@settings(max_examples=settings.default.max_examples // 5)
+@settings(max_examples=40)
 @given(cluster=tiny)
 def test_bounds_bracket_the_optimum_even_without_proof(method: str, cluster: Cluster) -> None:
     answer = solve(cluster, method=method, time_limit=1.0)
@@ -82,7 +82,7 @@ def test_bounds_bracket_the_optimum_even_without_proof(method: str, cluster: Clu
         assert answer.nodes_bound <= used <= answer.objective.nodes
 
 
-@settings(max_examples=settings.default.max_examples // 5)
+@settings(max_examples=40)
 @given(cluster=tiny)
 def test_every_step_of_the_search_brackets_the_optimum_of_both_phases(cluster: Cluster) -> None:
     problem = reduce_cluster(cluster)
@@ -101,7 +101,7 @@ def test_every_step_of_the_search_brackets_the_optimum_of_both_phases(cluster: C
             assert phase.score <= optimum <= phase.bound, kind.__name__
 
 
-@settings(max_examples=settings.default.max_examples // 5)
+@settings(max_examples=40)
 @given(cluster=clusters(max_nodes=4, max_apps=6), data=st.data())
 def test_no_greedy_beats_the_optimum(cluster: Cluster, data: st.DataObject) -> None:
     order = data.draw(st.permutations(range(len(cluster.applications))))
@@ -144,7 +144,7 @@ def first_fit(cluster: Cluster, order: list[int]) -> Placement:
     return as_placement(placed, admitted)
 
 
-@settings(max_examples=settings.default.max_examples // 7)
+@settings(max_examples=30)
 @given(cluster=clusters(max_nodes=4, max_apps=5), data=st.data())
 def test_names_and_order_do_not_matter(cluster: Cluster, data: st.DataObject) -> None:
     shuffled = data.draw(st.permutations(cluster.nodes))
@@ -158,20 +158,20 @@ def test_names_and_order_do_not_matter(cluster: Cluster, data: st.DataObject) ->
     assert solve(cluster).objective == solve(other).objective
 
 
-@settings(max_examples=settings.default.max_examples // 7)
+@settings(max_examples=30)
 @given(cluster=clusters(max_nodes=3, max_apps=5), extra=nodes("extra"))
 def test_a_node_more_never_lowers_the_weight(cluster: Cluster, extra: Node) -> None:
     more = replace(cluster, nodes=(*cluster.nodes, extra))
     assert solve(more).objective.weight >= solve(cluster).objective.weight
 
 
-@settings(max_examples=settings.default.max_examples // 7)
+@settings(max_examples=30)
 @given(cluster=clusters(max_nodes=4, max_apps=5))
 def test_the_same_input_gives_the_same_placement(cluster: Cluster) -> None:
     assert solve(cluster).placement == solve(cluster).placement
 
 
-@settings(max_examples=settings.default.max_examples // 5)
+@settings(max_examples=40)
 @given(cluster=tiny)
 def test_hopeless_gangs_are_hopeless_alone(cluster: Cluster) -> None:
     problem = reduce_cluster(cluster)
@@ -180,7 +180,7 @@ def test_hopeless_gangs_are_hopeless_alone(cluster: Cluster) -> None:
             assert best(replace(cluster, applications=(app,))) == (0, 0), problem.hopeless[app.name]
 
 
-@settings(max_examples=settings.default.max_examples // 5)
+@settings(max_examples=40)
 @given(cluster=tiny)
 def test_what_is_left_out_does_not_fit_beside_the_admitted(cluster: Cluster) -> None:
     answer = solve(cluster)

@@ -90,7 +90,7 @@ def small(cluster: Cluster) -> bool:
 
 
 @pytest.mark.parametrize("feature", RULES, ids=lambda f: f.name)
-@settings(max_examples=settings.default.max_examples // 17, suppress_health_check=list(HealthCheck))
+@settings(max_examples=12, suppress_health_check=list(HealthCheck))
 @given(data=st.data())
 def test_each_rule_gives_the_optimum_of_enumeration(feature: Feature, data: st.DataObject) -> None:
     agrees(data.draw(rich_clusters(frozenset({feature}), max_nodes=2, max_apps=2).filter(small)))

@@ -149,7 +149,7 @@ def test_a_caveat_of_the_input_is_on_every_verdict() -> None:
     assert render(found).count("Caveat for gang-0: unseen-claim") == len(found.checks) + 1  # also in the summary
 
 
-@settings(max_examples=settings.default.max_examples // 5)
+@settings(max_examples=40)
 @given(clusters())
 def test_pictures_show_every_node_once(any_cluster: Cluster) -> None:
     colours = {a.name: "g0" for a in any_cluster.applications}

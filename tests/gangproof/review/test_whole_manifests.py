@@ -32,6 +32,12 @@ WORKERS = {"pytorchReplicaSpecs": {"Worker": {"replicas": 3, "template": {"spec"
 HOG = volcano_group("hog", 1, 4, "b", nodeName="n1")
 PRESSURE = {"key": "node.kubernetes.io/disk-pressure", "effect": "NoSchedule"}
 LOST = {"key": "node.kubernetes.io/unreachable", "effect": "NoExecute"}
+GATE = {"schedulingGates": [{"name": "example.com/wait"}]}
+CLAIM = {
+    "schedulingGroup": {"podGroupName": "g"},
+    "volumes": [{"name": "v", "persistentVolumeClaim": {"claimName": "c"}}],
+}
+REFUSED = {"conditions": [{"type": "PodScheduled", "status": "False", "message": "claim not found"}]}
 RAY = {"headGroupSpec": {"template": {"spec": spec()}}}
 
 
@@ -43,6 +49,10 @@ def spark(name: str) -> list[dict]:
     return [one("driver", nodeName="n1"), one("executor")]
 
 
+def changed(group: list[dict], *specs: dict) -> list[dict]:
+    return [group[0], *({**each, "spec": each["spec"] | more} for each, more in zip(group[1:], specs, strict=True))]
+
+
 def late_job(name: str) -> dict:
     job = volcano_job(name, 2, LATE)
     return {**job, "spec": {**job["spec"], "minAvailable": 2}}
@@ -50,6 +60,16 @@ def late_job(name: str) -> dict:
 
 # The initials of the verdicts on deadlock, minimum, quota and start, and the outlook of each pending gang.
 CASES = {
+    "a gated gang holds a part": (
+        [node(4), changed(pod_group("g", 2, 2), {"nodeName": "n1"}, GATE)],
+        "HVHU",
+        ["external"],
+    ),
+    "the cluster refuses a claim": (
+        [node(4), pod_group("g", 1, 0), {**pod("p", **CLAIM), "status": REFUSED}],
+        "HHHU",
+        [],
+    ),
     "a gang runs on a lost node": (
         [{**node(4), "spec": {"taints": [LOST]}}, queue("a"), volcano_group("g", 2, 2, nodeName="n1")],
         "HUHH",
@@ -174,3 +194,9 @@ def test_a_namespace_quota_annotation_is_raised(tmp_path: Path) -> None:
         written(tmp_path / "cluster.json", [node(4), conf, space, yunikorn_pod("g", members=3)]), quick=True
     )
     assert [each["value"] for each in found.problems[0].fixes[0].patches[0].operations] == ['{"cpu": "3"}']
+
+
+def test_a_new_node_runs_the_daemons_too(tmp_path: Path) -> None:
+    objects = [node(3), pod("agent", "DaemonSet", nodeName="n1"), pod_group("g", 5, 5)]
+    (problem,) = find_fixes(written(tmp_path / "cluster.json", objects), quick=True).problems
+    assert problem.fixes[0].manual == ("add 2 nodes like n1 (cpu 3)",)

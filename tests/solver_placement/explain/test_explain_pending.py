@@ -133,7 +133,7 @@ def hold_against_all_subsets(cluster: Cluster, most_constraints: int) -> None:
     assert blocking == {s for s in meeting if not any(other < s for other in meeting)}
 
 
-@settings(max_examples=settings.default.max_examples // 3)
+@settings(max_examples=60)
 @given(drawn)
 def test_blocking_sets_and_corrections_are_those_of_all_subsets(cluster: Cluster) -> None:
     hold_against_all_subsets(cluster, 6)
@@ -145,7 +145,7 @@ def test_larger_sets_are_those_of_all_subsets(cluster: Cluster) -> None:
     hold_against_all_subsets(cluster, 10)
 
 
-@settings(max_examples=settings.default.max_examples // 5)
+@settings(max_examples=40)
 @given(drawn, st.data())
 def test_lifting_more_never_hurts(cluster: Cluster, data: st.DataObject) -> None:
     (app,) = cluster.applications

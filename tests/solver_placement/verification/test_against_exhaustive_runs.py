@@ -40,7 +40,7 @@ def compare(system: str, examples: int) -> list[tuple[Verdict, ...]]:
 
 @pytest.mark.parametrize("system", SYSTEMS)
 def test_a_sample(system: str) -> None:
-    assert {verdict for each in compare(system, 10) for verdict in each} >= {Verdict.HOLDS, Verdict.VIOLATED}
+    assert {verdict for each in compare(system, 25) for verdict in each} >= {Verdict.HOLDS, Verdict.VIOLATED}
 
 
 @pytest.mark.slow
