@@ -234,6 +234,7 @@ def measure(bench: Bench, name: str, peers: Sequence[str], scratch: Path) -> Non
 
 def walks() -> None:
     """Print the speed of random walks as a ratio to the reference interpreter."""
+    sys.path.insert(0, str(ROOT))  # ahead of bench/specs.py
     from model.explore import simulate
     from model.semantics import Semantics
     from specs.gang import gang
