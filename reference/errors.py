@@ -26,6 +26,8 @@ class InputError(UserError):
 
     warnings: tuple[InputWarning, ...] = ()
     """The warnings that were collected before the error."""
+    message: str = ""
+    """If set, it is shown instead of "found X, expected Y"."""
 
     def __init__(
         self,
@@ -47,7 +49,7 @@ class InputError(UserError):
     @property
     def cause(self) -> str:
         """The message without its place."""
-        return f"found {self.found}, expected {self.expected}" if self.expected else self.found
+        return self.message or (f"found {self.found}, expected {self.expected}" if self.expected else self.found)
 
     def __str__(self) -> str:
         head = [_place(self.file, self.line, self.column), one_line(self.where)]

@@ -6,7 +6,7 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field, replace
 from typing import TYPE_CHECKING, Protocol
 
-from reference.cluster import Caveat, Cluster, Placement, Reason
+from reference.cluster import Application, Caveat, Cluster, Placement, Reason
 from reference.cluster.features import Feature, reduce_with_caveats
 from reference.errors import InputError
 
@@ -50,6 +50,8 @@ class Policy:
     simulator_flags: frozenset[str] = frozenset()
     """Which of the keywords ``order``, ``strict`` and ``release_ms`` the simulator takes."""
     simulator_arguments: Mapping[str, object] = field(default_factory=dict)
+    keeps_composites: Callable[[Cluster, Application], bool] | None = None
+    """Whether ``schedule`` supports this gang as it is, although it does not support every composite group."""
 
     def supported(self, options: Mapping[str, object] | None = None) -> frozenset[Feature]:
         """Return the features that the policy supports with these options."""
@@ -58,6 +60,11 @@ class Policy:
     def run(self, cluster: Cluster, options: Mapping[str, object] | None = None) -> PolicyRun:
         """Schedule any cluster. Unsupported rules are dropped and reported as caveats."""
         reduced, dropped = reduce_with_caveats(cluster, self.supported(options), self.name)
+        if self.keeps_composites:
+            kept = {a.name: a for a in cluster.applications if a.composites and self.keeps_composites(cluster, a)}
+            if kept:
+                reduced = replace(reduced, applications=tuple(kept.get(app.name, app) for app in reduced.applications))
+                dropped = tuple(each for each in dropped if each.gang not in kept)
         result = self.schedule(reduced, **(options or {}))
         caveats = tuple(dict.fromkeys((*cluster.caveats, *dropped, *result.caveats)))
         return PolicyRun(self.name, reduced, with_gangs_on_hold(cluster, result.placement), caveats, result.log)

@@ -24,13 +24,14 @@ from reference.cluster import (
     Resources,
     RunningPod,
     Settings,
+    TaintEffect,
     Topology,
     total,
 )
 from reference.cluster.status import Lifetime, is_whole, remainder, required_pods, without_groups
 from reference.manifests.admission import admission_caveats
 from reference.manifests.amounts import largest
-from reference.manifests.constraints import NODE_NAME
+from reference.manifests.constraints import NODE_NAME, read_toleration
 from reference.manifests.fields import object_caveats, pod_caveats, template_caveats
 from reference.manifests.gangs import WEIGHT, Part, pod_count, task_groups, weight_of
 from reference.manifests.metadata import is_stored, timestamp
@@ -145,6 +146,8 @@ class ClusterBuilder:
             message = message or next((text for pod in pods if pod.is_waiting and (text := pod.message)), "")
         for pod in bound if gang.queue else ():
             self.run(pod, gang.queue, gang, group_of.get(pod, ""))
+        if len(pods) > 1:
+            self._note_taint_eviction(bound)
         lifetime = pods[0].lifetime if pods else Lifetime.UNKNOWN
         status = GangStatus(gang, state, least, succeeded, hold, holds_quota, kind, message, lifetime)
         self.record(field, source.created, source.number, status, left)
@@ -305,6 +308,18 @@ class ClusterBuilder:
                     found.append((own[0].pods[0].source, Caveat("role minimum", text)))
         for field, caveat in found:
             self.notices.caveat(field, replace(caveat, gang=gang))
+
+    def _note_taint_eviction(self, bound: Sequence[Pod]) -> None:
+        """The taint manager evicts single pods. The first matching toleration decides when."""
+        for pod in bound:
+            for taint in self.nodes[pod.node].taints if pod.node in self.nodes else ():
+                if taint.effect is TaintEffect.NO_EXECUTE:
+                    stated = pod.spec.list_of("tolerations")
+                    match = next((each for each in stated if read_toleration(each).tolerates(taint)), None)
+                    if match is None or match.get("tolerationSeconds") is not None:
+                        text = f"pod {pod.full_name} is evicted if node {pod.node} keeps the taint {taint.key}"
+                        self.notices.caveat(pod.source, Caveat("tolerationSeconds", text))
+                        return
 
     def _foreign(self) -> Iterator[RunningPod]:
         for pod in self.pods:

@@ -6,6 +6,7 @@ from collections.abc import Mapping, Sequence
 from typing import TYPE_CHECKING, Final
 
 from reference.cluster import Application, Caveat, Cluster
+from reference.cluster.status import Lifetime
 from reference.manifests.budgets import read_budgets
 from reference.manifests.builder import ClusterBuilder
 from reference.manifests.gangs import pod_count
@@ -149,6 +150,9 @@ def _note_other(builder: ClusterBuilder, chosen: QueueSystem, other: QueueSystem
     name = (other or KUBERNETES).system.value
     if waiting and other in (None, KUBERNETES):
         _note_preemptor(builder, pods)
+    if service := next((p for p in pods if p.is_waiting and not p.hold and p.lifetime is Lifetime.SERVICE), None):
+        text = f"pod {service.full_name} of another scheduler waits, and may keep the room that it gets"
+        builder.notices.caveat(service.source, Caveat("foreign service", text))
     groups = other.waiting(builder.collection) if other and not waiting else 0
     if not waiting and not groups and (other is None or not pods):
         return

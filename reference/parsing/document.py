@@ -179,7 +179,9 @@ class Field:
         """The member ``key`` of this mapping, which must be there."""
         found = self.get(key)
         if found is None:
-            raise self.child(key, None).invalid(f"required field is missing (expected {expected})")
+            error = self.child(key, None).error(expected, "nothing")
+            error.message = f"required field is missing (expected {expected})"
+            raise error
         return found
 
     def optional(self, key: str, read: Callable[[Field], T], default: T) -> T:
@@ -276,7 +278,9 @@ def only_keys(field: Field, *known: str) -> None:
     """Raise ManifestError if the mapping has a key that is not ``known``."""
     for key in field.mapping():
         if key not in known:
-            raise field.child(key, None).invalid(f"unknown key {key!r}; use one of {', '.join(known)}", of_key=True)
+            error = field.child(key, None).error(f"one of {', '.join(known)}", f"the unknown key {key!r}", of_key=True)
+            error.message = f"unknown key {key!r}; use {error.expected}"
+            raise error
 
 
 def _joined(prefix: str, path: str) -> str:

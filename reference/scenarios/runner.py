@@ -58,4 +58,6 @@ def _placed(error: InputError, scenario: Field) -> InputError:
     at = scenario.document.position(path) or scenario.document.position(scenario.path)
     where = Field(scenario.document, path, None).where
     line, column = (at.line, at.column) if at else (None, None)
-    return InputError(error.found, error.expected, scenario.document.file, line, column, where)
+    placed = InputError(error.found, error.expected, scenario.document.file, line, column, where)
+    placed.message = error.message
+    return placed

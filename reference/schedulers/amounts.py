@@ -7,7 +7,7 @@ from typing import Final
 from reference.cluster import MEMORY, VCORE
 
 _BYTES: Final = (MEMORY, "ephemeral-storage")
-_BINARY: Final = (("Ti", 2**40), ("Gi", 2**30), ("Mi", 2**20), ("Ki", 2**10))
+_UNITS: Final = {"Ti": 2**40, "T": 10**12, "Gi": 2**30, "G": 10**9, "Mi": 2**20, "M": 10**6, "Ki": 2**10}
 
 
 def resource_name(name: str, system: str = "kubernetes") -> str:
@@ -24,7 +24,7 @@ def show(name: str, amount: int) -> str:
         sign, (whole, part) = "-" if amount < 0 else "", divmod(abs(amount), 1000)
         return f"{sign}{whole}" + (f".{part:03}".rstrip("0") if part else "")
     if name in _BYTES or name.startswith("hugepages-"):
-        for suffix, size in _BINARY:
+        for suffix, size in _UNITS.items():
             if amount and amount % size == 0:
                 return f"{amount // size}{suffix}"
     return str(amount)

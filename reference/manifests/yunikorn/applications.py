@@ -188,6 +188,8 @@ class ApplicationReader:
                 self._notices.caveat(first.source, Caveat(USER_LABEL, f"{name}: {text}"))
                 return Reason(text, ReasonCode.UNSUPPORTED)
             if not any(pod.is_bound for pod in pods):
+                if user == NOBODY and not is_stored(first.source):
+                    self._note_unknown_user(name, first)
                 return queue
             recovery = self._queues.recovery_queue()
             self._notices.finding(label or first.source, f"application {name} is counted in {recovery}: {queue}")
@@ -205,6 +207,11 @@ class ApplicationReader:
             text = "Namespace objects are missing from the input: their quota annotations would limit dynamic queues"
             self._notices.caveat(first.source, Caveat("Namespace", text))
         return queue
+
+    def _note_unknown_user(self, name: str, pod: Pod) -> None:
+        if self._queues.rules_read_user():
+            text = f"{name} is placed as user {NOBODY.name}: set the label {USER_LABEL} to check its real submitter"
+            self._notices.caveat(pod.source, Caveat(USER_LABEL, text))
 
     def _single(self, header: Application, pod: Pod) -> None:
         name, priority = f"{header.name}/{pod.name}", self._builder.priorities.value(pod.spec)

@@ -91,11 +91,14 @@ class TaskSpec:
 
 @dataclass(frozen=True, slots=True)
 class SubJob:
-    """A partition or sub-group that needs its own HyperNode. The job needs ``min_available`` of its tasks."""
+    """A partition or sub-group, perhaps with its own HyperNode. It starts with ``min_available`` of its tasks."""
 
     name: str
     min_available: int
-    network_topology: NetworkTopology
+    network_topology: NetworkTopology | None
+    policy: str = ""
+    """The job needs ``min_sub_jobs`` of the sub-jobs of one policy. Without a policy it needs this sub-job."""
+    min_sub_jobs: int = 1
 
 
 @dataclass(frozen=True, slots=True)

@@ -126,9 +126,25 @@ def topology_of(app: Application, network: Network) -> NetworkTopology | None:
 
 
 def sub_jobs_of(app: Application, network: Network) -> tuple[SubJob, ...]:
-    """Return a sub-job for each task group that needs a domain of its own."""
-    groups = _separate_groups(app, network)
-    return tuple(SubJob(each.name, each.min_member, _hard(together(each.topology), network)) for each in groups)
+    """Return a sub-job for each slice, and for each task group that needs a domain of its own."""
+    near = {each.name: _hard(together(each.topology), network) for each in _separate_groups(app, network)}
+    policies = {child: (each.name, each.min_children) for each in app.composites for child in each.children}
+    return tuple(
+        SubJob(each.name, each.min_member, near.get(each.name), *policies.get(each.name, ("", 1)))
+        for each in app.task_groups
+        if each.name in near or each.name in policies
+    )
+
+
+def has_optional_slices(cluster: Cluster, app: Application) -> bool:
+    """Return whether the gang's composite groups are partitions or sub-groups, of which it does not need all."""
+    # backfill would place pods without requests one by one.
+    rigid = {g.name for g in app.task_groups if g.min_member == g.most and not g.min_resource.is_zero()}
+    return (
+        cluster.settings.volcano is not None
+        and all(not each.topology and rigid.issuperset(each.children) for each in app.composites)
+        and any(each.min_children < len(each.children) for each in app.composites)
+    )
 
 
 def _hard(keys: Keys, network: Network) -> NetworkTopology:

@@ -18,7 +18,7 @@ from reference.cluster import (
     total,
 )
 from reference.cluster.settings.volcano import PendingPod, PodGroupStatus, pod_index
-from reference.cluster.status import required_pods
+from reference.cluster.status import is_whole, required_pods
 from reference.errors import InputError
 from reference.schedulers.names import part, pod_name
 from reference.schedulers.volcano.api import (
@@ -127,10 +127,13 @@ class Snapshot:
             minima.update(dict(stored.min_task_member))
         elif rest is not None:
             minimum = placed.total() + required_pods(rest)
+            slices = {child for each in rest.composites for child in each.children}
             for group in rest.task_groups:
-                minima[roles[group.name]] += group.min_member
+                minima[roles[group.name]] += 0 if group.name in slices else group.min_member
             for name in placed.keys() & roles.keys():
                 minima[roles[name]] += placed[name]
+            if slices and is_whole(whole, placed):
+                minimum, minima = gang.minimum, Counter()
         spec = JobSpec(
             gang.name,
             self._queues[whole.queue],

@@ -19,6 +19,7 @@ from reference.cluster import ALONE, MEMORY, VCORE, Constraints, Neighbours, Nod
 from reference.cluster.neighbours import Selector
 from reference.framework.neighbourhood import Neighbourhood, company, selects
 from reference.framework.node_state import NodeState, short_of
+from reference.schedulers.amounts import resource_name
 from reference.schedulers.yunikorn.options import NodeOrder
 
 Pod = tuple[Resources, Constraints]
@@ -34,6 +35,9 @@ _Survey = tuple[Counter[str | None], dict[str, list[int]], list[Node]]
 
 class Nodes:
     """Free room per node, kept up to date, with the nodes sorted by score."""
+
+    system = ""
+    """``Cluster.system``, which decides what messages call a resource."""
 
     def __init__(
         self,
@@ -303,7 +307,8 @@ class Nodes:
                     short.setdefault(name, []).append(self._free[i].get(name, 0))
                 else:
                     roomy.append(self.nodes[i])
-            refused.update({f"not enough {name}": len(amounts) for name, amounts in short.items()})
+            for name, amounts in short.items():
+                refused[f"not enough {resource_name(name, self.system)}"] = len(amounts)
         return self._surveys[resources, constraints]
 
     def _admits(self, constraints: Constraints) -> list[bool]:

@@ -30,6 +30,7 @@ class Books:
         self.cluster = cluster
         self.options = options or Options()
         self.nodes = Nodes(cluster.nodes, self.options.node_order, cluster.running)
+        self.nodes.system = cluster.system
         for pod in cluster.foreign:
             if pod.node in self.nodes.index:
                 self.nodes.around.change(pod.node, pod.neighbours, 1, pod.is_terminating)

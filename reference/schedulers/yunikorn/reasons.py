@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING
 
 from reference.cluster import Application, SortPolicy
 from reference.cluster.reasons import Reason, ReasonCode
-from reference.schedulers.amounts import show
+from reference.schedulers.amounts import resource_name, show
 from reference.schedulers.yunikorn import cycle
 from reference.schedulers.yunikorn.queues import Shortage
 from reference.schedulers.yunikorn.state import ApplicationState, TrackedApplication
@@ -25,7 +25,7 @@ def why_rejected(core: Books, application: Application) -> Reason | None:
         return Reason(text, ReasonCode.REJECTED, queue=leaf.name)
     large = core.queues.too_large(leaf.name, application.placeholder_ask)
     if large is not None:
-        return exceeded("rejected: ask larger than the quota of", large, ReasonCode.REJECTED)
+        return exceeded("rejected: ask larger than the quota of", large, ReasonCode.REJECTED, core.nodes.system)
     return None
 
 
@@ -45,7 +45,8 @@ def why_pending(core: Core, app: TrackedApplication) -> Reason:
         return Reason(text, ReasonCode.QUEUE_ORDER, queue=app.leaf, holder=ahead.name)
     gate = cycle.stopped_by_gate(core, app)
     if gate is not None:
-        return exceeded("cannot start: the whole gang does not fit the free quota of", gate, ReasonCode.QUOTA)
+        opening = "cannot start: the whole gang does not fit the free quota of"
+        return exceeded(opening, gate, ReasonCode.QUOTA, core.nodes.system)
     full = core.queues.full_of_applications(app.leaf)
     if full is not None and not core.queues.is_counted(app):
         most = full.queue.max_applications or 0
@@ -62,7 +63,7 @@ def _why_no_placeholder(core: Core, app: TrackedApplication) -> Reason:
         return Reason("no placeholder ask is pending")
     shortage = core.queues.shortage(app.leaf, ask.resources)
     if shortage is not None:
-        return why_no_quota(ask.task_group, shortage)
+        return why_no_quota(ask.task_group, shortage, core.nodes.system)
     return why_no_node(
         ask.task_group,
         core.nodes.why_none(ask.resources, ask.constraints, ask.neighbours),
@@ -75,9 +76,9 @@ def pod_of(group: str) -> str:
     return "pod" if group == "pod" else f"pod of {group}"
 
 
-def why_no_quota(group: str, shortage: Shortage) -> Reason:
+def why_no_quota(group: str, shortage: Shortage, system: str = "") -> Reason:
     """Name the quota that has no room for a pod of the task group."""
-    return exceeded(f"one more {pod_of(group)} exceeds the quota of", shortage, ReasonCode.QUOTA)
+    return exceeded(f"one more {pod_of(group)} exceeds the quota of", shortage, ReasonCode.QUOTA, system)
 
 
 def why_no_node(group: str, reasons: Counter[str | None], /, **details: int | str) -> Reason:
@@ -88,11 +89,11 @@ def why_no_node(group: str, reasons: Counter[str | None], /, **details: int | st
     return Reason(text, ReasonCode.NO_NODE_FITS, task_group=group, nodes=reasons.total(), **details)
 
 
-def exceeded(opening: str, shortage: Shortage, code: ReasonCode) -> Reason:
+def exceeded(opening: str, shortage: Shortage, code: ReasonCode, system: str = "") -> Reason:
     """Return ``opening`` followed by the queue and the figures of ``shortage``."""
     total, limit = (show(shortage.resource, amount) for amount in (shortage.needed, shortage.limit))
     return Reason(
-        f"{opening} queue {shortage.queue}: {shortage.resource} {total} > {limit}",
+        f"{opening} queue {shortage.queue}: {resource_name(shortage.resource, system)} {total} > {limit}",
         code,
         queue=shortage.queue,
         resource=shortage.resource,

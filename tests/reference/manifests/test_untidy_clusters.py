@@ -8,7 +8,9 @@ from test_live_states import APP, SPEC, TEMPLATE, stored
 
 from reference.cluster import GangState, ReasonCode
 from reference.cluster.status import required_pods
+from reference.framework import get_policy
 from reference.manifests import ManifestError, load
+from reference.schedulers.amounts import show
 
 VOLCANO = "scheduling.volcano.sh/v1beta1"
 QUEUE_NAME = "scheduling.volcano.sh/queue-name"
@@ -339,3 +341,40 @@ def test_a_queue_that_depends_on_the_submitter_is_undecided(load_objects):
     assert [each.code for each in load_objects(node(), job(GANG), queues=queues).cluster.on_hold().values()] == [
         ReasonCode.UNSUPPORTED
     ]
+
+
+@pytest.mark.parametrize(("owner", "is_noted"), [("DaemonSet", True), ("Job", False)])
+def test_a_waiting_service_of_another_scheduler_is_a_caveat(owner, is_noted, load_objects):
+    other = live_pod("b", schedulerName="default-scheduler")
+    other["metadata"]["ownerReferences"] = [{"kind": owner, "name": "o"}]
+    assert ("foreign service" in subjects(load_objects(node(), volcano_job(), other))) == is_noted
+
+
+@pytest.mark.parametrize(
+    ("tolerations", "is_noted"),
+    [([], True), ([{"key": "k", "tolerationSeconds": 300}], True), ([{"key": "k"}], False)],
+)
+def test_a_no_execute_taint_under_a_gang_is_a_caveat(tolerations, is_noted, load_objects):
+    tainted = node() | {"spec": {"taints": [{"key": "k", "effect": "NoExecute"}]}}
+    spec = {"schedulerName": "volcano", "nodeName": "n1", "tolerations": tolerations}
+    pods = [live_pod(name, {"scheduling.k8s.io/group-name": "g"}, **spec) for name in "ab"]
+    pod_group = stored(VOLCANO, "PodGroup", "g", spec={"minMember": 2})
+    assert ("tolerationSeconds" in subjects(load_objects(tainted, pod_group, *pods))) == is_noted
+
+
+def test_a_pod_manifest_that_no_rule_places_may_have_another_submitter(load_objects):
+    queues = "partitions: [{name: default, placementrules: [{name: user}], queues: [{name: root, submitacl: '*'}]}]"
+    pod = manifest("v1", "Pod", spec=SPEC | {"schedulerName": "yunikorn"})
+    assert any("user" in each for each in subjects(load_objects(node(), pod, queues=queues)))
+
+
+@pytest.mark.parametrize("policy", ["yunikorn", "yunikorn-current"])
+def test_yunikorn_says_cpu_on_the_cluster_of_another_system(policy, load_objects):
+    [reason] = get_policy(policy).run(load_objects(node(cpu="3"), volcano_job()).cluster).placement.pending.values()
+    assert "cpu" in reason
+    assert "vcore" not in reason
+
+
+@pytest.mark.parametrize(("amount", "text"), [(2 * 10**9, "2G"), (2048 * 10**6, "2048M"), (1000 * 2**20, "1000Mi")])
+def test_memory_is_shown_in_the_unit_that_it_was_written_in(amount, text):
+    assert show("memory", amount) == text

@@ -59,3 +59,32 @@ def test_a_leader_and_two_partitions_of_two(
         assert Reason.of(placement.pending["default/j"]).code is ReasonCode.NO_TOPOLOGY_DOMAIN
     else:
         assert {node: sum(a.count for a in placement.assignments if a.node == node) for node in nodes} == nodes
+
+
+@pytest.mark.parametrize(
+    ("cpus", "partition", "fewest", "placed"),
+    [
+        ((9, 0), {}, 1, 6),
+        ((5, 0), {}, 1, 4),
+        ((3, 3), {}, 1, 6),
+        ((3, 3), hard(1), 1, 4),
+        ((3, 1), hard(1), 1, 2),
+        ((3, 1), hard(1), 2, 0),
+        ((3, 0), {}, 2, 0),
+    ],
+)
+def test_partitions_beyond_the_minimum_are_placed_whole(
+    cpus: tuple[int, ...], partition: Any, fewest: int, placed: int, tmp_path: Path
+) -> None:
+    template = {"spec": {"containers": [{"name": "c", "resources": {"requests": {"cpu": 1}}}]}}
+    policy = {"totalPartitions": 3, "partitionSize": 2, "minPartitions": fewest, **partition}
+    task = {"name": "w", "replicas": 6, "minAvailable": 2 * fewest, "template": template, "partitionPolicy": policy}
+    objects = [obj("v1", "Node", f"n{i}", status={"allocatable": {"cpu": n, "pods": 9}}) for i, n in enumerate(cpus)]
+    objects += [hyper_node(f"r{i}", 1, f"n{i}") for i in range(2)]
+    objects.append(obj("batch.volcano.sh/v1alpha1", "Job", "j", spec={"tasks": [task]}))
+    (tmp_path / "cluster.json").write_text(json.dumps({"apiVersion": "v1", "kind": "List", "items": objects}))
+    cluster = load(tmp_path).cluster
+    run = get_policy("volcano").run(cluster)
+    assert validate(cluster, run.placement) == []
+    assert sum(each.count for each in run.placement.assignments) == placed
+    assert "composite groups" not in {each.subject for each in run.caveats}

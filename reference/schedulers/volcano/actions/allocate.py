@@ -65,7 +65,7 @@ def _take_turn(session: Session, job: Job, tasks: list[Task]) -> bool:
 
 def _statement_for(session: Session, job: Job, tasks: list[Task]) -> Statement | None:
     gradients = session.gradients(job)
-    if gradients is None and not (job.spec.sub_jobs and session.topology):
+    if gradients is None and not any(session.topology or each.policy for each in job.spec.sub_jobs):
         return _place(session, job, tasks, TOP)
     return _place_in_best_domain(session, job, tasks, [[TOP]] if gradients is None else gradients)
 
@@ -83,7 +83,6 @@ def _place_in_best_domain(
     """Hard topology: every domain of a tier is tried and undone; what was done in the best of them is done again. A
     higher tier is tried only if no domain of the lower ones will do."""
     topology = session.topology
-    assert topology is not None
     for names in gradients:
         solutions: dict[str, _Solution] = {}
         for name in names:
@@ -93,6 +92,7 @@ def _place_in_best_domain(
             if job.spec.sub_jobs:
                 score = _place_sub_jobs(session, job, left, name, statement)
             else:
+                assert topology is not None
                 score = topology.hyper_node_score(job.tasks.values(), name)
                 _place_until_ready(session, job, left, name, statement)
             if score is not None and statement.operations and (session.job_ready(job) or session.job_pipelined(job)):
@@ -104,10 +104,11 @@ def _place_in_best_domain(
             statement.recover(solutions[best].operations)
             tasks[:] = solutions[best].left
             job.failure = None
-            if session.job_ready(job):
+            if topology and session.job_ready(job):
                 job.allocated_hyper_node = session.hyper_nodes.common(job.allocated_hyper_node, best)
             return statement
-    if job.failure is None or job.failure.code is not ReasonCode.QUOTA:
+    has_topology = job.spec.network_topology or any(each.network_topology for each in job.spec.sub_jobs)
+    if job.failure is None or (has_topology and job.failure.code is not ReasonCode.QUOTA):
         job.failure = Failure(tasks[-1], (), ReasonCode.NO_TOPOLOGY_DOMAIN)
     job.reason = job.reason or "no HyperNode within the highest tier allowed can hold the job"
     return None
@@ -123,7 +124,7 @@ def _place_until_ready(session: Session, job: Job, tasks: list[Task], domain: st
 def _place_sub_jobs(session: Session, job: Job, tasks: list[Task], domain: str, statement: Statement) -> Score | None:
     """Place each sub-job in its own HyperNode below ``domain``, then the job's other tasks.
 
-    A job that is ready gets one more task. Returns the sum of the sub-jobs' scores, or None if one does not fit.
+    A job that is ready gets one more task or sub-job. Returns the sum of the sub-jobs' scores, or None if too few fit.
     """
     waiting: dict[str, list[Task]] = {each.name: [] for each in job.spec.sub_jobs}
     placed: dict[str, list[Task]] = {name: [] for name in waiting}
@@ -143,12 +144,20 @@ def _place_sub_jobs(session: Session, job: Job, tasks: list[Task], domain: str, 
         own[:] = best.left
         return best.score
 
+    def missing(sub_job: SubJob) -> int:
+        return sub_job.min_available - len(placed[sub_job.name])
+
     total: Score = 0
+    policies: dict[str, list[SubJob]] = {}
     for each in job.spec.sub_jobs:
-        if (missing := each.min_available - len(placed[each.name])) > 0:
-            if (score := add(each, missing)) is None:
-                return None
-            total += score
+        policies.setdefault(each.policy or each.name, []).append(each)
+    for own in policies.values():
+        needed = own[0].min_sub_jobs - sum(missing(each) <= 0 for each in own)
+        for each in own:
+            if needed > 0 < missing(each) and (score := add(each, missing(each))) is not None:
+                total, needed = total + score, needed - 1
+        if needed > 0:
+            return None
 
     def is_done() -> bool:
         return bool(statement.operations) and session.job_ready(job)
@@ -156,7 +165,7 @@ def _place_sub_jobs(session: Session, job: Job, tasks: list[Task], domain: str, 
     while others and not is_done() and (part := _place(session, job, others, domain, 1)):
         statement.take_over(part)
     for each in job.spec.sub_jobs:
-        while not is_done() and add(each, 1) is not None:
+        while not is_done() and add(each, max(missing(each), 1)) is not None:
             pass
     left = {task.name for own in (others, *waiting.values()) for task in own}
     tasks[:] = [task for task in tasks if task.name in left]
@@ -167,12 +176,13 @@ def _best_for_sub_job(
     session: Session, sub_job: SubJob, tasks: list[Task], placed: list[Task], domain: str, count: int
 ) -> _Solution | None:
     topology = session.topology
-    assert topology is not None
-    for names in topology.sub_job_gradients(sub_job, domain, placed) if tasks else ():
+    if not tasks:
+        return None
+    for names in topology.sub_job_gradients(sub_job, domain, placed) if topology else [[domain]]:
         solutions, job = [], tasks[0].job
         for name in names:
             job.fit_errors.clear()
-            left, score = list(tasks), topology.hyper_node_score((*placed, *tasks), name)
+            left, score = list(tasks), topology.hyper_node_score((*placed, *tasks), name) if topology else 0
             if trial := _place(session, job, left, name, count):
                 solutions.append(_Solution(list(trial.operations), left, score))
                 trial.discard()

@@ -67,6 +67,8 @@ class NetworkTopologyAware(Plugin):
     def sub_job_gradients(self, sub_job: SubJob, root: str, placed: Sequence[Task]) -> list[list[str]]:
         """Return the HyperNodes below ``root`` to try for a sub-job that already has the tasks ``placed``."""
         tree, wanted = self._tree, sub_job.network_topology
+        if wanted is None:
+            return [[root]]
         allocated = functools.reduce(tree.common, (tree.holding(task.node)[0] for task in placed), "")
         found = tree.gradients(root, wanted.highest_tier_allowed or 0, allocated)
         return [[name for name in names if self._has_labels(name, wanted.labels)] for names in found]

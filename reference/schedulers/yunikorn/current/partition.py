@@ -105,7 +105,8 @@ class Partition(Books):
             for name, limit in (level.config.maximum or {}).items():
                 if ask.amount(name) > max(limit, 0):
                     shortage = Shortage(level.name, name, ask[name], limit, ask[name])
-                    return exceeded("the gang is larger than the maximum of", shortage, ReasonCode.REJECTED)
+                    opening = "the gang is larger than the maximum of"
+                    return exceeded(opening, shortage, ReasonCode.REJECTED, self.nodes.system)
         return None
 
     def remove_application(self, name: str) -> tuple[Request, ...]:

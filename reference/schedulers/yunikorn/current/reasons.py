@@ -37,13 +37,13 @@ def why_waiting(books: Books, app: Application, ask: Request) -> Reason:
 
 def _why_no_room(books: Books, app: Application, ask: Request, group: str) -> Reason:
     *queues, root = app.queue.path()
-    if quota := _why_no_quota(app, ask, group, queues):
+    if quota := _why_no_quota(books, app, ask, group, queues):
         return quota
     nodes = books.nodes.why_none(ask.resources, ask.constraints, ask.neighbours)
     # The root's maximum is the sum of the nodes, so the nodes give the better reason.
     if None not in nodes:
         return why_no_node(group, nodes, **books.nodes.scarcest(ask.resources, ask.constraints))
-    if quota := _why_no_quota(app, ask, group, [root]):
+    if quota := _why_no_quota(books, app, ask, group, [root]):
         return quota
     holders = {
         other.application
@@ -57,13 +57,15 @@ def _why_no_room(books: Books, app: Application, ask: Request, group: str) -> Re
     return Reason(text, ReasonCode.NODE_RESERVED, task_group=group, holder=min(holders))
 
 
-def _why_no_quota(app: Application, ask: Request, group: str, queues: Iterable[QueueState]) -> Reason | None:
+def _why_no_quota(
+    books: Books, app: Application, ask: Request, group: str, queues: Iterable[QueueState]
+) -> Reason | None:
     for queue in queues:
         for name, limit in (queue.config.maximum or {}).items():
             asked = ask.resources.amount(name)
             needed = queue.allocated.amount(name) + asked
             if asked and needed > limit:
-                reason = why_no_quota(group, Shortage(queue.name, name, needed, limit, asked))
+                reason = why_no_quota(group, Shortage(queue.name, name, needed, limit, asked), books.nodes.system)
                 others = (other for below in queue.walk() for other in below.waiting if other is not app)
                 held = +Counter({other.id: other.allocated_placeholder.amount(name) for other in others})
                 if needed - held.total() > limit:
@@ -97,7 +99,6 @@ def _why_limited(books: Books, app: Application, ask: Request, group: str) -> Re
         for name, most in () if limit.resources.is_zero() else limit.resources.items():
             if ask.resources.amount(name) and needed[name] > most:
                 shortage = Shortage(queue, name, needed[name], most, ask.resources[name])
-                return exceeded(
-                    f"one more {pod_of(group)} exceeds the limit of {who} in", shortage, ReasonCode.USER_LIMIT
-                )
+                opening = f"one more {pod_of(group)} exceeds the limit of {who} in"
+                return exceeded(opening, shortage, ReasonCode.USER_LIMIT, books.nodes.system)
     return None

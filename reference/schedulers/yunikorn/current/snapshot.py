@@ -29,6 +29,7 @@ def start(cluster: Cluster, node_order: NodeOrder | None = None, *, submit: bool
         interval_ms=SHIM_INTERVAL_MS if submit else 0,
         preemption=settings.preemption,
     )
+    run.partition.nodes.system = cluster.system
     for node in cluster.nodes:
         run.partition.add_node(node)
     times = [max(pod.created, pod.started) for pod in (*cluster.running, *cluster.foreign)]
