@@ -126,7 +126,9 @@ def test_taken_up_again_with_another_number_of_threads(tmp_path: Path, threads: 
     whole = Exploration(fan(20, 80), threads=1)
     for calls in range(1, 20, 3):
         part = interrupted(fan(20, 80), path, calls, threads)
-        assert 0 < part.search.count < whole.search.count
+        # The last states may be found long before all are expanded.
+        assert 0 < part.search.count <= whole.search.count
+        assert sum(part.search.expanded) < part.search.count
         for after in (1, 2, 4):
             assert_same(Exploration(fan(20, 80), threads=after, resume=path), whole)
 
