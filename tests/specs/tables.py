@@ -28,6 +28,16 @@ def rows(readme: str) -> dict[str, re.Match[str]]:
     return {row["parameters"]: row for row in _ROW.finditer(readme)}
 
 
+def larger(page: str) -> list[tuple[str, ...]]:
+    """The rows without an answer: parameters, states, transitions and depth."""
+    return re.findall(r"^\| ([a-z_]+=[^|]+) \| ([\d,]+) \| ([\d,]+) \| (\d+) \|$", page, re.MULTILINE)
+
+
+def assert_holds_with(spec: str, row: tuple[str, ...]) -> None:
+    """The spec holds, with the counts of a row of `larger`."""
+    assert found(explore(load(spec, row[0]))) == [*row[1:], "holds"]
+
+
 def load(spec: str, parameters: str, *more: str) -> Machine:
     """The spec in the scope that a row names, with ``more`` that the whole table has."""
     return load_spec(spec, [*more, *([] if parameters == "(default)" else parameters.split())])

@@ -6,7 +6,7 @@ import re
 from pathlib import Path
 
 import pytest
-from tables import assert_same_counts, load, reference, violated
+from tables import assert_holds_with, assert_same_counts, larger, load, reference, violated
 
 import specs.kueue
 from model.explore import explore
@@ -53,14 +53,9 @@ def test_the_golden_interpreter_agrees(parameters: str) -> None:
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(
-    "row", re.findall(r"^\| (nominal=[^|]+) \| ([\d,]+) \| ([\d,]+) \| (\d+) \|$", REFERENCE, re.MULTILINE)
-)
-def test_a_larger_scope_holds(row: tuple[str, ...]) -> None:
-    verdict = explore(load("kueue", row[0]))
-    c = verdict.coverage
-    assert (f"{c.distinct_states:,}", f"{c.transitions:,}", f"{c.depth}") == row[1:]
-    assert violated(verdict) == {}
+@pytest.mark.parametrize("row", larger(REFERENCE))
+def test_a_larger_size_holds(row: tuple[str, ...]) -> None:
+    assert_holds_with("kueue", row)
 
 
 def test_two_preemptors_at_most() -> None:

@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 from rules import Rules
-from tables import assert_same_counts, found, load, reference, rows, told, vacuous, violated
+from tables import assert_holds_with, assert_same_counts, found, larger, load, reference, rows, told, vacuous, violated
 
 import specs.predicate_cache
 from model.explore import explore
@@ -73,6 +73,12 @@ def test_editions_differ_for_pods_without_a_role_only() -> None:
         (Annotation.ONE_ROLE, Edition.SEED): False,
         (Annotation.ONE_ROLE, Edition.CURRENT): False,
     }
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("row", larger(REFERENCE))
+def test_a_larger_size_holds(row: tuple[str, ...]) -> None:
+    assert_holds_with("predicate_cache", row)
 
 
 # ---- rules

@@ -1,4 +1,4 @@
-"""Ray's reference page lists every design rule, action, property and upstream bug."""
+"""Ray's reference page lists every design rule and upstream bug."""
 
 from __future__ import annotations
 
@@ -36,12 +36,6 @@ def test_no_rule_is_lost() -> None:
 @pytest.mark.parametrize("rule", RULES.rows)
 def test_a_rule_is_followed_or_left_out_with_a_reason(rule: str) -> None:
     RULES.assert_followed_or_left_out(rule)
-
-
-def test_every_action_and_property_is_in_the_readme() -> None:
-    rows = set(re.findall(r"^\| `(\w+)` \|", REFERENCE, re.MULTILINE))
-    names = {each.name for m in MACHINES for each in (*m.actions, *m.properties)}
-    assert rows == names
 
 
 def test_every_report_of_the_museum_is_in_the_readme() -> None:

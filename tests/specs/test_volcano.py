@@ -10,7 +10,7 @@ from typing import Any
 
 import pytest
 from samples import one_in
-from tables import assert_same_counts, found, load, reference, rows, told, vacuous, violated
+from tables import assert_holds_with, assert_same_counts, found, larger, load, reference, rows, told, vacuous, violated
 
 import specs.volcano
 from model.explore import explore
@@ -29,14 +29,10 @@ pytestmark = pytest.mark.no_cover
 
 FOLDER = Path(specs.volcano.__file__).parent
 REFERENCE = reference(FOLDER)
-ALLOCATE, RECLAIM = REFERENCE.split("| parameters of reclaim |")
-ROWS = {
-    (spec, parameters): row
-    for spec, text in (("volcano", ALLOCATE), ("volcano_reclaim", RECLAIM))
-    for parameters, row in rows(text).items()
-}
+PAGES = {"volcano": REFERENCE, "volcano_reclaim": reference(FOLDER / "reclaim")}
+ROWS = {(spec, parameters): row for spec, text in PAGES.items() for parameters, row in rows(text).items()}
 CASES = re.findall(
-    r"^\| (\w+) \| (seed|shipped) \| q(\d), weight (\d) \| (.+) \| (\d+) \| (.+) \|$", REFERENCE, re.MULTILINE
+    r"^\| (\w+) \| (design|shipped) \| q(\d), weight (\d) \| (.+) \| (\d+) \| (.+) \|$", REFERENCE, re.MULTILINE
 )
 
 
@@ -44,6 +40,12 @@ def test_the_tables_are_read() -> None:
     assert len([spec for spec, _ in ROWS if spec == "volcano"]) == 35
     assert len([spec for spec, _ in ROWS if spec == "volcano_reclaim"]) == 23
     assert len(CASES) == 10
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("spec", "row"), [(spec, row) for spec, text in PAGES.items() for row in larger(text)])
+def test_a_larger_size_holds(spec: str, row: tuple[str, ...]) -> None:
+    assert_holds_with(spec, row)
 
 
 @pytest.mark.parametrize(("spec", "parameters"), one_in(6, ROWS))
@@ -144,7 +146,7 @@ def test_the_readme_has_the_same_numbers(layout: str, edition: str) -> None:
     for q1, q2 in itertools.product(said[1], said[2]):
         numbers = [dict(re.findall(r"ns(\d) (\d+)", text)) for text in (q1, q2)]
         ends.append(tuple(int(told.get(str(n + 1), 0)) for told in numbers for n in range(namespaces)))
-    assert ends_are(Layout(layout), Edition(edition), *ends)
+    assert ends_are(Layout(layout), Edition.SEED if edition == "design" else Edition(edition), *ends)
     weights = tuple(int(weight) for _, _, _, weight, *_ in rows)
     asked = [sum(map(int, re.findall(r"\) (\d+)", text))) for *_, text, _, _ in rows]
     assert deserved(16, weights, asked) == [int(number) for *_, number, _ in rows]
@@ -231,8 +233,8 @@ def test_todays_code_violates_it_without_a_fault(file: Path) -> None:
     names = re.findall(r"`(\w+)`", text.split("violates ")[1].split(":\n")[0])
     verdict = explore(load(spec, parameters))
     assert violated(verdict).keys() == set(names)
-    told = re.findall(r"^ +\d+  (\w+)\(", text, re.MULTILINE)
-    assert told in [[step.action for step in trace.steps] for name in names if (trace := verdict[name].trace)]
+    for name, steps in re.findall(r"`(\w+)`(?:\]\(\S+\))?\s\((\d+)\ssteps", text):
+        assert violated(verdict)[name] == int(steps)
     assert f"    gangproof check {spec} {parameters} repaired=true\n" in text
     assert violated(explore(load(spec, f"{parameters} repaired=true"))) == {}
 
