@@ -81,7 +81,7 @@ class Naming:
                     given[sort, name] = self._names(sort).index(name)
         for key, index in sorted(given.items()):
             if any(e == index and k[0] == key[0] for k, e in world.elements):
-                raise FileError(f"two names stand for {self._names(key[0])[index]}, one of them is {key[1]!r}")
+                raise FileError(f"two names map to {self._names(key[0])[index]}; one of them is {key[1]!r}")
             world = world.bind(key, index)
         return world
 

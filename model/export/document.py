@@ -19,8 +19,8 @@ def document(machine: Machine, heading: str, about: str, graphs: Sequence[Merged
         lines += _table(("from", "to", "by"), ([*_ends(graph, e), ", ".join(e.actions)] for e in edges(graph, loops)))
     actions = ([f"`{a.name}`", _words(a.doc)] for a in machine.actions)
     properties = ([f"`{p.name}`", p.kind.value, _words(p.doc)] for p in machine.properties)
-    lines += ["", "## Actions", "", *_table(("action", "what happens"), actions)]
-    lines += ["", "## Properties", "", *_table(("property", "kind", "what must hold"), properties)]
+    lines += ["", "## Actions", "", *_table(("action", "description"), actions)]
+    lines += ["", "## Properties", "", *_table(("property", "kind", "description"), properties)]
     return "\n".join(lines) + "\n"
 
 

@@ -93,7 +93,7 @@ def run_spin(model: Model, folder: Path, timeout: int = 300, *, deadlocks: bool 
     options = ["-O0", "-w", "-DSAFETY", "-DNOFAIR", "-DNOREDUCE", "-DBFS", "-DVECTORSZ=8192"]
     said += _run(["gcc", *options, "-o", "pan", "pan.c"], folder, timeout)
     if not (folder / "pan").exists():
-        raise RuntimeError(f"Spin or gcc said:\n{said}")
+        raise RuntimeError(f"Spin or gcc failed:\n{said}")
     said = _run(["./pan", "-m1000000", "-w22", *([] if deadlocks else ["-E"])], folder, timeout)
     states = re.search(r"(\d+) states, stored", said)
     if states is None or "errors:" not in said:

@@ -48,13 +48,13 @@ class _Diagram:
         indent = "  "
         for number, (step, changed) in enumerate(zip(trace.steps, trace.changes(), strict=True)):
             if number == trace.loop_start:
-                lines.append("  loop again and again, forever")
+                lines.append("  loop forever")
                 indent = "    "
             lines += [indent + line for line in self._step(step, changed)]
         if trace.loop_start is not None and trace.loop_start < len(trace):
             lines.append("  end")
         elif trace.loop_start is not None:
-            lines.append(f"  Note over {self._everybody}: and stays so forever")
+            lines.append(f"  Note over {self._everybody}: stays in this state forever")
         return lines
 
     def _step(self, step: Step, changed: dict[str, tuple[Value, Value]]) -> list[str]:

@@ -36,7 +36,7 @@ class Fault(enum.Enum):
     COMPARISON = "a comparison is off by one"
     BRANCHES = "the branches of an ite are swapped"
     MEMBER = "an enum member is replaced by another"
-    NUMBER = "a number is another"
+    NUMBER = "a number is replaced by another"
 
 
 _ORDER = list(Fault)

@@ -51,7 +51,7 @@ def of_edition(function: Callable[..., Machine], given: Mapping[str, Any]) -> di
     if EDITION not in values:
         return values
     if not isinstance(values[EDITION], type(defaults[EDITION])):
-        raise ValueError(f"{EDITION} is a {type(defaults[EDITION]).__name__}, found {values[EDITION]!r}")
+        raise ValueError(f"{EDITION} must be a member of {type(defaults[EDITION]).__name__}, not {values[EDITION]!r}")
     edition = str(values[EDITION].value)
     found: dict[str, Any] = {}
     for name, value in values.items():

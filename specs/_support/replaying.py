@@ -138,7 +138,9 @@ def _performed(
 
 def _declared(replayer: Replayer[Subject], excused: Excused) -> str:
     if excused.reason not in replayer.excuses:
-        raise ValueError(f"{excused.reason}: no excuse of that name is declared, only {', '.join(replayer.excuses)}")
+        raise ValueError(
+            f"{excused.reason}: unknown reason to skip a step; the declared reasons are {', '.join(replayer.excuses)}"
+        )
     return excused.reason
 
 

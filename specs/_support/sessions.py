@@ -76,7 +76,7 @@ def lead(
         if call is None:
             return
         if call != calls[done]:
-            raise Divergence(f"the reference goes on with {call[0]}({', '.join(call[1])})")
+            raise Divergence(f"the reference scheduler's next step is {call[0]}({', '.join(call[1])})")
         done = made(step, done + 1)
         if done == len(calls):
             raise _Reached

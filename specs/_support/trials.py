@@ -151,7 +151,7 @@ _STILL = {Outcome.HOLDS: "holds with the fault", Outcome.VACUOUS: "is vacuous wi
 def _budget(base: Verdict, verdict: Verdict) -> str:
     if _undecided(base):
         return f"without the fault {base.coverage.budget or 'a budget ran out'}"
-    return verdict.coverage.budget or "a budget ran out"
+    return verdict.coverage.budget or "a limit was reached"
 
 
 Scope = tuple[str, tuple[str, ...]]

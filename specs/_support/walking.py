@@ -103,7 +103,7 @@ class SpecWalk:
         shown = self.shown() if shown is None else shown
         for cell in observed:
             if cell not in shown:
-                raise ValueError(f"{self.code} shows {cell!r}, which is no cell of the spec: {', '.join(shown)}")
+                raise ValueError(f"{self.code} shows {cell!r}, which is not a cell of the spec: {', '.join(shown)}")
         differing = [
             f"{cell}: spec {shown[cell]}, {self.code} {value}"
             for cell, value in observed.items()

@@ -52,7 +52,7 @@ _QUEUE = (
     ),
     _mutant(
         "two_gangs_begun",
-        "Y6: a FAIR queue admits gangs and serves the one that holds least",
+        "Y6: a FAIR queue admits gangs and serves the one with the smallest allocation",
         "one_gang_is_reserved_at_a_time",
         changed={"policy": Policy.FAIR},
     ),
@@ -84,7 +84,7 @@ _QUEUE = (
     ),
     _mutant(
         "stopped_but_kept",
-        "an instance that Ray has left is never terminated, and counts for the maximum",
+        "an instance that Ray has left is never terminated, and counts toward the maximum",
         "every_gang_can_finish",
         disabled("terminate"),
     ),

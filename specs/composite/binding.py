@@ -65,7 +65,7 @@ class Subject:
     def __post_init__(self) -> None:
         p = self.parameters
         if p["changes"]:
-            raise ValueError(f"the binding is for changes=0, found {p['changes']}")
+            raise ValueError(f"the binding requires changes=0, not {p['changes']}")
         self.levels = levels(p["children"], p["min_groups"], p["middles"], p["middle_min"])
         names = [self.machine.sorts[sort].names for sort in (Child, Rack, Block)]
         self.children, self.racks, self.blocks = names

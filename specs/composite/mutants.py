@@ -131,7 +131,7 @@ MUTANTS: Final = (
     ),
     _mutant(
         "late_pods_are_judged",
-        "K4: pods that are created while the cycle runs are judged in it",
+        "K4: pods that are created during the cycle are evaluated in it",
         "what_was_popped_is_judged",
         rewritten("place_child", _judges_late_pods, "place_child takes all current pods"),
         parameters=_MORE_PODS,

@@ -15,8 +15,8 @@ class CompositeReplayer(CycleReplayer[Subject]):
     """That a composite below the root failed the scheduler does not tell; what it places next shows it."""
 
     excuses: ClassVar[Mapping[str, str]] = {
-        "by_name": "ties between blocks or racks are free in the spec; the scheduler takes the first by name",
-        "gate_at_once": "PreEnqueue is a step of the spec; the scheduler has let in at once a root that may enter",
+        "by_name": "the spec breaks ties between blocks or racks arbitrarily; the scheduler takes the first by name",
+        "gate_at_once": "PreEnqueue is a step of the spec; the scheduler queues an eligible root at once",
     }
     steps: ClassVar[frozenset[str]] = frozenset(
         ("try_block", "place_child", "fail_child", "revert_group", "revert_block", "accept_block")

@@ -128,14 +128,14 @@ MUTANTS: Final = (
     ),
     _mutant(
         "gangs_of_a_group_are_bound_alone",
-        "Permit looks at the gang, not at its gang group",
+        "Permit checks the gang instead of its gang group",
         "gang_groups_are_bound_together",
         with_guard("permit", "team", lambda old: old | True),
         parameters=_GROUPS,
     ),
     _mutant(
         "denied_for_good",
-        "the back-off of a rejected gang never ends",
+        "the backoff of a rejected gang never ends",
         "every_gang_can_finish",
         disabled("backoff_expires"),
         consequences=("deadlock_free",),

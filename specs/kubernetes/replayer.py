@@ -101,7 +101,7 @@ class CycleReplayer(Generic[C]):
             return self.refused(subject, call)
         made = subject.code.copy()
         if made.apply(call)[0] != call:
-            raise Divergence(f"the scheduler does not make {_shown(call)} of it")
+            raise Divergence(f"the scheduler does not perform {_shown(call)}")
         done = replace(there, decision=Decision(made))
         if there.cycle and done.decision.after[0] != subject.decision.after[0]:
             done = replace(done, is_late=True)
@@ -124,7 +124,7 @@ class CycleReplayer(Generic[C]):
             return Excused("one_instant")
         if call[0] in self.free and instead[0] == call[0] and self.spec.after(state, instead) is not None:
             return Excused(self.free[call[0]])
-        raise Divergence(f"the scheduler goes on with {_shown(instead)}")
+        raise Divergence(f"the scheduler's next step is {_shown(instead)}")
 
     def told(self, cycle: tuple[Call, ...], calls: Sequence[Call]) -> tuple[Call, ...]:
         """Of the spec's steps those that the scheduler would tell, if it comes to ``calls``."""
@@ -132,7 +132,7 @@ class CycleReplayer(Generic[C]):
 
     def refused(self, subject: Rerun[C], call: Call) -> Excused:
         """The excuse for what the scheduler's world does not let happen now. Divergence if there is none."""
-        raise Divergence("the scheduler's world does not let it happen")
+        raise Divergence("this event is not possible in the scheduler's current state")
 
     def is_done_already(self, subject: Rerun[C], call: Call, before: NamedState) -> bool:
         """Whether the code has done ``call`` with something before it."""
@@ -168,13 +168,13 @@ class KubernetesReplayer(CycleReplayer[Subject]):
     are taken for it, and it has to end in vain."""
 
     excuses: ClassVar[Mapping[str, str]] = {
-        "another_node": "the spec leaves Score free; the scheduler takes the best node, or the first by name",
-        "another_victim": "any less important group may be evicted in the spec; the scheduler spares the greater",
-        "older_first": "ties in activeQ are free in the spec; the scheduler pops who has been there for longest",
-        "gate_at_once": "PreEnqueue is a step of the spec; the scheduler has let in at once who may enter",
-        "one_instant": "of what comes amid a cycle some of its steps know; the scheduler decides at one instant",
-        "alone": "a pod with another schedulerName is odd next to others only, of which there are none",
-        "seed_priority": "by the documentation pods of one group are judged by priority, and may have several",
+        "another_node": "the spec allows any node; the scheduler takes the best node, or the first by name",
+        "another_victim": "the spec can evict any lower-priority group; the scheduler spares the more important one",
+        "older_first": "the spec breaks ties in activeQ arbitrarily; the scheduler pops the oldest group",
+        "gate_at_once": "PreEnqueue is a step of the spec; the scheduler queues an eligible group at once",
+        "one_instant": "a cycle of the spec can see events that arrive during it; the scheduler's cycle is atomic",
+        "alone": "a group's only pod cannot have a mismatched schedulerName",
+        "seed_priority": "the documentation lets the pods of a group differ in priority, and sorts them by it",
     }
     steps: ClassVar[frozenset[str]] = frozenset(("place_pod", "fail_pod", "post_filter"))
     ends: ClassVar[frozenset[str]] = frozenset(("decide_success", "decide_unschedulable", "preempt"))

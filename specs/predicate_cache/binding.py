@@ -71,7 +71,7 @@ def subject_for(machine: Machine) -> Subject:
     """What the parameters of a predicate_cache machine describe. ValueError for ``repaired``, which no code does."""
     p: Mapping[str, Any] = machine.parameters
     if p["repaired"]:
-        raise ValueError("repaired is false for what is bound to the reference, found true")
+        raise ValueError("the binding requires repaired=false")
     annotation, first = Annotation(p["annotation"]), First(p["first"])
     numbers = (p["jobs"], p["workers"], p["room"])
     edition = SpecEdition(p["edition"])
@@ -232,7 +232,7 @@ class SpecReplayer:
         scheduler = copy.deepcopy(subject.base)
         record = scheduler.delete_job(arguments[0])
         if action != "finish" or record.reason:
-            raise Divergence(record.reason or "a session is needed for it, and none is open")
+            raise Divergence(record.reason or "this step needs an open session")
         return self._point(scheduler)
 
     def observed(self, subject: Point, shown: NamedState) -> Mapping[str, Value]:

@@ -50,7 +50,7 @@ def scope_of(machine: Machine) -> Scope:
     """What a machine was built with. ValueError for what has no world here."""
     scope = machine.attached(State).scope
     if scope.split or scope.late_launches:
-        raise ValueError("the reference's world is one of split=false and late_launches=0")
+        raise ValueError("the binding requires split=false and late_launches=0")
     return scope
 
 

@@ -94,7 +94,7 @@ class Follower(SpecWalk):
             free = [n for n in self.names if self.shown()[f"status[{n}]"] == Status.ABSENT.name]
             free = [row for row in free if self.world.may_be(change.instance, row)]
             if not free:
-                raise NoRowLeft(f"{len(self.names)} rows are not enough")
+                raise NoRowLeft(f"{len(self.names)} instance records are not enough")
             self.world.row[change.instance] = free[0]
         row = self.world.row[change.instance]
         taken: list[Call] = []

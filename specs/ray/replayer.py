@@ -173,20 +173,20 @@ class RayReplayer:
 
     code = "Ray"
     excuses: ClassVar[Mapping[str, str]] = {
-        "no_row": "Ray makes a row at once where one has ended in this loop, whose place the spec has free in the next",
-        "unheard_error": "Ray gives an instance to who was requested first, and then hears of no error of its launch; "
-        "who asked for the instance waits",
-        "older_first": "who is in a state at least as long as one that is stuck, is stuck too",
-        "packing": "of nodes that are free, Ray's scheduler chooses the one that a waiting job keeps from being idle",
-        "oldest_launch": "what was queued first is launched first",
-        "oldest_request": "what was requested first gets the instance",
-        "over_maximum": "of rows over the maximum those go first that Ray's order of termination names",
-        "at_once": "with timers=free a row may be stuck in the very loop in which it has come to its state",
-        "ends_early": "the program ends this loop by an error",
-        "one_group_first": "of worker groups that are alike, one decision fills one before it begins the other",
-        "last_error_only": "of the errors of one request about two worker groups 2.48 hears the last",
-        "whole_updates": "Ray changes rows in updates, in one order and each whole: no error ends a loop within one",
-        "errors_lost": "what was reported to a loop that ends early is lost with it, which is a finding",
+        "no_row": "Ray replaces an ended record in the same loop; the spec frees its slot only in the next",
+        "unheard_error": "Ray assigns an instance to the oldest request and ignores that request's launch error; "
+        "the request that launched the instance keeps waiting",
+        "older_first": "if a record times out, so do all records that have been in the same state as long",
+        "packing": "Ray's scheduler chooses which free node is kept for a pending job",
+        "oldest_launch": "instances are launched in the order in which they were queued",
+        "oldest_request": "the oldest request gets the instance",
+        "over_maximum": "instances over the maximum are chosen in Ray's termination order",
+        "at_once": "with timers=free, the spec lets a record time out in the loop in which it changed state",
+        "ends_early": "Ray aborts this loop with an error",
+        "one_group_first": "Ray fills one of two identical worker groups before it uses the other",
+        "last_error_only": "if one request fails for two worker groups, Ray 2.48 sees only the last error",
+        "whole_updates": "Ray applies updates atomically and in a fixed order, so an error cannot interrupt one",
+        "errors_lost": "errors reported to an aborted loop are lost (see the findings)",
     }
 
     def __init__(self, machine: Machine) -> None:
@@ -217,7 +217,7 @@ class RayReplayer:
                 reason = self._excuse(tuple(way for way in subject if not way.is_cut), call, before)
             if reason:
                 return Excused(reason)
-            raise Divergence("; ".join(dict.fromkeys(why)) or "no loop of Ray goes on like this")
+            raise Divergence("; ".join(dict.fromkeys(why)) or "no Ray loop takes this step")
         return tuple({way.key(): way for way in shown}.values())
 
     def _excuse(self, ways: Ways, call: Call, before: NamedState) -> str:

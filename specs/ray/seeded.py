@@ -170,7 +170,7 @@ _TABLE = (
     ),
     _mutant(
         "failed_launch_is_queued",
-        "an instance whose launch failed for good is queued again, without limit",
+        "an instance whose launch failed permanently is queued again, without limit",
         "allocation_failed_is_left_as_published",
         _moves(Status.ALLOCATION_FAILED, Status.QUEUED, Loop.SCALE),
     ),
@@ -240,7 +240,7 @@ _LIMITS = (
         "drains_in_flight_count",
         "a draining node counts toward the minimum, as in Ray 2.60",
         "idle_termination_keeps_minimum",
-        rewritten("terminate_idle", _counts_drains, "terminate_idle counts nodes that are asked to drain already"),
+        rewritten("terminate_idle", _counts_drains, "terminate_idle counts nodes that were already asked to drain"),
         parameters={**CALM, "min_workers": 1, "repaired": True},
         consequences=("needed_nodes_are_not_idle",),
     ),
@@ -268,7 +268,7 @@ _REACHABLE = (
     ),
     _mutant(
         "never_idle",
-        "R5: no node is ever idle for too long",
+        "R5: the idle timeout never expires",
         "a_drain_finds_a_job",
         disabled("terminate_idle"),
         consequences=("everything_can_end",),
@@ -286,7 +286,7 @@ _REACHABLE = (
     ),
     _mutant(
         "ray_never_seen",
-        "R11: Ray nodes that run are ignored",
+        "R11: running Ray nodes are ignored",
         "the_maximum_runs",
         disabled("ray_running"),
         consequences=(

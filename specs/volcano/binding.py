@@ -88,10 +88,10 @@ def subject_for(machine: Machine) -> Subject:
     p: Mapping[str, Any] = machine.parameters
     for name, unbound in (("memory_capacity", 0), ("slow_ends", 0), ("repaired", False)):
         if p[name] != unbound:
-            raise ValueError(f"{name} is {unbound} for what is bound to the reference, found {p[name]}")
+            raise ValueError(f"the binding requires {name}={unbound}, not {p[name]}")
     checked = _scope(p)
     if p["scale_ups"] and not checked.some_job_has_extras:
-        raise ValueError("scale_ups is for minimum below size where the reference is bound")
+        raise ValueError("with scale_ups, the binding requires minimum below size")
     names = {sort: machine.sorts[sort].names for sort in (spec.Queue, spec.Namespace, spec.Job)}
     jobs: dict[Place, JobSpec] = {}
     minima = checked.minima()
@@ -336,7 +336,7 @@ class SpecReplayer:
             case "drain_node":
                 task = next(scheduler.jobs[name].in_status(TaskStatus.RUNNING))
                 return scheduler.drain_node(task.node)
-        raise Divergence("a session is needed for it, and none is open")
+        raise Divergence("this step needs an open session")
 
     def _lead(self, base: Scheduler, session: tuple[Call, ...]) -> Point:
         """The session, anew from its beginning, up to its last call. Divergence if it cannot be led there."""

@@ -147,7 +147,7 @@ _SEEDED = (
     ),
     Mutant(
         "no_namespace_order_as_shipped",
-        "the order of namespaces, over all queues together, is ignored",
+        "the order of namespaces across all queues is ignored",
         "turns_follow_namespace_shares",
         volcano,
         (without_guard("pop_job", "* weight["),),
@@ -174,7 +174,7 @@ _SEEDED = (
         "as released, the queue is chosen first, then the namespace by its share across all queues",
         "turns_follow_namespace_shares",
         volcano,
-        (rewritten("pop_job", _queue_first, "pop_job takes the first queue of all, then its namespaces"),),
+        (rewritten("pop_job", _queue_first, "pop_job chooses the queue first, then the namespace"),),
         {"edition": Edition.SHIPPED, "size": 2, "minimum": 1},
     ),
     Mutant(

@@ -178,7 +178,7 @@ def _check_fixed(layout: Layout, static: Static, sizes: Sizes) -> None:
     for field in fields(Sizes):
         found, mine = getattr(sizes, field.name), getattr(own, field.name)
         if found not in (mine, field.default):
-            expected = "none, as its jobs have their own" if field.name in ("jobs", "size", "minimum") else mine
+            expected = "no value (the layout defines its jobs)" if field.name in ("jobs", "size", "minimum") else mine
             raise ValueError(f"{field.name} is fixed by layout={layout.value}: expected {expected}, found {found}")
 
 

@@ -51,7 +51,7 @@ class Replayer:
         try:
             _made(core, name, a, where)
         except NotEnabledError as error:
-            raise Divergence(f"the core does not: {error}") from None
+            raise Divergence(f"the core does not take this step: {error}") from None
         return core
 
     def observed(self, subject: Core, shown: NamedState) -> Mapping[str, Value]:
@@ -126,7 +126,7 @@ def _confirm_replacement(core: Core, name: str, a: str, where: Sequence[str]) ->
             with _cordoned(core, {node}):
                 _is(core.confirm_release(a, key), Outcome.UNSCHEDULABLE)
         case _:
-            raise ValueError(f"{name} is no action of the spec that this replayer knows")
+            raise ValueError(f"{name} is not an action that this replayer supports")
 
 
 @contextmanager

@@ -73,7 +73,7 @@ def test_a_budget_is_unknown(capsys: pytest.CaptureFixture[str], tmp_path: Path)
         ('{"observed": ["stat"]}\n{"state": {"state[x]": "NEW"}}', "observed: gang has no variable 'stat'"),
         ('{"unobserved": ["allot"]}\n', "unobserved: gang has no action 'allot'"),
         ('{"names": {"App": {"job": "app9"}}}\n', "names: App: 'job' is 'app9', expected one of app1, app2"),
-        ('{"names": {"App": {"a": "app1", "b": "app1"}}}\n', "two names stand for app1"),
+        ('{"names": {"App": {"a": "app1", "b": "app1"}}}\n', "two names map to app1"),
         ("".join(SUBMIT.replace("7", n) for n in "123"), "line 3: 'job-3' exceeds the spec's 2 of App"),
         (
             '{"ties": "any"}\n' + SUBMIT.replace("}}", '}, "time": 1}') * 17,

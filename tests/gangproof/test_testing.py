@@ -104,7 +104,7 @@ def test_code_that_shows_what_the_spec_does_not_have(toy: str) -> None:
         def observed(self) -> Mapping[str, Value]:
             return {"mood": 1}
 
-    with pytest.raises(ValueError, match="'mood', which is no cell of the spec: running"):
+    with pytest.raises(ValueError, match="'mood', which is not a cell of the spec: running"):
         run_beside(toy, Chatty)
 
 

@@ -50,7 +50,7 @@ def test_a_parameter_of_another_edition_is_refused_even_with_its_default() -> No
     for value in (3, 4):
         with pytest.raises(ValueError, match="only is for edition=new; edition=old has nothing instead"):
             of_edition(toy, {"edition": Kind.OLD, "only": value})
-    with pytest.raises(ValueError, match="edition is a Kind, found 'old'"):
+    with pytest.raises(ValueError, match="edition must be a member of Kind, not 'old'"):
         of_edition(toy, {"edition": "old"})
 
 

@@ -261,7 +261,7 @@ def test_the_design_does_not_violate_it(parameters: str) -> None:
         ),
         ("volcano", ["layout=case1", "capacity=9"], "capacity is fixed by layout=case1: expected 16, found 9"),
         ("volcano", ["layout=case2", "queues=1"], "queues is fixed by layout=case2: expected 2, found 1"),
-        ("volcano", ["layout=example", "size=5"], "size is fixed by layout=example: expected none, .*, found 5"),
+        ("volcano", ["layout=example", "size=5"], "size is fixed by layout=example: expected no value .*, found 5"),
         ("volcano", ["layout=motivation", "namespace_weight=2,1"], r"expected \(1, 1\), found \(2, 1\)"),
         ("volcano", ["edition=current", "namespace_weight=2,1"], "namespace_weight must be 1 with edition=current"),
         ("volcano", ["edition=current", "quota_changes=1"], "quota_changes must be 0 with edition=current"),

@@ -228,7 +228,7 @@ class _Model:
                     yield from _statements(statements)
         if self.machine.terminals:
             ends = terms.either([self.grounder.ground(t.condition, {}) for t in self.machine.terminals])
-            yield "  /* an intended end is no deadlock */"
+            yield "  /* a terminal state is not a deadlock */"
             yield from _statements([ends.text, "skip"])
         for p in self.machine.properties:
             if self._looked_at(p, PropertyKind.ALWAYS):

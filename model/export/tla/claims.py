@@ -99,7 +99,7 @@ class Claims:
         self.deadlock_free = name = fresh(_DEADLOCK)
         self.invariants.append(name)
         ends = [f"ENABLED {self.next}", *(self.name(t) for t in self.machine.terminals)]
-        doc = "Some action can fire" + (", or it is an intended end." if len(ends) > 1 else ".")
+        doc = "Some action can fire" + (", or the state is terminal." if len(ends) > 1 else ".")
         yield from ("", *self._definition(doc, name, [" \\/ ".join(ends)]))
 
     def liveness(self, p: Property) -> list[str]:

@@ -73,12 +73,12 @@ def subject_for(machine: Machine) -> Subject:
     p: Mapping[str, Any] = machine.parameters
     for name, today in (("claims", spec.Claims.WITHIN), ("needs", spec.Needs.STARVING), ("repaired", False)):
         if as_text(p[name]) != as_text(today):
-            raise ValueError(f"{name} is {as_text(today)} for what is bound to the reference, found {as_text(p[name])}")
+            raise ValueError(f"the binding requires {name}={as_text(today)}, not {as_text(p[name])}")
     queues, numbers, nodes = (machine.sorts[sort].names for sort in (spec.Queue, spec.Job, spec.Node))
     widths = (p["width"],) * len(queues) if isinstance(p["width"], int) else p["width"]
     if len(set(widths)) > 1 and (len(queues), len(numbers)) != (2, 1):
         found = f"queues={len(queues)} jobs={len(numbers)}"
-        raise ValueError(f"unequal widths are bound to the reference for queues=2 jobs=1, found {found}")
+        raise ValueError(f"with unequal widths, the binding requires queues=2 jobs=1, not {found}")
     jobs: dict[str, JobSpec] = {}
     for queue, width in zip(queues, widths, strict=True):
         for rank, number in enumerate(numbers):

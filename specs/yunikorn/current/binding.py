@@ -186,7 +186,7 @@ class Subject:
             case "completing_timeout":
                 _must(core.fire_state_timer(a), f"no timer of {a} runs")
             case "preempt_placeholder":
-                _must(core.preempt(a, f"{a}/{rest[0]}"), f"{rest[0]} of {a} is no victim")
+                _must(core.preempt(a, f"{a}/{rest[0]}"), f"{rest[0]} of {a} cannot be preempted")
             case "remove_application":
                 core.remove_application(a)
             case "restart":

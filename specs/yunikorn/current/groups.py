@@ -74,7 +74,7 @@ class Grouped:
             for h in Group:
                 self._variable[a, h] = 0
         else:
-            raise ValueError("of several groups one is written at a time")
+            raise ValueError("only one task group can be written at a time")
 
     def of(self, a: Any, p: Any) -> Expr:
         """The number of the group that placeholder ``p`` is of."""

@@ -41,7 +41,7 @@ FIXED: Final = frozenset(
 
 ONE_EVENT: Final = "removal in one event"
 GIVEN_UP: Final = "given up together"
-FINDING: Final = "wrong books"
+FINDING: Final = "accounting bug"
 FIRST_ASK: Final = "oldest ask only"
 LEFT_OUT: Final = "left out"
 
@@ -72,9 +72,9 @@ class Replayer:
 
     code = "core"
     excuses: ClassVar[Mapping[str, str]] = {
-        ONE_EVENT: "the core handles the removal of a pod, or of a node, in one event, and nothing else meanwhile",
-        GIVEN_UP: "one cycle gives up all placeholders that are too small, before it does anything else",
-        FINDING: "the books of the code go wrong here, which is a finding; those of the reference do not",
+        ONE_EVENT: "the core removes a pod or a node atomically",
+        GIVEN_UP: "a cycle first releases all placeholders that are too small",
+        FINDING: "upstream's accounting is wrong here (see the findings), and the reference's is not",
         FIRST_ASK: "the core tries another node only for the oldest real ask that has a placeholder",
         LEFT_OUT: "the reference has no autoscaler, and no time between a timer and its handler",
     }
@@ -159,7 +159,7 @@ def _taken(on_it: list[Request], step: Call, earlier: tuple[Call, ...]) -> Reque
         alike = [r for r in on_it if not r.placeholder and r.link is None and r.application == a]
         found = alike[earlier.count(step) :]
     if not found:
-        raise Divergence(f"the core has none of {name}({', '.join(step[1])})")
+        raise Divergence(f"the core has no match for {name}({', '.join(step[1])})")
     return found[0]
 
 
@@ -175,7 +175,7 @@ def _cycle(made: Subject, call: Call) -> Made | Excused:
     cancelled = frozenset(made.listen())
     if call[0] == "cancel_smaller_placeholder":
         if call[1] not in cancelled:
-            raise Divergence("the core does not give it up")
+            raise Divergence("the core does not release it")
         return Made(made, given_up=cancelled - {(call[1][0], call[1][1])})
     if cancelled:
         return Excused(GIVEN_UP)

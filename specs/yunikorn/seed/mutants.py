@@ -124,7 +124,7 @@ _GANGS = (
     ),
     _mutant(
         "waits_while_pods_run",
-        "Y20: the first pod that ends makes the application wait",
+        "Y20: the application becomes Waiting when its first pod ends",
         "waiting_is_idle",
         with_update("finish_pod", "state", lambda _: AppState.WAITING),
     ),
@@ -139,13 +139,13 @@ _LIFE_CYCLE = (
     ),
     _mutant(
         "replacement_ends_it",
-        "YUNIKORN-1900: the first replacement makes the application wait instead of run",
+        "YUNIKORN-1900: the first replacement makes the application Waiting instead of Running",
         "accepted_runs_or_is_killed",
         with_update("confirm_on_same_node", "state", lambda _: AppState.WAITING),
     ),
     _mutant(
         "no_waiting_time",
-        "Y21: the last pod that ends completes the application at once",
+        "Y21: the application completes as soon as its last pod ends",
         "running_waits",
         with_update("finish_pod", "state", lambda _: AppState.COMPLETED),
     ),

@@ -168,8 +168,8 @@ def test_a_run_without_end(stay: bool) -> None:
     machine = lasso(stay)
     (trace,) = traces(machine)
     lines = well_formed(sequence_diagram(machine, trace))
-    assert ("  loop again and again, forever" in lines) is not stay
-    assert any("stays so forever" in line for line in lines) is stay
+    assert ("  loop forever" in lines) is not stay
+    assert any("stays in this state forever" in line for line in lines) is stay
     assert lines.count("  end") == (0 if stay else 1)
     inside = [line for line in lines if line.startswith("    ")]
     assert len(inside) == 2 * (len(trace) - (trace.loop_start or 0))

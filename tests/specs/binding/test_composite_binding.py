@@ -74,7 +74,7 @@ def test_every_action_is_taken() -> None:
 
 
 def test_what_the_binding_is_not_for_is_refused() -> None:
-    with pytest.raises(ValueError, match="changes=0, found 1"):
+    with pytest.raises(ValueError, match="changes=0, not 1"):
         Subject(build_spec("composite", {}))
 
 

@@ -134,16 +134,16 @@ def test_every_run_of_a_hierarchy_is_one_of_the_scheduler(
 
 NEAR = ("gate_is_open", "overfills_nodes", "forgets_nothing_when_a_binding_fails")
 HERE = {
-    "binds_half_a_gang": "goes on with",
+    "binds_half_a_gang": "next step is",
     "forgets_nothing_when_a_binding_fails": "spec BACKOFF, scheduler OUTSIDE",
-    "evicts_while_victims_leave": "goes on with",
+    "evicts_while_victims_leave": "next step is",
     "backs_off_not_at_all": "spec BACKOFF, scheduler ACTIVE",
-    "overfills_nodes": "goes on with place_pod",
+    "overfills_nodes": "next step is place_pod",
     "gate_is_open": "spec OUTSIDE, scheduler ACTIVE",
     "condition_is_no_latch": "spec SCHEDULED, scheduler UNSCHEDULABLE",
-    "one_is_enough": "goes on with",
-    "the_first_domain_wins": "goes on with",
-    "scheduled_pods_fix_nothing": "goes on with",
+    "one_is_enough": "next step is",
+    "the_first_domain_wins": "next step is",
+    "scheduled_pods_fix_nothing": "next step is",
 }
 """What is told of a fault in this direction."""
 
@@ -179,17 +179,17 @@ def faulty(spec: str, name: str) -> Machine:
     ("name", "message"),
     [
         ("queued_without_its_object", "spec ACTIVE, scheduler OUTSIDE"),
-        ("a_snapshot_for_each_pod", "does not let it happen"),
-        ("mixed_groups_are_judged", "does not let it happen"),
-        ("gives_up_with_a_node_left", "goes on with place_pod"),
+        ("a_snapshot_for_each_pod", "event is not possible"),
+        ("mixed_groups_are_judged", "event is not possible"),
+        ("gives_up_with_a_node_left", "next step is place_pod"),
         ("failed_binding_is_forgotten", "spec OUTSIDE, scheduler BACKOFF"),
         *(
             pytest.param(*case, marks=pytest.mark.slow)
             for case in (
-                ("only_the_first_resource", "goes on with fail_pod"),
+                ("only_the_first_resource", "next step is fail_pod"),
                 ("events_during_a_cycle_are_lost", "spec UNSCHEDULABLE, scheduler BACKOFF"),
-                ("simulation_is_committed", "goes on with preempt"),
-                ("preempts_while_victims_leave", "goes on with decide_unschedulable"),
+                ("simulation_is_committed", "next step is preempt"),
+                ("preempts_while_victims_leave", "next step is decide_unschedulable"),
                 ("true_for_nominations", "spec SCHEDULED, scheduler UNSCHEDULABLE"),
             )
         ),
@@ -205,8 +205,8 @@ def test_a_fault_of_the_spec_is_found(name: str, message: str) -> None:
     ("name", "message"),
     [
         ("no_snapshot", "spec 0, scheduler 2"),
-        ("siblings_are_not_seen", "goes on with fail_child"),
-        ("parent_is_not_asked", "goes on with revert_block"),
+        ("siblings_are_not_seen", "next step is fail_child"),
+        ("parent_is_not_asked", "next step is revert_block"),
     ],
 )
 def test_a_fault_of_the_spec_of_hierarchies_is_found(name: str, message: str) -> None:

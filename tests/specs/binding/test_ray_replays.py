@@ -99,15 +99,15 @@ def _nothing(*_: object) -> list[object]:
 @pytest.mark.parametrize(
     ("where", "name", "value", "depth", "told"),
     [
-        (step, "launch_limit", lambda *_: 2, 11, r"launch\(instance1\); next_phase\(\): no loop"),
+        (step, "launch_limit", lambda *_: 2, 11, r"launch\(instance1\); next_phase\(\): no Ray loop"),
         (
             sync,
             "terminated",
             _nothing,
             20,
-            r"lose_instance\(instance1\); begin_loop\(\); terminated\(instance1\): no loop",
+            r"lose_instance\(instance1\); begin_loop\(\); terminated\(instance1\): no Ray loop",
         ),
-        (stuck, "stuck", _nothing, 13, r"request_timed_out\(instance1\): no loop"),
+        (stuck, "stuck", _nothing, 13, r"request_timed_out\(instance1\): no Ray loop"),
         (subscribers.CloudInstanceUpdater, "notify", _nothing, 9, r"order\[instance1\]: spec ASKED, Ray NONE"),
     ],
 )
@@ -124,8 +124,8 @@ def test_a_mutant_of_the_reference_is_caught(
 @pytest.mark.parametrize(
     ("name", "told"),
     [
-        ("conservative_mode_ignored", r"launch\(instance1\); launch\(instance2\): no loop"),
-        ("stuck_in_queued", r"queue_instance\(instance1\); (next_phase\(\); )*next_phase\(\): no loop"),
+        ("conservative_mode_ignored", r"launch\(instance1\); launch\(instance2\): no Ray loop"),
+        ("stuck_in_queued", r"queue_instance\(instance1\); (next_phase\(\); )*next_phase\(\): no Ray loop"),
         ("request_id_before_success", r"order\[instance1\]: spec NONE, Ray ASKED"),
         ("starts_as_requested", r"status\[instance1\]: spec REQUESTED, Ray QUEUED"),
     ],
@@ -138,7 +138,7 @@ def test_a_mutant_of_the_spec_is_caught(name: str, told: str) -> None:
 
 def test_a_loop_that_is_cut_short_hides_no_mutant(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(step, "launch_limit", lambda *_: 2)
-    with pytest.raises(Divergence, match="no loop"):
+    with pytest.raises(Divergence, match="no Ray loop"):
         replayed(build_spec("ray", {"kuberay": True, "errors": True}), 11)
 
 

@@ -113,7 +113,7 @@ def test_what_is_only_excused_is_never_made() -> None:
 
 
 def test_a_reason_has_to_be_declared() -> None:
-    with pytest.raises(ValueError, match="order: no excuse of that name is declared, only closed"):
+    with pytest.raises(ValueError, match="order: unknown reason to skip a step; the declared reasons are closed"):
         replay(cups(), Undeclared(), 1)
 
 

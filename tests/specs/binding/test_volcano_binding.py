@@ -133,7 +133,7 @@ def test_a_fault_of_the_reference_diverges(
 
 
 def test_what_is_not_bound_is_refused() -> None:
-    with pytest.raises(ValueError, match="slow_ends is 0 for what is bound to the reference, found 1"):
+    with pytest.raises(ValueError, match="the binding requires slow_ends=0, not 1"):
         Walk(scope(slow_ends=1))
 
 

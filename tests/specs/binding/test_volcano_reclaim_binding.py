@@ -236,10 +236,10 @@ def test_gang_and_capacity_agree_on_the_one_victim_that_each_gives() -> None:
 @pytest.mark.parametrize(
     ("scope", "message"),
     [
-        ("claims=until", "claims is within for what is bound to the reference, found until"),
-        ("needs=pending", "needs is starving"),
-        ("repaired=true", "repaired is "),
-        ("jobs=2 room=2 width=2,1", "for queues=2 jobs=1, found queues=2 jobs=2"),
+        ("claims=until", "the binding requires claims=within, not until"),
+        ("needs=pending", "requires needs=starving"),
+        ("repaired=true", "requires repaired="),
+        ("jobs=2 room=2 width=2,1", "requires queues=2 jobs=1, not queues=2 jobs=2"),
     ],
 )
 def test_what_is_not_bound_is_refused(scope: str, message: str) -> None:

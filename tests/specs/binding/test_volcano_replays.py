@@ -106,7 +106,7 @@ def test_a_step_that_the_reference_does_not_make_is_named_with_the_run_into_it()
         replay(replace(mutant, parameters=given).make(), replayer(scope(**given)), DEPTH)
     assert str(told.value) == (
         "submit(queue1, namespace1, job1); open_session(); pop_job(queue1, namespace1, job1); "
-        "commit(queue1, namespace1, job1): the reference goes on with allocate(queue1, namespace1, job1)"
+        "commit(queue1, namespace1, job1): the reference scheduler's next step is allocate(queue1, namespace1, job1)"
     )
 
 

@@ -149,8 +149,16 @@ def nothing_times_out(patch: pytest.MonkeyPatch) -> None:
 @pytest.mark.parametrize(
     ("put", "given", "message"),
     [
-        (nobody_starts, ALONE, r"^submit\(app1\); allocate_placeholder\(app1, node1\): the core does not: the gate of"),
-        (nothing_times_out, ALONE, r"placeholder_timeout\(app1\): the core does not: 'app1' is not half-reserved"),
+        (
+            nobody_starts,
+            ALONE,
+            r"^submit\(app1\); allocate_placeholder\(app1, node1\): the core does not take this step: the gate of",
+        ),
+        (
+            nothing_times_out,
+            ALONE,
+            r"placeholder_timeout\(app1\): the core does not take this step: 'app1' is not half-reserved",
+        ),
         (confirmed_placeholder_stays, ALONE, r"replacing\[app1, node1\]: spec 0, core 1"),
         (completes_before_confirmations, ALONE, "spec WAITING, core COMPLETED"),
         (killed_before_confirmations, ALONE, "spec ACCEPTED, core KILLED"),

@@ -184,7 +184,7 @@ NODES = (
         "replaced_during_recovery",
         ("a recovered placeholder counts as a started pod, so real pods are submitted before the gang is reserved"),
         "real_pods_wait_for_the_gang",
-        rewritten("restart", _placeholders_count, "a placeholder that is bound counts as a real pod that was started"),
+        rewritten("restart", _placeholders_count, "a bound placeholder counts as a started real pod"),
         parameters=RESTART,
     ),
     report(
@@ -250,7 +250,9 @@ NODES = (
         "rejected_for_a_type_not_listed",
         "the smallest maximum on the queue path is 0 for a type that one level omits, so the gang is rejected",
         "oversized_gangs_are_rejected",
-        rewritten("accept_application", _least_of_all_levels, "a leaf that lists no maximum counts as one of 0"),
+        rewritten(
+            "accept_application", _least_of_all_levels, "a leaf without a maximum is treated as having a maximum of 0"
+        ),
         parameters={"leaf_quota": 0},
         consequences=("an_application_completes", "every_real_pod_runs"),
     ),

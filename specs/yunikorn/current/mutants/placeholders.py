@@ -190,7 +190,7 @@ PLACEHOLDERS = (
         "victims for a DaemonSet pod are marked even if they are already released",
         "released_for_one_reason",
         rewritten("preempt_placeholder", _choose(Reason.NONE, Reason.REPLACED, Reason.TIMEOUT), RELEASED_TOO),
-        with_action("preempt_placeholder", _mark, "the victim is marked in a step of its own"),
+        with_action("preempt_placeholder", _mark, "the victim is marked in a separate step"),
         parameters=PREEMPTION,
         consequences=(
             "parked_pod_has_its_placeholder",

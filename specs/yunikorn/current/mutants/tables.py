@@ -102,7 +102,7 @@ TABLES = (
     report(
         "",
         "completes_too_early",
-        "an application completes with the first of its pods that ends",
+        "an application completes when its first pod ends",
         "completing_application_is_idle",
         with_update("finish_pod", "core", lambda _: Core.COMPLETING),
         parameters={"reals": 2, "repaired": True},
