@@ -146,8 +146,12 @@ def trace_of_itf(whole: Mapping[str, Any]) -> Trace:
             for meta, cells in states[1:]
         ]
         return Trace(states[0][1], tuple(steps), whole.get("loop"))
-    except (KeyError, IndexError, TypeError, AttributeError) as error:
-        raise ValueError(f"not a valid ITF trace: {type(error).__name__}: {error}") from error
+    except KeyError as error:
+        raise ValueError(f"not a valid ITF trace: the key {error} is missing") from error
+    except IndexError as error:
+        raise ValueError("not a valid ITF trace: it has no states") from error
+    except (TypeError, AttributeError) as error:
+        raise ValueError(f"not a valid ITF trace: {error}") from error
 
 
 def cells_of(variables: Sequence[str], state: Mapping[str, Any]) -> dict[str, Value]:

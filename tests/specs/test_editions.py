@@ -7,7 +7,7 @@ import re
 
 import pytest
 
-from gangproof import list_specs
+from gangproof import list_specs, to_json
 from gangproof.cli import run
 from model.language import Machine
 from specs._support.editions import by_edition, default_edition, editions, of_edition
@@ -109,7 +109,8 @@ def test_the_list_tells_the_defaults_of_each_edition(capsys: pytest.CaptureFixtu
     entry = next(e for e in list_specs().specs if e.name == "yunikorn")
     assert {"replace", "replace_on_same_node"} <= set(entry.actions)
     assert {"no_partial_gang_runs", "running_application_has_its_gang"} <= set(entry.properties)
-    (policy,) = [p for p in entry.to_json()["parameters"] if p["name"] == "policy"]
+    (listed,) = [each for each in to_json(list_specs())["specs"] if each["name"] == "yunikorn"]
+    (policy,) = [p for p in listed["parameters"] if p["name"] == "policy"]
     assert (policy["default"], policy["by_edition"]) == ("fifo", {"seed": "fifo"})
 
 

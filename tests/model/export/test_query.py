@@ -240,7 +240,7 @@ def test_calls() -> None:
     for text, told in [
         ("opens(app1)", "has no action opens; it has shut"),
         ("shut(a=app1)", "an action with its arguments"),
-        ("shut(1.5)", "an argument is"),
+        ("shut(1.5)", "an argument must be"),
         ("shut(", "cannot be read"),
         ("1 + 1", "an action with its arguments"),
     ]:

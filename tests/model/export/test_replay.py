@@ -136,7 +136,7 @@ def test_a_loop_and_a_fault() -> None:
         ({"states": []}, "not a trace in ITF"),
         ({"vars": ["state"], "states": [{"state": 1}]}, "this is no trace of gang"),
         ({"vars": ["state", "placeholders", "reals"], "states": [{"state": {"#map": []}}]}, "not a trace of gang"),
-        ({"vars": [], "states": [{"#meta": {}}, {"#meta": {"action": "submit"}}]}, "not a trace"),
+        ({"vars": [], "states": [{"#meta": {}}, {"#meta": {"action": "submit"}}]}, "'arguments' is missing"),
     ],
 )
 def test_what_is_no_trace_of_the_spec(whole: object, said: str) -> None:

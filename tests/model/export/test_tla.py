@@ -306,8 +306,8 @@ def test_the_command(capsys: pytest.CaptureFixture[str], tmp_path: Path) -> None
     assert '"app3"' in (tmp_path / "Three.cfg").read_text()
     capsys.readouterr()
     for words, said in [
-        (["-o", str(tmp_path / "3.tla")], "3 is none"),
-        (["-o", str(tmp_path / "gang.txt")], "writes to a directory or to a .tla file"),
+        (["-o", str(tmp_path / "3.tla")], "not a valid module name"),
+        (["-o", str(tmp_path / "gang.txt")], "a directory or to a .tla file"),
         (["--loops"], "--project and --loops apply to diagrams"),
     ]:
         assert run(["export", "gang", "--to", "tla", *words]) == 2
