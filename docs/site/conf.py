@@ -31,7 +31,7 @@ CHAPTERS = {
     "Learn": ["docs/tour", "docs/tutorial", "docs/verifying", "docs/comparing-how-to", "docs/reviewing"],
     "Reference": ["docs/language", "docs/*"],
     "Systems": ["specs/*/README", "specs/**"],
-    "Schedulers": ["reference/**"],
+    "Schedulers": ["docs/schedulers/*", "reference/**"],
     "Examples": ["examples/*/README"],
     "How it is built": ["ARCHITECTURE"],
 }
