@@ -9,7 +9,7 @@ from __future__ import annotations
 import sys
 from collections.abc import Iterable, Iterator
 from contextvars import ContextVar
-from types import FrameType
+from types import CodeType, FrameType
 
 from model.language import bytecode
 from model.language.errors import Location, SpecError, is_language
@@ -25,12 +25,17 @@ class Statements:
         self._top = top
         self._built: dict[_Site, tuple[Location, list[object]]] = {}
         self._effective: set[_Site] = set()
+        # By code identity and instruction. Holding the code keeps its identity unique.
+        self._drops: dict[tuple[int, int], tuple[int, CodeType]] = {}
 
     def _running(self) -> Iterator[tuple[_Site, FrameType]]:
         frame: FrameType | None = sys._getframe(2)
         while frame is not None and frame is not self._top:
             code = frame.f_code
-            if not is_language(code) and (offset := _dropped_at(frame)):
+            key = id(code), frame.f_lasti
+            if key not in self._drops:
+                self._drops[key] = 0 if is_language(code) else _dropped_at(frame), code
+            if offset := self._drops[key][0]:
                 yield (id(code), offset), frame
             frame = frame.f_back
 

@@ -10,17 +10,14 @@ from model.language.types import BOOL
 
 def children(expr: Expr) -> tuple[Expr, ...]:
     """The direct subexpressions of ``expr``."""
-    match expr:
-        case Read(indices=indices) | Lookup(indices=indices):
-            return indices
-        case Op(args=args):
-            return args
-        case Ite(condition=c, then=t, otherwise=e):
-            return (c, t, e)
-        case Quantified(body=body) | After(body=body):
-            return (body,)
-        case _:
-            return ()
+    # A hot path: isinstance is several times faster than class patterns.
+    if isinstance(expr, Op):
+        return expr.args
+    if isinstance(expr, (Read, Lookup)):
+        return expr.indices
+    if isinstance(expr, Ite):
+        return (expr.condition, expr.then, expr.otherwise)
+    return (expr.body,) if isinstance(expr, (Quantified, After)) else ()
 
 
 def walk(expr: Expr) -> Iterator[Expr]:
