@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from typing import Final
 
 from reference.cluster import Caveat, Node, Reason, ReasonCode, TaintEffect
@@ -17,6 +17,11 @@ from reference.parsing.document import Field
 
 _CONTAINERS: Final = ("containers", "initContainers")
 _PROVIDERS: Final = ("cloud.google.com/gke-", "eks.amazonaws.com/", "kubernetes.azure.com/")
+_PROJECT_SELECTOR: Final = "openshift.io/node-selector"
+_NAMESPACE_PLUGINS: Final = {
+    "scheduler.alpha.kubernetes.io/node-selector": "PodNodeSelector",
+    "scheduler.alpha.kubernetes.io/defaultTolerations": "PodTolerationRestriction",
+}
 _PRIORITY_CLASS: Final = ("scheduling.k8s.io", "PriorityClass")
 _RUNTIME_CLASS: Final = ("node.k8s.io", "RuntimeClass")
 
@@ -39,6 +44,9 @@ def admitted(template: Field, namespace: str, index: Index) -> Field:
         kubernetes_resources(overhead)  # an error points to the class, not to the pod
         spec = merged(spec, {"overhead": overhead.value, "nodeSelector": texts(scheduling, "nodeSelector").raw})
         spec = extended(spec, ["tolerations"], [each.value for each in scheduling.list_of("tolerations")])
+    if (own := index.find(CORE, "Namespace", namespace)) and (text := own.annotations().raw.get(_PROJECT_SELECTOR)):
+        pairs = (each.partition("=") for each in text.split(","))
+        spec = merged(spec, {"nodeSelector": {key.strip(): value.strip() for key, _, value in pairs}})
     keys = [
         key for key in _untolerated(spec, index) if index.extended_taints[key] and not _is_checked_first(key, index)
     ]
@@ -48,6 +56,8 @@ def admitted(template: Field, namespace: str, index: Index) -> Field:
 
 def rejection(spec: Field, namespace: str, index: Index) -> Reason | None:
     """Return why the API server refuses to create a pod. ``spec`` has been through ``admitted``."""
+    if (own := index.find(CORE, "Namespace", namespace)) and text_at(own.status, "phase") == "Terminating":
+        return Reason(f"namespace {namespace} is being deleted and accepts no pods", ReasonCode.REJECTED)
     name = text_at(spec, "priorityClassName")
     is_missing = name and not name.startswith("system-") and index.find(*_PRIORITY_CLASS, name) is None
     if is_missing and any(is_stored(each.field) for each in index.of(*_PRIORITY_CLASS)):
@@ -75,6 +85,20 @@ def admission_caveats(spec: Field, index: Index) -> Iterator[Caveat]:
     for key in _untolerated(spec, index):
         text = f"its pods do not tolerate the taint {key}, unless the API server runs ExtendedResourceToleration"
         yield Caveat("ExtendedResourceToleration", text)
+
+
+def namespace_caveats(namespace: str, marks: Mapping[str, str], index: Index) -> Iterator[Caveat]:
+    """Yield the webhooks and plugins that may change a new pod. ``marks`` are its labels and annotations."""
+    own = index.find(CORE, "Namespace", namespace)
+    marks = {**own.labels().raw, **own.annotations().raw, **marks} if own else marks
+    is_meshed = marks.get("istio-injection") == "enabled" or "istio.io/rev" in marks
+    if marks.get("sidecar.istio.io/inject", str(is_meshed).lower()) == "true":
+        yield Caveat("sidecar injection", "Istio adds a sidecar to its pods, whose requests are not counted")
+    if marks.get("linkerd.io/inject") == "enabled":
+        yield Caveat("sidecar injection", "Linkerd adds a sidecar to its pods, whose requests are not counted")
+    for key, plugin in _NAMESPACE_PLUGINS.items():
+        if marks.get(key):
+            yield Caveat(plugin, f"the namespace's annotation {key} is not applied: it needs the plugin {plugin}")
 
 
 def _untolerated(spec: Field, index: Index) -> list[str]:

@@ -29,7 +29,7 @@ from reference.cluster import (
     total,
 )
 from reference.cluster.status import Lifetime, is_whole, remainder, required_pods, without_groups
-from reference.manifests.admission import admission_caveats
+from reference.manifests.admission import admission_caveats, namespace_caveats
 from reference.manifests.amounts import largest
 from reference.manifests.constraints import NODE_NAME, read_toleration
 from reference.manifests.fields import object_caveats, pod_caveats, template_caveats
@@ -289,6 +289,8 @@ class ClusterBuilder:
                 found += [(pod.source, each) for each in pod_caveats(pod.source)]
                 if not is_stored(pod.source):
                     found += [(pod.source, each) for each in admission_caveats(pod.spec, self.index)]
+                    marks = {**pod.annotations.raw, **pod.labels.raw}
+                    found += [(pod.source, each) for each in namespace_caveats(pod.namespace, marks, self.index)]
                 if pod.is_template:
                     found += [(pod.source, each) for each in template_caveats(pod.source)]
                 if pod.workload is not None:

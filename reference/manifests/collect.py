@@ -144,9 +144,13 @@ class Collection:
                 self._note_not_collected(root)
             elif kind == "EventList":
                 self.notices.caveat(root, Caveat("cluster-info dump", _CLUSTER_INFO))
-        elif isinstance(content, list) and content and all(map(_is_object, content)):
+        elif _are_objects(content):
             for each in root.elements():  # the output of `jq .items`
                 self.add_document(each, is_named)
+        elif isinstance(content, dict) and content.keys() == {"items"} and _are_objects(content["items"]):
+            self.add_document(root.need("items", "objects"), is_named)
+        elif root.document.prefix and isinstance(content, dict) and (not content or "LAST DEPLOYED" in content):
+            pass  # Helm prints these between the manifests
         elif is_named:
             raise root.error(_ANYTHING)
         else:
@@ -186,6 +190,8 @@ class Collection:
             self.scheduler_configs.append(field)
             return
         groups = self._groups.get(kind, [])
+        if group == "scheduling.sigs.k8s.io":  # scheduler-plugins before 0.25, and Koordinator
+            group = "scheduling.x-k8s.io"
         if not group and groups:
             if len(groups) > 1 and "batch" not in groups:
                 raise field.invalid(
@@ -218,6 +224,8 @@ class Collection:
             and (uid := obj.metadata.mapping().get("uid"))
             and uid == first.metadata.mapping().get("uid")
         ):
+            return
+        if first.field.document.file != field.document.file and first.field.value == obj.field.value:
             return
         if kind == "Node":
             node = read_node(field, self.notices)
@@ -272,8 +280,9 @@ def _is_helm_values(content: object) -> bool:
     return has_kind or isinstance(content.get("partitions"), (int, str))
 
 
-def _is_object(value: object) -> bool:
-    return isinstance(value, dict) and "kind" in value and "metadata" in value
+def _are_objects(value: object) -> bool:
+    items = value if isinstance(value, list) else []
+    return bool(items) and all(isinstance(each, dict) and "kind" in each and "metadata" in each for each in items)
 
 
 def _has_containers(value: object) -> bool:

@@ -32,6 +32,9 @@ _ENCODINGS: Final = (
 )
 _BINARY_STARTS: Final = (b"\x1f\x8b", *(mark for marks, _ in _ENCODINGS for mark in marks))
 _JSON: Final = re.compile(r'\s*(\[\s*)?\{\s*["}]')
+_KUBECTL_NOISE: Final = re.compile(rb"(?:(?:Warning: |[IW]\d{4} [\d:.]+ |E\d{4} [\d:. ]+memcache\.go).*\n)+")
+_APPENDED_LIST: Final = re.compile(rb'\n  (?:resourceVersion|selfLink): ""(?=\r?\napiVersion: )')
+"""The last line of a List in YAML, if another object follows without a separator."""
 _CSV_HEADER: Final = re.compile(r'^"?\w+"?( *[,;\t] *"?[\w./ -]*"?){2,}\r?$', re.MULTILINE)
 
 
@@ -83,6 +86,8 @@ def format_of(path: Path, text: str) -> str:
     suffix = Path(path.name.lower().removesuffix(".gz")).suffix
     known = {".json": "json", ".yaml": "yaml", ".yml": "yaml", ".csv": "csv"}
     head = text[:1024]
+    if suffix == ".json" and head.startswith("apiVersion:"):
+        return "yaml"
     return known.get(suffix) or ("json" if _JSON.match(head) else "csv" if _CSV_HEADER.search(head) else "yaml")
 
 
@@ -100,7 +105,7 @@ def read_bytes(path: Path) -> bytes:
             data = _drain(gzip.GzipFile(fileobj=io.BytesIO(data)), limit, path)
     except (OSError, EOFError, zlib.error) as error:
         raise _unreadable(path, error) from None
-    data = _as_utf8(data, str(path))
+    data = _without_shell_marks(_as_utf8(data, str(path)))
     if not data or data.isspace():
         raise EmptyFileError(f"{'standard input' if path == STDIN else 'the file'} is empty", "", str(path))
     return data
@@ -148,6 +153,15 @@ def _as_utf8(data: bytes, file: str) -> bytes:
                 line = data[: error.start].decode(encoding).count("\n") + 1
                 raise ManifestError(f"invalid {encoding}: {error.reason}", "", file, line) from None
     return data.removeprefix(codecs.BOM_UTF8)
+
+
+def _without_shell_marks(data: bytes) -> bytes:
+    """Undo what ``2>&1``, ``cat`` and ``>>`` do to kubectl's output. Line numbers stay the same."""
+    if noise := _KUBECTL_NOISE.match(data):
+        data = b"\n" * noise[0].count(b"\n") + data[noise.end() :]
+    if b"\xef" in data:
+        data = data.replace(b"\n" + codecs.BOM_UTF8, b"\n")
+    return _APPENDED_LIST.sub(b"\n---", data) if b"apiVersion:" in data[:1024] else data
 
 
 def decode(data: bytes, file: str, first_line: int = 1) -> str:

@@ -29,6 +29,7 @@ _ANNOTATION: Final = re.compile(
     r"([\w.-]+\.)?(volcano\.sh|yunikorn\.apache\.org|x-k8s\.io|sigs\.k8s\.io|scheduling\.k8s\.io|kai\.scheduler|run\.ai"
     r"|ray\.io|gangproof\.dev|(batch|deployment|scheduler\.alpha)\.kubernetes\.io)/.*"
     r"|kubernetes\.io/config\.(mirror|source)|gpu-(fraction|memory).*|pod-group-name"
+    r"|openshift\.io/node-selector|(linkerd|sidecar\.istio)\.io/inject"
 )
 _KEPT_SETTINGS: Final = {
     "sparkConf": re.compile(

@@ -2,24 +2,27 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from typing import Final
 
-from reference.cluster import Caveat
+from reference.cluster import Caveat, Operator, Requirement
 from reference.cluster.settings.kueue import FairStrategy, KueueSettings
 from reference.manifests.index import Index
+from reference.manifests.neighbours import NAMESPACE_NAME, read_label_selector
 from reference.manifests.objects import CORE
+from reference.manifests.pods import Pod
 from reference.manifests.quantity import base_name
 from reference.manifests.templates import section
+from reference.manifests.workloads.cron import RUN_KINDS
 from reference.parsing.document import Field, embedded_yaml
 
 _NOT_MODELLED: Final = {
     "waitForPodsReady": "a Workload whose pods do not start keeps its quota and blocks no other admission",
-    "manageJobsWithoutQueueName": "jobs without a queue label or a Workload need no quota",
     "resources.transformations": "quota is charged for the resources that the pods request",
     "resources.deviceClassMappings": "claimed devices need no quota",
     "featureGates": "the defaults of Kueue 0.17 apply",
 }
+_NOT_SYSTEM: Final = Requirement(NAMESPACE_NAME, Operator.NOT_IN, ("kube-system", "kueue-system"))
 
 
 def read_configuration(index: Index) -> KueueSettings:
@@ -38,6 +41,25 @@ def read_configuration(index: Index) -> KueueSettings:
         excluded_prefixes=tuple(base_name(each.name()) for each in prefixes),
         is_configured=True,
     )
+
+
+def manages_unlabelled(index: Index) -> Callable[[Pod], bool]:
+    """Return a test for the pods that Kueue holds without a queue label, under ``manageJobsWithoutQueueName``."""
+    config = next(_documents(index), None)
+    if config is None or not config.optional("manageJobsWithoutQueueName", Field.boolean, False):
+        return lambda pod: False
+    frameworks = section(config, "integrations").list_of("frameworks")
+    kinds = {each.string().rpartition("/")[2].lower() for each in frameworks} or {"job"}
+    stated = config.get("managedJobsNamespaceSelector")
+    selector = read_label_selector(stated) if stated else (_NOT_SYSTEM,)
+
+    def manages(pod: Pod) -> bool:
+        kind = pod.workload.source.kind if pod.workload else "Pod"
+        known = index.find(CORE, "Namespace", pod.namespace)
+        labels = {**(known.labels().raw if known else {}), NAMESPACE_NAME: pod.namespace}
+        return RUN_KINDS.get(kind, kind).lower() in kinds and all(each.matches(labels) for each in selector)
+
+    return manages
 
 
 def _is_enabled(config: Field, key: str) -> bool:

@@ -29,6 +29,7 @@ from reference.manifests.fields import pod_caveats
 from reference.manifests.gangs import Part, levels_down_to, split_by_shape, workload_parts
 from reference.manifests.kubernetes.resource_quotas import within_quotas
 from reference.manifests.kueue.admission import read_assignment
+from reference.manifests.kueue.configuration import manages_unlabelled
 from reference.manifests.kueue.queue_specs import stop_policy
 from reference.manifests.kueue.queues import GROUP, Flavor, KueueQueues
 from reference.manifests.metadata import timestamp
@@ -260,6 +261,9 @@ class KueueGangs:
         priority = builder.priorities.named(named) if named else builder.priorities.value(*(pod.spec for pod in pods))
         local, is_running = label.string() if label else "default", any(pod.is_bound for pod in pods)
         queue = self.queues.resolve(local, first.namespace)
+        if label is None and isinstance(queue, Reason) and manages_unlabelled(builder.index)(first):
+            text = f"it has no label {QUEUE_NAME}, and manageJobsWithoutQueueName keeps such jobs suspended"
+            queue = Reason(text, ReasonCode.MISSING_QUEUE, queue="")
         pod_sets = [(part, _topology_request(part.pods[0])) for part in parts]
         header, parts, implied = self._gang(name, queue, priority, pod_sets, {} if is_running else None)
         implied, hold = self._queued(replace(implied, reserved_at=first.created or 0), queue, local, first.namespace)

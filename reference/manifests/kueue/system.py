@@ -15,7 +15,7 @@ from reference.cluster.flavors import Flavors
 from reference.manifests.builder import ClusterBuilder
 from reference.manifests.kubernetes.pod_groups import read_gangs
 from reference.manifests.kubernetes.system import KUBERNETES
-from reference.manifests.kueue.configuration import read_configuration
+from reference.manifests.kueue.configuration import manages_unlabelled, read_configuration
 from reference.manifests.kueue.gangs import QUEUE_NAME, WORKLOAD, KueueGangs
 from reference.manifests.kueue.queues import GROUP, read_kueue_queues
 from reference.manifests.metadata import is_stored
@@ -43,13 +43,18 @@ _KINDS: Final = (
 def _claims(collection: Collection) -> Callable[[Pod], bool]:
     groups = Groups(collection.index.of(GROUP, "Workload"))
     defaulted = {each.namespace for each in collection.index.of(GROUP, "LocalQueue") if each.name == "default"}
+    manages = manages_unlabelled(collection.index)
 
     def claims(pod: Pod) -> bool:
         if pod.label(QUEUE_NAME) or groups.owning(pod) or WORKLOAD in pod.annotations:
             return True
         # The webhooks put every new job of the namespace into its LocalQueue "default".
         source = pod.workload.source.field if pod.workload else pod.source
-        return pod.namespace in defaulted and pod.is_waiting and not is_stored(source)
+        if not pod.is_waiting:
+            return False
+        if is_stored(source):
+            return pod.workload is not None and pod.workload.suspended and manages(pod)
+        return pod.namespace in defaulted or manages(pod)
 
     return claims
 

@@ -127,7 +127,8 @@ def _declared(each: Object, notices: Notices) -> Declared:
         each.name,
         maximum=kubernetes_resources(spec.get("capability")),
         guaranteed=guaranteed,
-        weight=1 if weight is None else weight.integer(1, _LARGEST_WEIGHT, "a whole number, 1 or more"),
+        # The webhook turns 0 into 1.
+        weight=1 if weight is None else weight.integer(0, _LARGEST_WEIGHT, "a whole number, 1 or more") or 1,
         deserved=kubernetes_resources(spec.get("deserved")),
         priority=spec.optional("priority", number, 0),
         reclaimable=spec.optional("reclaimable", lambda f: f.boolean(), True),

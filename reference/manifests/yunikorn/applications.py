@@ -290,22 +290,42 @@ class ApplicationReader:
         if waiting and started and not placeholders:
             shape = replace(shapes[0], request=reduce(largest, requests))
         if waiting:
-            self._note_differences(gang.name, group.name, shape, waiting)
+            own = self._binding_rules(shape, shapes, bool(placeholders))
+            self._note_differences(gang.name, group.name, shape, waiting, own is not None)
+            if own is not None:
+                shape, placeholders = own, []
         expected = len(placeholders) + sum(is_placeholder(pod) and pod.is_waiting for pod in pods)
         size = pod_count(real) + max(expected - pod_count(waiting), 0)
         size = size if started else max(size, group.min_member)
         return Part(group.name, min(group.min_member, size), size, shape, pods=(*placeholders, *real))
 
-    def _note_differences(self, gang: str, group: str, assumed: Shape, waiting: list[Pod]) -> None:
+    def _binding_rules(self, assumed: Shape, shapes: list[Shape], has_placeholders: bool) -> Shape | None:
+        """Return ``assumed`` with the pods' own rules, if those are stricter and decide whether the gang runs.
+
+        A pod that may not take its placeholder's node needs another one.
+        """
+        own = shapes[0]
+        if len({(each.constraints, each.neighbours.host_ports) for each in shapes}) > 1:
+            return None
+        if has_placeholders and any(node.admits(own.constraints) for node in self._builder.nodes.values()):
+            return None
+        shape = assumed
+        is_narrower = self._is_narrower(own.constraints, assumed.constraints)
+        if is_narrower and not self._is_narrower(assumed.constraints, own.constraints):
+            shape = replace(shape, constraints=own.constraints)
+        if _adds_rules(own, assumed) and not assumed.neighbours.minds_others:
+            shape = replace(shape, neighbours=own.neighbours)
+        return None if shape is assumed else shape
+
+    def _note_differences(self, gang: str, group: str, assumed: Shape, waiting: list[Pod], is_applied: bool) -> None:
         for pod in waiting:
             shape = self._builder.shapes.of(pod)
             if not assumed.request.fits_in(shape.request):
                 text = f"pods of {group} request less than their task group: the difference is not counted as free"
                 self._notices.caveats[Caveat("minResource", text, gang)] = None
-            own, stated = shape.neighbours, assumed.neighbours
-            adds_rules = (own.minds_others and not stated.minds_others) or own.host_ports != stated.host_ports
-            if adds_rules or self._is_narrower(shape.constraints, assumed.constraints):
-                text = f"pods of {group} have placement constraints that their task group lacks: these are not checked"
+            if _adds_rules(shape, assumed) or self._is_narrower(shape.constraints, assumed.constraints):
+                effect = "real placeholders may take other nodes" if is_applied else "these are not checked"
+                text = f"pods of {group} have placement constraints that their task group lacks: {effect}"
                 self._notices.caveat(pod.source, Caveat(TASK_GROUPS, text, gang))
 
     def _is_narrower(self, own: Constraints, assumed: Constraints) -> bool:
@@ -313,6 +333,11 @@ class ApplicationReader:
             nodes = self._builder.nodes.values()
             self._narrower[own, assumed] = any(node.admits(assumed) and not node.admits(own) for node in nodes)
         return self._narrower[own, assumed]
+
+
+def _adds_rules(shape: Shape, assumed: Shape) -> bool:
+    own, stated = shape.neighbours, assumed.neighbours
+    return (own.minds_others and not stated.minds_others) or own.host_ports != stated.host_ports
 
 
 def _current_run(pods: list[Pod]) -> list[Pod]:

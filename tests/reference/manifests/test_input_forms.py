@@ -35,6 +35,14 @@ FORMS = {
     "JSON lines": "\n".join(map(json.dumps, OBJECTS)).encode(),
     "JSON array": json.dumps(OBJECTS).encode(),
     "concatenated": "".join("\ufeff" + json.dumps(each, indent=4, ensure_ascii=False) for each in LISTS).encode(),
+    "kubectl's warnings": ("Warning: v1 Endpoints is deprecated\n" + JSON).encode(),
+    "appended Lists": "".join(
+        yaml.safe_dump({"apiVersion": "v1", "items": [each], "kind": "List"}) + 'metadata:\n  resourceVersion: ""\n'
+        for each in OBJECTS
+    ).encode(),
+    "joined Windows files": "---\n".join("\ufeff" + yaml.safe_dump(each) for each in OBJECTS).encode(),
+    "helm --dry-run": ("NAME: x\nLAST DEPLOYED: today\nMANIFEST:\n---\n{}\n---\n" + YAML).encode(),
+    "items alone": json.dumps({"items": OBJECTS}).encode(),
     "JSON with logs": b"".join(json.dumps(each, indent=4).encode() + LOG * 2 for each in LISTS),
     "YAML with logs": b"---\n".join(yaml.safe_dump(each).encode() + LOG * 2 for each in LISTS),
 }

@@ -80,7 +80,7 @@ BAD: list[tuple[str, str, str]] = [
     (VQ + "spec: {parent: q}\n", "6:16: document 2: spec.parent",
      "form a cycle"),
     (VQ + "---\n" + VQ, "9:18: document 3: metadata.name", "'q' is "),
-    (VQ + "spec: {weight: 0}\n", "6:16: document 2: spec.weight", "found 0, expected a whole number, 1 or more"),
+    (VQ + "spec: {weight: -1}\n", "6:16: document 2: spec.weight", "found -1, expected a whole number, 1 or more"),
     (VQ + "spec: {reclaimable: 1}\n", "6:21: document 2: spec.reclaimable", "found 1, expected true or false"),
     (VQ + "spec: {priority: x}\n", "6:18: document 2: spec.priority", "found 'x', expected a priority"),
     (VQ + "spec: {capability: {cpu: 1}, deserved: {cpu: 2}}\n", "6:40: document 2: spec.deserved",

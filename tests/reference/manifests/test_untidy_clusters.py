@@ -378,3 +378,53 @@ def test_yunikorn_says_cpu_on_the_cluster_of_another_system(policy, load_objects
 @pytest.mark.parametrize(("amount", "text"), [(2 * 10**9, "2G"), (2048 * 10**6, "2048M"), (1000 * 2**20, "1000Mi")])
 def test_memory_is_shown_in_the_unit_that_it_was_written_in(amount, text):
     assert show("memory", amount) == text
+
+
+def test_two_files_may_hold_the_same_object(write):
+    paths = [write(name, {"kind": "List", "items": [node(), volcano_job()]}) for name in ("a.json", "b.json")]
+    cluster = load(paths).cluster
+    assert (len(cluster.nodes), len(cluster.applications)) == (1, 1)
+
+
+@pytest.mark.parametrize(
+    "rules",
+    [
+        {"nodeSelector": {"pool": "gpu"}},
+        {"containers": [SPEC["containers"][0] | {"ports": [{"containerPort": 80, "hostPort": 80}]}]},
+    ],
+)
+def test_a_yunikorn_gang_does_not_run_if_its_real_pods_fit_no_node(rules, load_objects):
+    cluster = load_objects(node(), job(GANG, schedulerName="yunikorn", **rules)).cluster
+    placement = get_policy("yunikorn-current").run(cluster).placement
+    assert (len(placement.admitted), len(placement.pending)) == (0, 1)
+
+
+@pytest.mark.parametrize(("namespace", "is_held"), [("ml", True), ("kube-system", False)])
+def test_kueue_may_manage_jobs_without_a_queue_label(namespace, is_held, load_objects):
+    text = "{apiVersion: config.kueue.x-k8s.io/v1beta2, manageJobsWithoutQueueName: true}"
+    config = manifest("v1", "ConfigMap", data={"controller_manager_config.yaml": text})
+    new = job() | {"metadata": {"name": "w", "namespace": namespace}}
+    holds = load_objects(node(), config, new).cluster.on_hold()
+    assert [each.code for each in holds.values()] == [ReasonCode.MISSING_QUEUE] * is_held
+
+
+def test_a_namespace_changes_or_refuses_new_pods(load_objects):
+    def cluster_with(annotations=None, **parts):
+        return load_objects(node(), manifest("v1", "Namespace", "default", annotations, **parts), volcano_job()).cluster
+
+    [gang] = cluster_with({"openshift.io/node-selector": "a=b, c=d"}).applications
+    assert gang.task_groups[0].constraints.node_selector == (("a", "b"), ("c", "d"))
+    assert cluster_with(status={"phase": "Terminating"}).on_hold()["default/w"].code is ReasonCode.REJECTED
+    assert "sidecar injection" in {each.subject for each in cluster_with({"linkerd.io/inject": "enabled"}).caveats}
+
+
+def test_a_pod_group_of_the_old_api_group_is_read(load_objects):
+    pod_group = manifest("scheduling.sigs.k8s.io/v1alpha1", "PodGroup", "g", spec={"minMember": 2})
+    pods = [live_pod(name, labels={"pod-group.scheduling.sigs.k8s.io": "g"}) for name in "ab"]
+    [gang] = load_objects(node(), pod_group, *pods).cluster.applications
+    assert required_pods(gang) == 2
+
+
+def test_a_volcano_queue_with_weight_0_has_weight_1(load_objects):
+    cluster = load_objects(node(), manifest(VOLCANO, "Queue", "q", spec={"weight": 0})).cluster
+    assert cluster.queues.find("root.q").weight == 1
