@@ -56,7 +56,7 @@ def admitted(template: Field, namespace: str, index: Index) -> Field:
 
 def rejection(spec: Field, namespace: str, index: Index) -> Reason | None:
     """Return why the API server refuses to create a pod. ``spec`` has been through ``admitted``."""
-    if (own := index.find(CORE, "Namespace", namespace)) and text_at(own.status, "phase") == "Terminating":
+    if (home := index.find(CORE, "Namespace", namespace)) and text_at(home.status, "phase") == "Terminating":
         return Reason(f"namespace {namespace} is being deleted and accepts no pods", ReasonCode.REJECTED)
     name = text_at(spec, "priorityClassName")
     is_missing = name and not name.startswith("system-") and index.find(*_PRIORITY_CLASS, name) is None

@@ -47,6 +47,8 @@ def rows(file: str, text: str, head: Header, wanted: Collection[str]) -> Iterato
     for line, cells in _records(file, text, head):
         if len(cells) < width or any(cells[len(head.columns) :]):
             raise ManifestError(f"the row has {len(cells)} values, but the table has {width} columns", "", file, line)
+        if all(_normalized(cell) == _normalized(column) for cell, column in zip(cells, head.columns, strict=False)):
+            continue  # the header of the next file after `cat`
         first = next(filter(None, cells))
         if first.lower() in _TOTALS:  # it would be read as one more node or job, as large as all others
             raise ManifestError(f"the row {first!r} looks like a row of totals: delete or rename it", "", file, line)

@@ -6,11 +6,12 @@ from collections.abc import Callable, Sequence
 from typing import TYPE_CHECKING, Final
 
 from reference.cluster import (
+    Caveat,
     Reason,
     ReasonCode,
 )
 from reference.manifests.builder import ClusterBuilder
-from reference.manifests.kai.gangs import POD_GROUP, QUEUE_LABELS, KaiGangs, queue_name
+from reference.manifests.kai.gangs import NOT_PREEMPTIBLE, POD_GROUP, QUEUE_LABELS, KaiGangs, queue_name
 from reference.manifests.kai.grouper import split
 from reference.manifests.kai.queues import GROUP, read_kai_queues
 from reference.manifests.kubernetes.resource_quotas import within_quotas
@@ -62,6 +63,15 @@ def _read(builder: ClusterBuilder, pods: Sequence[Pod]) -> None:
         with builder.isolated(own[0], f"{namespace}/{name}", own):
             for group_name, group_pods in split(f"{namespace}/{name}", own).items():
                 gangs.implied(group_name, group_pods)
+    _note_evictions(builder, pods)
+
+
+def _note_evictions(builder: ClusterBuilder, pods: Sequence[Pod]) -> None:
+    """KAI preempts, reclaims and consolidates by default. Its stand-in does none of these."""
+    waiting = next((pod for pod in pods if pod.is_waiting and pod.hold is None), None)
+    if waiting and any(each.priority < NOT_PREEMPTIBLE for each in builder.running.values()):
+        text = "KAI's preemption, reclaim and consolidation are not modelled: a pending gang may evict running pods"
+        builder.notices.caveat(waiting.source, Caveat("preemption", text))
 
 
 KAI: Final = QueueSystem(System.KAI, ((GROUP, "Queue"), (GROUP, "PodGroup"), _TOPOLOGY), _claims, _read)

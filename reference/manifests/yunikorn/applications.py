@@ -291,7 +291,7 @@ class ApplicationReader:
             shape = replace(shapes[0], request=reduce(largest, requests))
         if waiting:
             own = self._binding_rules(shape, shapes, bool(placeholders))
-            self._note_differences(gang.name, group.name, shape, waiting, own is not None)
+            self._note_differences(gang.name, group.name, shape, waiting, own)
             if own is not None:
                 shape, placeholders = own, []
         expected = len(placeholders) + sum(is_placeholder(pod) and pod.is_waiting for pod in pods)
@@ -310,21 +310,21 @@ class ApplicationReader:
         if has_placeholders and any(node.admits(own.constraints) for node in self._builder.nodes.values()):
             return None
         shape = assumed
-        is_narrower = self._is_narrower(own.constraints, assumed.constraints)
-        if is_narrower and not self._is_narrower(assumed.constraints, own.constraints):
-            shape = replace(shape, constraints=own.constraints)
         if _adds_rules(own, assumed) and not assumed.neighbours.minds_others:
             shape = replace(shape, neighbours=own.neighbours)
         return None if shape is assumed else shape
 
-    def _note_differences(self, gang: str, group: str, assumed: Shape, waiting: list[Pod], is_applied: bool) -> None:
+    def _note_differences(
+        self, gang: str, group: str, assumed: Shape, waiting: list[Pod], applied: Shape | None
+    ) -> None:
         for pod in waiting:
             shape = self._builder.shapes.of(pod)
             if not assumed.request.fits_in(shape.request):
                 text = f"pods of {group} request less than their task group: the difference is not counted as free"
                 self._notices.caveats[Caveat("minResource", text, gang)] = None
             if _adds_rules(shape, assumed) or self._is_narrower(shape.constraints, assumed.constraints):
-                effect = "real placeholders may take other nodes" if is_applied else "these are not checked"
+                is_checked = applied and not self._is_narrower(shape.constraints, applied.constraints)
+                effect = "real placeholders may take other nodes" if is_checked else "these are not checked"
                 text = f"pods of {group} have placement constraints that their task group lacks: {effect}"
                 self._notices.caveat(pod.source, Caveat(TASK_GROUPS, text, gang))
 

@@ -167,3 +167,8 @@ def test_tables_from_a_spreadsheet(write: Write) -> None:
     trace = read_trace(write("t.csv", "Jobs\nid,name,arrival_ms,duration_ms,GPU,owner,\n7,j,0,5,1000,ann,\n"), cluster)
     assert trace.workload.jobs[0].application.task_groups[0].min_resource == Resources(gpu=1000)
     assert [each.line for each in trace.warnings] == [2, 2]
+
+
+def test_joined_tables_repeat_their_header(write: Write) -> None:
+    text = "".join(f"sn,cpu_milli,memory_mib,gpu\n{name},1000,1024,0\n" for name in "ab")
+    assert [each.name for each in load(write("nodes.csv", text)).cluster.nodes] == ["a", "b"]

@@ -14,6 +14,7 @@ from reference.schedulers.amounts import show
 
 VOLCANO = "scheduling.volcano.sh/v1beta1"
 QUEUE_NAME = "scheduling.volcano.sh/queue-name"
+BESIDE_A_CACHE = {"labelSelector": {"matchLabels": {"app": "cache"}}, "topologyKey": "zone"}
 ACL = "partitions: [{name: default, queues: [{name: root, queues: [{name: default, submitacl: '%s'}]}]}]"
 GANG = {YUNIKORN + "task-groups": groups(group("w", 2, {"cpu": "1"})), YUNIKORN + "task-group-name": "w"}
 
@@ -389,7 +390,7 @@ def test_two_files_may_hold_the_same_object(write):
 @pytest.mark.parametrize(
     "rules",
     [
-        {"nodeSelector": {"pool": "gpu"}},
+        {"affinity": {"podAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": [BESIDE_A_CACHE]}}},
         {"containers": [SPEC["containers"][0] | {"ports": [{"containerPort": 80, "hostPort": 80}]}]},
     ],
 )
@@ -428,3 +429,10 @@ def test_a_pod_group_of_the_old_api_group_is_read(load_objects):
 def test_a_volcano_queue_with_weight_0_has_weight_1(load_objects):
     cluster = load_objects(node(), manifest(VOLCANO, "Queue", "q", spec={"weight": 0})).cluster
     assert cluster.queues.find("root.q").weight == 1
+
+
+@pytest.mark.parametrize("priority", [50, 100])
+def test_kai_may_evict_a_preemptible_pod(priority, load_objects):
+    bound = live_pod("a", nodeName="n1", schedulerName="kai-scheduler", priority=priority)
+    result = load_objects(node(), bound, live_pod("b", schedulerName="kai-scheduler"))
+    assert ("preemption" in subjects(result)) == (priority < 100)
