@@ -1,6 +1,6 @@
 # Every target creates .venv if needed. You need Python 3.11 to 3.14, pip and make.
 #   review           Review examples/spark-gangs and write report.html
-#   test             Run the fast tests, with coverage
+#   test             Run the fast tests; COVERAGE=1 also checks coverage
 #   test-verdicts    Run the slow tests that check verdicts, fixes and real logs
 #   test-slow        Run all slow tests, with more random examples
 #   test-newest      Run a review and the language tests on the newest Python
@@ -87,7 +87,7 @@ review: $(RUNTIME)
 	$(BIN)/gangproof review examples/spark-gangs -o report.html
 
 test: $(READY)
-	$(BIN)/python -m pytest -q -n $(WORKERS) --dist worksteal -m "not slow" --cov --cov-report=term
+	$(BIN)/python -m pytest -q -n $(WORKERS) --dist worksteal -m "not slow" $(if $(COVERAGE),--cov --cov-report=term)
 
 test-newest: NEWEST_VENV = $(VENV)/$(shell $(NEWEST) -c 'import sys; print(sys.implementation.cache_tag)')
 test-newest:

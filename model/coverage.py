@@ -109,7 +109,7 @@ class Unseen:
                 "require() when an action may fire"
             )
         if self.unfinished is not None:
-            found.append(f"{self.unfinished} before all was told of what was not seen")
+            found.append(f"{self.unfinished} before the coverage report was complete")
         return tuple(found)
 
     @property

@@ -48,7 +48,7 @@ def _value(machine: Machine, domain: Any, raw: int) -> Value:
 
 _START = "initial state"
 _LOOP = "      --- the loop:"
-_BACK = "      --- back to step {}, and round again forever"
+_BACK = "      --- back to step {}, and repeat forever"
 _STAYS = "      --- and stays so forever"
 
 

@@ -95,7 +95,7 @@ def test_what_was_not_seen_is_told_as_far_as_there_is_time() -> None:
     some = whole.unseen
     assert (some.blocked, some.idle, some.stuck) == ((), (), None)
     assert some.unfinished == "time limit of 60 s ran out"
-    assert some.warnings == ("time limit of 60 s ran out before all was told of what was not seen",)
+    assert some.warnings == ("time limit of 60 s ran out before the coverage report was complete",)
     full = Exploration(ladder(20), time_limit=60).unseen
     assert full.values == some.values
     assert [b.action for b in full.blocked] == ["fall"]

@@ -69,7 +69,7 @@ step  action         what changed
       --- the loop:
    3  stop(job2)     runs[job2]: true -> false
    4  start(job2)    runs[job2]: false -> true
-      --- back to step 2, and round again forever"""
+      --- back to step 2, and repeat forever"""
 
 STAYS = """\
 step  action         what changed
