@@ -225,7 +225,9 @@ class Collection:
             and uid == first.metadata.mapping().get("uid")
         ):
             return
-        if first.field.document.file != field.document.file and first.field.value == obj.field.value:
+        # So may named files. Two directories with the same nodes are two clusters.
+        file = first.field.document.file
+        if is_named and file in self.named_files and file != field.document.file and first.field.value == field.value:
             return
         if kind == "Node":
             node = read_node(field, self.notices)
