@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 
 from gangproof.review.subject import Subject
-from reference.cluster import Cluster
+from reference.cluster import Application, Cluster
 from reference.cluster.settings.kueue import KueueSettings, PreemptionPolicy
 from reference.cluster.settings.volcano import VolcanoSettings
 from reference.errors import sample
@@ -57,12 +57,17 @@ def _kueue(settings: KueueSettings) -> Iterator[Advisory]:
     yield Advisory("kueue-preemption-loop", text, exposed, "specs/kueue/findings/targets_are_illegal_in_the_end.md")
 
 
+def _has_unequal_pods(gang: Application, roles: dict[str, str]) -> bool:
+    shapes = {(roles.get(g.name), g.min_resource, g.constraints, g.neighbours) for g in gang.task_groups}
+    return any(n > 1 for n in Counter(role for role, *_ in shapes if role).values())
+
+
 def _volcano(cluster: Cluster, settings: VolcanoSettings) -> Iterator[Advisory]:
-    waiting = {app.name for app in cluster.applications} if settings.predicate_error_cache else set()
+    waiting = {app.name: app for app in cluster.applications} if settings.predicate_error_cache else {}
     mixed = (
         each.name
         for each in settings.pod_groups
-        if each.name in waiting and any(n > 1 for n in Counter(role for _, role in each.roles if role).values())
+        if each.name in waiting and _has_unequal_pods(waiting[each.name], dict(each.roles))
     )
     text = "one role has unequal pods, so the predicate error cache can skip a node that fits"
     source = "specs/predicate_cache/findings/mixed_pods_under_one_role.md"

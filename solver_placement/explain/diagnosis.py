@@ -163,6 +163,8 @@ class _Forecast:
                 found[name] = Outlook.NEVER, _with_cause(text, alone.placement.pending[name], reason)
             elif name in self._elastic:
                 found[name] = Outlook.WAIT, "Yes. It has its minimum, and can grow when other gangs are gone."
+            elif gated := self._awaited_gates(name, last):
+                found[name] = Outlook.EXTERNAL, f"Only after a controller lets {sample(gated)} start."
             else:
                 text = (
                     "No. It would start alone, but other pending workloads block it even after the rest have finished"
@@ -198,6 +200,12 @@ class _Forecast:
         nodes = (replace(n, taints=tuple(t for t in n.taints if t.key not in _CONDITIONS)) for n in cluster.nodes)
         run = self._run(replace(cluster, nodes=tuple(nodes)))
         return sick if run and self._starts(name, run) else []
+
+    def _awaited_gates(self, name: str, last: PolicyRun) -> list[str]:
+        """Return the gated gangs, if the gang would start without them. They can hold quota while they wait."""
+        gated = [gang for gang, hold in self._holds.items() if hold.code is ReasonCode.GATED]
+        run = self._run(only_gangs(self._cluster, last.placement.pending.keys() - gated)) if gated else None
+        return gated if run and self._starts(name, run) else []
 
     def _starts(self, name: str, run: PolicyRun) -> bool:
         """A gang whose pods are created only after admission counts as started once only its hold is left."""

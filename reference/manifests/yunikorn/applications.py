@@ -310,6 +310,9 @@ class ApplicationReader:
         if has_placeholders and any(node.admits(own.constraints) for node in self._builder.nodes.values()):
             return None
         shape = assumed
+        is_narrower = self._is_narrower(own.constraints, assumed.constraints)
+        if is_narrower and not self._is_narrower(assumed.constraints, own.constraints):
+            shape = replace(shape, constraints=own.constraints)
         if _adds_rules(own, assumed) and not assumed.neighbours.minds_others:
             shape = replace(shape, neighbours=own.neighbours)
         return None if shape is assumed else shape

@@ -108,7 +108,11 @@ CASES = {
     "too few pods exist": ([node(4), pod_group("g", 3, 2)], "HHHU", ["external"]),
     "an unmodelled action evicts": ([*VOLCANO, volcano_conf("allocate, shuffle"), volcano_job("g", 2)], "HUHH", []),
     "devices are claimed": ([*VOLCANO, volcano_job("g", 2, resourceClaims=[{"name": "gpu"}])], "HHHU", []),
-    "a task group lacks the selector": ([*YUNIKORN, yunikorn_pod("g", members=2, nodeSelector={"a": "b"})], "UUHU", []),
+    "a task group lacks the selector": (
+        [*YUNIKORN, yunikorn_pod("g", members=2, nodeSelector={"a": "b"})],
+        "UUHV",
+        ["never"],
+    ),
     "training without gangs": (
         [node(4), *(obj("kubeflow.org/v1", "PyTorchJob", name, spec=WORKERS) for name in "gh")],
         "UHHH",
@@ -200,3 +204,39 @@ def test_a_new_node_runs_the_daemons_too(tmp_path: Path) -> None:
     objects = [node(3), pod("agent", "DaemonSet", nodeName="n1"), pod_group("g", 5, 5)]
     (problem,) = find_fixes(written(tmp_path / "cluster.json", objects), quick=True).problems
     assert problem.fixes[0].manual == ("add 2 nodes like n1 (cpu 3)",)
+
+
+def test_a_workload_behind_an_admission_check_waits_for_the_controller(tmp_path: Path) -> None:
+    def kueue(kind: str, name: str, spec: dict, **more: dict) -> dict:
+        return obj("kueue.x-k8s.io/v1beta2", kind, name, spec=spec, **more)
+
+    groups = [
+        {"coveredResources": ["cpu"], "flavors": [{"name": "f", "resources": [{"name": "cpu", "nominalQuota": 2}]}]}
+    ]
+    workload = {"queueName": "q", "podSets": [{"name": "main", "count": 2, "template": {"spec": spec()}}]}
+    reserved = {
+        "admission": {"clusterQueue": "q", "podSetAssignments": [{"name": "main", "flavors": {"cpu": "f"}}]},
+        "admissionChecks": [{"name": "provision", "state": "Pending"}],
+    }
+    objects = [
+        node(4),
+        kueue("ResourceFlavor", "f", {}),
+        kueue("ClusterQueue", "q", {"namespaceSelector": {}, "resourceGroups": groups}),
+        kueue("LocalQueue", "q", {"clusterQueue": "q"}),
+        kueue("Workload", "checked", workload, status=reserved),
+        kueue("Workload", "behind", workload),
+    ]
+    report = explain_pending(written(tmp_path / "cluster.json", objects))
+    assert [each.outlook.value for each in report.pending] == ["external", "external"]
+
+
+@pytest.mark.parametrize(("cpu", "exposed"), [("1", []), ("2", [("default/g",)])])
+def test_only_unequal_pods_of_one_role_expose_the_predicate_cache(cpu: str, exposed: list, tmp_path: Path) -> None:
+    group = volcano_group("g", 2, 2)
+    for each in group[1:]:
+        each["metadata"]["annotations"]["volcano.sh/task-spec"] = "w"
+    group[2]["spec"]["containers"][0]["resources"]["requests"]["cpu"] = cpu
+    job = volcano_job("partitioned", 4)
+    job["spec"]["tasks"][0]["partitionPolicy"] = {"totalPartitions": 2, "partitionSize": 2}
+    found = review(written(tmp_path / "cluster.json", [*VOLCANO, group, job]))
+    assert [each.exposed for each in found.advisories if each.name == "volcano-predicate-cache"] == exposed

@@ -390,6 +390,7 @@ def test_two_files_may_hold_the_same_object(write):
 @pytest.mark.parametrize(
     "rules",
     [
+        {"nodeSelector": {"pool": "gpu"}},
         {"affinity": {"podAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": [BESIDE_A_CACHE]}}},
         {"containers": [SPEC["containers"][0] | {"ports": [{"containerPort": 80, "hostPort": 80}]}]},
     ],
