@@ -22,7 +22,7 @@ from reference.cluster import (
     VCORE,
     Application,
     Cluster,
-    Neighbours,
+    InterPodConstraints,
     NodeType,
     Operator,
     PodAffinityTerm,
@@ -68,9 +68,9 @@ def demanding(app: Application, chance: random.Random) -> Application:
     """A gang of eight or more has one pod to a node or to a rack, stays in a zone, or spreads over zones."""
     own, mine = (("job", app.name),), (Requirement("job", Operator.IN, (app.name,)),)
     demands = (
-        *(Neighbours(own, anti_affinity=(PodAffinityTerm(key, mine),)) for key in (HOSTNAME, "rack")),
-        Neighbours(own, affinity=(PodAffinityTerm("zone", mine),)),
-        Neighbours(own, spread=(SpreadConstraint("zone", 1, mine),)),
+        *(InterPodConstraints(own, anti_affinity=(PodAffinityTerm(key, mine),)) for key in (HOSTNAME, "rack")),
+        InterPodConstraints(own, affinity=(PodAffinityTerm("zone", mine),)),
+        InterPodConstraints(own, spread=(SpreadConstraint("zone", 1, mine),)),
     )
     group = replace(app.task_groups[0], neighbours=chance.choice(demands))
     return replace(app, task_groups=(group,)) if app.members >= 8 else app

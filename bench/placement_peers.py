@@ -17,7 +17,7 @@ from ortools.sat.python import cp_model
 from solver_placement.classes.problem import Problem
 
 ENGINES = ("highs", "cpsat")
-MOST_VARIABLES = 1_000_000
+MAX_VARIABLES = 1_000_000
 
 
 def run(engine: str, problem: Problem, seconds: float, gap: float) -> dict[str, Any]:
@@ -68,7 +68,7 @@ def cpsat(problem: Problem, seconds: float, gap: float) -> dict[str, Any]:
     gangs = [(gang, n) for gang in problem.gangs for n in range(gang.count)]
     pods = sum(k for gang, _ in gangs for _, k in gang.pods)
     variables = pods * sum(node.count for node in problem.nodes)
-    if variables > MOST_VARIABLES:
+    if variables > MAX_VARIABLES:
         return {"objective": None, "bound": None, "variables": variables, "not built": "too many variables"}
     began = time.monotonic()
     model = cp_model.CpModel()

@@ -242,15 +242,97 @@ MOVED: Final[dict[str, dict[str, list[str]]]] = {
 }
 """For each old module, the modules that define its names. An empty entry is a package whose modules have all moved."""
 
+RESPELLED: Final = frozenset(
+    {
+        "gangproof.review.build",
+        "gangproof.sweeps.grid",
+        "model.conform.changes",
+        "model.conform.log",
+        "model.explore.coverage.blocked",
+        "model.explore.coverage.distinct",
+        "model.explore.layout",
+        "model.explore.search.growth",
+        "model.explore.symmetry.classes",
+        "model.explore.traces.simplest",
+        "model.export.graph",
+        "model.language.checks",
+        "model.language.data.bag",
+        "model.limits",
+        "model.lowering.lower",
+        "model.prove.any_size.ground",
+        "model.prove.any_size.uses",
+        "model.prove.certificate.read",
+        "model.prove.orderings",
+        "model.prove.strengthen.cover",
+        "model.prove.strengthen.schema",
+        "reference.cluster",
+        "reference.cluster.cluster",
+        "reference.cluster.neighbours",
+        "reference.manifests.slices",
+        "reference.schedulers",
+        "reference.schedulers.kubernetes",
+        "reference.schedulers.kubernetes.api",
+        "reference.schedulers.kubernetes.batch",
+        "reference.schedulers.kueue",
+        "reference.schedulers.limits",
+        "reference.schedulers.ray.as_cluster",
+        "reference.schedulers.volcano",
+        "reference.schedulers.volcano.batch",
+        "reference.schedulers.yunikorn",
+        "reference.schedulers.yunikorn.batch",
+        "reference.schedulers.yunikorn.current.batch",
+        "reference.simulation.schedulers",
+        "solver_placement.classes.arrange",
+        "solver_placement.classes.launches",
+        "solver_placement.classes.one_per_node",
+        "solver_placement.classes.options",
+        "solver_placement.classes.queue_rows",
+        "solver_placement.classes.sizes",
+        "solver_placement.explain",
+        "solver_placement.explain.explain",
+        "solver_placement.formulations.layouts",
+        "solver_placement.formulations.neighbour_rows",
+        "solver_placement.formulations.patterns",
+        "solver_placement.methods.columns.knapsack",
+        "solver_placement.methods.phase",
+        "solver_placement.methods.pooled",
+        "solver_placement.objectives.fragmentation",
+        "solver_placement.objectives.goals",
+        "solver_placement.phases.filling",
+        "solver_placement.phases.lexicographic",
+        "solver_placement.phases.windows",
+        "solver_placement.solve",
+        "specs._support.slices.check",
+        "specs.composite.parameters",
+        "specs.predicate_cache.parameters",
+        "specs.ray.parameters",
+        "specs.volcano.parameters",
+        "specs.yunikorn.current.parameters",
+        "specs.yunikorn.seed.parameters",
+    }
+)
+"""The modules with names that `new_spelling` changes."""
+
+
+def new_spelling(name: str) -> str:
+    """Return the current spelling of a released name."""
+    if name.startswith("MOST_"):
+        return "MAX_" + name.removeprefix("MOST_")
+    return {"KNOWS": "SUPPORTED_FEATURES", "Neighbours": "InterPodConstraints"}.get(name, name)
+
 
 class _Loader(SourceFileLoader):
     """Loads the old module if it still exists, and resolves its moved names on first use."""
 
     def exec_module(self, module: ModuleType) -> None:
         def moved(name: str) -> object:
-            for target, names in MOVED[self.name].items():
+            current = new_spelling(name)
+            for target, names in MOVED.get(self.name, {}).items():
                 if name in names:
-                    return getattr(importlib.import_module(target), name)
+                    found = importlib.import_module(target)
+                    return getattr(found, name if hasattr(found, name) else current)
+            if current in vars(module):
+                return vars(module)[current]
             raise AttributeError(f"module {self.name!r} has no attribute {name!r}")
 
         if self.path:
@@ -268,12 +350,12 @@ class _RenamedLoader(SourceFileLoader):
 class _Finder:
     @staticmethod
     def find_spec(name: str, path: Sequence[str] | None, target: ModuleType | None = None) -> ModuleSpec | None:
-        if name not in MOVED and name not in RENAMED:
+        if name not in MOVED and name not in RENAMED and name not in RESPELLED:
             return None
         spec = PathFinder.find_spec(name, path)
         if name in RENAMED:  # a user's own module of that name wins
             return spec or ModuleSpec(name, _RenamedLoader(name, ""))
-        spec = spec or ModuleSpec(name, None, is_package=not MOVED[name])
+        spec = spec or ModuleSpec(name, None, is_package=MOVED.get(name) == {})
         spec.loader = _Loader(name, spec.origin or "")
         return spec
 

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from typing import Final
 
-MOST_ATOMS: Final[int | None] = None
+MAX_ATOMS: Final[int | None] = None
 """Comparisons in an invariant. By default there is no limit: each answer states the size of its invariant."""
-MOST_K: Final = 5
+MAX_K: Final = 5
 """Depth of an induction. A much deeper one amounts to a bounded search, and explains nothing."""
 LONGEST_K: Final = 50
 """The greatest depth that can be requested, or stated in a certificate."""
@@ -15,4 +15,4 @@ LENGTH: Final = 12
 SAMPLES: Final = 500_000
 """States that are explored for lemmas."""
 
-__all__ = ["LENGTH", "LONGEST_K", "MOST_ATOMS", "MOST_K", "SAMPLES"]
+__all__ = ["LENGTH", "LONGEST_K", "MAX_ATOMS", "MAX_K", "SAMPLES"]

@@ -43,7 +43,7 @@ Method = Callable[[Problem, Packing, Effort], Found]
 FEW_NODE_VARIABLES = 200
 """Up to here the model over single nodes is tried before the search, whose kernels take half a second to load."""
 
-KNOWS = frozenset(
+SUPPORTED_FEATURES = frozenset(
     {
         Feature.TOPOLOGY,
         Feature.ELASTIC,
@@ -59,7 +59,7 @@ KNOWS = frozenset(
 )
 """What the models know of a cluster beyond plain gangs."""
 
-KNOWS_LAUNCHES = KNOWS | {Feature.NODE_TYPES}
+KNOWS_LAUNCHES = SUPPORTED_FEATURES | {Feature.NODE_TYPES}
 """The same where nodes may be launched."""
 
 READS: Mapping[str, frozenset[Feature]] = MappingProxyType(
@@ -81,7 +81,7 @@ TOO_MANY_PATTERNS = "method patterns: the nodes have too many maximal patterns t
 
 def supported_features(objectives: Iterable[str] = (), *, launch: bool = False) -> frozenset[Feature]:
     """Return the features of a cluster that the solver obeys, or that these objectives read."""
-    return (KNOWS_LAUNCHES if launch else KNOWS).union(*(READS.get(name, ()) for name in objectives))
+    return (KNOWS_LAUNCHES if launch else SUPPORTED_FEATURES).union(*(READS.get(name, ()) for name in objectives))
 
 
 def by_patterns(problem: Problem, start: Packing, effort: Effort) -> Found:
@@ -172,11 +172,11 @@ def solve(
 
     Raises ValueError for an unknown method, ProblemTooLarge where a method
     or an objective cannot be used here, and InputError for an unknown objective, or
-    a cluster with rules that are not in ``KNOWS``.
+    a cluster with rules that are not in ``SUPPORTED_FEATURES``.
     """
     if method not in METHODS:
         raise ValueError(f"unknown method {method!r}; there are {', '.join(sorted(METHODS))}")
-    refuse(cluster, KNOWS_LAUNCHES if launch else KNOWS, "the solver")
+    refuse(cluster, KNOWS_LAUNCHES if launch else SUPPORTED_FEATURES, "the solver")
     began = time.monotonic()
     check_sizes(cluster.applications)
     offered = offer(cluster, "moves" in objectives)

@@ -19,7 +19,7 @@ from reference.schedulers.ray import SchedulingRequest, schedule
 from reference.schedulers.ray.read import load_request
 from solver_placement.classes.sizes import check_sizes
 from solver_placement.explain import (
-    KNOWS,
+    SUPPORTED_FEATURES,
     Constraint,
     Diagnosis,
     Explanation,
@@ -141,7 +141,7 @@ def why_pending(
 
 def fit_alone(cluster: Cluster, gang: str, time_limit: float = 10.0) -> PendingReport:
     """Decide whether the gang fits beside the running pods, without any scheduler. Raises InputError."""
-    reduced, dropped = reduce_with_caveats(cluster, KNOWS, "explain-pending")
+    reduced, dropped = reduce_with_caveats(cluster, SUPPORTED_FEATURES, "explain-pending")
     found = explain_fit(reduced, gang, time_limit=time_limit)
     caveats = tuple(each for each in (*cluster.caveats, *dropped) if each.gang in ("", found.gang))
     return PendingReport(None, (), explanation=found, caveats=caveats)

@@ -10,7 +10,7 @@ import model.prove
 from gangproof.api.arguments import StrPath, check_choice, check_limits, fields_of, names_of
 from gangproof.api.specs import Instance, Spec, check_properties, instance_for, machine, takes_parameters
 from gangproof.errors import UsageError
-from model.limits import LENGTH, MOST_ATOMS, MOST_K, SAMPLES
+from model.limits import LENGTH, MAX_ATOMS, MAX_K, SAMPLES
 from model.proof import Claimed, Method, Proof
 from model.prove.certificate.check import Checked, check_certificate
 from model.prove.certificate.read import read_certificate
@@ -44,9 +44,9 @@ def prove(
     *,
     properties: Collection[str] = (),
     method: Method | str = "induction",
-    most_k: int = MOST_K,
+    most_k: int = MAX_K,
     max_k: int | None = None,
-    max_atoms: int | None = MOST_ATOMS,
+    max_atoms: int | None = MAX_ATOMS,
     length: int = LENGTH,
     strengthen: bool = True,
     samples: int | None = None,
@@ -69,9 +69,9 @@ def prove(
         if certificate is not None:
             raise UsageError("`certificate` cannot be combined with `any_size`: a certificate covers one size")
         changed = {
-            "most_k": most_k != MOST_K,
+            "most_k": most_k != MAX_K,
             "max_k": max_k is not None or limits is not None,
-            "max_atoms": max_atoms != MOST_ATOMS,
+            "max_atoms": max_atoms != MAX_ATOMS,
             "length": length != LENGTH,
             "strengthen": not strengthen,
             "method": method is not Method.INDUCTION,
@@ -96,7 +96,7 @@ def prove(
         progress=progress,
         method=method,
         stop=stop,
-        limits=limits or Limits(max_k or MOST_K, max_atoms),
+        limits=limits or Limits(max_k or MAX_K, max_atoms),
     )
     written = None if certificate is None else write_certificate(built, proof, Path(certificate))
     return Proved(**fields_of(proof), certified=len(written.claims) if written else 0)

@@ -13,7 +13,7 @@ from gangproof.ci.options import Reports, with_reports
 from gangproof.ci.suites import of_proof
 from gangproof.commands.options import Count, Seconds
 from gangproof.commands.terminal import Bar, Interrupts, print_answer, warn
-from model.limits import LENGTH, LONGEST_K, MOST_K, SAMPLES
+from model.limits import LENGTH, LONGEST_K, MAX_K, SAMPLES
 
 
 @click.command("prove")
@@ -33,14 +33,14 @@ from model.limits import LENGTH, LONGEST_K, MOST_K, SAMPLES
     "--k",
     "most_k",
     type=Count(1, LONGEST_K),
-    default=MOST_K,
+    default=MAX_K,
     show_default=True,
     help="Maximum induction depth to try.",
 )
 @click.option(
     "--max-k",
     type=Count(1, LONGEST_K),
-    help=f"Maximum accepted induction depth.  [default: {MOST_K}]",
+    help=f"Maximum accepted induction depth.  [default: {MAX_K}]",
 )
 @click.option(
     "--max-atoms",

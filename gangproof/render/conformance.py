@@ -8,7 +8,7 @@ from gangproof.render.text import WIDTH, paragraph
 from model.conform import Conformance, Divergence, Ending
 from model.language import Machine
 
-_MOST_EXPECTED = 12
+_MAX_EXPECTED = 12
 
 
 def conformance_text(machine: Machine, found: Conformance, *, show_run: bool) -> str:
@@ -63,8 +63,8 @@ def _divergence(machine: Machine, d: Divergence) -> str:
         lines.append(f"a matching step is an error in the spec: {d.fault}")
     for cell, values in d.seen.items():
         lines.append(f"{cell} would be {' or '.join(values)}")
-    some = ", ".join(d.expected[:_MOST_EXPECTED])
-    more = len(d.expected) - _MOST_EXPECTED
+    some = ", ".join(d.expected[:_MAX_EXPECTED])
+    more = len(d.expected) - _MAX_EXPECTED
     lines.append(_wrapped("expected", (some or "nothing") + (f" and {more} more" if more > 0 else "")))
     text = "\n".join(lines)
     if d.nearest is not None and not d.seen:

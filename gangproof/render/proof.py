@@ -11,8 +11,8 @@ from model.proof import Claimed, Proof, assumptions
 from model.trace import in_steps
 from model.verdict import Outcome, typed
 
-_MOST_LEMMAS = 20
-_MOST_CELLS = 30
+_MAX_LEMMAS = 20
+_MAX_CELLS = 30
 
 
 def proof_text(machine: Machine, proof: Proof) -> str:
@@ -79,10 +79,10 @@ def lemmas_text(proof: Proof) -> Iterator[str]:
     yield ""
     yield paragraph("Lemmas (invariants that are inductive together):", indent="  ")
     yield ""
-    for text in found[:_MOST_LEMMAS]:
+    for text in found[:_MAX_LEMMAS]:
         yield paragraph(f"  {text}", indent="      ")
-    if len(found) > _MOST_LEMMAS:
-        yield f"  and {len(found) - _MOST_LEMMAS} more (see --json)"
+    if len(found) > _MAX_LEMMAS:
+        yield f"  and {len(found) - _MAX_LEMMAS} more (see --json)"
 
 
 def blocked_text(proof: Proof) -> Iterator[str]:
@@ -109,9 +109,7 @@ def _what_blocks(claimed: Claimed) -> Iterator[str]:
     cells = [
         f"{name} = {str(value).lower() if isinstance(value, bool) else value}" for name, value in blocked.state.items()
     ]
-    shown = "; ".join(cells[:_MOST_CELLS]) + (
-        f"; and {len(cells) - _MOST_CELLS} more" if len(cells) > _MOST_CELLS else ""
-    )
+    shown = "; ".join(cells[:_MAX_CELLS]) + (f"; and {len(cells) - _MAX_CELLS} more" if len(cells) > _MAX_CELLS else "")
     yield paragraph(f"  {shown}", indent="    ")
 
 

@@ -22,7 +22,7 @@ from solver_placement.verification import Result, Verdict, verify
 from solver_placement.verification.deadlocked import deadlocked
 
 QUICK_FIX_SECONDS = 20.0
-MOST_EXPLAINED = 5
+MAX_EXPLAINED = 5
 """The number of pending gangs, oldest first, that get corrections."""
 
 
@@ -164,10 +164,10 @@ def _waiting(
     if (
         len(cluster.nodes) <= MAX_DETAILED_NODES
         and not placed.refusals
-        and features(placed.cluster) & RULES <= explain.KNOWS
+        and features(placed.cluster) & RULES <= explain.SUPPORTED_FEATURES
     ):
         explained = [app.name for app in gangs if app.name in greedy and app.name in left - stuck.keys()][
-            :MOST_EXPLAINED
+            :MAX_EXPLAINED
         ]
     for app in gangs:
         corrections = _corrections(placed, app.name, budget.place_seconds / 20) if app.name in explained else ()

@@ -16,7 +16,7 @@ from gangproof.render.placement import lacking
 from gangproof.render.text import percent
 from gangproof.render.witness import free, members, reasons
 from gangproof.review.actions import actions
-from gangproof.review.build import MOST_EXPLAINED, Review
+from gangproof.review.build import MAX_EXPLAINED, Review
 from gangproof.review.difference import Changes
 from gangproof.review.inventory import gang_table, node_table, queue_table
 from gangproof.review.pictures import gang_colours, node_pictures, quota_pictures, shown_resources, side_by_side
@@ -69,7 +69,7 @@ def render(review: Review, changed: Changes | None = None) -> str:
         version=version("gangproof"),
         own_policy=DEFAULT_POLICIES.get(review.subject.system.value) if placed.run else placed.policy,
         SOURCES=SOURCES,
-        MOST_EXPLAINED=MOST_EXPLAINED,
+        MAX_EXPLAINED=MAX_EXPLAINED,
         **{f.__name__: f for f in (percent, reasons, sample, describe, without_fix)},
         **{
             f.__name__: partial(f, system=cluster.system)

@@ -12,7 +12,7 @@ from typing import Final
 
 from specs._support.parameters import Parameter, ParameterError, check_known
 
-MOST_POINTS: Final = 100_000
+MAX_POINTS: Final = 100_000
 _RANGE: Final = re.compile(r"(-?\d{1,18})\.\.(-?\d{1,18})(?:\.\.(\d{1,18}))?", re.ASCII)
 
 
@@ -36,7 +36,7 @@ def read_grid(known: Sequence[Parameter], assignments: Sequence[str]) -> Grid:
     """The grid of ``apps=1..4``, ``quota=2..8..2``, ``policy=fifo,fair``. A name that is repeated gets more values.
 
     For a parameter that takes a tuple, ``3,2`` is one value. ParameterError for an unknown name, a value of the wrong
-    type, an empty range, or more than MOST_POINTS points.
+    type, an empty range, or more than MAX_POINTS points.
     """
     by_name = {p.name: p for p in known}
     values: dict[str, tuple[str, ...]] = {}
@@ -49,8 +49,8 @@ def read_grid(known: Sequence[Parameter], assignments: Sequence[str]) -> Grid:
         parts = [text] if tuple in parameter.kinds else text.split(",")
         more = [value_text(parameter.parse(each)) for part in parts for each in _expanded(name, part)]
         values[name] = tuple(dict.fromkeys([*values.get(name, ()), *more]))
-    if (count := math.prod(map(len, values.values()))) > MOST_POINTS:
-        raise ParameterError(f"the grid has {count:,} points; the maximum is {MOST_POINTS:,}")
+    if (count := math.prod(map(len, values.values()))) > MAX_POINTS:
+        raise ParameterError(f"the grid has {count:,} points; the maximum is {MAX_POINTS:,}")
     return Grid(values)
 
 
@@ -59,8 +59,8 @@ def _expanded(name: str, text: str) -> Iterator[str]:
     if found is None:
         return iter([text])
     first, last, step = map(int, found.groups("1"))
-    if step == 0 or not 0 < len(range(first, last + 1, step)) <= MOST_POINTS:
-        raise ParameterError(f"{name}: {text!r} is not a range FIRST..LAST[..STEP] with 1 to {MOST_POINTS:,} values")
+    if step == 0 or not 0 < len(range(first, last + 1, step)) <= MAX_POINTS:
+        raise ParameterError(f"{name}: {text!r} is not a range FIRST..LAST[..STEP] with 1 to {MAX_POINTS:,} values")
     return map(str, range(first, last + 1, step))
 
 

@@ -22,7 +22,7 @@ from model.conform.log import Record, Told
 from model.errors import FileError
 from model.language import Property
 
-MOST_MERGED: Final = 16
+MAX_MERGED: Final = 16
 """So many records may be of one step."""
 
 _Bucket: TypeAlias = dict[tuple[bytes, int], tuple[int, int]]
@@ -63,7 +63,7 @@ class Changes(Follower):
                 if not buckets[position]:
                     continue
                 layer = self._layer(buckets[position])
-            window = group[position : position + MOST_MERGED]
+            window = group[position : position + MAX_MERGED]
             layer = self._named(layer, window)
             new, steps = self._closed(layer)
             closed = both(layer, self.history.keep(new))
@@ -131,4 +131,4 @@ def stretches(records: Sequence[Record]) -> list[list[Record]]:
     return found
 
 
-__all__ = ["MOST_MERGED", "Changes", "stretches"]
+__all__ = ["MAX_MERGED", "Changes", "stretches"]

@@ -19,7 +19,7 @@ from model.explore.walks.stepper import Packed
 from model.language.types import SortType, domain_type
 from model.semantics import Fault, Instance, Semantics, State
 
-_MOST_STATES: Final = 200
+_MAX_STATES: Final = 200
 """So many candidates are looked at, of those that came first, for what comes nearest."""
 
 
@@ -122,7 +122,7 @@ class Teller:
             world: np.flatnonzero(self._steps.fitting(record.patterns, place.worlds[world], record.where)).tolist()
             for world in sorted(set(layer.worlds.tolist()))
         }
-        for row, world in list(zip(layer.states.tolist(), layer.worlds.tolist(), strict=True))[:_MOST_STATES]:
+        for row, world in list(zip(layer.states.tolist(), layer.worlds.tolist(), strict=True))[:_MAX_STATES]:
             state = unpack(row)
             for number in fitting[world]:
                 instance = self._semantics.instances[number]

@@ -28,7 +28,7 @@ from model.errors import FileError
 
 _HEADER: Final = {"unobserved", "observed", "names", "ties"}
 _RECORD: Final = {"action", "args", "state", "time", "gap", "forget", "end", "transient"}
-_MOST_CHARACTERS: Final = 1 << 20
+_MAX_CHARACTERS: Final = 1 << 20
 
 
 def parse_log(lines: Iterable[str], name: str) -> Log:
@@ -56,8 +56,8 @@ def parse_log(lines: Iterable[str], name: str) -> Log:
 
 
 def _object(text: str) -> Mapping[str, Any]:
-    if len(text) > _MOST_CHARACTERS:
-        raise ValueError(f"the line has {len(text):,} characters; the limit is {_MOST_CHARACTERS:,}")
+    if len(text) > _MAX_CHARACTERS:
+        raise ValueError(f"the line has {len(text):,} characters; the limit is {_MAX_CHARACTERS:,}")
     try:
         told = json.loads(text, parse_constant=_no_constant, parse_int=whole_number, object_pairs_hook=_once)
     except RecursionError:

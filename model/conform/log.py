@@ -14,7 +14,7 @@ Told: TypeAlias = "Value | list[object] | dict[str, object] | None"
 """A value as a log has it: as in the JSON of traces, where sets and channels are lists. None: nobody knows."""
 
 
-MOST_TIED: Final = 16
+MAX_TIED: Final = 16
 """So many records of one time are tried in every order."""
 
 
@@ -105,9 +105,9 @@ def groups(records: Sequence[Record]) -> list[list[Record]]:
             if alone:
                 found += [[r] for r in some]
                 continue
-            if len(some) > MOST_TIED:
+            if len(some) > MAX_TIED:
                 raise FileError(
-                    f"{some[0].where}: {len(some)} records share a timestamp, and at most {MOST_TIED} can be "
+                    f"{some[0].where}: {len(some)} records share a timestamp, and at most {MAX_TIED} can be "
                     """reordered; set "ties": "file" to keep the file's order"""
                 )
             found.append(some)

@@ -9,15 +9,15 @@ from typing import Final
 
 from model.errors import FileError
 
-_MOST_DIGITS: Final = 4000
+_MAX_DIGITS: Final = 4000
 _HALF: Final = re.compile(r"\\u[dD][89a-fA-F]")
 """How JSON writes half of a character beyond the first 65,536."""
 
 
 def whole_number(text: str) -> int:
     """The number; ValueError for one that is longer than Python reads."""
-    if len(text) > _MOST_DIGITS:
-        raise ValueError(f"a number has {len(text):,} digits; the limit is {_MOST_DIGITS:,}")
+    if len(text) > _MAX_DIGITS:
+        raise ValueError(f"a number has {len(text):,} digits; the limit is {_MAX_DIGITS:,}")
     return int(text)
 
 

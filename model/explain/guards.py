@@ -17,7 +17,7 @@ from model.semantics import Environment, Fault, Instance, Semantics, State
 from model.trace import Value, named_state, show
 
 _COMPARISONS = ("==", "!=", "<", "<=", ">", ">=")
-_MOST_PARTS = 12
+_MAX_PARTS = 12
 
 
 @dataclass(frozen=True, slots=True)
@@ -155,7 +155,7 @@ class _Teller:
     def part(self, expr: Expr, env: Environment) -> Part:
         """``expr`` with its value and what that comes from."""
         inside = [self.part(e, inner) for e, inner in self._below(expr, env)]
-        shown = tuple(inside[:_MOST_PARTS])
+        shown = tuple(inside[:_MAX_PARTS])
         value = self._wording.value(expr, self._raw(expr, env))
         return Part(self._wording.text(expr, env), value, shown, len(inside) - len(shown), self._compared(expr, env))
 

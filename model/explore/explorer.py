@@ -24,7 +24,7 @@ from model.explore.search.saving import Saving
 from model.explore.search.search import Occurrence, Search
 from model.explore.search.spill import Spill
 from model.explore.traces.recover import Recovery
-from model.explore.traces.simplest import MOST_BEFORE_GOAL, MOST_STATES
+from model.explore.traces.simplest import MAX_BEFORE_GOAL, MAX_STATES
 from model.language import Machine, Property, PropertyKind
 from model.lowering.lower import BUILT_IN_EVENTS, Event, EventKind
 from model.trace import in_steps
@@ -125,7 +125,7 @@ class Exploration:
             read(resume, self.search)
         self.search.run()
         self._budget = Budget(self.search)
-        self._recovery = Recovery(self.search, 0 if any_traces else MOST_STATES, self._budget)
+        self._recovery = Recovery(self.search, 0 if any_traces else MAX_STATES, self._budget)
         properties = tuple(map(self._property, machine.properties)) + tuple(
             self._universal(event.name, event.kind.value, event.kind, []) for event in BUILT_IN_EVENTS
         )
@@ -254,7 +254,7 @@ class Exploration:
             if out is not None and depth > _SHORT_RUN:
                 unlooked = f"the trace was not built: {out}"
                 return PropertyVerdict(p.name, p.kind.value, Outcome.HOLDS, how, None, unlooked)
-            trace, _, note = self._recovery.simple_trace(found, Event(EventKind.SOMETIMES, p.name), MOST_BEFORE_GOAL)
+            trace, _, note = self._recovery.simple_trace(found, Event(EventKind.SOMETIMES, p.name), MAX_BEFORE_GOAL)
             return PropertyVerdict(p.name, p.kind.value, Outcome.HOLDS, how, trace, note)
         how = f"not reached in {self._all_states()}"
         return self._undecided(p.name, p.kind.value) or PropertyVerdict(p.name, p.kind.value, Outcome.VACUOUS, how)

@@ -14,10 +14,10 @@ import numpy as np
 from numpy.typing import NDArray
 
 from model.language import Machine, SpecError, describe_domain
-from model.lowering.lower import MOST_IN_ALL
+from model.lowering.lower import MAX_IN_ALL
 
-MOST_WORDS = 32
-INSTANCES = MOST_IN_ALL
+MAX_WORDS = 32
+INSTANCES = MAX_IN_ALL
 INSTANCE_BITS = (INSTANCES - 1).bit_length()
 """A step's record has so many bits for the number of the instance that led to it."""
 _WORD = 64
@@ -85,13 +85,13 @@ def layout_of(machine: Machine) -> Layout:
             used.append(0)
         fields.append(Field(word, used[word], bits, values.start, size))
         used[word] += bits
-        if len(used) > MOST_WORDS:
+        if len(used) > MAX_WORDS:
             raise SpecError(
-                f"{machine.name}: a state takes more than {MOST_WORDS} words of 64 bits, the limit of the "
+                f"{machine.name}: a state takes more than {MAX_WORDS} words of 64 bits, the limit of the "
                 f"explorer; {machine.show_cell(cell)} is the first cell that does not fit",
                 cell.variable.at,
             )
     return Layout(tuple(fields), len(used))
 
 
-__all__ = ["INSTANCES", "INSTANCE_BITS", "MOST_WORDS", "Field", "Layout", "layout_of"]
+__all__ = ["INSTANCES", "INSTANCE_BITS", "MAX_WORDS", "Field", "Layout", "layout_of"]

@@ -29,15 +29,15 @@ from model.query import Query, member, read_query
 from model.semantics import Semantics
 from model.trace import Value, named_state
 
-MOST_STATES = 100_000
+MAX_STATES = 100_000
 """Of a graph for networkx, which takes some kilobytes a state."""
-MOST_MERGED_STATES = 20_000_000
-MOST_NODES = 400
+MAX_MERGED_STATES = 20_000_000
+MAX_NODES = 400
 """Of a merged graph: what is larger nobody can read."""
 _PART = 1 << 16
 
 
-def state_graph(machine: Machine, max_states: int = MOST_STATES) -> nx.MultiDiGraph:
+def state_graph(machine: Machine, max_states: int = MAX_STATES) -> nx.MultiDiGraph:
     """All reachable states, numbered from 0 in breadth-first order, and all steps between them.
 
     Nodes have ``state`` (cell name to value), ``raw`` (as in ``machine.cells()``), ``distance`` (steps from the start),
@@ -143,8 +143,8 @@ class Merged:
 def merged_graphs(
     machine: Machine,
     projections: Sequence[Sequence[Query]],
-    max_states: int = MOST_MERGED_STATES,
-    max_nodes: int = MOST_NODES,
+    max_states: int = MAX_MERGED_STATES,
+    max_nodes: int = MAX_NODES,
     progress: Callable[[Progress], None] | None = None,
 ) -> list[Merged]:
     """For each projection, some expressions taken together, the graph merged by it, from one exploration.
@@ -293,8 +293,8 @@ class _Merging:
 
 
 __all__ = [
-    "MOST_NODES",
-    "MOST_STATES",
+    "MAX_NODES",
+    "MAX_STATES",
     "Edge",
     "GraphTooLarge",
     "Merged",

@@ -25,24 +25,22 @@ from model.language.walking import free_symbols, levels, walk
 if TYPE_CHECKING:
     from model.language.machine import Action, Machine
 
-MOST_ELEMENTS = 1_000
-MOST_CELLS = 10_000
-MOST_INSTANCES = 1_000_000
-MOST_INITIAL = 10_000_000
-MOST_LEVELS = 200
+MAX_ELEMENTS = 1_000
+MAX_CELLS = 10_000
+MAX_INSTANCES = 1_000_000
+MAX_INITIAL = 10_000_000
+MAX_LEVELS = 200
 _COUNTED = re.compile(r" x\d+$")
 
 
 def element_names(sort: type[Sort], size: object, names: Sequence[object] | None) -> tuple[str, ...]:
     """The names of a sort's elements, checked: all different, and such that a cell's name can be read back."""
     if names is None:
-        if type(size) not in (int, Size) or not within((size,), 1, MOST_ELEMENTS):
-            raise SpecError(
-                f"{sort.__name__}: size must be an integer from 1 to {MOST_ELEMENTS}, not {size!r}", where()
-            )
+        if type(size) not in (int, Size) or not within((size,), 1, MAX_ELEMENTS):
+            raise SpecError(f"{sort.__name__}: size must be an integer from 1 to {MAX_ELEMENTS}, not {size!r}", where())
         return names_of(sort.__name__.lower(), size)
-    if isinstance(names, str) or not 1 <= len(names) <= MOST_ELEMENTS:
-        raise SpecError(f"{sort.__name__}: names must be a list of 1 to {MOST_ELEMENTS} names, not {names!r}", where())
+    if isinstance(names, str) or not 1 <= len(names) <= MAX_ELEMENTS:
+        raise SpecError(f"{sort.__name__}: names must be a list of 1 to {MAX_ELEMENTS} names, not {names!r}", where())
     if (size is not None and size != len(names)) or len(set(names)) != len(names):
         raise SpecError(f"{sort.__name__}: names must be distinct, one per element, not {list(names)!r}", where())
     checked: list[str] = []
@@ -112,8 +110,8 @@ def check_action(machine: Machine, action: Action) -> None:
     count = 1
     for symbol in action.symbols:
         count *= len(machine.values(symbol.domain))
-    if count > MOST_INSTANCES:
-        raise SpecError(f"action {action.name} has {count:,} instances, more than {MOST_INSTANCES:,}", action.at)
+    if count > MAX_INSTANCES:
+        raise SpecError(f"action {action.name} has {count:,} instances, more than {MAX_INSTANCES:,}", action.at)
     bound = frozenset(s.uid for s in action.symbols)
     for guard in action.guards:
         check_expression(machine, action.name, guard.condition, bound, guard.at)
@@ -154,7 +152,7 @@ def _check_conflicts(machine: Machine, action: Action) -> None:
 
 def check_expression(machine: Machine, owner: str, expr: Expr, bound: frozenset[int], at: Location) -> None:
     """Every symbol is bound, every sort declared, all is of this machine, and ``<`` only on ordered sorts."""
-    if levels(expr) > MOST_LEVELS:
+    if levels(expr) > MAX_LEVELS:
         raise SpecError(f"{owner}: the expression is nested too deeply; combine values with sum_, all_, any_", at)
     parts = list(walk(expr))
     for symbol in free_symbols(expr, bound):
@@ -221,9 +219,9 @@ def check_whole(machine: Machine) -> None:
     for variable in machine.variables:
         for _, one_of in machine.initial_choices(variable):
             combinations *= len({Const(v).raw for v in one_of.values})
-            if combinations > MOST_INITIAL:
+            if combinations > MAX_INITIAL:
                 counted = f"combinations of initial values, counted up to {variable.name}"
-                raise SpecError(f"{machine.name}: more than {MOST_INITIAL:,} {counted}", variable.at)
+                raise SpecError(f"{machine.name}: more than {MAX_INITIAL:,} {counted}", variable.at)
 
 
 def check_initial(machine: Machine, variable: VariableBase) -> None:
@@ -243,8 +241,8 @@ def check_initial(machine: Machine, variable: VariableBase) -> None:
 def check_cells(machine: Machine, name: str, sorts: tuple[type[Sort], ...]) -> None:
     """A variable with these sorts still leaves a state of a size that engines can hold."""
     cells = sum(_size(machine, v.sorts) for v in machine.variables) + _size(machine, sorts)
-    if cells > MOST_CELLS:
-        raise SpecError(f"{name}: a state of {cells:,} values, more than {MOST_CELLS:,}", where())
+    if cells > MAX_CELLS:
+        raise SpecError(f"{name}: a state of {cells:,} values, more than {MAX_CELLS:,}", where())
 
 
 def _size(machine: Machine, sorts: tuple[type[Sort], ...]) -> int:

@@ -18,10 +18,10 @@ from model.lowering.grounding import Environment, Grounder
 from model.lowering.intervals import Facts
 from model.semantics import Semantics
 
-MOST_INSTANCES = 50_000
-MOST_IN_ALL = 1 << 20
+MAX_INSTANCES = 50_000
+MAX_IN_ALL = 1 << 20
 """Instances of all actions together; a record of a step holds their number in a few bits."""
-MOST_LIVE = 64
+MAX_LIVE = 64
 
 
 class EventKind(enum.Enum):
@@ -162,8 +162,8 @@ class _Lowering:
     def _live_claims(self) -> Iterator[LiveClaim]:
         machine, ground = self.machine, self.grounder.ground
         live = [p for p in machine.properties if p.kind.is_liveness]
-        if len(live) > MOST_LIVE:
-            raise SpecError(f"at most {MOST_LIVE} liveness properties can be explored", live[MOST_LIVE].at)
+        if len(live) > MAX_LIVE:
+            raise SpecError(f"at most {MAX_LIVE} liveness properties can be explored", live[MAX_LIVE].at)
         for p in live:
             for env in self.grounder.bindings(p.parameters, {}):
                 shown = ", ".join(f"{q.name} = {machine.show(q.domain, env[q.uid])}" for q in p.parameters)
@@ -177,17 +177,17 @@ class _Lowering:
             for symbol in action.symbols:
                 values = self.machine.values(symbol.domain)
                 count *= values.stop - values.start
-            if count > MOST_INSTANCES:
+            if count > MAX_INSTANCES:
                 raise SpecError(
                     f"{action.name} has {count} instances (combinations of arguments and choices); "
-                    f"at most {MOST_INSTANCES} can be explored",
+                    f"at most {MAX_INSTANCES} can be explored",
                     action.at,
                 )
             in_all += count
-            if in_all > MOST_IN_ALL:
+            if in_all > MAX_IN_ALL:
                 raise SpecError(
                     f"with {action.name} the actions have {in_all:,} instances (combinations of arguments and "
-                    f"choices); at most {MOST_IN_ALL:,} can be explored",
+                    f"choices); at most {MAX_IN_ALL:,} can be explored",
                     action.at,
                 )
 
@@ -354,9 +354,9 @@ def _flat(parts: list[Node]) -> list[Node]:
 
 __all__ = [
     "BUILT_IN_EVENTS",
-    "MOST_INSTANCES",
-    "MOST_IN_ALL",
-    "MOST_LIVE",
+    "MAX_INSTANCES",
+    "MAX_IN_ALL",
+    "MAX_LIVE",
     "Event",
     "EventKind",
     "Instance",

@@ -7,7 +7,7 @@ from dataclasses import dataclass, replace
 from typing import Final, TypeVar
 
 from model.language import Machine
-from model.limits import MOST_ATOMS, MOST_K
+from model.limits import MAX_ATOMS, MAX_K
 from model.proof import Claimed, Method
 from model.prove.any_size.wording import atoms_in
 from model.verdict import Outcome
@@ -19,8 +19,8 @@ T = TypeVar("T", bound=Hashable)
 class Limits:
     """The largest proof that is accepted: an induction of depth ``k``, and an invariant of ``atoms`` comparisons."""
 
-    k: int = MOST_K
-    atoms: int | None = MOST_ATOMS
+    k: int = MAX_K
+    atoms: int | None = MAX_ATOMS
 
     def judged(self, claimed: Claimed) -> Claimed:
         """``claimed``, or UNKNOWN if its proof exceeds these limits."""

@@ -24,7 +24,7 @@ from model.prove.arithmetic import Formula
 from model.prove.encoding import Encoding
 from model.semantics import Semantics
 
-MOST_PAIRS: Final = 20_000
+MAX_PAIRS: Final = 20_000
 """Of instances that could change places; where there are more, none is demanded to."""
 
 
@@ -77,7 +77,7 @@ def _independent(program: Program, check: Callable[[], None]) -> dict[int, list[
         ]
         if others:
             found[place] = others
-    return found if sum(map(len, found.values())) <= MOST_PAIRS else {}
+    return found if sum(map(len, found.values())) <= MAX_PAIRS else {}
 
 
 def _reads(instance: Instance) -> frozenset[int]:
@@ -120,4 +120,4 @@ def _symmetry(machine: Machine) -> Symmetry | None:
         return None
 
 
-__all__ = ["MOST_PAIRS", "Orderings"]
+__all__ = ["MAX_PAIRS", "Orderings"]

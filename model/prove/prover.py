@@ -14,7 +14,7 @@ from model.explore import Exploration
 from model.language import Machine, PropertyKind, SpecError
 from model.language.partial import with_definedness
 from model.language.properties import BUILT_IN
-from model.limits import LENGTH, MOST_K, SAMPLES
+from model.limits import LENGTH, MAX_K, SAMPLES
 from model.lowering.lower import Event, EventKind, Program, lower
 from model.proof import Blocked, Claimed, Lemma, Method, Proof
 from model.prove.bounded import Search
@@ -45,7 +45,7 @@ def prove(
     machine: Machine,
     *,
     properties: Collection[str] = (),
-    most_k: int = MOST_K,
+    most_k: int = MAX_K,
     length: int = LENGTH,
     strengthen: bool = True,
     samples: int = SAMPLES,

@@ -28,7 +28,7 @@ from model.language.variables import Scalar, VariableBase
 from model.lowering.grounding import Grounder
 from model.query.holders import Holders, is_empty, listed, subscripted
 
-_MOST_CHARACTERS = 10_000
+_MAX_CHARACTERS = 10_000
 _ARITHMETIC: Final[Mapping[type[ast.AST], str]] = {ast.Add: "+", ast.Sub: "-", ast.Mult: "*"}
 _DIVISION: Final[Mapping[type[ast.AST], str]] = {ast.FloorDiv: "//", ast.Mod: "%"}
 _LOGIC: Final[Mapping[type[ast.AST], str]] = {ast.BitAnd: "&", ast.BitOr: "|", ast.And: "&", ast.Or: "|"}
@@ -90,8 +90,8 @@ def read_queries(machine: Machine, text: str) -> list[Query]:
 
 def parsed(text: str) -> ast.expr:
     """The tree of ``text``, which is not executed. QueryError if it is none."""
-    if len(text) > _MOST_CHARACTERS:
-        raise QueryError(f"an expression has at most {_MOST_CHARACTERS:,} characters, found {len(text):,}")
+    if len(text) > _MAX_CHARACTERS:
+        raise QueryError(f"an expression has at most {_MAX_CHARACTERS:,} characters, found {len(text):,}")
     try:
         return ast.parse(text.strip(), mode="eval").body
     except SyntaxError as error:

@@ -6,7 +6,7 @@ label per tier, so every system's topology is the same rule. `features` lets an 
 
 from reference.cluster.cluster import Cluster, DisruptionBudget, RunningPod
 from reference.cluster.gang import NOBODY, Application, CompositeGroup, GangStyle, TaskGroup, User
-from reference.cluster.neighbours import ALONE, HostPort, Neighbours, PodAffinityTerm, SpreadConstraint
+from reference.cluster.neighbours import ALONE, HostPort, InterPodConstraints, PodAffinityTerm, SpreadConstraint
 from reference.cluster.node import (
     ANYWHERE,
     Constraints,
@@ -43,7 +43,7 @@ __all__ = [
     "Limit",
     "User",
     "NOBODY",
-    "Neighbours",
+    "InterPodConstraints",
     "Node",
     "NodeType",
     "Operator",

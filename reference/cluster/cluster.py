@@ -8,7 +8,7 @@ from dataclasses import dataclass, field, replace
 from typing import Final
 
 from reference.cluster.gang import NOBODY, Application, TaskGroup, User
-from reference.cluster.neighbours import ALONE, Neighbours, Selector
+from reference.cluster.neighbours import ALONE, InterPodConstraints, Selector
 from reference.cluster.node import ANYWHERE, DEVICE, Constraints, Node
 from reference.cluster.node_type import NodeType
 from reference.cluster.queue import QueueTree
@@ -18,7 +18,7 @@ from reference.cluster.settings import Settings
 from reference.cluster.status import GangState, GangStatus, Lifetime, required_pods
 from reference.cluster.topology import Topology
 
-MOST_LEVELS: Final = 50
+MAX_LEVELS: Final = 50
 """Composite groups inside each other, beyond which a cluster is refused."""
 
 
@@ -38,7 +38,7 @@ class RunningPod:
     application: str = ""
     task_group: str = ""
     priority: int = 0
-    neighbours: Neighbours = ALONE
+    neighbours: InterPodConstraints = ALONE
     namespace: str = ""
     constraints: Constraints = ANYWHERE
     user: User = NOBODY
@@ -236,11 +236,11 @@ def _composite_problems(app: Application, groups: set[str]) -> Iterator[str]:
             parents.setdefault(child, composite.name)
     for composite in app.composites:
         above, levels = composite.name, 1
-        while above in parents and levels <= MOST_LEVELS:
+        while above in parents and levels <= MAX_LEVELS:
             above, levels = parents[above], levels + 1
             if above == composite.name:
                 yield f": composite group {composite.name!r} is inside itself"
                 return
-        if levels > MOST_LEVELS:
-            yield f": composite group {composite.name!r} is more than {MOST_LEVELS} levels deep"
+        if levels > MAX_LEVELS:
+            yield f": composite group {composite.name!r} is more than {MAX_LEVELS} levels deep"
             return

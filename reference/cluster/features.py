@@ -14,7 +14,7 @@ from dataclasses import replace
 from reference.cluster.cluster import Cluster
 from reference.cluster.flavor_quota import needs_flavors
 from reference.cluster.gang import Application, TaskGroup
-from reference.cluster.neighbours import ALONE, Neighbours, PodAffinityTerm
+from reference.cluster.neighbours import ALONE, InterPodConstraints, PodAffinityTerm
 from reference.cluster.node import Operator
 from reference.cluster.queue import Queue, QueueTree
 from reference.cluster.reasons import Caveat
@@ -250,7 +250,7 @@ def _plain_gang(app: Application, lost: frozenset[Feature]) -> Application:
     )
 
 
-def _fewer(neighbours: Neighbours, lost: frozenset[Feature]) -> Neighbours:
+def _fewer(neighbours: InterPodConstraints, lost: frozenset[Feature]) -> InterPodConstraints:
     """Without what is lost; where nothing is left to be known of others, without labels."""
     if Feature.POD_AFFINITY in lost:
         neighbours = replace(neighbours, affinity=(), anti_affinity=(), host_ports=())

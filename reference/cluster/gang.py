@@ -13,7 +13,7 @@ import functools
 from dataclasses import dataclass
 from typing import Final
 
-from reference.cluster.neighbours import ALONE, Neighbours
+from reference.cluster.neighbours import ALONE, InterPodConstraints
 from reference.cluster.node import ANYWHERE, Constraints
 from reference.cluster.resources import PODS, Resources, total
 from reference.cluster.topology import TopologyConstraint
@@ -59,7 +59,7 @@ class TaskGroup:
     constraints: Constraints = ANYWHERE
     size: int | None = None
     topology: tuple[TopologyConstraint, ...] = ()
-    neighbours: Neighbours = ALONE
+    neighbours: InterPodConstraints = ALONE
     role: str = ""
     """The role's name if its pods differ and are split into several task groups. Otherwise empty."""
     priority: int | None = None

@@ -57,7 +57,7 @@ class HostPort:
 
 
 @dataclass(frozen=True, slots=True)
-class Neighbours:
+class InterPodConstraints:
     """``labels`` are the pod's own, as pairs sorted by key.
 
     Each term of ``affinity`` needs a pod that all of them select in its domain, unless the pod itself is the first of
@@ -85,4 +85,4 @@ class Neighbours:
         return bool(self.affinity or self.anti_affinity or self.spread or self.host_ports)
 
 
-ALONE = Neighbours()
+ALONE = InterPodConstraints()

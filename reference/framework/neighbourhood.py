@@ -13,7 +13,7 @@ from reference.cluster import (
     Cluster,
     Constraints,
     HostPort,
-    Neighbours,
+    InterPodConstraints,
     Node,
     Operator,
     PodAffinityTerm,
@@ -31,7 +31,7 @@ HARD_POD_AFFINITY_WEIGHT: Final = 1
 """The score that a bound pod's required affinity term gives to the pods that it selects."""
 
 
-def selects(selector: Selector, pod: Neighbours) -> bool:
+def selects(selector: Selector, pod: InterPodConstraints) -> bool:
     """Return whether ``selector`` matches the pod's labels."""
     return _matches(selector, pod.labels)
 
@@ -41,7 +41,7 @@ def _matches(selector: Selector, labels: Labels) -> bool:
     return all(requirement.matches(by_key) for requirement in selector)
 
 
-def company(pod: Neighbours) -> list[Selector]:
+def company(pod: InterPodConstraints) -> list[Selector]:
     """Return the selectors of the pods whose arrival can make a node feasible for this pod."""
     return [term.selector for term in pod.affinity] + [each.selector for each in pod.spread]
 
@@ -70,7 +70,7 @@ class TermIndex:
             self._terms.append(term)
         _count(where, node, weight)
 
-    def selecting(self, pod: Neighbours) -> list[tuple[str, dict[str, int]]]:
+    def selecting(self, pod: InterPodConstraints) -> list[tuple[str, dict[str, int]]]:
         """Return the topology key and the weights by node of each term that selects ``pod``."""
         if not self._terms:
             return []
@@ -101,7 +101,7 @@ class Neighbourhood:
         """Return the index of all bound pods of ``cluster``, running and foreign."""
         return cls(cluster.nodes, (*cluster.running, *cluster.foreign))
 
-    def change(self, node: str, pod: Neighbours, count: int, is_terminating: bool = False) -> None:
+    def change(self, node: str, pod: InterPodConstraints, count: int, is_terminating: bool = False) -> None:
         """Add ``count`` pods to ``node``, or remove them if it is negative."""
         key = pod.labels, is_terminating
         where = self._pods.get(key)
@@ -125,7 +125,9 @@ class Neighbourhood:
                 where.pop(node, None)
         del self.nodes[node]
 
-    def filter(self, pod: Neighbours, constraints: Constraints, within: Container[str] | None = None) -> Filter | None:
+    def filter(
+        self, pod: InterPodConstraints, constraints: Constraints, within: Container[str] | None = None
+    ) -> Filter | None:
         """Run PreFilter. The result is valid until the next change, and None if no bound pod matters to ``pod``.
 
         ``within`` hides all other nodes and their pods.
@@ -134,7 +136,7 @@ class Neighbourhood:
             return Filter(self, pod, constraints, within)
         return None
 
-    def affects_score(self, pod: Neighbours) -> bool:
+    def affects_score(self, pod: InterPodConstraints) -> bool:
         """Return whether the InterPodAffinity or PodTopologySpread score of ``pod`` can differ between nodes."""
         return bool(pod.preferred or pod.preferred_spread or self.preferences.selecting(pod))
 
@@ -192,7 +194,11 @@ class Filter:
     """The nodes and topology domains that the bound pods leave open to one pod."""
 
     def __init__(
-        self, around: Neighbourhood, pod: Neighbours, constraints: Constraints, within: Container[str] | None = None
+        self,
+        around: Neighbourhood,
+        pod: InterPodConstraints,
+        constraints: Constraints,
+        within: Container[str] | None = None,
     ) -> None:
         self._pod = pod
         self._ports_taken = {

@@ -8,7 +8,7 @@ from collections import Counter
 from collections.abc import Container, Iterable, Sequence
 from typing import Final
 
-from reference.cluster import Constraints, Neighbours, Node, TaintEffect, Toleration
+from reference.cluster import Constraints, InterPodConstraints, Node, TaintEffect, Toleration
 from reference.framework.neighbourhood import Neighbourhood
 
 MAX_SCORE: Final = 100
@@ -74,7 +74,7 @@ def normalised(raw: int, most: int, reverse: bool) -> int:
 
 
 def pod_affinity_scores(
-    around: Neighbourhood, pod: Neighbours, feasible: Sequence[Node], within: Container[str] | None = None
+    around: Neighbourhood, pod: InterPodConstraints, feasible: Sequence[Node], within: Container[str] | None = None
 ) -> list[int]:
     """Score InterPodAffinity: the pod's preferred terms, and the terms of bound pods that select it."""
     weights: Counter[tuple[str, str | None]] = Counter()
@@ -93,7 +93,7 @@ def pod_affinity_scores(
 
 def topology_spread_scores(
     around: Neighbourhood,
-    pod: Neighbours,
+    pod: InterPodConstraints,
     constraints: Constraints,
     feasible: Sequence[Node],
     within: Container[str] | None = None,

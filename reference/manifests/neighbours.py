@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from typing import Final
 
-from reference.cluster.neighbours import HostPort, Neighbours, PodAffinityTerm, Selector, SpreadConstraint
+from reference.cluster.neighbours import HostPort, InterPodConstraints, PodAffinityTerm, Selector, SpreadConstraint
 from reference.cluster.node import Operator, Requirement
 from reference.manifests.constraints import read_requirement, read_weight
 from reference.manifests.metadata import texts
@@ -26,7 +26,7 @@ _NOBODY: Final = Requirement(NAMESPACE, Operator.IN, ())
 
 def read_neighbours(
     members: Mapping[str, Field], labels: Mapping[str, str], namespace: str, namespaces: Namespaces | None = None
-) -> Neighbours:
+) -> InterPodConstraints:
     """Read the ``members`` of a pod spec or a task group. Host ports are read by ``read_host_ports``."""
     own = {**labels, NAMESPACE: namespace}
     known = namespaces or {namespace: {NAMESPACE_NAME: namespace}}
@@ -44,7 +44,7 @@ def read_neighbours(
     for each in spread.elements() if spread else ():
         is_soft = each.optional("whenUnsatisfiable", Field.string, "") == "ScheduleAnyway"
         (soft if is_soft else hard).append(_spread(each, own))
-    return Neighbours(
+    return InterPodConstraints(
         tuple(sorted(own.items())),
         tuple(required[1]),
         tuple(required[-1]),
@@ -76,7 +76,7 @@ def read_label_selector(selector: Field | None) -> Selector:
     return (*equal, *map(read_requirement, selector.list_of("matchExpressions")))
 
 
-def selected_keys(rules: Neighbours) -> Iterator[str]:
+def selected_keys(rules: InterPodConstraints) -> Iterator[str]:
     """Yield the label keys that the selectors of ``rules`` read."""
     terms = (*rules.affinity, *rules.anti_affinity, *(term for _, term in rules.preferred))
     selectors = [each.selector for each in terms] + [each.selector for each in (*rules.spread, *rules.preferred_spread)]

@@ -10,7 +10,16 @@ from typing import Final
 
 import msgspec
 
-from reference.cluster import ALONE, ANYWHERE, Constraints, HostPort, Neighbours, Operator, Requirement, Resources
+from reference.cluster import (
+    ALONE,
+    ANYWHERE,
+    Constraints,
+    HostPort,
+    InterPodConstraints,
+    Operator,
+    Requirement,
+    Resources,
+)
 from reference.manifests.constraints import NODE_NAME, read_constraints
 from reference.manifests.index import Index
 from reference.manifests.metadata import texts
@@ -31,7 +40,7 @@ class Shape:
 
     request: Resources
     constraints: Constraints = ANYWHERE
-    neighbours: Neighbours = ALONE
+    neighbours: InterPodConstraints = ALONE
     priority: int | None = None
 
     def at(self, constraints: Constraints) -> Shape:
@@ -54,7 +63,7 @@ class Shapes:
         self._shapes: dict[Pod, Shape] = {}
         self._requests: dict[bytes, tuple[Resources, tuple[HostPort, ...]]] = {}
         self._constraints: dict[bytes, Constraints] = {}
-        self._neighbours: dict[bytes, Neighbours] = {}
+        self._neighbours: dict[bytes, InterPodConstraints] = {}
 
     def of(self, pod: Pod) -> Shape:
         """Return the shape of a pod."""

@@ -14,7 +14,7 @@ from reference.manifests.gangs import Part
 from reference.manifests.notices import Notices
 from reference.parsing.document import Field
 
-MOST_SLICES = 10_000
+MAX_SLICES = 10_000
 
 
 @dataclass(frozen=True, slots=True)
@@ -29,8 +29,8 @@ class Slices:
 def slice_part(part: Part, slices: Slices, notices: Notices, place: Field) -> tuple[list[Part], CompositeGroup]:
     """The slices as parts, and the composite of them, which keeps the name of the part and its own topology."""
     count = part.size // slices.size
-    if count > MOST_SLICES:
-        raise place.invalid(f"{count:,} slices exceed the limit of {MOST_SLICES:,}")
+    if count > MAX_SLICES:
+        raise place.invalid(f"{count:,} slices exceed the limit of {MAX_SLICES:,}")
     if part.least < slices.least * slices.size:
         text = f"the required slices raise the minimum of {part.name!r} to {slices.least * slices.size} pods"
         notices.add(place, text, "slices above minimum")

@@ -18,7 +18,7 @@ POLICIES: Final[Mapping[str, Scheduler]] = RegistryView(
     lambda policy: policy.schedule, ("yunikorn", "yunikorn-current", "volcano", "kubernetes")
 )
 """The policies that are bound to a spec."""
-KNOWS: Final[Mapping[str, frozenset[Feature]]] = RegistryView(lambda policy: policy.features, POLICIES)
+SUPPORTED_FEATURES: Final[Mapping[str, frozenset[Feature]]] = RegistryView(lambda policy: policy.features, POLICIES)
 """The features that each of ``POLICIES`` supports."""
 
 
@@ -32,4 +32,4 @@ def schedule(cluster: Cluster, policy: str = "yunikorn", **options: object) -> S
     return chosen.schedule(cluster, **options)
 
 
-__all__ = ["KNOWS", "POLICIES", "LogEntry", "ScheduleResult", "Scheduler", "schedule"]
+__all__ = ["SUPPORTED_FEATURES", "POLICIES", "LogEntry", "ScheduleResult", "Scheduler", "schedule"]

@@ -12,7 +12,7 @@ from dataclasses import dataclass, replace
 from reference.cluster import Cluster, Node
 from reference.cluster.features import RULES, Feature, gang_features, refuse
 from reference.errors import InputError
-from reference.schedulers.limits import MOST_PODS
+from reference.schedulers.limits import MAX_PODS
 from reference.simulation.autoscaler import Autoscaler
 from reference.simulation.clock import Happening, Rank
 from reference.simulation.gangs import Gangs, OfAttempt
@@ -24,7 +24,7 @@ from reference.simulation.settings import Settings
 from reference.simulation.summary import summarise
 from reference.simulation.workload import NodeChange, Workload
 
-_MOST_CYCLES = 1_000_000
+_MAX_CYCLES = 1_000_000
 """A scheduler that does not reach a stable state at one instant is stopped here."""
 
 
@@ -55,8 +55,8 @@ def simulate(
     for problem in workload.problems(cluster):
         raise InputError(problem.text, problem.EXPECTED, where=f"trace: {problem.where}")
     for job in workload.jobs:
-        if (pods := sum(group.most for group in job.application.task_groups)) > MOST_PODS:
-            raise InputError(f"{pods:,} pods", f"at most {MOST_PODS:,} in a gang", where=f"job {job.name!r}")
+        if (pods := sum(group.most for group in job.application.task_groups)) > MAX_PODS:
+            raise InputError(f"{pods:,} pods", f"at most {MAX_PODS:,} in a gang", where=f"job {job.name!r}")
     return _Simulation(cluster, workload, scheduler, settings or Settings(), autoscaler).run()
 
 
@@ -144,7 +144,7 @@ class _Simulation(Gangs):
 
     def _cycle(self) -> None:
         """The scheduler works until it changes nothing more."""
-        for _ in range(_MOST_CYCLES):
+        for _ in range(_MAX_CYCLES):
             changes = self.scheduler.cycle(self.now)
             if not changes:
                 break

@@ -24,8 +24,8 @@ from reference.cluster import (
     Application,
     Cluster,
     CompositeGroup,
+    InterPodConstraints,
     Limit,
-    Neighbours,
     Node,
     NodeType,
     Operator,
@@ -183,12 +183,12 @@ def _with_topology(draw: st.DrawFn, group: TaskGroup, features: frozenset[Featur
     return replace(group, topology=_near(draw, features), neighbours=_neighbours(draw, features))
 
 
-def _neighbours(draw: st.DrawFn, features: frozenset[Feature]) -> Neighbours:
+def _neighbours(draw: st.DrawFn, features: frozenset[Feature]) -> InterPodConstraints:
     """Labels, and about one demand in two."""
     if not features & {Feature.POD_AFFINITY, Feature.SPREAD}:
         return ALONE
     labels, kind, key, selector = draw(_POD_LABELS), draw(_UP_TO_NINE), draw(_POD_KEYS), draw(_SELECTORS)
-    made = Neighbours(tuple(sorted(labels.items())))
+    made = InterPodConstraints(tuple(sorted(labels.items())))
     if Feature.POD_AFFINITY in features and kind in (1, 2):
         return replace(made, affinity=(PodAffinityTerm(key, selector),))
     if Feature.POD_AFFINITY in features and kind in (3, 4):

@@ -14,7 +14,7 @@ from reference.cluster import (
     ANYWHERE,
     Cluster,
     Constraints,
-    Neighbours,
+    InterPodConstraints,
     Node,
     PodAffinityTerm,
     Requirement,
@@ -33,7 +33,7 @@ class Pods:
     where: str
     node: Node
     count: int
-    neighbours: Neighbours
+    neighbours: InterPodConstraints
     constraints: Constraints = ANYWHERE
     is_terminating: bool = False
 

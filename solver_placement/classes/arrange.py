@@ -7,10 +7,10 @@ from collections import Counter
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
-MOST_STEPS = 20_000
+MAX_STEPS = 20_000
 """Steps after which the search for an arrangement gives up."""
 
-MOST_SHARES = 400
+MAX_SHARES = 400
 """Shares beyond which it gives up at once: each is a level of recursion."""
 
 
@@ -30,7 +30,7 @@ class Devices:
 
 
 class GaveUp(Exception):
-    """Whether the shares fit was not found out within ``MOST_STEPS``."""
+    """Whether the shares fit was not found out within ``MAX_STEPS``."""
 
 
 def arrange(shares: Sequence[int], devices: int, size: int) -> list[int] | None:
@@ -38,7 +38,7 @@ def arrange(shares: Sequence[int], devices: int, size: int) -> list[int] | None:
 
     Every way is tried, largest shares first. Raises GaveUp.
     """
-    if len(shares) > MOST_SHARES:
+    if len(shares) > MAX_SHARES:
         raise GaveUp
     order = sorted(range(len(shares)), key=lambda i: -shares[i])
     free, at = [size] * devices, [0] * len(shares)
@@ -50,7 +50,7 @@ def arrange(shares: Sequence[int], devices: int, size: int) -> list[int] | None:
     def put(i: int) -> bool:
         nonlocal steps
         steps += 1
-        if steps > MOST_STEPS:
+        if steps > MAX_STEPS:
             raise GaveUp
         if i == len(order):
             return True

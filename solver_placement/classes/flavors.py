@@ -13,9 +13,9 @@ from reference.cluster.flavor_quota import UNLIMITED, FlavorResource, QuotaNode,
 from reference.cluster.flavors import Flavors, flavor_groups, with_flavors
 from reference.cluster.settings.kueue import KueueSettings, PodSet, QueueSpec
 from reference.schedulers.amounts import show
-from solver_placement.classes.options import MOST_WAYS
+from solver_placement.classes.options import MAX_WAYS
 from solver_placement.classes.problem import Charge, GangClass, Limit, ProblemTooLarge, Reservation
-from solver_placement.classes.queue_rows import MOST_FORMS, Form, binding_rows
+from solver_placement.classes.queue_rows import MAX_FORMS, Form, binding_rows
 
 Choice = Mapping[str, Reservation]
 """The flavors of each task group. Empty for a gang that needs no new quota."""
@@ -63,8 +63,8 @@ class Quota:
         if self.uncovered(app):
             return
         options = [list(self._options(self.tree[app.queue].spec, each)) for each in flavor_groups(pod_sets)]
-        if math.prod(map(len, options)) > MOST_WAYS:
-            raise ProblemTooLarge(f"Workload {app.name!r} has more than {MOST_WAYS} choices of flavors")
+        if math.prod(map(len, options)) > MAX_WAYS:
+            raise ProblemTooLarge(f"Workload {app.name!r} has more than {MAX_WAYS} choices of flavors")
         owners = {name: each for each in pod_sets for name in each.task_groups}
         for chosen in itertools.product(*options):
             choice = {name: reservation for each in chosen for name, reservation in each.items()}
@@ -190,7 +190,7 @@ def _sums(node: QuotaNode, key: FlavorResource, demand: Counter[str]) -> list[Fo
     for child in node.children:
         if _passed_up(child, key, demand):
             unlent, below = child.unlent_free(key), _sums(child, key, demand)
-            if len(sums) * (len(below) + bool(unlent)) > MOST_FORMS:
+            if len(sums) * (len(below) + bool(unlent)) > MAX_FORMS:
                 what = f"{resource_name(key[1])} of flavor {key[0]}"
                 raise ProblemTooLarge(f"cohort {node.spec.name!r}: too many queues with a lendingLimit wait for {what}")
             sums = [(a | b, m + n + unlent) for a, m in sums for b, n in below] + (sums if unlent else [])

@@ -7,7 +7,15 @@ from collections.abc import Callable
 from dataclasses import replace
 from typing import Final, TypeVar
 
-from reference.cluster import Cluster, Neighbours, Operator, PodAffinityTerm, Requirement, RunningPod, TaskGroup
+from reference.cluster import (
+    Cluster,
+    InterPodConstraints,
+    Operator,
+    PodAffinityTerm,
+    Requirement,
+    RunningPod,
+    TaskGroup,
+)
 
 P = TypeVar("P", RunningPod, TaskGroup)
 
@@ -25,7 +33,7 @@ def ports_as_anti_affinity(cluster: Cluster, *, of_bound_pods: bool = False) -> 
     labels = {port: f"host port {port.address}:{port.port}/{port.protocol}" for port in ports}
 
     @functools.cache
-    def encoded(own: Neighbours) -> Neighbours:
+    def encoded(own: InterPodConstraints) -> InterPodConstraints:
         marks = [(labels[port], "") for port in ports if any(map(port.conflicts, own.host_ports))]
         wanted = (Requirement(labels[port], Operator.EXISTS) for port in own.host_ports if port in labels)
         terms = (*own.anti_affinity, *(PodAffinityTerm(NODE, (each,)) for each in wanted))
@@ -40,5 +48,5 @@ def ports_as_anti_affinity(cluster: Cluster, *, of_bound_pods: bool = False) -> 
     )
 
 
-def _each(pods: tuple[P, ...], encoded: Callable[[Neighbours], Neighbours]) -> tuple[P, ...]:
+def _each(pods: tuple[P, ...], encoded: Callable[[InterPodConstraints], InterPodConstraints]) -> tuple[P, ...]:
     return tuple(replace(pod, neighbours=encoded(pod.neighbours)) if pod.neighbours.host_ports else pod for pod in pods)

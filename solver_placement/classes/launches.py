@@ -10,7 +10,7 @@ from reference.cluster import Cluster, Node, Placement
 from solver_placement.classes.problem import ProblemTooLarge
 
 HOSTNAME = "kubernetes.io/hostname"
-MOST_LAUNCHES = 200_000
+MAX_LAUNCHES = 200_000
 """Nodes of one type that are offered."""
 
 
@@ -51,10 +51,10 @@ def offer(cluster: Cluster, moves: bool = False) -> Offer:
     for kind in cluster.node_types:
         needed = max(kind.minimum - there[kind.name], 0)
         room = pods if kind.maximum is None else min(kind.maximum - there[kind.name], pods)
-        if max(needed, room) > MOST_LAUNCHES:
+        if max(needed, room) > MAX_LAUNCHES:
             raise ProblemTooLarge(
                 f"node type {kind.name!r}: {'minimum' if needed > room else 'maximum'}: "
-                f"{max(needed, room)} nodes may be launched, expected at most {MOST_LAUNCHES}"
+                f"{max(needed, room)} nodes may be launched, expected at most {MAX_LAUNCHES}"
             )
         for i in range(max(needed, room)):
             name = f"{kind.name}-new-{i + 1:05}"

@@ -15,7 +15,7 @@ from dataclasses import dataclass, replace
 import numpy as np
 import numpy.typing as npt
 
-from reference.cluster import Cluster, Neighbours, Node, TaskGroup
+from reference.cluster import Cluster, InterPodConstraints, Node, TaskGroup
 from reference.cluster.features import repelling_terms
 from reference.cluster.neighbours import Selector
 
@@ -29,7 +29,7 @@ def selects(selector: Selector, labels: tuple[tuple[str, str], ...]) -> bool:
     return all(requirement.matches(table) for requirement in selector)
 
 
-def company(neighbours: Neighbours) -> Iterator[Selector]:
+def company(neighbours: InterPodConstraints) -> Iterator[Selector]:
     """Selects the pods without which one with ``neighbours`` may have no place: those of its affinity and spread."""
     if neighbours.affinity:
         yield tuple(requirement for term in neighbours.affinity for requirement in term.selector)
@@ -156,11 +156,11 @@ class _Tables:
     def __init__(self, cluster: Cluster, groups: Sequence[TaskGroup], places: Sequence[Node]) -> None:
         self.nodes, self.places = cluster.nodes, places
         self.domains = functools.cache(functools.partial(_numbered, cluster.nodes))
-        self.classes: dict[Neighbours, list[int]] = {}
+        self.classes: dict[InterPodConstraints, list[int]] = {}
         for t, group in enumerate(groups):
             self.classes.setdefault(group.neighbours, []).append(t)
-        self.running: dict[Neighbours, list[str]] = {}
-        self.lasting: dict[Neighbours, list[str]] = {}
+        self.running: dict[InterPodConstraints, list[str]] = {}
+        self.lasting: dict[InterPodConstraints, list[str]] = {}
         for pod in (*cluster.running, *cluster.foreign):
             self.running.setdefault(pod.neighbours, []).append(pod.node)
             if not pod.is_terminating:
@@ -195,7 +195,7 @@ class Tags:
         repelling = {term for each in waiting for term in each.anti_affinity} | repelling_terms(cluster)
         self.company = {selector for each in waiting for selector in company(each)}
         self._selectors = self.company | {term.selector for term in repelling}
-        self._selecting: dict[Neighbours, frozenset[Selector]] = {}
+        self._selecting: dict[InterPodConstraints, frozenset[Selector]] = {}
         self._keys = {term.topology_key for term in repelling.union(*(each.affinity for each in waiting))}
         for group in groups:
             if group.neighbours.spread:

@@ -11,12 +11,12 @@ from collections import Counter
 from collections.abc import Mapping
 from dataclasses import replace
 
-from reference.cluster import Cluster, Neighbours, PodAffinityTerm, Resources, RunningPod, TaskGroup
+from reference.cluster import Cluster, InterPodConstraints, PodAffinityTerm, Resources, RunningPod, TaskGroup
 from reference.cluster.features import repelling_terms
 from solver_placement.classes.host_ports import ports_as_anti_affinity
 from solver_placement.classes.neighbours import selects
 
-MOST_RESOURCES = 16
+MAX_RESOURCES = 16
 """Terms that become resources, those of most pods first: each is a dimension of every knapsack."""
 
 
@@ -37,13 +37,13 @@ def as_resources(cluster: Cluster) -> Cluster:
     names: dict[PodAffinityTerm, str] = {}
     for term, _ in pods.most_common():
         mutual = ((term in each.anti_affinity) == selects(term.selector, each.labels) for each in waiting)
-        if len(names) < MOST_RESOURCES and all(mutual) and _names_nodes(cluster, term.topology_key):
+        if len(names) < MAX_RESOURCES and all(mutual) and _names_nodes(cluster, term.topology_key):
             names[term] = f"pod anti-affinity {len(names) + 1} ({term.topology_key})"
     relevant = repelling_terms(cluster) - names.keys()
     taken: set[tuple[str, PodAffinityTerm]] = set()
 
     @functools.cache
-    def blocked(own: Neighbours) -> list[PodAffinityTerm]:
+    def blocked(own: InterPodConstraints) -> list[PodAffinityTerm]:
         return [term for term in names if term in own.anti_affinity or selects(term.selector, own.labels)]
 
     def bound(pod: RunningPod) -> RunningPod:

@@ -21,7 +21,7 @@ T = TypeVar("T")
 Domain = tuple[tuple[str, ...], tuple[str, ...]]
 """Node labels, and their values in it."""
 
-MOST_WAYS = 20_000
+MAX_WAYS = 20_000
 """Ways of one gang; a gang with more is refused."""
 
 
@@ -77,7 +77,7 @@ def ways(
     """Every way in which ``app`` can be whole, without those with a part for which ``has_room`` is False.
 
     With ``grow`` also those with more groups than it takes; ``topologies`` as in ``ladder``. Raises ProblemTooLarge
-    where there are more than ``MOST_WAYS``.
+    where there are more than ``MAX_WAYS``.
     """
     found: dict[Way, None] = {}
     every = (
@@ -98,9 +98,9 @@ def minimal_counts(app: Application) -> Iterator[dict[str, int]]:
 
 def _few(app: Application, choices: Iterator[T]) -> Iterator[T]:
     for number, choice in enumerate(choices):
-        if number == MOST_WAYS:
+        if number == MAX_WAYS:
             raise ProblemTooLarge(
-                f"application {app.name!r} can be whole in more than {MOST_WAYS} ways "
+                f"application {app.name!r} can be whole in more than {MAX_WAYS} ways "
                 "(choices of children, of extra members and of domains)"
             )
         yield choice

@@ -10,7 +10,7 @@ from reference.cluster import Application, Cluster, Queue, Resources
 from solver_placement.classes.accounts import Account, Accounts
 from solver_placement.classes.problem import GangClass, Limit, ProblemTooLarge
 
-MOST_FORMS = 4096
+MAX_FORMS = 4096
 """Rows of one maximum, from the queues below it that have something reserved: twice as many for each."""
 
 Form = tuple[frozenset[str], int]
@@ -114,7 +114,7 @@ def _forms(queue: Queue, r: str) -> list[Form]:
             below.append((frozenset(), reserved))
         choices.append(below)
         count *= len(below)
-        if count > MOST_FORMS:
+        if count > MAX_FORMS:
             raise ProblemTooLarge(f"queue {queue.name!r}: too many queues below it have {r} reserved")
     return [
         (frozenset({queue.name}).union(*(names for names, _ in chosen)), sum(constant for _, constant in chosen))

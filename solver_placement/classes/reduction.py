@@ -22,7 +22,7 @@ from solver_placement.classes.arrange import Devices
 from solver_placement.classes.devices import room_alone
 from solver_placement.classes.flavors import Choice, Quota, without_summed_quota
 from solver_placement.classes.kinds import PLAIN, Detail, NodeKind, node_kinds
-from solver_placement.classes.options import MOST_WAYS, Domain, Part, Way, required_keys, ways
+from solver_placement.classes.options import MAX_WAYS, Domain, Part, Way, required_keys, ways
 from solver_placement.classes.presolve import find_hopeless, why_no_way
 from solver_placement.classes.problem import (
     LARGEST,
@@ -255,8 +255,8 @@ def _patterns(
     asks: dict[Form, Resources] = {}
     tags = {group.name: detail.pod_tag(group) for group in app.task_groups}
     for number, (way, choice) in enumerate(found):
-        if number == MOST_WAYS:
-            raise ProblemTooLarge(f"Workload {app.name!r} has more than {MOST_WAYS} choices of flavors and domains")
+        if number == MAX_WAYS:
+            raise ProblemTooLarge(f"Workload {app.name!r} has more than {MAX_WAYS} choices of flavors and domains")
         parts: list[Piece] = []
         counts, spare = Counter[int](), Counter[int]()
         for part in way.parts:

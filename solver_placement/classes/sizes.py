@@ -7,7 +7,7 @@ from collections.abc import Iterable
 from reference.cluster import Application
 from solver_placement.classes.problem import LARGEST_WEIGHT, ProblemTooLarge
 
-MOST_MEMBERS = 10**8
+MAX_MEMBERS = 10**8
 EXBI = 2**60
 
 
@@ -15,10 +15,10 @@ def check_sizes(apps: Iterable[Application]) -> None:
     """Raises ProblemTooLarge for a minimum, a request or a weight that is beyond counting."""
     weights = 0
     for app in apps:
-        fields = [("min_members", app.min_members or 0, MOST_MEMBERS)]
+        fields = [("min_members", app.min_members or 0, MAX_MEMBERS)]
         for group in app.task_groups:
             where = f"task group {group.name!r}"
-            fields.append((f"{where}: minMember", group.min_member, MOST_MEMBERS))
+            fields.append((f"{where}: minMember", group.min_member, MAX_MEMBERS))
             fields += [(f"{where}: minResource {name}", n, EXBI - 1) for name, n in group.min_resource.items()]
         weights += max(app.weight, 0)
         for name, found, most in (*fields, ("weight, with the weights before it", weights, LARGEST_WEIGHT)):

@@ -8,7 +8,7 @@ edit of the cluster that lifts it; ``fit.py`` decides one subset of them, and ``
 from solver_placement.explain.constraints import Constraint, Kind
 from solver_placement.explain.diagnosis import Diagnosis, Outlook, diagnose
 from solver_placement.explain.explain import (
-    KNOWS,
+    SUPPORTED_FEATURES,
     Correction,
     Explanation,
     Status,
@@ -18,7 +18,7 @@ from solver_placement.explain.explain import (
 )
 
 __all__ = [
-    "KNOWS",
+    "SUPPORTED_FEATURES",
     "Constraint",
     "Correction",
     "Explanation",

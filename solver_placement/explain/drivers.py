@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass, field
 
-from reference.cluster import Cluster, Neighbours
+from reference.cluster import Cluster, InterPodConstraints
 
 
 @dataclass(slots=True)
@@ -36,6 +36,6 @@ def jobs_without_executors(cluster: Cluster) -> list[SparkJob]:
     return [each for each in jobs.values() if each.driver and each.executors]
 
 
-def _job_and_role(pod: Neighbours) -> tuple[str, str]:
+def _job_and_role(pod: InterPodConstraints) -> tuple[str, str]:
     labels = pod.label_map
     return labels.get("spark-app-selector", ""), labels.get("spark-role", "")

@@ -11,7 +11,7 @@ from reference.cluster import (
     Application,
     Cluster,
     Constraints,
-    Neighbours,
+    InterPodConstraints,
     Node,
     PodAffinityTerm,
     Queue,
@@ -137,7 +137,7 @@ def without_host_ports(app: str, group: str) -> Edit:
     return _group(app, group, lambda g: replace(g, neighbours=replace(g.neighbours, host_ports=())))
 
 
-def _not_repelling(neighbours: Neighbours, term: PodAffinityTerm) -> Neighbours:
+def _not_repelling(neighbours: InterPodConstraints, term: PodAffinityTerm) -> InterPodConstraints:
     return replace(neighbours, anti_affinity=tuple(each for each in neighbours.anti_affinity if each != term))
 
 

@@ -36,14 +36,14 @@ from solver_placement.explain.ground import Ground, Question
 from solver_placement.explain.minimal import Found, Memory, Numbers, explore
 from solver_placement.reservations import with_reservations
 
-KNOWS = frozenset(
+SUPPORTED_FEATURES = frozenset(
     {Feature.TOPOLOGY, Feature.ELASTIC, Feature.MIN_MEMBERS, Feature.COMPOSITE, Feature.RESERVED}
     | {Feature.POD_AFFINITY, Feature.SPREAD, Feature.FLAVORS}
     | {Feature.PREFERRED_TOPOLOGY, Feature.PRIORITY, Feature.SHARES}
 )
 """What an explanation knows of a cluster beyond plain gangs. What only steers blocks nothing: it is known in that."""
 
-MOST_SETS = 16
+MAX_SETS = 16
 
 
 class Status(enum.Enum):
@@ -88,16 +88,16 @@ class Explanation:
 
 
 def explain_pending(
-    cluster: Cluster, gang: str, *, time_limit: float = 10.0, most: int = MOST_SETS, seed: int = 0
+    cluster: Cluster, gang: str, *, time_limit: float = 10.0, most: int = MAX_SETS, seed: int = 0
 ) -> Explanation:
     """Explain why the gang named ``gang`` is pending.
 
     Up to ``most`` blocking sets and corrections are listed; ``time_limit`` is in seconds.
 
-    Raises InputError for a gang that does not wait in ``cluster``, and for rules that are not in ``KNOWS``;
+    Raises InputError for a gang that does not wait in ``cluster``, and for unsupported rules;
     ProblemTooLarge for amounts beyond 64-bit sums.
     """
-    refuse(cluster, KNOWS, "explain-pending")
+    refuse(cluster, SUPPORTED_FEATURES, "explain-pending")
     app = waiting_gang(cluster, gang)
     if hold := cluster.on_hold().get(app.name):
         raise InputError(f"{app.name} cannot be placed: {hold}", "", where="GANG")

@@ -19,7 +19,7 @@ from solver_placement.classes.question import Question
 from solver_placement.formulations.cpsat import NodeModel
 from solver_placement.formulations.neighbour_rows import Expr, add_rules, total
 
-MOST_POOL_CELLS = 12_000
+MAX_POOL_CELLS = 12_000
 """Counts of pod classes on node classes in the relaxation; beyond it, node classes are pooled."""
 
 
@@ -210,7 +210,7 @@ class ByPool(Layout):
         room = {t: counts @ ((left >= question.requests[t]).all(axis=1) * question.fits[:, t]) for t in question.moving}
         order = sorted((t for t in room if room[t] < waiting), key=lambda t: (room[t], t))
         cells = np.count_nonzero(self._fits) + np.cumsum(np.count_nonzero(question.fits[:, order], axis=0))
-        return order[: np.count_nonzero(cells <= MOST_POOL_CELLS)]
+        return order[: np.count_nonzero(cells <= MAX_POOL_CELLS)]
 
     def _pools(self) -> list[list[int]]:
         """Each node class by itself; if that is too much, by free amounts, by capacity, or all in one."""
@@ -224,7 +224,7 @@ class ByPool(Layout):
             pools: dict[Hashable, list[int]] = {}
             for c, each in enumerate(key):
                 pools.setdefault(each, []).append(c)
-            if sum(int(self._fits[pool].any(axis=0).sum()) for pool in pools.values()) <= MOST_POOL_CELLS:
+            if sum(int(self._fits[pool].any(axis=0).sum()) for pool in pools.values()) <= MAX_POOL_CELLS:
                 return list(pools.values())
         return [list(range(len(question.places)))]
 

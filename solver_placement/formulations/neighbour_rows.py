@@ -13,7 +13,7 @@ Expr: TypeAlias = "cp_model.LinearExpr | int"
 Cells = Mapping[int, Sequence[tuple[int, Expr]]]
 """By pod class: (place, count), a place any number of times. A count is a number for pods that are not to change."""
 
-MOST_PODS = 2**40
+MAX_PODS = 2**40
 
 
 def add_rules(model: cp_model.CpModel, rules: Iterable[Rule], cells: Cells) -> None:
@@ -90,7 +90,7 @@ def _even(model: cp_model.CpModel, rule: Even, cells: Cells) -> None:
     running = level.running[:-1].tolist()
     selected, alike = (_by_domain(cells, each, level) for each in (rule.selected, rule.selected & rule.carriers))
     everyone = _by_domain(cells, cells, level) if len(rule.certain) < len(running) else {}
-    fewest = model.new_int_var(0, MOST_PODS, "")
+    fewest = model.new_int_var(0, MAX_PODS, "")
     launched = {d: _any(model, count) for d, count in everyone.items() if d >= 0 and d not in rule.certain}
     for d in sorted(rule.certain):
         model.add(fewest <= selected.get(d, 0) + running[d])

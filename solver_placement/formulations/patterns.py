@@ -15,14 +15,14 @@ from solver_placement.classes.problem import NodeClass, Packing, Pattern, Proble
 from solver_placement.engine import set_hint
 from solver_placement.formulations.cpsat import LinearExpr, add_gangs, demand_of, weight_of
 
-MOST_CLASSES = 500
+MAX_CLASSES = 500
 """Pod classes of a node up to which its patterns are listed: each is a level of recursion."""
 
 
 def maximal_patterns(problem: Problem, node: NodeClass, most: int) -> list[Pattern] | None:
     """Every pattern of ``node`` to which no pod can be added; None when that takes more than ``most`` steps."""
     classes = [t for t, fit in enumerate(node.fits) if fit]
-    if len(classes) > MOST_CLASSES:
+    if len(classes) > MAX_CLASSES:
         return None
     # large pods first: the tree then narrows early
     classes.sort(key=lambda t: (node.fits[t], problem.pods[t].request))

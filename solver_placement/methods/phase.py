@@ -32,10 +32,10 @@ from solver_placement.methods.prices import Prices, bound_at, score
 SECOND = 50_000_000
 """Work that takes about a second."""
 
-MOST_ROWS = 1_500
+MAX_ROWS = 1_500
 """Pod classes beyond which the master of the whole cluster is so slow that neighbourhoods go first."""
 
-MOST_NODE_VARIABLES = 40_000
+MAX_NODE_VARIABLES = 40_000
 """Counts of pods on nodes up to which CP-SAT gets turns on the exact model."""
 
 
@@ -57,7 +57,7 @@ class Phase:
         self._chance = np.random.default_rng(abs(effort.seed))
         self._size = 24.0
         self._turns: dict[Callable[[], None], int] = {}
-        late = len(self.problem.pods) ** 2 * 50 if len(self.problem.pods) > MOST_ROWS else 0
+        late = len(self.problem.pods) ** 2 * 50 if len(self.problem.pods) > MAX_ROWS else 0
         self._spent: dict[Callable[[], None], float] = {
             self.generate: late,
             self.round_off: late,
@@ -69,7 +69,7 @@ class Phase:
         else:
             self._spent[self.fewer_nodes] = late + SECOND / 4
         variables = node_variables(problem)
-        if variables <= MOST_NODE_VARIABLES:
+        if variables <= MAX_NODE_VARIABLES:
             self._spent[self.exact] = variables * SECOND / 2000
 
     @property

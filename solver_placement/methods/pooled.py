@@ -16,7 +16,7 @@ from solver_placement.methods.arrays import Arrays, Floats
 from solver_placement.methods.linear import Entries, Program
 from solver_placement.methods.prices import Prices, bound_at
 
-MOST_ARCS = 30_000
+MAX_ARCS = 30_000
 """Beyond this, devices count by their sum only."""
 
 ROUNDING = 1 + 1e-9
@@ -58,7 +58,7 @@ def _devices(arrays: Arrays, first: int) -> list[_Devices]:
         each = [node.devices[r] for node in arrays.problem.nodes if node.free[r]]
         if each and each[0] and all(each):
             devices = _Devices(arrays, r, each[0].size, found[-1].end if found else first)
-            if devices.size * len(devices.shares) <= MOST_ARCS:
+            if devices.size * len(devices.shares) <= MAX_ARCS:
                 found.append(devices)
     return found
 

@@ -21,7 +21,7 @@ from solver_placement.formulations.layouts import Layout
 from solver_placement.formulations.neighbour_rows import Expr, total
 from solver_placement.objectives.goals import OverNodes
 
-MOST_DEVICES = 4096
+MAX_DEVICES = 4096
 """GPUs of one node."""
 
 
@@ -52,9 +52,7 @@ class Fragmentation(OverNodes):
     def _check(self) -> None:
         nodes, pods = self.question.cluster.nodes, sum(pod.count for pod in self._workload)
         for node in nodes:
-            if (amount := node.capacity.amount(self._gpu)) > MOST_DEVICES * 1000 or amount * pods * len(
-                nodes
-            ) > LARGEST:
+            if (amount := node.capacity.amount(self._gpu)) > MAX_DEVICES * 1000 or amount * pods * len(nodes) > LARGEST:
                 raise ProblemTooLarge(f"fragmentation: {self._gpu} {amount} of node {node.name!r} for {pods} pods")
 
     def _amounts(self, amounts: Mapping[str, int]) -> list[int]:

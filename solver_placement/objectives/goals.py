@@ -15,7 +15,7 @@ from solver_placement.classes.question import Question
 from solver_placement.formulations.layouts import Bin, Layout, census
 from solver_placement.formulations.neighbour_rows import Expr, total
 
-MOST_CUTS, MOST_ON_A_NODE = 12, 256
+MAX_CUTS, MAX_ON_A_NODE = 12, 256
 """Pod classes of a node, and pods of one, up to which cuts on moves are worth their time."""
 
 
@@ -129,7 +129,7 @@ class Moves(OverNodes):
         guests = sorted(
             each.pods.keys() - question.home[c].keys(), key=lambda t: (t in question.moving, question.fits[c, t], t)
         )
-        hulls = {t: self._evictions(c, t) for t in guests[:MOST_CUTS]}
+        hulls = {t: self._evictions(c, t) for t in guests[:MAX_CUTS]}
         # of pods that take more than half of one resource, a node holds one in all
         large = {
             tuple(t for t in hulls if 2 * question.requests[t, r] > free) for r, free in enumerate(question.free[c])
@@ -146,7 +146,7 @@ class Moves(OverNodes):
         home = [pods[u].request for u, k in self.question.home[c].items() for _ in range(k)]
         staying = [list(accumulate(sorted(amounts))) for amounts in zip(*home, strict=True)]
         hull = [(0, 0)]
-        for k in range(1, node.fits[t] + 1) if node.fits[t] <= MOST_ON_A_NODE else ():
+        for k in range(1, node.fits[t] + 1) if node.fits[t] <= MAX_ON_A_NODE else ():
             left = (free - k * asked for free, asked in zip(node.free, pods[t].request, strict=True))
             gone = len(home) - min(bisect_right(sums, room) for sums, room in zip(staying, left, strict=True))
             while len(hull) > 1:

@@ -22,7 +22,7 @@ from solver_placement.classes.problem import Packing, packing_of, pattern_of
 from solver_placement.classes.question import Question
 from solver_placement.objectives.goals import Goal, OverNodes
 
-MOST_EVICTION_TRIES = 30
+MAX_EVICTION_TRIES = 30
 """Nodes on which room is sought for one pod."""
 
 
@@ -203,7 +203,7 @@ class Filler:
         able = (short <= self._movable[:, slots]).all(axis=0) & short.any(axis=0)
         slots, short = slots[able], short[:, able]
         fewest = (-(-short // self._largest[:, slots])).max(axis=0)
-        for s in slots[np.lexsort((self._scale @ short, fewest, self._off_aim(t, slots)))][:MOST_EVICTION_TRIES]:
+        for s in slots[np.lexsort((self._scale @ short, fewest, self._off_aim(t, slots)))][:MAX_EVICTION_TRIES]:
             mark, evicted = len(self._journal), []
             while (lack := np.maximum(requests[t] - self._free[:, s], 0)).any():
                 here = [u for u, k in self._held[s].items() if k and u in self.question.moving]

@@ -26,16 +26,16 @@ from solver_placement.phases import windows
 from solver_placement.phases.filling import Filler
 from solver_placement.phases.reweighted import reweighted
 
-FEW_CELLS, MOST_CELLS = 600, 20_000
+FEW_CELLS, MAX_CELLS = 600, 20_000
 """Counts of pod classes on nodes up to which ``auto`` takes the exact model at once, and after the search."""
 
-FEW_PATTERNS, MOST_PATTERNS = 2_000, 20_000
+FEW_PATTERNS, MAX_PATTERNS = 2_000, 20_000
 """Patterns that are listed where the model by node would do, and where it would not."""
 
 WINDOW = 16
 """Nodes in a window, at first."""
 
-MOST_IN_VAIN = 150
+MAX_IN_VAIN = 150
 """Windows in a row without gain after which a phase leaves its time to the next."""
 
 TOO_MANY_PATTERNS = "method patterns: the nodes have too many patterns to list; use method nodes or auto"
@@ -59,7 +59,7 @@ class Lexicographic:
         needed = method == "patterns" or any(goal.needs_patterns for goal in self.goals)
         self._patterns = None
         if method in ("auto", "patterns"):
-            self._patterns = windows.listed_patterns(question, MOST_PATTERNS if needed else FEW_PATTERNS)
+            self._patterns = windows.listed_patterns(question, MAX_PATTERNS if needed else FEW_PATTERNS)
         if method == "patterns" and self._patterns is None:
             raise ProblemTooLarge(TOO_MANY_PATTERNS)
         self.exact = self._patterns is not None or method == "nodes" or (method == "auto" and self._cells <= FEW_CELLS)
@@ -142,7 +142,7 @@ class Lexicographic:
             if found is not None:
                 self._bound(goal.sign * found[1])
                 self.offer(found[0])
-        whole = self.method == "auto" and not self.exact and not inexact and self._cells <= MOST_CELLS
+        whole = self.method == "auto" and not self.exact and not inexact and self._cells <= MAX_CELLS
         self._search(effort.until(0.5 * effort.left()) if whole else effort)
         if whole:
             self._whole(effort)
@@ -202,7 +202,7 @@ class Lexicographic:
         nodes = sum(node.count for node in question.problem.nodes)
         size, in_vain = WINDOW, 0
         for _ in itertools.islice(itertools.count(), effort.steps):
-            if in_vain >= min(MOST_IN_VAIN, 2 * nodes) or not self._open(effort):
+            if in_vain >= min(MAX_IN_VAIN, 2 * nodes) or not self._open(effort):
                 return
             window = windows.choose(question, self.best, self.goals[self._phase], size, chance)
             if self._needs_patterns():

@@ -21,11 +21,11 @@ from solver_placement.objectives.goals import Goal, Moves, OverNodes
 NEWCOMERS = 12
 """Gang classes with gangs to gain that a window takes in, though none of their pods is on its nodes."""
 
-MOST_GANGS = 300
-MOST_NEAR = 120
+MAX_GANGS = 300
+MAX_NEAR = 120
 """Patterns near its own that one node may choose from."""
 
-MOST_KINDS = 200
+MAX_KINDS = 200
 """Pod classes of a node class whose patterns are listed."""
 
 
@@ -63,7 +63,7 @@ def choose(question: Question, packing: Packing, goal: Goal, size: int, chance: 
     pods = {t for slot in chosen for t, _ in held.get(slot, ())}
     pods |= {t for g in newcomers for t, _ in problem.gangs[g].pods}
     near = [g for g, gang in enumerate(problem.gangs) if any(t in pods for t, _ in gang.pods)]
-    gangs = {*newcomers, *chance.sample(near, min(len(near), MOST_GANGS))}
+    gangs = {*newcomers, *chance.sample(near, min(len(near), MAX_GANGS))}
     # a gang can take another way only if it can leave the one that it has
     families = {problem.gangs[g].family for g in gangs}
     gangs |= {g for g, gang in enumerate(problem.gangs) if packing.gangs[g] and gang.family in families}
@@ -93,7 +93,7 @@ def near_patterns(question: Question, window: Window, chance: random.Random) -> 
         for pattern in dict.fromkeys(window.held(c)):
             less = [Counter(dict(pattern)) - Counter([t]) for t, _ in pattern]
             more = [(each, t) for each in (Counter(dict(pattern)), *less) for t in _addable(question, c, each, window)]
-            grown = (each + Counter([t]) for each, t in chance.sample(more, min(len(more), MOST_NEAR)))
+            grown = (each + Counter([t]) for each, t in chance.sample(more, min(len(more), MAX_NEAR)))
             near = map(pattern_of, (*less, *grown))
             found.setdefault(c, []).extend(p for p in near if surely_arranged(question.problem, node, p))
     return found
@@ -111,7 +111,7 @@ def listed_patterns(question: Question, most: int) -> dict[int, list[Pattern]] |
     The maximal ones where a surplus of pods does no harm, else all.
     """
     problem = question.problem
-    if (np.count_nonzero(question.fits, axis=1) > MOST_KINDS).any():
+    if (np.count_nonzero(question.fits, axis=1) > MAX_KINDS).any():
         return None
     if not question.rules and not question.counted:
         maximal = all_patterns(problem)

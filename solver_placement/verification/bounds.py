@@ -15,7 +15,17 @@ from dataclasses import dataclass, replace
 from functools import cache, cached_property, partial
 from typing import Final
 
-from reference.cluster import ALONE, NOTHING, PODS, Constraints, Neighbours, Resources, RunningPod, TaskGroup, total
+from reference.cluster import (
+    ALONE,
+    NOTHING,
+    PODS,
+    Constraints,
+    InterPodConstraints,
+    Resources,
+    RunningPod,
+    TaskGroup,
+    total,
+)
 from reference.framework.neighbourhood import Neighbourhood, selects
 from solver_placement.verification.inventory import Inventory
 from solver_placement.verification.quotas import Quota, Quotas
@@ -35,7 +45,7 @@ class Shape:
 
     request: Resources
     constraints: Constraints
-    neighbours: Neighbours | None
+    neighbours: InterPodConstraints | None
 
 
 @dataclass(eq=False)
@@ -67,7 +77,7 @@ class Room:
         competing = [group.neighbours for app in cluster.applications for group in app.task_groups]
         competing += [pod.neighbours for name in inventory.holders for pod in inventory.pods[name]]
         self._competing_terms = {term for each in competing for term in each.anti_affinity}
-        self._shapes: dict[tuple[Resources, Constraints, Neighbours | None], Shape] = {}
+        self._shapes: dict[tuple[Resources, Constraints, InterPodConstraints | None], Shape] = {}
         self._eligible: dict[Constraints, frozenset[str]] = {}
         self._slots: dict[Shape, tuple[dict[str, int], int, int]] = {}
         self._meeting: dict[tuple[Shape, Shape], bool] = {}

@@ -8,7 +8,7 @@ from dataclasses import dataclass
 
 from specs._support.parameters import check_size
 
-MOST_LEVELS = 2
+MAX_LEVELS = 2
 """A hierarchy has at most four levels, those of the root and of the leaf groups among them."""
 
 
@@ -47,7 +47,7 @@ def levels(children: int, min_groups: int, middles: int | tuple[int, ...], middl
     """The composites that parameters ask for, or ValueError that names the parameter."""
     sizes = tuple(n for n in ((middles,) if isinstance(middles, int) else middles) if middles != 0)
     least = (middle_min,) * (len(sizes) or 1) if isinstance(middle_min, int) else tuple(middle_min)
-    check_size("the number of levels in middles", len(sizes), least=0, most=MOST_LEVELS)
+    check_size("the number of levels in middles", len(sizes), least=0, most=MAX_LEVELS)
     if len(least) != (len(sizes) or 1):
         raise ValueError(
             f"middle_min needs a number for each of the {len(sizes)} levels of middles; found {len(least)}"

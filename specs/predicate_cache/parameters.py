@@ -8,8 +8,8 @@ from dataclasses import dataclass
 from specs._support.parameters import check_size
 from specs.predicate_cache.selectors import Labels, Operator, Requirement, Selection
 
-MOST_JOBS = 4
-MOST_PODS = 8
+MAX_JOBS = 4
+MAX_PODS = 8
 
 
 class Workload(enum.Enum):
@@ -141,9 +141,9 @@ def scope(
     repaired: bool = False,
 ) -> Scope:
     """The scope of a spec, or ValueError that names the parameter, what was found and what is possible."""
-    check_size("jobs", jobs, most=MOST_JOBS)
-    check_size("workers", workers, most=MOST_PODS)
-    check_size("room", room, most=MOST_PODS)
+    check_size("jobs", jobs, most=MAX_JOBS)
+    check_size("workers", workers, most=MAX_PODS)
+    check_size("room", room, most=MAX_PODS)
     if workload is not Workload.TRAINING:
         for name, value, usual in (("constraint", constraint, Constraint.SELECTOR), ("first", first, First.ANY)):
             if value is not usual:

@@ -13,7 +13,7 @@ from specs._support.parameters import check_size
 CALM: Final[Mapping[str, Any]] = MappingProxyType({"vanish": False, "crash": False})
 """A world in which nothing is lost."""
 
-MOST_INSTANCES = 6
+MAX_INSTANCES = 6
 
 
 class Edition(enum.Enum):
@@ -65,14 +65,14 @@ class Scope:
     max_nodes: int
 
     def __post_init__(self) -> None:
-        check_size("instances", self.instances, most=MOST_INSTANCES)
+        check_size("instances", self.instances, most=MAX_INSTANCES)
         check_size("types", self.types, most=min(2, self.instances))
         check_size("max_workers", self.max_workers, most=self.instances // self.types)
         check_size("min_workers", self.min_workers, least=0, most=self.max_workers)
-        check_size("jobs", self.jobs, most=MOST_INSTANCES)
+        check_size("jobs", self.jobs, most=MAX_INSTANCES)
         check_size("retries", self.retries, least=0, most=9)
-        check_size("max_concurrent_launches", self.max_concurrent_launches, most=MOST_INSTANCES)
-        check_size("upscaling_speed", self.upscaling_speed, least=0, most=MOST_INSTANCES)
+        check_size("max_concurrent_launches", self.max_concurrent_launches, most=MAX_INSTANCES)
+        check_size("upscaling_speed", self.upscaling_speed, least=0, most=MAX_INSTANCES)
         check_size("late_launches", self.late_launches, least=0, most=3)
         most_nodes = self.types * self.max_workers
         check_size("max_nodes", self.max_nodes, least=0, most=most_nodes)

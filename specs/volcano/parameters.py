@@ -10,7 +10,7 @@ from itertools import islice
 from specs._support.parameters import check_size
 
 MOST = 4
-MOST_UNITS = 32
+MAX_UNITS = 32
 HEAVIEST = 2
 """The highest weight that a changed quota may say."""
 
@@ -141,9 +141,9 @@ def scope(layout: Layout, edition: Edition, sizes: Sizes) -> Scope:
     check_size("queues", g.queues, most=2)
     check_size("namespaces", g.namespaces, most=MOST)
     check_size("jobs", g.jobs, most=MOST)
-    tasks = _each("size", g.size, g.queues * g.namespaces * g.jobs, "job", most=MOST_UNITS)
+    tasks = _each("size", g.size, g.queues * g.namespaces * g.jobs, "job", most=MAX_UNITS)
     check_size("minimum", g.minimum, most=max(tasks))
-    check_size("capacity", g.capacity, most=MOST_UNITS)
+    check_size("capacity", g.capacity, most=MAX_UNITS)
     check_size("memory_capacity", g.memory_capacity, least=0)
     memories = _each("memory", g.memory, g.namespaces, "namespace", least=0)
     if any(memories) != (g.memory_capacity > 0):

@@ -14,7 +14,7 @@ from gangproof.cli import run
 from gangproof.linting import SOURCES, Rule, _Linter
 from reference.cluster import Cluster
 from reference.cluster.features import reduce_to
-from reference.schedulers import KNOWS, schedule
+from reference.schedulers import SUPPORTED_FEATURES, schedule
 from reference.strategies.rich import rich_clusters
 
 Json = dict[str, Any]
@@ -107,10 +107,10 @@ def test_a_rule_finds_and_passes(
 
 
 @settings(max_examples=settings.default.max_examples // 2)
-@given(rich_clusters(KNOWS["kubernetes"] | KNOWS["volcano"]))
+@given(rich_clusters(SUPPORTED_FEATURES["kubernetes"] | SUPPORTED_FEATURES["volcano"]))
 def test_no_gang_that_is_admitted_is_called_too_large(question: Cluster) -> None:
     for policy in ("kubernetes", "volcano"):
-        asked, _ = reduce_to(question, KNOWS[policy], policy)
+        asked, _ = reduce_to(question, SUPPORTED_FEATURES[policy], policy)
         said = [f.why for f in _Linter(asked, {}, "").findings() if f.rule in (Rule.QUOTA, Rule.DOMAIN, Rule.NODE)]
         assert [why for name in schedule(asked, policy).placement.admitted for why in said if repr(name) in why] == []
 

@@ -9,7 +9,7 @@ import pytest
 
 from gangproof.cli import run
 from reference.cluster.features import RULES
-from reference.schedulers import KNOWS
+from reference.schedulers import SUPPORTED_FEATURES
 
 EXAMPLES = Path(__file__).parents[2] / "examples"
 
@@ -22,7 +22,7 @@ def test_an_example_of_its_system_is_answered_whole(
     told = capsys.readouterr()
     answer = json.loads(told.out)
     assert answer["refusals"] == answer["pending"] == []
-    for rule in KNOWS[policy] & RULES:
+    for rule in SUPPORTED_FEATURES[policy] & RULES:
         assert f"{policy} does not support {rule.value}" not in told.err
     assert "pods may be placed in different domains" not in told.err
 

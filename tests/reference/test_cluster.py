@@ -21,7 +21,7 @@ from reference.cluster import (
     TopologyConstraint,
 )
 from reference.cluster import TaskGroup as Group
-from reference.cluster.cluster import MOST_LEVELS
+from reference.cluster.cluster import MAX_LEVELS
 
 ONE = Resources(vcore=1)
 
@@ -70,7 +70,7 @@ def cluster(*applications: Application) -> Cluster:
 
 def test_a_good_cluster_has_no_problems() -> None:
     assert cluster(GOOD).problems() == []
-    assert cluster(replace(GOOD, composites=chain(MOST_LEVELS))).problems() == []
+    assert cluster(replace(GOOD, composites=chain(MAX_LEVELS))).problems() == []
 
 
 @pytest.mark.parametrize(
@@ -90,7 +90,7 @@ def test_a_good_cluster_has_no_problems() -> None:
             {"composites": (CompositeGroup("c", ("d",), 1), CompositeGroup("d", ("c",), 1))},
             ["composite group 'c' is inside itself"],
         ),
-        ({"composites": chain(MOST_LEVELS + 1)}, ["composite group 'c50' is more than 50 levels deep"]),
+        ({"composites": chain(MAX_LEVELS + 1)}, ["composite group 'c50' is more than 50 levels deep"]),
         ({"composites": (CompositeGroup("top", ("c",), 1), CompositeGroup("c", ("c",), 1))}, None),
         ({"task_groups": (Group("g", 0, ONE),)}, ["task group 'g': minMember must be at least 1, found 0"]),
         ({"task_groups": (Group("g", -1, ONE, size=2),)}, ["task group 'g': minMember must be at least 0, found -1"]),

@@ -11,7 +11,7 @@ from tiny_clusters import cluster, gang, leaf, tree
 
 from reference.cluster import Cluster, Queue, QueueTree
 from reference.cluster.features import reduce_to
-from reference.schedulers import KNOWS, POLICIES, kueue, schedule
+from reference.schedulers import POLICIES, SUPPORTED_FEATURES, kueue, schedule
 from reference.strategies.rich import rich_clusters
 
 CONTENDED = crowded().map(lambda c: replace(c.cluster, applications=tuple(j.application for j in c.workload.jobs)))
@@ -33,10 +33,10 @@ def backwards(question: Cluster) -> Cluster:
 
 @pytest.mark.parametrize("policy", [*POLICIES, "kueue"])
 @settings(max_examples=settings.default.max_examples // 4)
-@given(CONTENDED | rich_clusters(kueue.KNOWS.union(*KNOWS.values())))
+@given(CONTENDED | rich_clusters(kueue.SUPPORTED_FEATURES.union(*SUPPORTED_FEATURES.values())))
 @example(TIE)
 def test_the_order_of_the_input_decides_nothing(policy: str, question: Cluster) -> None:
-    question, _ = reduce_to(question, {**KNOWS, "kueue": kueue.KNOWS}[policy], policy)
+    question, _ = reduce_to(question, {**SUPPORTED_FEATURES, "kueue": kueue.SUPPORTED_FEATURES}[policy], policy)
     if policy == "kueue":
         assert kueue.place(backwards(question)) == kueue.place(question)
     else:

@@ -9,7 +9,15 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 from test_neighbours import A_DB, APART, BESIDE_DB, DB, IS_DB, IS_WEB, NODES, SPREAD, WEB, question
 
-from reference.cluster import ANYWHERE, Cluster, Constraints, GangStyle, Neighbours, PodAffinityTerm, SpreadConstraint
+from reference.cluster import (
+    ANYWHERE,
+    Cluster,
+    Constraints,
+    GangStyle,
+    InterPodConstraints,
+    PodAffinityTerm,
+    SpreadConstraint,
+)
 from reference.framework.neighbourhood import Neighbourhood
 from reference.schedulers import POLICIES, schedule
 from reference.validate import validate
@@ -18,11 +26,15 @@ BORROWERS = ("yunikorn", "yunikorn-current", "volcano")
 KEYS, SELECTORS = st.sampled_from(("zone", "host")), st.sampled_from((DB, WEB, ()))
 TERMS = st.just(()) | st.lists(st.builds(PodAffinityTerm, KEYS, SELECTORS), max_size=2).map(tuple)
 SPREADS = st.lists(st.builds(SpreadConstraint, KEYS, st.integers(1, 2), SELECTORS, st.integers(1, 3)), max_size=2)
-PODS = st.builds(Neighbours, st.sampled_from((IS_DB, IS_WEB, ())), TERMS, TERMS, st.just(()) | SPREADS.map(tuple))
+PODS = st.builds(
+    InterPodConstraints, st.sampled_from((IS_DB, IS_WEB, ())), TERMS, TERMS, st.just(()) | SPREADS.map(tuple)
+)
 PLACED = st.lists(st.tuples(st.sampled_from([node.name for node in NODES]), PODS), max_size=4)
 
 
-def gangs(*groups: tuple[int, Neighbours], running: tuple[tuple[str, Neighbours], ...] = ()) -> Cluster:
+def gangs(
+    *groups: tuple[int, InterPodConstraints], running: tuple[tuple[str, InterPodConstraints], ...] = ()
+) -> Cluster:
     """Hard gangs g0, g1, ... of so many pods each."""
     made = question(*(each for _, each in groups), running=running)
     apps = (
@@ -34,7 +46,10 @@ def gangs(*groups: tuple[int, Neighbours], running: tuple[tuple[str, Neighbours]
 
 @given(PODS, PLACED, PLACED, st.sampled_from((ANYWHERE, Constraints((("zone", "a"),)))))
 def test_pods_that_have_left_do_not_change_the_filter(
-    pod: Neighbours, there: list[tuple[str, Neighbours]], gone: list[tuple[str, Neighbours]], where: Constraints
+    pod: InterPodConstraints,
+    there: list[tuple[str, InterPodConstraints]],
+    gone: list[tuple[str, InterPodConstraints]],
+    where: Constraints,
 ) -> None:
     around, fresh = Neighbourhood(NODES), Neighbourhood(NODES)
     for index, pods, count in ((around, gone, 1), (around, there, 1), (around, gone, -1), (fresh, there, 1)):
@@ -48,7 +63,9 @@ def test_pods_that_have_left_do_not_change_the_filter(
 
 @settings(max_examples=settings.default.max_examples // 2)
 @given(st.lists(st.tuples(st.integers(1, 5), PODS), min_size=2, max_size=4), st.sampled_from(GangStyle))
-def test_the_judge_accepts_gangs_that_mind_each_other(groups: list[tuple[int, Neighbours]], style: GangStyle) -> None:
+def test_the_judge_accepts_gangs_that_mind_each_other(
+    groups: list[tuple[int, InterPodConstraints]], style: GangStyle
+) -> None:
     made = gangs(*groups)
     made = replace(made, applications=tuple(replace(app, style=style) for app in made.applications))
     for policy in POLICIES:

@@ -12,7 +12,7 @@ from reference.cluster import (
     Assignment,
     Cluster,
     Constraints,
-    Neighbours,
+    InterPodConstraints,
     Node,
     Operator,
     Placement,
@@ -41,7 +41,7 @@ NODES = tuple(
 )
 
 
-def question(*groups: Neighbours, running: tuple[tuple[str, Neighbours], ...] = ()) -> Cluster:
+def question(*groups: InterPodConstraints, running: tuple[tuple[str, InterPodConstraints], ...] = ()) -> Cluster:
     """A gang for each of ``groups``, of as many pods as a placement has."""
     apps = tuple(
         Application(f"g{i}", "root.q", (TaskGroup("g", 1, ONE, size=9, neighbours=each),))
@@ -59,15 +59,15 @@ def placed(**counts: str) -> Placement:
     return Placement(tuple(Assignment(*cell) for cell in sorted(set(cells))), tuple(sorted(counts)))
 
 
-APART = Neighbours(IS_DB, anti_affinity=(NEAR,))
-ALONE_ON_HOST = Neighbours(IS_DB, anti_affinity=(HOST,))
-TOGETHER = Neighbours(IS_DB, affinity=(NEAR,))
-BESIDE_DB = Neighbours(IS_WEB, affinity=(NEAR,))
-SPREAD = Neighbours(IS_WEB, spread=(EVEN,))
-A_DB, A_WEB = Neighbours(IS_DB), Neighbours(IS_WEB)
+APART = InterPodConstraints(IS_DB, anti_affinity=(NEAR,))
+ALONE_ON_HOST = InterPodConstraints(IS_DB, anti_affinity=(HOST,))
+TOGETHER = InterPodConstraints(IS_DB, affinity=(NEAR,))
+BESIDE_DB = InterPodConstraints(IS_WEB, affinity=(NEAR,))
+SPREAD = InterPodConstraints(IS_WEB, spread=(EVEN,))
+A_DB, A_WEB = InterPodConstraints(IS_DB), InterPodConstraints(IS_WEB)
 
 # groups, pods that run, placement, the places that the judge names
-CASES: dict[str, tuple[tuple[Neighbours, ...], tuple[tuple[str, Neighbours], ...], Placement, list[str]]] = {
+CASES = {
     "one on each side": ((APART,), (), placed(g0="a1 b1"), []),
     "two in one zone": ((APART,), (), placed(g0="a1 a2"), ["g0/g@a1", "g0/g@a2"]),
     "two on one node": ((ALONE_ON_HOST,), (), placed(g0="a1 a1"), ["g0/g@a1"]),
@@ -118,7 +118,7 @@ def test_spread_counts_the_nodes_that_the_pod_may_use() -> None:
 
 
 @pytest.mark.parametrize(("feature", "group"), [(Feature.POD_AFFINITY, APART), (Feature.SPREAD, SPREAD)])
-def test_who_does_not_know_gets_a_smaller_question(feature: Feature, group: Neighbours) -> None:
+def test_who_does_not_know_gets_a_smaller_question(feature: Feature, group: InterPodConstraints) -> None:
     made = question(group)
     assert features(made) & {Feature.POD_AFFINITY, Feature.SPREAD} == {feature}
     reduced, said = reduce_to(made, frozenset({Feature.ELASTIC}), "it")

@@ -17,8 +17,8 @@ from reference.cluster import (
     Application,
     Cluster,
     CompositeGroup,
+    InterPodConstraints,
     Limit,
-    Neighbours,
     Node,
     Operator,
     Placement,
@@ -35,7 +35,7 @@ from reference.cluster import (
     TopologyConstraint,
 )
 from reference.cluster.features import RULES, Feature, features, reduce_to
-from reference.schedulers import KNOWS, POLICIES, schedule
+from reference.schedulers import POLICIES, SUPPORTED_FEATURES, schedule
 from reference.strategies.rich import rich_clusters
 from reference.validate import validate
 
@@ -58,7 +58,7 @@ def asked(policy: str, question: Cluster) -> Placement:
 
 def without(feature: Feature, policy: str, question: Cluster) -> Placement:
     """The answer of one who knows all that the policy does but the feature."""
-    reduced, _ = reduce_to(question, KNOWS[policy] - {feature}, policy)
+    reduced, _ = reduce_to(question, SUPPORTED_FEATURES[policy] - {feature}, policy)
     if feature is Feature.PRIORITY:
         reduced = replace(reduced, applications=tuple(replace(app, priority=0) for app in reduced.applications))
     if feature is Feature.SHARES:
@@ -128,7 +128,7 @@ def apart_from_each_other() -> Cluster:
     """Two pods that may not share a rack, and a first rack with room for both."""
     (group,) = gang("a", "root.a", 2).task_groups
     apart = PodAffinityTerm("rack", (Requirement("app", Operator.IN, ("db",)),))
-    group = replace(group, neighbours=Neighbours((("app", "db"),), anti_affinity=(apart,)))
+    group = replace(group, neighbours=InterPodConstraints((("app", "db"),), anti_affinity=(apart,)))
     return Cluster(racks(9, 9, 1), QUEUE, (replace(gang("a", "root.a", 2), task_groups=(group,)),))
 
 
@@ -136,7 +136,7 @@ def spread_over_zones() -> Cluster:
     """Three pods, evenly over two zones, of which the first has room for all."""
     (group,) = gang("a", "root.a", 3).task_groups
     even = SpreadConstraint("zone", 1, (Requirement("app", Operator.IN, ("web",)),))
-    group = replace(group, neighbours=Neighbours((("app", "web"),), spread=(even,)))
+    group = replace(group, neighbours=InterPodConstraints((("app", "web"),), spread=(even,)))
     nodes = racks(9, 9, 9, 9, 2, 2)
     return Cluster(nodes, QUEUE, (replace(gang("a", "root.a", 3), task_groups=(group,)),))
 
@@ -153,7 +153,9 @@ SHOWN: dict[Feature, Callable[[], Cluster]] = {
     Feature.USER_LIMITS: one_gang_for_each_user,
     Feature.SHARES: one_queue_weighs_three,
 }
-KNOWN = [(policy, feature) for policy in POLICIES for feature in sorted(KNOWS[policy], key=lambda f: f.name)]
+KNOWN = [
+    (policy, feature) for policy in POLICIES for feature in sorted(SUPPORTED_FEATURES[policy], key=lambda f: f.name)
+]
 
 
 @pytest.mark.parametrize(("policy", "feature"), KNOWN)
@@ -176,26 +178,26 @@ def test_what_is_known_changes_the_answer(policy: str, feature: Feature) -> None
 
 @pytest.mark.parametrize("policy", POLICIES)
 def test_a_rule_that_is_not_known_is_refused_and_none_is_claimed_that_no_test_shows(policy: str) -> None:
-    assert KNOWS[policy] <= set(SHOWN)
-    for feature in (RULES & set(SHOWN)) - KNOWS[policy]:
+    assert SUPPORTED_FEATURES[policy] <= set(SHOWN)
+    for feature in (RULES & set(SHOWN)) - SUPPORTED_FEATURES[policy]:
         with pytest.raises(Exception, match=feature.value):
             schedule(SHOWN[feature](), policy)
 
 
 @pytest.mark.parametrize("policy", POLICIES)
 @settings(max_examples=30)
-@given(rich_clusters(KNOWS["volcano"] | KNOWS["kubernetes"]))
+@given(rich_clusters(SUPPORTED_FEATURES["volcano"] | SUPPORTED_FEATURES["kubernetes"]))
 def test_the_judge_accepts_what_is_answered(policy: str, question: Cluster) -> None:
-    reduced, _ = reduce_to(question, KNOWS[policy], policy)
+    reduced, _ = reduce_to(question, SUPPORTED_FEATURES[policy], policy)
     asked(policy, reduced)
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("policy", POLICIES)
 @settings(max_examples=1500)
-@given(rich_clusters(KNOWS["volcano"] | KNOWS["kubernetes"]))
+@given(rich_clusters(SUPPORTED_FEATURES["volcano"] | SUPPORTED_FEATURES["kubernetes"]))
 def test_the_judge_accepts_whatever_is_answered(policy: str, question: Cluster) -> None:
-    reduced, _ = reduce_to(question, KNOWS[policy], policy)
+    reduced, _ = reduce_to(question, SUPPORTED_FEATURES[policy], policy)
     asked(policy, reduced)
 
 
@@ -307,9 +309,12 @@ def test_a_group_that_may_be_empty_starts_after_the_gang_in_kubernetes() -> None
 
 def test_the_page_says_what_each_policy_knows() -> None:
     page = (Path(__file__).parents[2] / "docs" / "schedulers.md").read_text(encoding="utf-8")
-    assert " | ".join(f"`{policy}`" for policy in KNOWS) in page
-    for feature in frozenset().union(*KNOWS.values()):
-        assert " | ".join([feature.value, *("yes" if feature in known else "no" for known in KNOWS.values())]) in page
+    assert " | ".join(f"`{policy}`" for policy in SUPPORTED_FEATURES) in page
+    for feature in frozenset().union(*SUPPORTED_FEATURES.values()):
+        assert (
+            " | ".join([feature.value, *("yes" if feature in known else "no" for known in SUPPORTED_FEATURES.values())])
+            in page
+        )
 
 
 def test_the_page_names_a_test_that_exists_for_each_rule() -> None:

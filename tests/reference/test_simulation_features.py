@@ -19,7 +19,7 @@ from reference.cluster.features import Feature, reduce_to
 from reference.errors import InputError
 from reference.simulation import Job, NodeChange, Run, Settings, Workload
 from reference.simulation.jobs import TrackedJob
-from reference.simulation.schedulers import KNOWS
+from reference.simulation.schedulers import SUPPORTED_FEATURES
 from reference.simulation.traces import read_trace
 from reference.validate import validate
 
@@ -125,14 +125,14 @@ def random_case(policy: str, seed: int) -> Case:
     nodes = tuple(node(f"n{i}", upto(2, 4), **pick(places)) for i in range(4))
     limits = Limit(("*",), (), units(upto(4, 8)), upto(0, 2)), Limit((), ("all",), units(9), upto(0, 3))
     queues = tree(replace(leaf("root.a", pick([None, 8]), most=pick([None, 3])), limits=limits))
-    where, _ = reduce_to(Cluster(nodes, queues, tuple(map(app, "abcde"))), KNOWS[policy], policy)
+    where, _ = reduce_to(Cluster(nodes, queues, tuple(map(app, "abcde"))), SUPPORTED_FEATURES[policy], policy)
     jobs = (Job(a, upto(0, 9) * 1000, tuple(upto(1, 20) * 1000 for _ in a.task_groups)) for a in where.applications)
     faults = Settings(seed=seed, pod_mtbf_ms=pick([None, 90_000]), node_mtbf_ms=pick([None, 60_000]), attempts=2)
     settings = replace(faults, node_repair_ms=3000, patience_ms=60_000)
     return Case(where, Workload(tuple(jobs)), policy, "fifo", False, 0, settings)
 
 
-@pytest.mark.parametrize("policy", KNOWS)
+@pytest.mark.parametrize("policy", SUPPORTED_FEATURES)
 @pytest.mark.parametrize("runs", [15, pytest.param(600, marks=pytest.mark.slow)])
 def test_every_instant_is_valid_and_every_metric_is_that_of_the_log(policy: str, runs: int) -> None:
     seen: Counter[str] = Counter()
@@ -149,11 +149,14 @@ def test_every_instant_is_valid_and_every_metric_is_that_of_the_log(policy: str,
         seen.update(finished=found.metrics.finished, restarts=found.metrics.restarts)
     assert seen["finished"] > runs
     assert seen["restarts"]
-    assert bool(seen["joined"]) is (Feature.ELASTIC in KNOWS[policy])
+    assert bool(seen["joined"]) is (Feature.ELASTIC in SUPPORTED_FEATURES[policy])
 
 
 def test_the_page_says_what_each_policy_knows() -> None:
     page = (Path(__file__).parents[2] / "docs" / "simulation.md").read_text(encoding="utf-8")
-    assert " | ".join(f"`{policy}`" for policy in KNOWS) in page
-    for feature in frozenset().union(*KNOWS.values()):
-        assert " | ".join([feature.value, *("yes" if feature in known else "no" for known in KNOWS.values())]) in page
+    assert " | ".join(f"`{policy}`" for policy in SUPPORTED_FEATURES) in page
+    for feature in frozenset().union(*SUPPORTED_FEATURES.values()):
+        assert (
+            " | ".join([feature.value, *("yes" if feature in known else "no" for known in SUPPORTED_FEATURES.values())])
+            in page
+        )

@@ -10,7 +10,7 @@ from hypothesis import given, settings
 from tiny_clusters import cluster, gang, units
 
 from reference.cluster import Assignment, Cluster, Limit, Placement, Queue, QueueTree, RunningPod, User
-from reference.schedulers import KNOWS, schedule
+from reference.schedulers import SUPPORTED_FEATURES, schedule
 from reference.strategies.rich import rich_clusters
 from reference.validate import Rule, validate
 
@@ -78,6 +78,6 @@ def test_scheduler_and_judge_agree_beside_running_pods() -> None:
 
 @pytest.mark.slow
 @settings(max_examples=1000)
-@given(rich_clusters(KNOWS[POLICY], max_apps=5))
+@given(rich_clusters(SUPPORTED_FEATURES[POLICY], max_apps=5))
 def test_the_judge_accepts_whatever_is_answered(asked: Cluster) -> None:
     assert validate(asked, schedule(asked, POLICY).placement) == []

@@ -13,7 +13,7 @@ from reference.cluster import (
     GangState,
     GangStatus,
     HostPort,
-    Neighbours,
+    InterPodConstraints,
     Node,
     Placement,
     PodAffinityTerm,
@@ -73,13 +73,13 @@ def test_a_victim_gang_is_flagged_only_while_a_part_of_it_runs():
 @pytest.mark.parametrize(
     ("theirs", "broken"),
     [
-        (Neighbours(host_ports=(HostPort(80),)), {Rule.HOST_PORT}),
-        (Neighbours(host_ports=(HostPort(80, "UDP"), HostPort(80, address="127.0.0.2"))), set()),
-        (Neighbours(anti_affinity=(PodAffinityTerm("host", ()),)), {Rule.POD_AFFINITY}),
+        (InterPodConstraints(host_ports=(HostPort(80),)), {Rule.HOST_PORT}),
+        (InterPodConstraints(host_ports=(HostPort(80, "UDP"), HostPort(80, address="127.0.0.2"))), set()),
+        (InterPodConstraints(anti_affinity=(PodAffinityTerm("host", ()),)), {Rule.POD_AFFINITY}),
     ],
 )
 def test_foreign_pods_are_neighbours(theirs, broken):
-    group = TaskGroup("w", 1, ONE, neighbours=Neighbours(host_ports=(HostPort(80, address="127.0.0.1"),)))
+    group = TaskGroup("w", 1, ONE, neighbours=InterPodConstraints(host_ports=(HostPort(80, address="127.0.0.1"),)))
     foreign = (replace(FULL.foreign[0], neighbours=theirs),)
     cluster = replace(FULL, applications=(replace(NEW, task_groups=(group,)),), running=(), foreign=foreign)
     assert {each.rule for each in validate(cluster, PLACED)} == broken

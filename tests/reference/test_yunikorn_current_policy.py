@@ -13,7 +13,7 @@ from tiny_clusters import cluster, gang, leaf, tree
 
 from reference.cluster import Cluster, GangStyle, Queue, QueueTree, SortPolicy
 from reference.errors import InputError
-from reference.schedulers import KNOWS, schedule
+from reference.schedulers import SUPPORTED_FEATURES, schedule
 from reference.schedulers.yunikorn import NodeOrder
 from reference.schedulers.yunikorn.current import Partition, Result, timers
 from reference.schedulers.yunikorn.current.from_cluster import ClusterPartition
@@ -73,7 +73,7 @@ def test_the_full_shim_places_the_same(question: Cluster, style: GangStyle) -> N
 
 
 @FEW
-@given(rich_clusters(KNOWS[TODAY]), cases((TODAY,)) | crowded((TODAY,)))
+@given(rich_clusters(SUPPORTED_FEATURES[TODAY]), cases((TODAY,)) | crowded((TODAY,)))
 def test_cycles_that_skip_nothing_do_the_same(question: Cluster, case: Case) -> None:
     quick = schedule(question, TODAY), case.text(case.run())
 

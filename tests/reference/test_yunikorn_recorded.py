@@ -11,7 +11,7 @@ from bench.peers.yunikorn.agreement import checksum, differences, load_objects, 
 from bench.peers.yunikorn.clusters import Json, generate
 from reference.cluster import Reason, ReasonCode
 from reference.cluster.features import reduce_to
-from reference.schedulers import KNOWS, schedule
+from reference.schedulers import SUPPORTED_FEATURES, schedule
 from reference.validate import validate
 
 RECORDS = list(map(json.loads, (Path(__file__).parents[1] / "data/recorded/yunikorn.jsonl").read_text().splitlines()))
@@ -22,7 +22,7 @@ def test_the_prediction_is_a_real_outcome(record: Json) -> None:
     assert checksum(record["seed"]) == record["checksum"], "the generator has changed since the recording"
     cluster = load_objects(generate(record["seed"]))
     for policy in ("yunikorn", "yunikorn-current"):
-        known, _ = reduce_to(cluster, KNOWS[policy], policy)
+        known, _ = reduce_to(cluster, SUPPORTED_FEATURES[policy], policy)
         placement = schedule(known, policy).placement
         assert validate(known, placement) == []
         assert ReasonCode.OTHER not in {Reason.of(why).code for why in placement.pending.values()}

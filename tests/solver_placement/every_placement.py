@@ -19,8 +19,8 @@ from reference.cluster import (
     Cluster,
     CompositeGroup,
     Constraints,
+    InterPodConstraints,
     Move,
-    Neighbours,
     Node,
     NodeType,
     Operator,
@@ -44,7 +44,7 @@ from reference.validate.gangs import groups_below, whole_gang
 HOST = "kubernetes.io/hostname"
 LEAVES = ("root.a.x", "root.a.y", "root.b")
 WIDER = {("zone",): [], ("rack",): [("zone",)], ("zone", "rack"): [("zone",)]}
-MOST_PLACEMENTS = 600
+MAX_PLACEMENTS = 600
 
 
 def app_is(name: str) -> tuple[Requirement, ...]:
@@ -63,9 +63,9 @@ def tiny(chance: random.Random, names: Sequence[str], demands: Sequence[str]) ->
     def request() -> Resources:
         return Resources(vcore=pick((1, 1, 2, 3)), gpu=pick((0, 300, 600, 1000)) if gpus else 0)
 
-    def neighbours(kinds: Sequence[str]) -> Neighbours:
+    def neighbours(kinds: Sequence[str]) -> InterPodConstraints:
         label = pick("pq")
-        own = Neighbours((("app", label),))
+        own = InterPodConstraints((("app", label),))
         for kind in kinds:
             term = PodAffinityTerm(pick((HOST, "zone", "rack")), app_is(pick("pq")))
             if kind == "one per node" and label == "p":
@@ -131,7 +131,7 @@ def tiny(chance: random.Random, names: Sequence[str], demands: Sequence[str]) ->
         (Topology("t", ("zone", "rack")),),
         namespace_weights=(("m", 2),),
     )
-    while len(cluster.applications) > 1 and math.prod(map(len, _choices(cluster, names))) > MOST_PLACEMENTS:
+    while len(cluster.applications) > 1 and math.prod(map(len, _choices(cluster, names))) > MAX_PLACEMENTS:
         cluster = replace(cluster, applications=cluster.applications[:-1])
     return cluster
 

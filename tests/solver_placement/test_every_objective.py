@@ -12,7 +12,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from reference.cluster.features import reduce_to
-from reference.schedulers import KNOWS
+from reference.schedulers import SUPPORTED_FEATURES
 from reference.schedulers.all_policies import ALL_POLICIES
 from reference.validate import validate
 from solver_placement import METHODS, OBJECTIVES, Status, compare, explain, solve
@@ -75,9 +75,9 @@ def test_any_objectives_with_any_demands(chance: random.Random) -> None:
 @pytest.fixture
 def as_if_large(monkeypatch: pytest.MonkeyPatch) -> None:
     """Nodes are pooled, and windows leave nodes and gangs out, as they do on a large cluster."""
-    monkeypatch.setattr(layouts, "MOST_POOL_CELLS", 2)
+    monkeypatch.setattr(layouts, "MAX_POOL_CELLS", 2)
     monkeypatch.setattr("solver_placement.phases.lexicographic.WINDOW", 1)
-    monkeypatch.setattr("solver_placement.phases.windows.MOST_GANGS", 1)
+    monkeypatch.setattr("solver_placement.phases.windows.MAX_GANGS", 1)
 
 
 @pytest.mark.usefixtures("as_if_large")
@@ -103,7 +103,7 @@ def test_comparisons_hold_for_every_rule(seeds: range) -> None:
     for seed in seeds:
         print("seed", seed)
         chance, policy = random.Random(seed), ("kubernetes", "volcano", "yunikorn")[seed % 3]
-        cluster, _ = reduce_to(tiny(chance, (), chance.sample(DEMANDS, 1)), KNOWS[policy], policy)
+        cluster, _ = reduce_to(tiny(chance, (), chance.sample(DEMANDS, 1)), SUPPORTED_FEATURES[policy], policy)
         found = compare(cluster, {policy: ALL_POLICIES[policy]})
         assert not found.refused
         assert (found.witness is None) == (found.policies[0].gap == 0)
@@ -116,7 +116,7 @@ def test_explanations_agree_with_enumeration(seeds: range) -> None:
     for seed in seeds:
         print("seed", seed)
         chance = random.Random(seed)
-        cluster, _ = reduce_to(tiny(chance, (), chance.sample(DEMANDS, 2)), explain.KNOWS, "")
+        cluster, _ = reduce_to(tiny(chance, (), chance.sample(DEMANDS, 2)), explain.SUPPORTED_FEATURES, "")
         cluster = replace(cluster, applications=cluster.applications[:1])
         found = explain.explain_pending(cluster, "a0", time_limit=600)
         if found.status is not explain.Status.FITS:

@@ -13,8 +13,8 @@ from reference.cluster import (
     Assignment,
     Cluster,
     Constraints,
+    InterPodConstraints,
     Move,
-    Neighbours,
     Node,
     Placement,
     PodAffinityTerm,
@@ -27,7 +27,7 @@ from reference.cluster import (
 from reference.validate import Rule, validate
 from solver_placement import solve
 
-WEB = Neighbours((("app", "web"),))
+WEB = InterPodConstraints((("app", "web"),))
 
 
 def cluster(held: list[list[int]], members: int, vcore: int, capacity: int = 4) -> Cluster:
@@ -60,7 +60,7 @@ GOOD = Move("p00", "n0", "n1")
         ((GOOD,), {"constraints": Constraints(((HOST, "n0"),))}, {Rule.NODE_CONSTRAINT}),
         (
             (GOOD,),
-            {"neighbours": Neighbours(anti_affinity=(PodAffinityTerm(HOST, app_is("web")),))},
+            {"neighbours": InterPodConstraints(anti_affinity=(PodAffinityTerm(HOST, app_is("web")),))},
             {Rule.POD_AFFINITY},
         ),
     ],

@@ -12,7 +12,7 @@ from every_placement import HOST, app_is
 from reference.cluster import (
     Application,
     Cluster,
-    Neighbours,
+    InterPodConstraints,
     Node,
     NodeType,
     PodAffinityTerm,
@@ -52,7 +52,7 @@ def cluster_of(problem: dict[str, Any]) -> Cluster:
     apps = [Application(f"r{i}", "root", (TaskGroup("b", 1, Resources(each)),)) for i, each in enumerate(singles)]
     for gang in problem.get("gangs", ()):
         apart = {"PACK": (), "STRICT_SPREAD": (PodAffinityTerm(HOST, app_is(gang["id"])),)}[gang["strategy"]]
-        own = Neighbours((("app", gang["id"]),), anti_affinity=apart)
+        own = InterPodConstraints((("app", gang["id"]),), anti_affinity=apart)
         groups = (TaskGroup(f"b{i}", 1, Resources(each), neighbours=own) for i, each in enumerate(gang["bundles"]))
         apps.append(Application(gang["id"], "root", tuple(groups)))
     return Cluster(tuple(nodes), QueueTree(Queue("root")), tuple(apps), node_types=tuple(types.values()))

@@ -30,11 +30,11 @@ from solver_placement import Status, solve
 from solver_placement.classes.arrange import _by_completion, arrange
 from solver_placement.classes.problem import ProblemTooLarge
 from solver_placement.classes.reduction import reduce_cluster
-from solver_placement.solve import KNOWS, NEIGHBOURS
+from solver_placement.solve import NEIGHBOURS, SUPPORTED_FEATURES
 
 pytestmark = pytest.mark.no_cover
 
-RULES = sorted(KNOWS - NEIGHBOURS, key=lambda f: f.name)
+RULES = sorted(SUPPORTED_FEATURES - NEIGHBOURS, key=lambda f: f.name)
 """Those that a part of a good placement keeps too, as ``best_weight`` needs; test_every_objective.py has the others."""
 
 

@@ -17,7 +17,7 @@ import tempfile
 from pathlib import Path
 
 _DIGEST = hashlib.sha256().digest_size
-_MOST_BYTES = 256 << 20
+_MAX_BYTES = 256 << 20
 _SUFFIX = ".o"
 _OWN = re.compile(r"[0-9a-f]{64}(\.o|\w+\.tmp)")
 """Keys are SHA-256 digests. The directory is the user's choice, and may hold other files."""
@@ -77,7 +77,7 @@ def keep(key: str, code: bytes) -> str | None:
 
 
 def _thin_out(where: Path) -> None:
-    """Delete our files written longest ago until the rest take no more than _MOST_BYTES."""
+    """Delete our files written longest ago until the rest take no more than _MAX_BYTES."""
     files = []
     for path in (each for each in where.iterdir() if _OWN.fullmatch(each.name)):
         with contextlib.suppress(FileNotFoundError):  # another process thins out as well
@@ -85,7 +85,7 @@ def _thin_out(where: Path) -> None:
             files.append((status.st_mtime_ns, status.st_size, path))
     total = sum(size for _, size, _ in files)
     for _, size, path in sorted(files):
-        if total <= _MOST_BYTES:
+        if total <= _MAX_BYTES:
             break
         path.unlink(missing_ok=True)
         total -= size

@@ -1,7 +1,7 @@
 """Why an action never fired: in how many cases each conjunct of its guard was false, and in how many only that one was.
 
 All conjuncts of an instance are computed for every state by compiled code, as bits of a number; how often each pattern
-of bits occurs says everything else. At most `MOST_CONDITIONS` are computed for an action, and no more
+of bits occurs says everything else. At most `MAX_CONDITIONS` are computed for an action, and no more
 cases than a search of this size is worth: where an action has more instances than that, the first ones are looked at.
 """
 
@@ -24,8 +24,8 @@ from model.lowering.ground import Node
 from model.lowering.grounding import Grounder
 from model.semantics import Semantics
 
-MOST_CONDITIONS: Final = 2_048
-MOST_CONJUNCTS: Final = 64
+MAX_CONDITIONS: Final = 2_048
+MAX_CONJUNCTS: Final = 64
 _DENSE_BITS: Final = 12  # up to this width, every pattern has a counter
 
 States = Callable[[], Iterator[NDArray[np.uint64]]]
@@ -37,8 +37,8 @@ Patterns = Counter[int]
 def conjuncts_of(action: Action) -> list[Expr]:
     """The conditions that a guard joins; those of one ``require`` that are joined by & come apart."""
     parts = [part for guard in action.guards for part in operands(guard.condition, "&")]
-    if len(parts) > MOST_CONJUNCTS:
-        parts[MOST_CONJUNCTS - 1 :] = [conjunction(tuple(parts[MOST_CONJUNCTS - 1 :]))]
+    if len(parts) > MAX_CONJUNCTS:
+        parts[MAX_CONJUNCTS - 1 :] = [conjunction(tuple(parts[MAX_CONJUNCTS - 1 :]))]
     return parts
 
 
@@ -69,7 +69,7 @@ class Blockers:
         """What kept ``action`` from firing in all ``states``."""
         conjuncts = conjuncts_of(action)
         all_instances = [i for i in self._semantics.instances if i.action is action]
-        room = min(self._most_cases // max(1, self._count), MOST_CONDITIONS // max(1, len(conjuncts)))
+        room = min(self._most_cases // max(1, self._count), MAX_CONDITIONS // max(1, len(conjuncts)))
         instances = [
             _Instance(self._semantics.arguments(i), tuple(self._grounder.ground(c, i.environment()) for c in conjuncts))
             for i in all_instances[: max(1, room)]
@@ -97,7 +97,7 @@ class Blockers:
     def _patterns(self, instances: list[_Instance], states: States) -> list[Patterns]:
         """For each of ``instances`` how often each pattern occurs."""
         width = len(instances[0].nodes)
-        each = MOST_CONJUNCTS // max(1, width)
+        each = MAX_CONJUNCTS // max(1, width)
         found: list[Patterns] = [Counter() for _ in instances]
         for first in range(0, len(instances), each):
             chosen = instances[first : first + each]

@@ -13,7 +13,7 @@ from numpy.typing import NDArray
 
 Packed = NDArray[np.uint64]
 _KEPT: Final = 1 << 14
-MOST_EXACT: Final = 1 << 22
+MAX_EXACT: Final = 1 << 22
 _MIX: Final = (0x9E3779B97F4A7C15, 0xBF58476D1CE4E5B9, 0x94D049BB133111EB)
 
 
@@ -48,7 +48,7 @@ def distinct(states: Packed) -> Packed:
 class DistinctStates:
     """Counts the different ones of all states that are added. ``most``: count exactly up to so many."""
 
-    def __init__(self, words: int, most: int = MOST_EXACT) -> None:
+    def __init__(self, words: int, most: int = MAX_EXACT) -> None:
         self._most: Final = most
         self._known: Packed | None = np.zeros((0, words), np.uint64)
         self._fresh: list[Packed] = []
@@ -89,4 +89,4 @@ class DistinctStates:
         return round((_KEPT - 1) * 2.0**64 / float(self._least[-1])), False
 
 
-__all__ = ["MOST_EXACT", "DistinctStates", "distinct", "hashes"]
+__all__ = ["MAX_EXACT", "DistinctStates", "distinct", "hashes"]

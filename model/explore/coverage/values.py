@@ -18,7 +18,7 @@ from model.explore.layout import Field, Layout
 from model.language import Machine, VariableBase, describe_domain
 
 _WINDOW_BITS = 12
-_MOST_BITS = 16
+_MAX_BITS = 16
 
 
 class Values:
@@ -27,12 +27,12 @@ class Values:
     def __init__(self, machine: Machine, layout: Layout) -> None:
         self._machine: Final = machine
         self._layout: Final = layout
-        self._wide: Final = [field for field in layout.fields if field.bits > _MOST_BITS]
+        self._wide: Final = [field for field in layout.fields if field.bits > _MAX_BITS]
         # Rows of word, shift, mask and first flag.
         windows: list[list[int]] = []
         self._window_of: Final[dict[Field, list[int]]] = {}
         for field in sorted(layout.fields, key=lambda each: (each.word, each.shift)):
-            if 0 < field.bits <= _MOST_BITS:
+            if 0 < field.bits <= _MAX_BITS:
                 last = windows[-1] if windows else [-1, 0, 0, -1]
                 if last[0] != field.word or field.shift + field.bits - last[1] > _WINDOW_BITS:
                     windows.append([field.word, field.shift, 0, last[3] + last[2] + 1])
@@ -54,8 +54,8 @@ class Values:
             states.ctypes.data, len(states), self._layout.words, windows.ctypes.data, len(windows), seen.ctypes.data
         )
         for field, ends in zip(self._wide, seen[self._flag_words :].reshape(-1, 2), strict=True):
-            for first in range(0, len(states), 1 << _MOST_BITS):
-                raw = (states[first : first + (1 << _MOST_BITS), field.word] & field.mask) >> field.shift
+            for first in range(0, len(states), 1 << _MAX_BITS):
+                raw = (states[first : first + (1 << _MAX_BITS), field.word] & field.mask) >> field.shift
                 np.maximum(ends, np.array([raw.max(), ~raw.min()]), out=ends)
 
     def merge(self, seen: NDArray[np.uint64]) -> None:
@@ -82,7 +82,7 @@ class Values:
     def _taken(self, variable: VariableBase, fields: list[Field]) -> Taken:
         machine, domain, size, start = self._machine, variable.domain, fields[0].size, fields[0].start
         taken: int | None = None
-        if fields[0].bits <= _MOST_BITS:
+        if fields[0].bits <= _MAX_BITS:
             seen = np.zeros(size, np.bool_)
             for field in fields:
                 seen[self._raw_values(field)] = True

@@ -33,7 +33,7 @@ from model.semantics.liveness import demands
 from model.trace import Trace, in_steps
 from model.verdict import Outcome, PropertyVerdict
 
-_MOST_CLAIMS = 32  # two conditions each, in one word
+_MAX_CLAIMS = 32  # two conditions each, in one word
 _FEW_CLAIMS = 4  # in one byte
 _REACH_FIRST = 4
 _FLAGS = 8  # arrays of flags that the analysis of one claim holds
@@ -126,7 +126,7 @@ class Liveness:
 
     def _decide(self, core: Core, first: int) -> None:
         """Examine the claims from number ``first`` on, of any property, several at a time if memory allows."""
-        some = self._search.program.live[first : first + (_MOST_CLAIMS if core.whole else _FEW_CLAIMS)]
+        some = self._search.program.live[first : first + (_MAX_CLAIMS if core.whole else _FEW_CLAIMS)]
         claims = _Claims(self._search, self._steps, some, self._budget.part())
 
         def examine(i: int) -> _Finding | OutOfBudget:

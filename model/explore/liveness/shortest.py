@@ -2,7 +2,7 @@
 
 A loop meets what fairness demands step by step, so a shortest one is found breadth first over pairs of a node and what
 was met on the way there. That is exact, for any closed way from the start, but the pairs are many where the demands
-are: a component takes part while its nodes times its combinations of demands met are at most `_MOST_PAIRS`, and while
+are: a component takes part while its nodes times its combinations of demands met are at most `_MAX_PAIRS`, and while
 what all starts together cost is bounded. Elsewhere the greedy loop of `lasso` stands, from a few starts. The first
 start has its greedy loop in any case: what is found is never longer. Whether the loop is a shortest one is told.
 """
@@ -22,8 +22,8 @@ from model.explore.liveness.lasso import Edge, Loop, edge_of
 from model.explore.search.budget import Budget, OutOfMemory, OutOfTime
 from model.explore.traces.steps import Numbers
 
-_MOST_PAIRS = 1 << 25
-_MOST_WORK = 1 << 22  # edges that are followed for all starts together
+_MAX_PAIRS = 1 << 25
+_MAX_WORK = 1 << 22  # edges that are followed for all starts together
 _LEVEL = 1 << 8  # what a level costs besides its edges
 _GREEDY_STARTS = 8
 
@@ -38,7 +38,7 @@ class ShortLoops:
     def __init__(self, parts: FairParts, starts: Sequence[int], budget: Budget) -> None:
         self._parts: Final = parts
         self._budget: Final = budget
-        self._work = _MOST_WORK
+        self._work = _MAX_WORK
         self.found: dict[int, list[Edge]] = {}
         self.doubt: str | None = None
         self._greedy(starts[0])
@@ -102,7 +102,7 @@ def _rounds(parts: FairParts, nodes: Numbers, budget: Budget) -> _Rounds | None:
     ever = np.bitwise_or.reduce(parts.enabled[nodes], axis=0)
     weak, strong = _bits(ever & demanded.weak), _bits(ever & demanded.strong)
     width = len(weak) + 2 * len(strong)
-    if width > 30 or len(nodes) << width > _MOST_PAIRS:
+    if width > 30 or len(nodes) << width > _MAX_PAIRS:
         return None
     # A page is taken only where something is written; and what each node and each instance adds.
     budget.part().take((len(nodes) << width) + 8 * (len(nodes) + len(demanded.of)))

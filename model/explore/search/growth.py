@@ -13,7 +13,7 @@ from model.explore.search.memory import default_budget
 from model.explore.search.shard import FULL, Shard
 from model.explore.search.spill import Spill
 
-MOST_BITS = 32
+MAX_BITS = 32
 _SHARED_BITS = 16  # smaller tables are not worth starting a thread
 _NEVER = 1 << 62
 _FRESH = 0.05
@@ -184,8 +184,8 @@ class Growth:
 
     def _grow_tables(self) -> None:
         shards, bits, size = len(self._shards), self._shards[0].bits + 1, 8 << self._shards[0].bits
-        if bits > MOST_BITS:
-            self._final = f"the limit of {shards * int(FULL * (1 << MOST_BITS)):,} states was reached"
+        if bits > MAX_BITS:
+            self._final = f"the limit of {shards * int(FULL * (1 << MAX_BITS)):,} states was reached"
             return
         # Larger tables are of no use unless some room is left for more states.
         while self.memory + (shards + 1) * size // 2 > self.limit:
@@ -249,4 +249,4 @@ class Growth:
         self.update()
 
 
-__all__ = ["MOST_BITS", "Growth"]
+__all__ = ["MAX_BITS", "Growth"]

@@ -16,7 +16,7 @@ from model.language import Expr, Machine, Op, PropertyKind, Sort, SpecError
 from model.language.types import SortType, Type, domain_type
 from model.language.walking import walk
 
-MOST_PERMUTATIONS = 5_040
+MAX_PERMUTATIONS = 5_040
 """So many are tried for each state, at most."""
 
 _EQUALITY = ("==", "!=")
@@ -131,11 +131,11 @@ def _arranged(machine: Machine, classes: Sequence[Class]) -> Symmetry:
         tuple(c for c in classes if c.sort not in best),
     )
     tried = math.prod(c.order for c in found.permuted)
-    if tried > MOST_PERMUTATIONS:
+    if tried > MAX_PERMUTATIONS:
         whose = Symmetry((), found.permuted).describe(machine)
         raise SpecError(
             f"{machine.name}: {tried:,} permutations of {whose} would be tried for each state; "
-            f"at most {MOST_PERMUTATIONS:,} are. Declare one of these sorts without symmetric=True",
+            f"at most {MAX_PERMUTATIONS:,} are. Declare one of these sorts without symmetric=True",
             machine.sorts[found.permuted[-1].sort].at,
         )
     return found
@@ -146,4 +146,4 @@ def _independent(machine: Machine, sorts: Sequence[type[Sort]]) -> bool:
     return all(sum(s in sorts for s in v.sorts) <= 1 for v in machine.variables)
 
 
-__all__ = ["MOST_PERMUTATIONS", "alike", "symmetry_of"]
+__all__ = ["MAX_PERMUTATIONS", "alike", "symmetry_of"]

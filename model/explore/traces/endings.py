@@ -21,7 +21,7 @@ from model.lowering.lower import Event, EventKind, Instance
 
 _STEP_KINDS = (EventKind.STEP, EventKind.RANGE, EventKind.WRITE)
 _FAULTS = (EventKind.RANGE, EventKind.WRITE)
-_MOST_INSTANCES = 512  # whose conditions are worth compiling
+_MAX_INSTANCES = 512  # whose conditions are worth compiling
 _WORD = 64
 _PART = 1 << 16
 
@@ -78,7 +78,7 @@ class Finder:
             return dict(program.state_events)[program.events.index(event)]
         fault = {i.number: graph.either([i.write_fault, i.range_fault]) for i in program.instances}
         able = [i for i in program.instances if fault[i.number] is not graph.false]
-        if len(able) > _MOST_INSTANCES:
+        if len(able) > _MAX_INSTANCES:
             raise NoEndings("too many action instances can end the trace")
         return graph.no(graph.either([program.terminal, *(graph.both([*i.conjuncts, fault[i.number]]) for i in able)]))
 
@@ -97,7 +97,7 @@ class Finder:
 
     def _last_steps(self, event: Event, depth: int, level: Numbers) -> Endings:
         able = [(i.number, c) for i in self._search.program.instances if (c := self._occurs(event, i)) is not None]
-        if len(able) > _MOST_INSTANCES:
+        if len(able) > _MAX_INSTANCES:
             raise NoEndings("too many action instances can end the trace")
         rows: list[Numbers] = []
         instances: list[Numbers] = []

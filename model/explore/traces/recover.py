@@ -17,13 +17,13 @@ from model.explore.search.search import Found, Occurrence, Search
 from model.explore.search.shard import instances_of, rows_of
 from model.explore.symmetry.lift import Lift, Run
 from model.explore.traces.endings import Endings
-from model.explore.traces.simplest import MOST_STATES, Level, SimpleRun, Simplest
+from model.explore.traces.simplest import MAX_STATES, Level, SimpleRun, Simplest
 from model.explore.traces.steps import Steps
 from model.lowering.lower import Event
 from model.semantics import Fault, Semantics, State
 from model.trace import Step, Trace, named_state
 
-_MOST_KNOWN = 1 << 18
+_MAX_KNOWN = 1 << 18
 _LEVELS = 1 << 9
 _WINDOW = 1 << 13
 
@@ -47,7 +47,7 @@ def _common(some: Sequence[int], others: Sequence[int]) -> int:
 class Recovery:
     """Shortest traces of one finished search; where ``budget`` has no time left, the first found."""
 
-    def __init__(self, search: Search, most_states: int = MOST_STATES, budget: Budget | None = None) -> None:
+    def __init__(self, search: Search, most_states: int = MAX_STATES, budget: Budget | None = None) -> None:
         self._search = search
         self._most_states = most_states
         self._budget = budget
@@ -173,7 +173,7 @@ class Recovery:
         found: list[tuple[Found, int | None]] = []
         while self._search.depth_of(state) > 0:
             if state not in self._known:
-                if len(self._known) >= _MOST_KNOWN:
+                if len(self._known) >= _MAX_KNOWN:
                     self._known.clear()
                 if not self._look_back(state):
                     self._known[state] = self._predecessor(state)

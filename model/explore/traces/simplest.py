@@ -24,14 +24,14 @@ from model.explore.traces.endings import Endings, Finder, NoEndings
 from model.explore.traces.steps import Batch, Numbers, Steps
 from model.lowering.lower import Event
 
-MOST_STATES = 1 << 19
+MAX_STATES = 1 << 19
 """States that are expanded again for all runs of one search together."""
-MOST_BEFORE_GOAL = 1 << 15
+MAX_BEFORE_GOAL = 1 << 15
 """The same for the run to one goal, which is seldom looked at."""
 _LEVEL = 1 << 10  # what a level costs besides its states, counted in states
 _ROW_BYTES = 24  # for each state of the levels that are kept
 _SMALL_BYTES = 1 << 24
-_MOST_LABELS = 1 << 14
+_MAX_LABELS = 1 << 14
 _FEW_LABELS = 1 << 6
 FAR: Final = np.iinfo(np.int32).max
 
@@ -85,7 +85,7 @@ class _Level:
 class Simplest:
     """Finds simple runs of one finished search; see the module."""
 
-    def __init__(self, search: Search, most_states: int = MOST_STATES, budget: Budget | None = None) -> None:
+    def __init__(self, search: Search, most_states: int = MAX_STATES, budget: Budget | None = None) -> None:
         self._search: Final = search
         self._spare = most_states
         self._budget: Final = budget
@@ -202,7 +202,7 @@ class _Forwards:
         self._steps: Final = steps
         self._changes: Final = changes
         self._levels: Final = levels
-        self._spare = _MOST_LABELS
+        self._spare = _MAX_LABELS
 
     def run(self, endings: Endings) -> SimpleRun:
         """The run to one of the ``endings``."""
@@ -310,4 +310,4 @@ def _joined(marks: NDArray[np.uint64]) -> list[int]:
     return joined
 
 
-__all__ = ["FAR", "MOST_STATES", "Level", "SimpleRun", "Simplest"]
+__all__ = ["FAR", "MAX_STATES", "Level", "SimpleRun", "Simplest"]

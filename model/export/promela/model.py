@@ -34,7 +34,7 @@ _WORDS = """
 """
 _RESERVED = frozenset(_WORDS.split())
 """Words of Promela and of C, and what Spin's verifier defines; that in capitals no variable is called."""
-_MOST_STARTS = 5_000
+_MAX_STARTS = 5_000
 _WIDTH = 100
 _NOT_SAID = {
     PropertyKind.POSSIBLE: "Spin cannot express that a state stays reachable",
@@ -113,10 +113,10 @@ class _Model:
     def model(self) -> Model:
         """The whole."""
         starts = Semantics(self.machine).initial_states()
-        if len(starts) > _MOST_STARTS:
+        if len(starts) > _MAX_STARTS:
             first = self.machine.variables[0]
             raise SpecError(
-                f"{len(starts):,} initial states; the Promela export allows at most {_MOST_STARTS:,}", first.at
+                f"{len(starts):,} initial states; the Promela export allows at most {_MAX_STARTS:,}", first.at
             )
         loop = list(self.loop())
         lines = [

@@ -12,7 +12,7 @@ from model.language.properties import BUILT_IN
 from model.language.walking import walk
 
 _DEADLOCK, _RANGE, _WRITE = BUILT_IN
-_MOST_STRONG = 6
+_MAX_STRONG = 6
 """TLC looks at two cases for each strong fairness: with more than these it would not come to an end."""
 _NO_POSSIBLE = "TLA+ cannot express that a state stays reachable"
 
@@ -66,7 +66,7 @@ class Claims:
                     yield from ("", *self._definition(doc, self.name(p), self._block(p)))
                 case _:
                     strong = sum(self._demands(f) for f in p.fairness if f.strong)
-                    if strong > _MOST_STRONG:
+                    if strong > _MAX_STRONG:
                         self.too_strong.append((self.name(p), strong))
                         why = (
                             f"it has {strong} strong fairness conditions, for which TLC would examine 2^{strong} cases"

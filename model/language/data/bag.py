@@ -30,7 +30,7 @@ from model.language.statements import choose
 from model.language.tracing import Kind, Recording, recording
 from model.language.variables import VariableBase
 
-MOST_CONTENTS = 256
+MAX_CONTENTS = 256
 
 
 class Bag(Store):
@@ -43,10 +43,10 @@ class Bag(Store):
         sizes = 1
         for field, domain in of.plain.items():
             sizes *= len(self.machine.values(domain))
-            if sizes > MOST_CONTENTS:
+            if sizes > MAX_CONTENTS:
                 raise SpecError(
                     f"{self.name}: with {field} there are {sizes:,} distinct messages; order=Order.ANY allows "
-                    f"at most {MOST_CONTENTS}",
+                    f"at most {MAX_CONTENTS}",
                     where(),
                 )
         if len(self.over) + len(of.elements) > 3:

@@ -38,9 +38,9 @@ from model.prove.any_size.terms import (
     same,
 )
 
-_MOST_ATOMS = 12
-_MOST_SYMBOLS = 3
-_MOST_SURPLUS = 8
+_MAX_ATOMS = 12
+_MAX_SYMBOLS = 3
+_MAX_SURPLUS = 8
 
 Samples = Sequence[tuple[Machine, Column]]
 """States of some machines: raw values, shape (states, cells)."""
@@ -82,7 +82,7 @@ class Vocabulary:
         form = linear(difference)
         form.constant = 0
         atoms = [atom for _, atom in form]
-        if 2 <= len(atoms) <= _MOST_ATOMS and all(_is_atom(a) for a in atoms):
+        if 2 <= len(atoms) <= _MAX_ATOMS and all(_is_atom(a) for a in atoms):
             first = next(iter(form))[0]
             if first < 0:
                 form.parts = {key: (-c, atom) for key, (c, atom) in form.parts.items()}
@@ -90,7 +90,7 @@ class Vocabulary:
 
     def _add(self, into: dict[Scope, dict[str, Expr]], expr: Expr) -> None:
         free = list(free_symbols(expr))
-        if len(free) > _MOST_SYMBOLS or not all(isinstance(s, Sort) for s in free):
+        if len(free) > _MAX_SYMBOLS or not all(isinstance(s, Sort) for s in free):
             return
         counted: dict[type[Sort], int] = {}
         by: dict[int, Expr] = {}
@@ -150,7 +150,7 @@ def ordered_sums(vocabulary: Vocabulary, samples: Samples, sums: Sums) -> Iterat
     makes the two differ. "Admitted minus running is the number of such jobs" is, and needs no further law of sums.
     """
     for scope, atoms in vocabulary.atoms.items():
-        counters = [a for a in atoms.values() if isinstance(a, Quantified)][:_MOST_ATOMS]
+        counters = [a for a in atoms.values() if isinstance(a, Quantified)][:_MAX_ATOMS]
         for small, large in itertools.permutations(counters, 2):
             if [s.domain for s in small.symbols] != [s.domain for s in large.symbols]:
                 continue
@@ -158,7 +158,7 @@ def ordered_sums(vocabulary: Vocabulary, samples: Samples, sums: Sums) -> Iterat
             less = replaced(small.body, {s.uid: b for s, b in zip(small.symbols, bound, strict=True)})
             surplus = minus(large.body, less)
             seen = values_in(surplus, (*scope, *bound), samples)
-            if seen.min() < 0 or not 0 < seen.max() <= _MOST_SURPLUS:
+            if seen.min() < 0 or not 0 < seen.max() <= _MAX_SURPLUS:
                 continue
             most = int(seen.max())
             each = both(op_of("<=", BOOL, less, large.body), op_of("<=", BOOL, surplus, Const(most)))
@@ -182,14 +182,14 @@ class _InScope:
     def bodies(self) -> Iterator[Expr]:
         """Each as a condition over the elements of the scope."""
         v, scope = self._vocabulary, self._scope
-        atoms = list(v.atoms.get(scope, {}).values())[:_MOST_ATOMS]
+        atoms = list(v.atoms.get(scope, {}).values())[:_MAX_ATOMS]
         pairs = [e for a, b in itertools.combinations(atoms, 2) for e in (plus(a, b), minus(a, b))]
         terms = [*v.terms.get(scope, {}).values(), *pairs]
         plain = [*atoms, *v.within(v.atoms, scope)] if scope else atoms
         members = v.within(v.members, scope)
         cases = [TRUE, *_cases(members), *_flags(v.within(v.flags, scope))]
         counts = [
-            c for a in v.within(v.atoms, scope)[:_MOST_ATOMS] for c in (same(a, _ZERO), op_of(">", BOOL, a, _ZERO))
+            c for a in v.within(v.atoms, scope)[:_MAX_ATOMS] for c in (same(a, _ZERO), op_of(">", BOOL, a, _ZERO))
         ]
         for term in {key_of(t): t for t in [*plain, *terms]}.values():
             yield from self._bounded(term, cases)

@@ -26,7 +26,7 @@ SIZES: Final = (1, 2, 3, 5)
 
 _FEW: Final = 2
 _LEAST_COMPARED: Final = 2
-_MOST_TOGETHER: Final = 4
+_MAX_TOGETHER: Final = 4
 _DECORATOR: Final = "    @m."
 _ACTION: Final = "m.action"
 
@@ -109,7 +109,7 @@ def _others(parameters: Mapping[str, Any], sizes: Mapping[str, Any]) -> list[dic
     """Sizes to compare at: those asked for; for each parameter several; and a few for all together."""
     found = [{name: parameters[name] for name in sizes}]
     found += [{**found[0], name: value} for name in sizes for value in SIZES]
-    together = itertools.islice(itertools.product((1, 3), repeat=len(sizes)), 2**_MOST_TOGETHER)
+    together = itertools.islice(itertools.product((1, 3), repeat=len(sizes)), 2**_MAX_TOGETHER)
     found += [dict(zip(sizes, values, strict=True)) for values in together]
     return [dict(each) for each in dict.fromkeys(tuple(each.items()) for each in found)]
 

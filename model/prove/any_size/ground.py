@@ -26,7 +26,7 @@ from model.prove.solving import is_refuted
 Env = Mapping[int, Formula]
 """What symbols stand for, by uid."""
 
-MOST_GENERATIONS: Final = 2
+MAX_GENERATIONS: Final = 2
 """How often an element that is said to exist may make for others that are said to exist."""
 
 
@@ -91,7 +91,7 @@ class Ground:
         self.elements[sort].append((found, generation))
         return found
 
-    def tuples(self, symbols: tuple[Symbol, ...], newest: int = MOST_GENERATIONS) -> Iterator[tuple[Env, int]]:
+    def tuples(self, symbols: tuple[Symbol, ...], newest: int = MAX_GENERATIONS) -> Iterator[tuple[Env, int]]:
         """All elements for ``symbols``, and the latest generation among them."""
         pools = [[e for e in self.elements[_sort(s)] if e[1] <= newest] for s in symbols]
         for chosen in itertools.product(*pools):
@@ -260,7 +260,7 @@ class Ground:
             for env, generation in list(self.tuples(universal.symbols)):
                 latest = max(generation, universal.generation)
                 key = tuple(each.get_id() for each in env.values())
-                if key in done or latest > MOST_GENERATIONS:
+                if key in done or latest > MAX_GENERATIONS:
                     continue
                 done.add(key)
                 count += 1
@@ -283,7 +283,7 @@ class Ground:
         """Facts about counters of what is never negative: one is at least what any different elements have together,
         and at least what their own counters have together, if it sums over several sorts."""
         # What a summand says to exist is no summand itself, or there would be no end of them.
-        self._generation = MOST_GENERATIONS - 1
+        self._generation = MAX_GENERATIONS - 1
         counted, size = self._counted_at, sum(map(len, self.elements.values()))
         fresh = [key for key in self.counters if counted.get(key) != size]
         for key in fresh:
@@ -326,7 +326,7 @@ class Ground:
         found, expr, env = self.counters[key]
         mine = {each.get_id() for each in env.values()}
         generation = max((g for pool in self.elements.values() for e, g in pool if e.get_id() in mine), default=0)
-        if generation < MOST_GENERATIONS:
+        if generation < MAX_GENERATIONS:
             inner = self._witness(expr, env, generation)
             self.clauses.append(z3.Implies(found > 0, self.number(expr.body, inner) > 0))
 

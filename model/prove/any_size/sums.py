@@ -44,7 +44,7 @@ from model.prove.any_size.terms import (
     with_value,
 )
 
-_MOST_VALUES = 64
+_MAX_VALUES = 64
 
 
 @dataclass(frozen=True, slots=True)
@@ -167,7 +167,7 @@ def _over_values(expr: Quantified, symbol: Symbol) -> Expr:
     values: list[int | bool | enum.Enum] = [False, True]
     if domain is not bool:
         values = list(domain) if isinstance(domain, (range, enum.EnumType)) else []
-    if len(values) > _MOST_VALUES:
+    if len(values) > _MAX_VALUES:
         raise Unreadable(f"{symbol.name} has {len(values)} values, too many to quantify over", expr.at)
     others = tuple(s for s in expr.symbols if s is not symbol)
     cases = [replaced(expr.body, {symbol.uid: Const(value)}) for value in values]

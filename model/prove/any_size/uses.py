@@ -32,11 +32,11 @@ Text: TypeAlias = tuple[str, ...]
 Read: TypeAlias = Callable[[Machine], Text]
 """What a machine says but for the number of elements."""
 
-MOST_COMPARED: Final = 100
+MAX_COMPARED: Final = 100
 """An integer that sizes are compared with is at most this: a machine is built on each side of it."""
 
-_MOST_POINTS: Final = 100
-_MOST_ELEMENTS: Final = 10_000
+_MAX_POINTS: Final = 100
+_MAX_ELEMENTS: Final = 10_000
 _UNKNOWN: Final = "the spec may differ at sizes that were not tried"
 
 
@@ -72,10 +72,10 @@ def _representatives(given: int, compared: Iterable[int]) -> list[int]:
 
 def _check_cost(regions: list[list[int]], compared: Mapping[str, Mapping[int, Use]]) -> None:
     uses = [use for found in compared.values() for use in found.values()]
-    large = [use for found in compared.values() for number, use in found.items() if number > MOST_COMPARED]
+    large = [use for found in compared.values() for number, use in found.items() if number > MAX_COMPARED]
     if large:
-        raise Unreadable(f"{large[0]}, more than the {MOST_COMPARED} that can be tried: {_UNKNOWN}")
-    if uses and (prod(map(len, regions)) > _MOST_POINTS or prod(map(max, regions)) > _MOST_ELEMENTS):
+        raise Unreadable(f"{large[0]}, more than the {MAX_COMPARED} that can be tried: {_UNKNOWN}")
+    if uses and (prod(map(len, regions)) > _MAX_POINTS or prod(map(max, regions)) > _MAX_ELEMENTS):
         raise Unreadable(
             f"there are too many size comparisons to try every outcome; the last is {uses[-1]}: {_UNKNOWN}"
         )
@@ -107,4 +107,4 @@ def _called(
     return made, record.bounds
 
 
-__all__ = ["MOST_COMPARED", "points"]
+__all__ = ["MAX_COMPARED", "points"]

@@ -13,7 +13,7 @@ from model.prove.any_size.ground import Ground
 from model.prove.any_size.terms import replaced
 from model.prove.arithmetic import Formula
 
-_MOST_VALUES = 40
+_MAX_VALUES = 40
 
 
 def claim_text(symbols: tuple[Sort, ...], body: Expr) -> str:
@@ -98,7 +98,7 @@ def state_of(model: z3.ModelRef, ground: Ground, machine: Machine) -> dict[str, 
         for sort in ground.elements:
             by.update({uid: sort(named.of(e)) for uid, e in env.items() if e.sort().name() == sort.__name__})
         counters[_bare(replaced(expr, by))] = model.eval(term, model_completion=True).as_long()
-    return dict([*found.items(), *counters.items()][:_MOST_VALUES])
+    return dict([*found.items(), *counters.items()][:_MAX_VALUES])
 
 
 def _shown(machine: Machine, read: Read, raw: int) -> int | bool | str:

@@ -13,7 +13,7 @@ from model.lowering.lower import lower
 from model.proof import Lemma, Proof
 from model.prove.certificate.cells import CellNames
 from model.prove.certificate.check import Answer, solve
-from model.prove.certificate.read import LARGEST, MOST_LEMMAS
+from model.prove.certificate.read import LARGEST, MAX_LEMMAS
 from model.prove.certificate.syntax import SExpr, symbol
 from model.prove.certificate.terms import Terms
 from model.prove.certificate.write import Invariant, OfAll, certificate, renamed, text_of
@@ -70,8 +70,8 @@ def write_certificate(machine: Machine, proof: Proof, path: Path) -> Written | N
     written = certificate_of(machine, proof)
     if written is None:
         return None
-    if written.lemmas > MOST_LEMMAS:
-        raise FileError(f"{path}: the proof has {written.lemmas:,} lemmas; a certificate holds at most {MOST_LEMMAS:,}")
+    if written.lemmas > MAX_LEMMAS:
+        raise FileError(f"{path}: the proof has {written.lemmas:,} lemmas; a certificate holds at most {MAX_LEMMAS:,}")
     if len(data := written.text.encode()) > LARGEST:
         raise FileError(
             f"{path}: the certificate exceeds {LARGEST // 2**20} MiB; select fewer properties with --property"

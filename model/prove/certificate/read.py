@@ -17,7 +17,7 @@ from model.prove.certificate.write import VERSION, Invariant, OfAll
 
 LARGEST: Final = 16 * 2**20
 """Bytes of a file that is read."""
-MOST_LEMMAS: Final = 10_000
+MAX_LEMMAS: Final = 10_000
 _NUMERAL = re.compile(r"0|[1-9][0-9]{0,18}")
 _LEMMA = re.compile(r"\|lemma ([1-9][0-9]*)\|")
 _ONCE = (":gangproof-certificate", ":spec", ":k")
@@ -87,7 +87,7 @@ def _lemmas(certified: Certified, machine: Machine) -> Sequence[SExpr | OfAll]:
     for at, command in enumerate(certified.commands):
         match command.expr:
             case ("define-fun", str(name), parameters, _, body) if (told := _LEMMA.fullmatch(name)) is not None:
-                if int(told[1]) != len(found) + 1 or len(found) == MOST_LEMMAS:
+                if int(told[1]) != len(found) + 1 or len(found) == MAX_LEMMAS:
                     raise certified.wrong(command.line, f"expected lemma {len(found) + 1}, found lemma {told[1]}")
                 try:
                     own = _parameters(parameters)
@@ -171,4 +171,4 @@ def _sort(term: SExpr, sorts: Mapping[str, str]) -> str:
     raise _WrongTerm(f"has an unsupported term: {one_line(term)[:60]}")
 
 
-__all__ = ["LARGEST", "MOST_LEMMAS", "Certified", "read_certificate"]
+__all__ = ["LARGEST", "MAX_LEMMAS", "Certified", "read_certificate"]

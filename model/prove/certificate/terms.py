@@ -11,8 +11,8 @@ from model.prove.certificate.cells import CellNames
 from model.prove.certificate.syntax import SExpr, number
 
 _LEAST_SHARED = 16
-_MOST_DEEP = 25
-_MOST_CASES = 16
+_MAX_DEEP = 25
+_MAX_CASES = 16
 _OPERATORS = {"+": "+", "-": "-", "==": "=", "same": "=", "<": "<", "and": "and", "or": "or"}
 
 
@@ -78,7 +78,7 @@ class Terms:
         if a.high - a.low < b.high - b.low:
             a, b = b, a
         factor, other = self.of(b), self.of(a)
-        if b.low == b.high or b.high - b.low >= _MOST_CASES:
+        if b.low == b.high or b.high - b.low >= _MAX_CASES:
             return ("*", factor, other)
         found: SExpr = ("*", number(b.high), other)
         for value in range(b.high - 1, b.low - 1, -1):
@@ -88,7 +88,7 @@ class Terms:
 
 def is_linear(nodes: Iterable[Node]) -> bool:
     """Whether no product stays one of two unknowns."""
-    return all(n.op != "*" or min(a.high - a.low for a in n.args) < _MOST_CASES for n in nodes)
+    return all(n.op != "*" or min(a.high - a.low for a in n.args) < _MAX_CASES for n in nodes)
 
 
 def shared(roots: list[Node]) -> list[Node]:
@@ -102,7 +102,7 @@ def shared(roots: list[Node]) -> list[Node]:
     for node in nodes:
         size[node.number] = 1 + sum(size[a.number] for a in node.args)
         depth[node.number] = 1 + max((depth[a.number] for a in node.args), default=0)
-        if (uses[node.number] > 1 and size[node.number] >= _LEAST_SHARED) or depth[node.number] > _MOST_DEEP:
+        if (uses[node.number] > 1 and size[node.number] >= _LEAST_SHARED) or depth[node.number] > _MAX_DEEP:
             found.append(node)
             size[node.number] = depth[node.number] = 1
     return found

@@ -22,7 +22,7 @@ from model.prove.strengthen.samples import Values
 from model.prove.strengthen.shrink import Core, Name
 
 State: TypeAlias = tuple[int, ...]
-_MOST_SOLVERS: Final = 64
+_MAX_SOLVERS: Final = 64
 """Each takes some megabytes. The least recently used is dropped, and built again if it is needed."""
 
 
@@ -126,7 +126,7 @@ class Consecution:
             # Without a scope z3 answers the first question by other means, and builds its clauses twice.
             solver.push()
             solver.add(self._domains, obligation.violated, *(self._assumptions[n].meaning for n in obligation.relevant))
-            if len(self._solvers) == _MOST_SOLVERS:
+            if len(self._solvers) == _MAX_SOLVERS:
                 del self._solvers[next(iter(self._solvers))]
         self._solvers[name] = solver
         return solver

@@ -20,7 +20,7 @@ from numpy.typing import NDArray
 from model.prove.strengthen.samples import Bits, States, Values, truth
 from model.prove.strengthen.vocabulary import Vocabulary
 
-MOST_LITERALS = 6
+MAX_LITERALS = 6
 _FIRST = 64
 _CORE = 1024
 _STRANGERS = 2048
@@ -94,7 +94,7 @@ class Samples:
         return clauses[np.argsort(-excluded.astype(np.int64), kind="stable")]
 
     def clause(self, state: tuple[int, ...]) -> tuple[Literal, ...] | None:
-        """A clause that excludes ``state``. None if none of at most `MOST_LITERALS` literals is true in all samples."""
+        """A clause that excludes ``state``. None if none of at most `MAX_LITERALS` literals is true in all samples."""
         there = self._values.truth(state)
         literals = np.stack([there, ~there], axis=1).reshape(-1)
         single = np.flatnonzero(~literals[self._facts])
@@ -179,7 +179,7 @@ def _greedy(rows: Bits) -> list[int] | None:
     left = np.full(rows.shape[1], 0xFF, np.uint8)
     chosen: list[int] = []
     while left.any():
-        if len(chosen) == MOST_LITERALS:
+        if len(chosen) == MAX_LITERALS:
             return None
         open_ = np.flatnonzero(left)
         gains = np.bitwise_count(rows[:, open_] & left[open_]).sum(axis=1)
@@ -195,4 +195,4 @@ def _greedy(rows: Bits) -> list[int] | None:
     return chosen
 
 
-__all__ = ["MOST_LITERALS", "Literal", "Samples"]
+__all__ = ["MAX_LITERALS", "Literal", "Samples"]

@@ -20,7 +20,7 @@ from model.prove.strengthen.samples import States, numbers
 _PRIME: Final = 2**31 - 1
 _LARGEST: Final = 64
 """Coefficients beyond it are an accident of the samples."""
-_MOST_UNKNOWNS: Final = 24
+_MAX_UNKNOWNS: Final = 24
 _FIRST: Final = 1024
 _DENOMINATORS: Final = (1, 2, 3)
 
@@ -100,7 +100,7 @@ def _null_space(echelon: NDArray[np.int64]) -> list[NDArray[np.int64]]:
 
 def _small(vector: NDArray[np.int64]) -> NDArray[np.int64] | None:
     """The integers that it stands for, if they are small and few."""
-    if np.count_nonzero(vector) > _MOST_UNKNOWNS:
+    if np.count_nonzero(vector) > _MAX_UNKNOWNS:
         return None
     for by in _DENOMINATORS:
         scaled = vector * by % _PRIME

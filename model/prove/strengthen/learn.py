@@ -31,7 +31,7 @@ _FIRST_SHARE: Final = 24
 """New lemmas."""
 _WORK: Final = 40_000_000
 """Of z3, in making proofs smaller, by its own count: some 10 seconds."""
-_MOST_WORK: Final = 400_000_000
+_MAX_WORK: Final = 400_000_000
 """The same for an invariant that is still too long to count as a proof."""
 
 
@@ -192,7 +192,7 @@ class Learner:
 
         def may_go_on(atoms: int) -> bool:
             too_long = most_atoms is not None and atoms > most_atoms
-            return work_done(self._begin) - before < (_MOST_WORK if too_long else _WORK)
+            return work_done(self._begin) - before < (_MAX_WORK if too_long else _WORK)
 
         def weight(goal: Name, needs: Mapping[Name, Core]) -> int:
             return sum(map(consecution.weight, all_below([goal], needs.__getitem__)))

@@ -20,7 +20,7 @@ from model.prove.strengthen.samples import States, truth
 
 Clause: TypeAlias = tuple[Node, ...]
 Element: TypeAlias = tuple[type[Sort], int]
-MOST_INSTANCES: Final = 24
+MAX_INSTANCES: Final = 24
 _LETTERS: Final = "abcdefghijklmnopqrstuvwxyz"
 
 
@@ -83,7 +83,7 @@ class Schemas:
     ) -> tuple[Schema, tuple[Clause, ...]] | None:
         instances, clauses, known = [tuple(cells)], [clause], {_told(clause)}
         for moved in self._moves(elements):
-            if len(clauses) > MOST_INSTANCES:
+            if len(clauses) > MAX_INSTANCES:
                 return None
             to = tuple(self._moved(n, moved) for n in cells)
             other = tuple(self._put(node, dict(zip(cells, to, strict=True))) for node in clause)
@@ -183,4 +183,4 @@ def _names(elements: Sequence[Element], taken: Set[str]) -> dict[Element, str]:
     return found
 
 
-__all__ = ["MOST_INSTANCES", "Clause", "Schema", "Schemas"]
+__all__ = ["MAX_INSTANCES", "Clause", "Schema", "Schemas"]

@@ -11,9 +11,9 @@ from model.lowering.ground import Node, parts
 from model.lowering.lower import Program
 from model.prove.claims import Claim
 
-_MOST_VALUES = 12
-_MOST_TERMS = 60
-_MOST_LEAVES = 12
+_MAX_VALUES = 12
+_MAX_TERMS = 60
+_MAX_LEAVES = 12
 """An atom that reads more cells is no lemma that anybody would read."""
 
 
@@ -41,13 +41,13 @@ def vocabulary(program: Program, claims: Iterable[Claim], sums: Iterable[Node] =
     for node in [*_cells(program), *sums]:
         add(node)
     plain = len(found)
-    parts = [n for n in _parts(program, claims) if _leaves(n) <= _MOST_LEAVES]
+    parts = [n for n in _parts(program, claims) if _leaves(n) <= _MAX_LEAVES]
     for node in parts:
         if node.boolean:
             add(node)
     terms = _terms(parts)
     for a, b in itertools.combinations(terms, 2):
-        if a.low <= b.high and b.low <= a.high and _leaves(a) + _leaves(b) <= _MOST_LEAVES:
+        if a.low <= b.high and b.low <= a.high and _leaves(a) + _leaves(b) <= _MAX_LEAVES:
             add(graph.equal(a, b))
             add(graph.less(a, b))
             add(graph.less(b, a))
@@ -62,11 +62,11 @@ def plain_atoms(program: Program, claims: Iterable[Claim]) -> list[Node]:
     graph, machine = program.graph, program.machine
     found = [
         *_cells(program),
-        *(n for n in _parts(program, claims) if n.op in ("<", "==") and _leaves(n) <= _MOST_LEAVES),
+        *(n for n in _parts(program, claims) if n.op in ("<", "==") and _leaves(n) <= _MAX_LEAVES),
     ]
     for number, cell in enumerate(machine.cells()):
         values = machine.values(cell.variable.domain)
-        if len(values) > _MOST_VALUES:
+        if len(values) > _MAX_VALUES:
             # `_cells` has only the values at the ends. Binary digits cover a domain of any size with few atoms.
             offset = graph.sub(graph.cell(number, values, False), graph.const(values.start))
             digits = (graph.mod(graph.div(offset, 1 << bit), 2) for bit in range((len(values) - 1).bit_length()))
@@ -96,14 +96,14 @@ def _terms(parts: Iterable[Node]) -> list[Node]:
     for node in parts:
         if node.op == "<" or (node.op == "==" and node.args[0].op not in ("cell", "ite")):
             found.update((a.number, a) for a in node.args if a.op != "const")
-    return [found[number] for number in sorted(found)][:_MOST_TERMS]
+    return [found[number] for number in sorted(found)][:_MAX_TERMS]
 
 
 def _values(low: int, high: int) -> Iterable[int]:
     """All of them where they are few, else those at the ends."""
-    if high - low < _MOST_VALUES:
+    if high - low < _MAX_VALUES:
         return range(low, high + 1)
-    half = _MOST_VALUES // 2
+    half = _MAX_VALUES // 2
     return [*range(low, low + half), *range(high - half + 1, high + 1)]
 
 
@@ -123,7 +123,7 @@ def _parts(program: Program, claims: Iterable[Claim]) -> Iterable[Node]:
             yield node
 
 
-def _leaves(node: Node, most: int = _MOST_LEAVES) -> int:
+def _leaves(node: Node, most: int = _MAX_LEAVES) -> int:
     """How many cells it reads, one that is read twice counted twice; more than ``most`` is not counted further."""
     if node.op in ("cell", "const"):
         return int(node.op == "cell")

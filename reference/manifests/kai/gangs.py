@@ -36,7 +36,7 @@ QUEUE_LABELS: Final = ("kai.scheduler/queue", "runai/queue")
 NODE_POOL: Final = "kai.scheduler/node-pool"
 _OTHER_GPUS: Final = ("nvidia.com/mig-", "amd.com/gpu")
 DEFAULT: Final = "default-queue"
-MOST_LEVELS: Final = 20
+MAX_LEVELS: Final = 20
 NOT_PREEMPTIBLE: Final = 100
 """Gangs of this priority or higher are not preemptible by default."""
 
@@ -203,8 +203,8 @@ class KaiGangs:
     def _below(self, gang: _Gang, name: str, owner: Field, level: int) -> tuple[tuple[str, ...], int] | None:
         """The children of ``name`` that are ready, and how many of them have to be whole; None where too few are."""
         children = gang.children[name]
-        if level > MOST_LEVELS:
-            raise children[0].invalid(f"subgroups are nested more than {MOST_LEVELS} levels deep")
+        if level > MAX_LEVELS:
+            raise children[0].invalid(f"subgroups are nested more than {MAX_LEVELS} levels deep")
         stated, count = owner.get("minSubGroup"), len(children)
         least = count if stated is None else stated.integer(1, count, f"1 to the number of subgroups ({count})")
         ready = tuple(own for child in children if (own := self._sub_group(gang, child, level)) is not None)

@@ -38,7 +38,7 @@ from reference.parsing.document import Field
 GROUP: Final = "scheduling.k8s.io"
 COSCHEDULING: Final = "scheduling.x-k8s.io"
 LABELS: Final = ("scheduling.x-k8s.io/pod-group", "pod-group.scheduling.sigs.k8s.io")
-MOST_LEVELS: Final = 4
+MAX_LEVELS: Final = 4
 """The maximum depth of a tree of groups (WorkloadMaxTreeDepth)."""
 MAX_SINGLE_PODS: Final = 256
 """The most pods of one PodGroup that get a task group each."""
@@ -260,10 +260,10 @@ class PodGroups:
                 continue
             self.children.setdefault(parents[name], []).append(name)
             above = name
-            for _ in range(MOST_LEVELS):
+            for _ in range(MAX_LEVELS):
                 above = parents.get(above, "")
             if above and name in self.composites:
-                raise stated.invalid(f"the parents of {name!r} form a cycle or more than {MOST_LEVELS} levels")
+                raise stated.invalid(f"the parents of {name!r} form a cycle or more than {MAX_LEVELS} levels")
         return roots
 
     def _composite(self, name: str, hold: Reason | None) -> None:

@@ -34,7 +34,7 @@ from reference.cluster import (
     Topology,
     User,
 )
-from reference.cluster.neighbours import Neighbours
+from reference.cluster.neighbours import InterPodConstraints
 from reference.manifests.quantity import INT64_MAX
 from reference.parsing.document import Field, only_keys
 
@@ -55,7 +55,7 @@ def codec_of(cls: type) -> Codec:
     """Return the codec of a type. Raise TypeError if the format cannot store it."""
     info = inspect.type_info(cls)
     codec = _record(info) if isinstance(info, inspect.DataclassType) else _codec(info)
-    return _shared(codec) if cls in (Constraints, Neighbours, User) else codec
+    return _shared(codec) if cls in (Constraints, InterPodConstraints, User) else codec
 
 
 def _codec(info: inspect.Type) -> Codec:
@@ -221,7 +221,7 @@ _SPECIAL: Final[dict[tuple[type, str], Codec]] = {
     ),
     (Cluster, "node_sort_policy"): _literal("fair", "binpacking"),
     (Cluster, "namespace_weights"): _sorted_pairs(_mapping(_integer(1))),
-    (Neighbours, "labels"): _sorted_pairs(_LABELS),
+    (InterPodConstraints, "labels"): _sorted_pairs(_LABELS),
     (Constraints, "node_selector"): _sequence(
         Codec("a mapping", _read_selector, lambda pair: {"key": pair[0], "value": pair[1]})
     ),

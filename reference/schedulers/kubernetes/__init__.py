@@ -22,7 +22,7 @@ from reference.schedulers.kubernetes.api import (
     WeightedPodAffinityTerm,
     WhenUnsatisfiable,
 )
-from reference.schedulers.kubernetes.batch import KNOWS, schedule
+from reference.schedulers.kubernetes.batch import SUPPORTED_FEATURES, schedule
 from reference.schedulers.kubernetes.events import EventName, Outcome, Record
 from reference.schedulers.kubernetes.groups import Phase, TrackedPod
 from reference.schedulers.kubernetes.options import DEFAULT_WEIGHTS, Edition, Options, Plugin
@@ -31,7 +31,7 @@ from reference.schedulers.kubernetes.scheduler import Scheduler
 
 __all__ = [
     "DEFAULT_WEIGHTS",
-    "KNOWS",
+    "SUPPORTED_FEATURES",
     "Code",
     "CompositePodGroup",
     "Condition",

@@ -12,11 +12,11 @@ from dataclasses import dataclass, field, replace
 from functools import cached_property
 
 from reference.cluster import ANYWHERE, MEMORY, PODS, VCORE, Constraints, PodAffinityTerm, Requirement, Resources
-from reference.cluster.neighbours import HostPort, Neighbours, Selector, SpreadConstraint
+from reference.cluster.neighbours import HostPort, InterPodConstraints, Selector, SpreadConstraint
 from reference.framework.node_state import non_zero
 
 DEFAULT_SCHEDULER = "default-scheduler"
-MOST_LEVELS = 4
+MAX_LEVELS = 4
 """Levels that a hierarchy of groups may have (``WorkloadMaxTreeDepth``)."""
 
 
@@ -101,7 +101,7 @@ class PodSpec:
     is_terminating: bool = False
 
     @cached_property
-    def neighbours(self) -> Neighbours:
+    def neighbours(self) -> InterPodConstraints:
         """Its labels and rules between pods, as the shared filters take them."""
 
         def spread(kind: WhenUnsatisfiable) -> tuple[SpreadConstraint, ...]:
@@ -109,7 +109,7 @@ class PodSpec:
             return tuple(SpreadConstraint(r.topology_key, r.max_skew, r.selector, r.min_domains) for r in rules)
 
         near, apart = self.pod_affinity, self.pod_anti_affinity
-        return Neighbours(
+        return InterPodConstraints(
             tuple(sorted(self.labels.items())),
             near.required,
             apart.required,

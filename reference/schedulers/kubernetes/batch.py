@@ -28,7 +28,7 @@ from reference.cluster.features import Feature, gang_features, reduce_to
 from reference.cluster.settings.kubernetes import KubernetesSettings
 from reference.cluster.status import is_whole
 from reference.errors import InputError
-from reference.schedulers.kubernetes.api import MOST_LEVELS
+from reference.schedulers.kubernetes.api import MAX_LEVELS
 from reference.schedulers.kubernetes.bound_pods import load_cluster
 from reference.schedulers.kubernetes.events import Outcome, Record
 from reference.schedulers.kubernetes.findnode import reworded
@@ -40,7 +40,7 @@ from reference.schedulers.limits import refuse_too_many_pods
 from reference.schedulers.names import group_name
 from reference.schedulers.result import ScheduleResult
 
-KNOWS: Final = frozenset(
+SUPPORTED_FEATURES: Final = frozenset(
     {
         Feature.TOPOLOGY,
         Feature.ELASTIC,
@@ -177,7 +177,7 @@ class _Run:
             return plan
         if _has_two_minima(app):
             alone = Cluster((), self.cluster.queues, (app,))
-            (app,) = reduce_to(alone, KNOWS - {Feature.MIN_MEMBERS}, "kubernetes")[0].applications
+            (app,) = reduce_to(alone, SUPPORTED_FEATURES - {Feature.MIN_MEMBERS}, "kubernetes")[0].applications
         return plan_of(app)
 
     def stop_preempting(self) -> None:
@@ -287,7 +287,7 @@ class _Run:
             text = f"{preemptor} preempts its bound pods, and too few pods are left for its minimum"
             return Reason(text, ReasonCode.PREEMPTED, preemptor=preemptor)
         return Reason(
-            f"its groups are nested more than {MOST_LEVELS} levels deep, or have too few pods", ReasonCode.REJECTED
+            f"its groups are nested more than {MAX_LEVELS} levels deep, or have too few pods", ReasonCode.REJECTED
         )
 
     def placement(self) -> Placement:

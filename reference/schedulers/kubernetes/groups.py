@@ -12,7 +12,7 @@ from typing import NamedTuple
 
 from reference.cluster import DisruptionBudget
 from reference.schedulers.kubernetes.api import (
-    MOST_LEVELS,
+    MAX_LEVELS,
     CompositePodGroup,
     DisruptionMode,
     Pod,
@@ -168,7 +168,7 @@ class Registry:
         if group not in self.groups:
             return None
         name, parent = group, self.groups[group].parent
-        for _ in range(MOST_LEVELS):
+        for _ in range(MAX_LEVELS):
             if not parent:
                 return name
             if parent not in self.composites:

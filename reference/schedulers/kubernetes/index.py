@@ -116,7 +116,7 @@ class Kind:
 class Index:
     """The kinds of pods that were asked for lately."""
 
-    MOST_KINDS = 512
+    MAX_KINDS = 512
 
     def __init__(self, snapshot: Snapshot, options: Options) -> None:
         self.snapshot = snapshot
@@ -151,7 +151,7 @@ class Index:
         kind = self.kinds.get(key)
         if kind is None or not kind.catch_up(self.snapshot, self.options):
             self.kinds.pop(key, None)
-            if len(self.kinds) >= self.MOST_KINDS:
+            if len(self.kinds) >= self.MAX_KINDS:
                 del self.kinds[next(iter(self.kinds))]
             kind = self.kinds[key] = Kind(spec, self.snapshot, self.options)
         rank = kind.best(self.options)

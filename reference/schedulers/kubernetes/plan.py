@@ -14,7 +14,7 @@ from reference.cluster import (
     Application,
     CompositeGroup,
     Constraints,
-    Neighbours,
+    InterPodConstraints,
     Resources,
     TaskGroup,
     TopologyConstraint,
@@ -83,7 +83,7 @@ def is_pooled(app: Application) -> bool:
 @functools.lru_cache(maxsize=4096)  # equal pods share a spec and what it caches
 def pod_spec(
     request: Resources,
-    neighbours: Neighbours,
+    neighbours: InterPodConstraints,
     constraints: Constraints,
     priority: int,
     *,

@@ -3,8 +3,11 @@
 from __future__ import annotations
 
 from reference.framework import Policy
-from reference.schedulers.kubernetes.batch import KNOWS, schedule
+from reference.schedulers.kubernetes.batch import SUPPORTED_FEATURES, schedule
 
 POLICY = Policy(
-    "kubernetes", schedule, KNOWS, simulator="reference.simulation.schedulers.kubernetes:KubernetesScheduler"
+    "kubernetes",
+    schedule,
+    SUPPORTED_FEATURES,
+    simulator="reference.simulation.schedulers.kubernetes:KubernetesScheduler",
 )

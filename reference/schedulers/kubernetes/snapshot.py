@@ -83,7 +83,7 @@ class Snapshot:
     ``shape`` counts how often there were other nodes. Both are for the index.
     """
 
-    MOST_CHANGES = 1 << 16
+    MAX_CHANGES = 1 << 16
 
     def __init__(self, seed: int | None = None) -> None:
         self.seed = seed
@@ -115,7 +115,7 @@ class Snapshot:
         cache.changed_nodes.clear()
         cache.changed_groups.clear()
         self.leaving = leaving
-        if len(self.changes) > self.MOST_CHANGES:
+        if len(self.changes) > self.MAX_CHANGES:
             self.changes_dropped += len(self.changes)
             self.changes = []
 

@@ -19,7 +19,12 @@ from reference.schedulers.kueue.state import State
 from reference.schedulers.limits import refuse_too_many_pods
 from reference.schedulers.result import ScheduleResult
 
-KNOWS: Final = kubernetes.KNOWS | {Feature.RESERVED, Feature.SHARES, Feature.FLAVORS, Feature.PREFERRED_TOPOLOGY}
+SUPPORTED_FEATURES: Final = kubernetes.SUPPORTED_FEATURES | {
+    Feature.RESERVED,
+    Feature.SHARES,
+    Feature.FLAVORS,
+    Feature.PREFERRED_TOPOLOGY,
+}
 
 _NO_TOPOLOGY: Final = "its flavor has no known Topology: kube-scheduler's PodGroup cycle chooses its domains"
 _GROUPED: Final = "a pod set group gets the tightest domain that holds it: Kueue may choose other nodes"
@@ -33,9 +38,9 @@ def place(cluster: Cluster) -> Placement:
 
 
 def schedule(cluster: Cluster, **options: object) -> ScheduleResult:
-    """Admit and place the gangs of ``cluster``. Raises InputError for options, and for rules not in ``KNOWS``."""
+    """Admit and place the gangs of ``cluster``. Raises InputError for bad options and unsupported rules."""
     reject_options("kueue", options)
-    refuse(cluster, KNOWS, "kueue")
+    refuse(cluster, SUPPORTED_FEATURES, "kueue")
     refuse_too_many_pods(cluster)
     no_domain: dict[str, str] = {}
     required = {app.name for app in cluster.applications if any(near.required for near in app.all_topology)}
@@ -131,4 +136,4 @@ def _caveats(cluster: Cluster, run: Admission) -> Iterator[Caveat]:
             yield Caveat("podSetGroupName", _GROUPED, app.name)
 
 
-POLICY = Policy("kueue", schedule, KNOWS)
+POLICY = Policy("kueue", schedule, SUPPORTED_FEATURES)

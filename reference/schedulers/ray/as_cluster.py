@@ -26,7 +26,7 @@ from reference.schedulers.ray.scheduler import merged_by_affinity, schedule
 
 APART: Final = "strict-spread:"
 """How the name of a resource begins that only keeps the bundles of one group apart."""
-MOST_REQUESTS: Final = 100_000
+MAX_REQUESTS: Final = 100_000
 _QUEUE: Final = "root.default"
 _NAMES: Final = {"CPU": (c.VCORE, 1000), "GPU": ("gpu", 1000), "memory": (c.MEMORY, 1)}
 _FINEST: Final = 10_000
@@ -45,9 +45,9 @@ class Decision:
 
 
 def decide(request: SchedulingRequest) -> Decision:
-    """What Ray 2.60 decides. Raises InputError for more than ``MOST_REQUESTS`` single requests."""
-    if (count := sum(n for _, n in request.requests)) > MOST_REQUESTS:
-        raise InputError(f"{count:,} requests", f"at most {MOST_REQUESTS:,} for the solver", where="requests")
+    """What Ray 2.60 decides. Raises InputError for more than ``MAX_REQUESTS`` single requests."""
+    if (count := sum(n for _, n in request.requests)) > MAX_REQUESTS:
+        raise InputError(f"{count:,} requests", f"at most {MAX_REQUESTS:,} for the solver", where="requests")
     reply = schedule(request)
     demand = list(_demand(request, reply))
     units = _Units(request, [each for gang in demand for each in gang.bundles])

@@ -11,7 +11,7 @@ import functools
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 
-from reference.cluster import ALONE, ANYWHERE, NOTHING, PODS, Constraints, Neighbours, ReasonCode, Resources
+from reference.cluster import ALONE, ANYWHERE, NOTHING, PODS, Constraints, InterPodConstraints, ReasonCode, Resources
 from reference.schedulers.volcano.amounts import Amounts, change, dimensions
 
 ROOT = "root"
@@ -81,7 +81,7 @@ class TaskSpec:
     preemptable: bool = True
     preempts: bool = True
     critical: bool = False
-    neighbours: Neighbours = ALONE
+    neighbours: InterPodConstraints = ALONE
     order: tuple[int, ...] = ()
     """Orders tasks of equal priority: the index in the pod's name, then its creation time."""
     nominated: str = ""

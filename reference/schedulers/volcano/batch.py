@@ -19,7 +19,7 @@ from reference.schedulers.volcano.scheduler import Record
 from reference.schedulers.volcano.snapshot import Snapshot
 from reference.schedulers.volcano.statement import Step, StepKind
 
-KNOWS: Final = frozenset(
+SUPPORTED_FEATURES: Final = frozenset(
     {
         Feature.TOPOLOGY,
         Feature.PREFERRED_TOPOLOGY,
@@ -38,8 +38,12 @@ _NODES_ALWAYS_SCORED: Final = 100
 
 
 def knows(options: Mapping[str, object]) -> frozenset[Feature]:
-    """``KNOWS``, and in the editions of 2019 the weights of namespaces. Raises InputError for a bad option."""
-    return KNOWS if Options.parse(options).edition is Edition.CURRENT else KNOWS | {Feature.NAMESPACE_WEIGHTS}
+    """Return the supported features. The 2019 editions add namespace weights. Raises InputError for a bad option."""
+    return (
+        SUPPORTED_FEATURES
+        if Options.parse(options).edition is Edition.CURRENT
+        else SUPPORTED_FEATURES | {Feature.NAMESPACE_WEIGHTS}
+    )
 
 
 def schedule(cluster: Cluster, **options: object) -> ScheduleResult:

@@ -5,14 +5,14 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import replace
 
-from reference.cluster import PODS, Neighbours, Node, RunningPod
+from reference.cluster import PODS, InterPodConstraints, Node, RunningPod
 from reference.framework.neighbourhood import Neighbourhood
 from reference.framework.node_state import NodeState, short_of
 from reference.schedulers.volcano.amounts import Amounts, change
 from reference.schedulers.volcano.api import Task, TaskStatus
 
 
-def as_bound(pod: Neighbours) -> Neighbours:
+def as_bound(pod: InterPodConstraints) -> InterPodConstraints:
     """Return a bound pod as other pods see it. Unlike kube-scheduler, Volcano does not score its required affinity."""
     return replace(pod, affinity=()) if pod.affinity else pod
 

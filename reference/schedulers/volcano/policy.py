@@ -3,13 +3,13 @@
 from __future__ import annotations
 
 from reference.framework import Policy
-from reference.schedulers.volcano.batch import KNOWS, knows, schedule
+from reference.schedulers.volcano.batch import SUPPORTED_FEATURES, knows, schedule
 from reference.schedulers.volcano.gangs import has_optional_slices
 
 POLICY = Policy(
     "volcano",
     schedule,
-    KNOWS,
+    SUPPORTED_FEATURES,
     knows,
     simulator="reference.simulation.schedulers.volcano:VolcanoScheduler",
     keeps_composites=has_optional_slices,

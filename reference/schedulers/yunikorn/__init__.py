@@ -4,7 +4,7 @@ The core has one method per event, so tests can drive it with random events and 
 `batch` is a loop over the same core.
 """
 
-from reference.schedulers.yunikorn.batch import KNOWS, schedule
+from reference.schedulers.yunikorn.batch import SUPPORTED_FEATURES, schedule
 from reference.schedulers.yunikorn.core import Core
 from reference.schedulers.yunikorn.enabled import Environment, Timers
 from reference.schedulers.yunikorn.events import CORE_DECIDES, Event, EventName, Outcome, Record
@@ -14,7 +14,7 @@ from reference.schedulers.yunikorn.state import Allocation, ApplicationState, As
 
 __all__ = [
     "CORE_DECIDES",
-    "KNOWS",
+    "SUPPORTED_FEATURES",
     "Allocation",
     "ApplicationState",
     "Ask",

@@ -21,7 +21,7 @@ from __future__ import annotations
 
 import bisect
 
-from reference.cluster import ALONE, ANYWHERE, Constraints, Neighbours, Resources
+from reference.cluster import ALONE, ANYWHERE, Constraints, InterPodConstraints, Resources
 from reference.schedulers.yunikorn import cycle
 from reference.schedulers.yunikorn.enabled import Environment, enabled_events
 from reference.schedulers.yunikorn.events import Event, EventName, Outcome, Record
@@ -330,7 +330,7 @@ class Core(Books):
         group: str = "",
         *,
         placeholder: bool = False,
-        neighbours: Neighbours = ALONE,
+        neighbours: InterPodConstraints = ALONE,
     ) -> Record:
         """Y29, Y30: the shim reports a pod that was bound before the core started.
 

@@ -15,7 +15,7 @@ from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import replace
 from fractions import Fraction
 
-from reference.cluster import ALONE, MEMORY, VCORE, Constraints, Neighbours, Node, Resources, RunningPod
+from reference.cluster import ALONE, MEMORY, VCORE, Constraints, InterPodConstraints, Node, Resources, RunningPod
 from reference.cluster.neighbours import Selector
 from reference.framework.neighbourhood import Neighbourhood, company, selects
 from reference.framework.node_state import NodeState, short_of
@@ -134,12 +134,14 @@ class Nodes:
         i = self.index[node]
         return self._admits(constraints)[i] and short_of(resources, self._free[i]) is None
 
-    def suits(self, node: str, constraints: Constraints, neighbours: Neighbours) -> bool:
+    def suits(self, node: str, constraints: Constraints, neighbours: InterPodConstraints) -> bool:
         """Whether the pods that are placed now let a pod go to ``node``."""
         others = self.around.filter(neighbours, constraints)
         return others is None or others.why_not(self.around.nodes[node]) is None
 
-    def choices(self, resources: Resources, constraints: Constraints, neighbours: Neighbours = ALONE) -> Iterator[str]:
+    def choices(
+        self, resources: Resources, constraints: Constraints, neighbours: InterPodConstraints = ALONE
+    ) -> Iterator[str]:
         """The nodes that can take a pod now, in the order in which they are tried."""
         pod = (resources, constraints)
         roomy = self._with_room(*pod)
@@ -164,7 +166,9 @@ class Nodes:
             if allowed[i] and i not in self._reserved and short_of(request, self._free[i]) is None:
                 yield name
 
-    def first(self, resources: Resources, constraints: Constraints, neighbours: Neighbours = ALONE) -> str | None:
+    def first(
+        self, resources: Resources, constraints: Constraints, neighbours: InterPodConstraints = ALONE
+    ) -> str | None:
         """The node that a pod goes to now, or None."""
         return next(self.choices(resources, constraints, neighbours), None)
 
@@ -233,7 +237,7 @@ class Nodes:
         self._to_reserve.clear()
         self._large_enough.clear()
 
-    def take(self, node: str, resources: Resources, neighbours: Neighbours = ALONE) -> bool:
+    def take(self, node: str, resources: Resources, neighbours: InterPodConstraints = ALONE) -> bool:
         """A pod now runs on ``node``. True where that may open a node to a pod that has found none."""
         i = self.index[node]
         self._states[i].change(resources)
@@ -243,7 +247,7 @@ class Nodes:
         self._awaited -= met
         return bool(met)
 
-    def give(self, node: str, resources: Resources, neighbours: Neighbours = ALONE) -> None:
+    def give(self, node: str, resources: Resources, neighbours: InterPodConstraints = ALONE) -> None:
         """A pod of ``resources`` has left ``node``; on one that is gone this changes nothing."""
         i = self.index.get(node)
         if i is None:
@@ -278,7 +282,7 @@ class Nodes:
         return None if short is None else f"not enough {short}"
 
     def why_none(
-        self, resources: Resources, constraints: Constraints, neighbours: Neighbours = ALONE
+        self, resources: Resources, constraints: Constraints, neighbours: InterPodConstraints = ALONE
     ) -> Counter[str | None]:
         """How many nodes keep a pod off for each reason (``why_not``); None counts those that could take it."""
         refused, _, roomy = self._survey(resources, constraints)

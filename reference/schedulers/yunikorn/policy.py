@@ -9,14 +9,14 @@ from reference.schedulers.yunikorn.current import batch as current
 DESIGN = Policy(
     "yunikorn",
     batch.schedule,
-    batch.KNOWS,
+    batch.SUPPORTED_FEATURES,
     simulator="reference.simulation.schedulers.yunikorn:YuniKornScheduler",
     simulator_flags=frozenset({"strict", "release_ms"}),
 )
 CURRENT = Policy(
     current.NAME,
     current.schedule,
-    current.KNOWS,
+    current.SUPPORTED_FEATURES,
     simulator="reference.simulation.schedulers.yunikorn_current:CurrentYuniKornScheduler",
     simulator_flags=frozenset({"release_ms"}),
 )

@@ -12,7 +12,7 @@ from reference.cluster import (
     NOTHING,
     Application,
     Constraints,
-    Neighbours,
+    InterPodConstraints,
     Resources,
     TaskGroup,
     total,
@@ -44,7 +44,7 @@ class Ask:
     task_group: str
     resources: Resources
     constraints: Constraints = ANYWHERE
-    neighbours: Neighbours = ALONE
+    neighbours: InterPodConstraints = ALONE
 
 
 @dataclass(slots=True)
@@ -60,7 +60,7 @@ class Allocation:
     resources: Resources
     placeholder: bool
     constraints: Constraints = ANYWHERE
-    neighbours: Neighbours = ALONE
+    neighbours: InterPodConstraints = ALONE
     marked: bool = False
     parked: Ask | None = None
 

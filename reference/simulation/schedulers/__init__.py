@@ -58,5 +58,5 @@ POLICIES: Final = RegistryView(
     _factory, ("yunikorn", "yunikorn-current", "volcano", "kubernetes", *(rule.value for rule in NodeRule))
 )
 """The policies with an adapter of their own, as functions of cluster, order, strict and release_ms."""
-KNOWS: Final = RegistryView(simulated_features, ("yunikorn-current", "volcano", "kubernetes"))
+SUPPORTED_FEATURES: Final = RegistryView(simulated_features, ("yunikorn-current", "volcano", "kubernetes"))
 """The features of the adapters that support more than plain gangs."""

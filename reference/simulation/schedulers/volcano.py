@@ -13,7 +13,7 @@ from dataclasses import replace
 from reference.cluster import Application, Cluster, Node
 from reference.cluster.features import Feature
 from reference.schedulers.volcano import ROOT, Options, Scheduler, Step, StepKind, TaskStatus
-from reference.schedulers.volcano.batch import KNOWS
+from reference.schedulers.volcano.batch import SUPPORTED_FEATURES
 from reference.schedulers.volcano.gangs import NO_NETWORK, job_of
 from reference.schedulers.volcano.installation import installation
 from reference.simulation.scheduler import Bound, Change, Closed, Ending, Released, Said
@@ -27,7 +27,7 @@ class VolcanoScheduler:
     """Runs the cluster's configuration without preempt and reclaim. ``options`` are the fields of ``Options``."""
 
     name = "volcano"
-    knows = KNOWS - {Feature.POD_AFFINITY, Feature.SPREAD}
+    knows = SUPPORTED_FEATURES - {Feature.POD_AFFINITY, Feature.SPREAD}
 
     def __init__(self, cluster: Cluster, **options: object) -> None:
         chosen = Options.parse(options)

@@ -19,7 +19,7 @@ MARGIN = 1e-9
 DEEPEST = 96
 """Levels of the tree; what lies deeper is left open."""
 
-MOST_WORK = 50_000_000
+MAX_WORK = 50_000_000
 """Of one call, about half a second: the clock and Ctrl-C are only looked at between calls."""
 
 THOROUGH = 100
@@ -222,7 +222,7 @@ def knapsack(
                     pick, share = kept, x[d, j] * price[items[d, j]]
                 kept += 1
         count[d] = kept
-        if not kept or spent >= budget or work > MOST_WORK or filled == len(found) or d + 1 == DEEPEST:
+        if not kept or spent >= budget or work > MAX_WORK or filled == len(found) or d + 1 == DEEPEST:
             if kept:
                 bound = max(bound, top)
             d, solve, spent = d - 1, False, max(spent, 1)

@@ -6,7 +6,7 @@ from collections import Counter, defaultdict
 from collections.abc import Collection, Hashable, Iterator
 from typing import NamedTuple
 
-from reference.cluster import GangStyle, Neighbours, Resources, total
+from reference.cluster import GangStyle, InterPodConstraints, Resources, total
 from reference.cluster.settings.yunikorn import YuniKornSettings
 from reference.schedulers.yunikorn.nodes import Nodes
 from reference.schedulers.yunikorn.options import NodeOrder
@@ -28,7 +28,7 @@ class Move(NamedTuple):
 class _Pod(NamedTuple):
     node: str
     size: Resources
-    neighbours: Neighbours
+    neighbours: InterPodConstraints
     quotas: tuple[Quota, ...]
     application: str
     queue: str

@@ -25,7 +25,7 @@ from specs._support.slices import Slice, SliceError
 from specs._support.slices.follows import check_follows
 from specs._support.slices.view import Projection, projection_of
 
-MOST_STATES: Final = 2_000_000
+MAX_STATES: Final = 2_000_000
 _PART: Final = 1 << 16
 _WIDTH: Final = 80
 
@@ -114,7 +114,7 @@ class SliceReport:
         }
 
 
-def check_slice(slice_: Slice, *, max_states: int = MOST_STATES, **parameters: Any) -> SliceReport:
+def check_slice(slice_: Slice, *, max_states: int = MAX_STATES, **parameters: Any) -> SliceReport:
     """Compare every step of the full spec, in the scope of ``parameters``, with the slice.
 
     SliceError if something of the full spec is neither seen nor said to be removed; ValueError for a scope that the
@@ -128,7 +128,7 @@ def compare(
     full: Machine,
     small: Machine,
     *,
-    max_states: int = MOST_STATES,
+    max_states: int = MAX_STATES,
     progress: Callable[[Progress], None] | None = None,
     deadline: Deadline | None = None,
 ) -> SliceReport:

@@ -8,9 +8,9 @@ from dataclasses import dataclass
 from specs._support.parameters import check_size
 from specs.yunikorn.parameters import Queues, Timers
 
-MOST_APPS = 4
-MOST_SIZE = 6
-MOST_NODES = 4
+MAX_APPS = 4
+MAX_SIZE = 6
+MAX_NODES = 4
 
 
 class Style(enum.Enum):
@@ -84,11 +84,11 @@ class Scope:
     repaired: bool
 
     def __post_init__(self) -> None:
-        check_size("apps", self.apps, most=MOST_APPS)
-        check_size("size", self.size, most=MOST_SIZE)
+        check_size("apps", self.apps, most=MAX_APPS)
+        check_size("size", self.size, most=MAX_SIZE)
         check_size("groups", self.groups, most=min(2, self.size))
-        check_size("reals", self.reals, most=MOST_SIZE)
-        check_size("nodes", self.nodes, most=MOST_NODES)
+        check_size("reals", self.reals, most=MAX_SIZE)
+        check_size("nodes", self.nodes, most=MAX_NODES)
         for name in ("placeholder", "real", "capacity", "quota"):
             check_size(name, getattr(self, name))
         for name in ("leaf_quota", "max_apps", "user_limit", "memory", "placeholder_memory", "real_memory"):

@@ -9,8 +9,8 @@ from dataclasses import dataclass
 from specs._support.parameters import check_size
 from specs.yunikorn.parameters import Queues
 
-MOST_APPS = 16
-MOST_NODES = 16
+MAX_APPS = 16
+MAX_NODES = 16
 
 
 class Policy(enum.Enum):
@@ -87,8 +87,8 @@ def scope(
     queues: Queues,
 ) -> Scope:
     """The scope of a spec, or ValueError that names the parameter, what was found and what is possible."""
-    check_size("apps", apps, most=MOST_APPS)
-    check_size("nodes", nodes, most=MOST_NODES)
+    check_size("apps", apps, most=MAX_APPS)
+    check_size("nodes", nodes, most=MAX_NODES)
     check_size("quota", quota)
     check_size("leaf_quota", leaf_quota, least=0)
     hierarchy = queues is Queues.TWO_LEAVES

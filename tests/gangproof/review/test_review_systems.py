@@ -130,7 +130,7 @@ def test_kueue_admits(cluster: Cluster, pods: dict[str, int]) -> None:
     assert {a.application: a.count for a in kueue.place(cluster).assignments} == pods
 
 
-@given(rich_clusters(kueue.KNOWS))
+@given(rich_clusters(kueue.SUPPORTED_FEATURES))
 def test_the_judge_accepts_what_kueue_places(cluster: Cluster) -> None:
     assert validate(cluster, kueue.place(cluster)) == []
 

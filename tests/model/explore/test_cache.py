@@ -103,7 +103,7 @@ def test_a_cache_that_cannot_be_written_is_told_and_the_run_goes_on(tmp_path: Pa
 
 
 def test_the_oldest_go_when_all_take_too_much(kept_in: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(cache, "_MOST_BYTES", 250)
+    monkeypatch.setattr(cache, "_MAX_BYTES", 250)
     kept_in.mkdir(exist_ok=True)
     (kept_in / "mine.o").write_bytes(bytes(1000))
     for number in range(4):

@@ -8,7 +8,7 @@ from agreement import assert_agrees
 from hypothesis import given
 from hypothesis import strategies as st
 
-from model.explore.layout import MOST_WORDS, layout_of
+from model.explore.layout import MAX_WORDS, layout_of
 from model.language import Expr, Machine, Scalar, Sort, SpecError, after, all_, require
 
 
@@ -57,11 +57,11 @@ def test_fields_fill_words_without_gaps_where_they_fit() -> None:
 
 
 def test_a_state_that_is_too_large_is_refused_with_its_line() -> None:
-    assert layout_of(cells_of([range(2**33)] * MOST_WORDS)).words == MOST_WORDS
+    assert layout_of(cells_of([range(2**33)] * MAX_WORDS)).words == MAX_WORDS
     with pytest.raises(
-        SpecError, match=rf"test_layout\.py:\d+: .*more than {MOST_WORDS} words.*x{MOST_WORDS} is the first"
+        SpecError, match=rf"test_layout\.py:\d+: .*more than {MAX_WORDS} words.*x{MAX_WORDS} is the first"
     ):
-        layout_of(cells_of([range(2**33)] * (MOST_WORDS + 1)))
+        layout_of(cells_of([range(2**33)] * (MAX_WORDS + 1)))
 
 
 def counters(bits: list[int], fuel: int) -> Machine:

@@ -11,7 +11,7 @@ from agreement import assert_agrees
 from model.coverage import Conjunct, Idle, Taken
 from model.explore import Exploration, explore
 from model.explore.codegen.native import Native
-from model.explore.coverage.blocked import MOST_CONDITIONS, Blockers, conjuncts_of, never_together
+from model.explore.coverage.blocked import MAX_CONDITIONS, Blockers, conjuncts_of, never_together
 from model.explore.search.budget import OutOfTime
 from model.language import Machine, Sort, require, sum_, when
 from model.lowering.ground import Node
@@ -216,7 +216,7 @@ def test_more_instances_than_are_worth_a_look() -> None:
         x[j] = False
 
     (told,) = Exploration(m).unseen.blocked
-    assert (told.instances, told.looked_at, told.cases) == (1296, MOST_CONDITIONS // 2, MOST_CONDITIONS // 2)
+    assert (told.instances, told.looked_at, told.cases) == (1296, MAX_CONDITIONS // 2, MAX_CONDITIONS // 2)
     assert told.never_together == ((0,), (1,))
 
 

@@ -44,7 +44,7 @@ pytestmark = [pytest.mark.peers, pytest.mark.no_cover]
 
 CHANNELS = str(Path(__file__).resolve().parents[3] / "examples" / "async-interface" / "interface.py")
 FAST = ("gang-runs_one_early",)
-MOST_STATES = 4_000
+MAX_STATES = 4_000
 
 
 def needs(missing: str | None) -> None:
@@ -86,7 +86,7 @@ def test_a_shipped_spec(call: str, peer: str, tmp_path: Path) -> None:
     name, *given_ = call.split()
     machine = load_spec(name, given_)
     verdict = explore(machine)
-    assert verdict.coverage.distinct_states <= MOST_STATES
+    assert verdict.coverage.distinct_states <= MAX_STATES
     assert PEERS[peer](machine, expected_of(verdict), tmp_path) is None
 
 
@@ -149,7 +149,7 @@ def test_tlc_finds_mutants(spec: str, tmp_path: Path) -> None:
     kinds = {PropertyKind.ALWAYS, PropertyKind.STEP}
     for mutant in mutants(spec):
         machine = mutant.make()
-        verdict = explore(machine, max_states=MOST_STATES)
+        verdict = explore(machine, max_states=MAX_STATES)
         if not verdict.coverage.complete:
             continue
         wanted = expected_of(verdict)

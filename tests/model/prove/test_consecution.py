@@ -61,7 +61,7 @@ def random_condition(program: Program, chance: random.Random) -> Node:
 @pytest.mark.parametrize("solvers", [1, 64])
 @pytest.mark.parametrize("seed", range(5))
 def test_cores_and_counterexamples_are_right(seed: int, solvers: int, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("model.prove.strengthen.consecution._MOST_SOLVERS", solvers)
+    monkeypatch.setattr("model.prove.strengthen.consecution._MAX_SOLVERS", solvers)
     chance, machine = random.Random(seed), three_places()
     program, s = lower(machine), Semantics(machine)
     conditions = [random_condition(program, chance) for _ in range(8)]

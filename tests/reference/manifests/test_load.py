@@ -19,7 +19,7 @@ from reference.cluster import (
     Application,
     Constraints,
     GangStyle,
-    Neighbours,
+    InterPodConstraints,
     Operator,
     Requirement,
     Resources,
@@ -51,7 +51,7 @@ def test_a_kubectl_dump() -> None:
         ("root.batch.inherits", SortPolicy.FAIR),
     ]
     zones = Requirement("topology.kubernetes.io/zone", Operator.IN, ("a", "b"))
-    in_ml = Neighbours((("kubernetes.io/metadata.namespace", "ml"),))
+    in_ml = InterPodConstraints((("kubernetes.io/metadata.namespace", "ml"),))
     assert cluster.applications == (
         Application(
             "spark-1",

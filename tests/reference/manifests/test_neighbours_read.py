@@ -10,7 +10,7 @@ from typing import Any
 
 import pytest
 
-from reference.cluster import Neighbours, Operator, PodAffinityTerm, Requirement, SpreadConstraint
+from reference.cluster import InterPodConstraints, Operator, PodAffinityTerm, Requirement, SpreadConstraint
 from reference.manifests import LoadResult, ManifestError, load, to_native
 
 REQUIRED = "requiredDuringSchedulingIgnoredDuringExecution"
@@ -49,7 +49,7 @@ def affinity(kind: str, **term: object) -> dict[str, Any]:
     return {kind: {REQUIRED: [{"topologyKey": "zone", **term}]}}
 
 
-def neighbours(result: LoadResult) -> Neighbours:
+def neighbours(result: LoadResult) -> InterPodConstraints:
     ((group,),) = [app.task_groups for app in result.cluster.applications]
     return group.neighbours
 
@@ -80,7 +80,7 @@ def test_terms_and_selectors(read: Read) -> None:
     found = neighbours(read(GROUP, *(pod(f"p{i}", {"app": "web", "index": str(i)}, **members) for i in range(2))))
     db, web = (Requirement("app", Operator.IN, (name,)) for name in ("db", "web"))
     inside = Requirement(NS, Operator.IN, ("a", "b"))
-    assert found == Neighbours(
+    assert found == InterPodConstraints(
         (("app", "web"), (NS, "ml"), MEMBER),
         (PodAffinityTerm("zone", (db, Requirement("tier", Operator.EXISTS), inside)),),
         (PodAffinityTerm("zone", (web,)),),
@@ -107,7 +107,9 @@ def test_a_template_and_a_pod_that_runs(read: Read) -> None:
     term = PodAffinityTerm("zone", (Requirement("app", Operator.IN, ("db",)), HERE))
     assert neighbours(result).anti_affinity == (term,)
     assert {("app", "db"), (NS, "ml"), ("volcano.sh/job-name", "j")} <= set(neighbours(result).labels)
-    assert [each.neighbours for each in result.cluster.running] == [Neighbours((("app", "db"), (NS, "ml"), MEMBER))]
+    assert [each.neighbours for each in result.cluster.running] == [
+        InterPodConstraints((("app", "db"), (NS, "ml"), MEMBER))
+    ]
 
 
 def test_a_task_group_of_yunikorn(read: Read, tmp_path: Path) -> None:
@@ -119,7 +121,7 @@ def test_a_task_group_of_yunikorn(read: Read, tmp_path: Path) -> None:
     origin["metadata"]["annotations"]["yunikorn.apache.org/task-group-name"] = "w"
     result = read(origin)
     even = SpreadConstraint("zone", 1, (Requirement("app", Operator.IN, ("x",)), HERE))
-    assert neighbours(result) == Neighbours((("app", "x"), (NS, "ml")), spread=(even,))
+    assert neighbours(result) == InterPodConstraints((("app", "x"), (NS, "ml")), spread=(even,))
     native = tmp_path / "cluster.json"
     native.write_text(json.dumps(to_native(result.cluster)), encoding="utf-8")
     assert load(native).cluster == result.cluster

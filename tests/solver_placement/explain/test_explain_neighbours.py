@@ -12,7 +12,7 @@ from reference.cluster import (
     Application,
     Assignment,
     Constraints,
-    Neighbours,
+    InterPodConstraints,
     Node,
     Operator,
     Placement,
@@ -33,8 +33,10 @@ from solver_placement.explain.ground import Ground
 
 def test_a_gang_that_was_placed_first_keeps_another_out_of_its_rack() -> None:
     term = PodAffinityTerm("rack", (Requirement("app", Operator.IN, ("train",)),))
-    db = Application("db", "root.web", (TaskGroup("g", 1, Resources(), neighbours=Neighbours(anti_affinity=(term,))),))
-    own = Neighbours((("app", "train"),), anti_affinity=(term,))
+    db = Application(
+        "db", "root.web", (TaskGroup("g", 1, Resources(), neighbours=InterPodConstraints(anti_affinity=(term,))),)
+    )
+    own = InterPodConstraints((("app", "train"),), anti_affinity=(term,))
     train = Application(
         "train", "root.ml", tuple(TaskGroup(g, 1, Resources(), neighbours=own) for g in ("ps", "worker"))
     )
@@ -54,7 +56,7 @@ def test_counting_over_domains_agrees_with_the_solver() -> None:
     mine, labels = (Requirement("job", Operator.EXISTS),), (("job", "this"),)
 
     def group(name: str) -> TaskGroup:
-        own = Neighbours(labels, spread=(SpreadConstraint("rack", draw(1, 2), mine),) * draw(0, 1))
+        own = InterPodConstraints(labels, spread=(SpreadConstraint("rack", draw(1, 2), mine),) * draw(0, 1))
         where = Constraints(node_selector=(("disk", "1"),) * draw(0, 1))
         least = draw(1, 5)
         return TaskGroup(name, least, Resources({"x": draw(1, 3)}), where, size=least + draw(0, 3), neighbours=own)
@@ -66,7 +68,7 @@ def test_counting_over_domains_agrees_with_the_solver() -> None:
             for n in range(5)
         )
         running = tuple(
-            RunningPod(f"p{p}", f"n{draw(0, 4)}", "root.web", Resources(), neighbours=Neighbours(labels))
+            RunningPod(f"p{p}", f"n{draw(0, 4)}", "root.web", Resources(), neighbours=InterPodConstraints(labels))
             for p in range(draw(0, 5))
         )
         app = Application("train", "root.ml", (group("ps"), group("worker")))

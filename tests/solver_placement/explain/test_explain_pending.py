@@ -36,7 +36,7 @@ from reference.cluster.features import RULES, Feature
 from reference.errors import InputError
 from reference.strategies.rich import rich_clusters
 from reference.validate import Rule, validate
-from solver_placement.explain import KNOWS, Constraint, Explanation, Kind, Status, explain_pending, settled
+from solver_placement.explain import SUPPORTED_FEATURES, Constraint, Explanation, Kind, Status, explain_pending, settled
 from solver_placement.explain.constraints import constraints
 
 GPU = "nvidia.com/gpu"
@@ -96,7 +96,7 @@ def scarce(cluster: Cluster) -> Cluster:
 
 
 drawn = st.booleans().flatmap(
-    lambda tight: rich_clusters(KNOWS, max_nodes=3, max_apps=1).map(scarce if tight else lambda c: c)
+    lambda tight: rich_clusters(SUPPORTED_FEATURES, max_nodes=3, max_apps=1).map(scarce if tight else lambda c: c)
 )
 
 
@@ -376,4 +376,4 @@ def test_no_time_is_unknown_and_not_an_answer() -> None:
 
 
 def test_of_all_rules_node_types_and_devices_are_not_known() -> None:
-    assert RULES - KNOWS == {Feature.NODE_TYPES, Feature.DEVICES, Feature.USER_LIMITS}
+    assert RULES - SUPPORTED_FEATURES == {Feature.NODE_TYPES, Feature.DEVICES, Feature.USER_LIMITS}

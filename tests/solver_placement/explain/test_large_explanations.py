@@ -10,7 +10,7 @@ from large_cluster import large_cluster
 
 from reference.cluster import (
     Application,
-    Neighbours,
+    InterPodConstraints,
     Operator,
     PodAffinityTerm,
     Requirement,
@@ -59,9 +59,9 @@ def test_gangs_of_a_large_cluster_are_explained_in_time(seed: int, gangs: list[s
 def test_demands_on_neighbours_are_explained_on_a_large_cluster(demand: str) -> None:
     mine, labels = (Requirement("job", Operator.EXISTS),), (("job", "this"),)
     own = {
-        "affinity": Neighbours(labels, affinity=(PodAffinityTerm("rack", mine),)),
-        "spread": Neighbours(labels, spread=(SpreadConstraint("rack", 1, mine),)),
-    }.get(demand, Neighbours(labels, anti_affinity=(PodAffinityTerm(demand, mine),)))
+        "affinity": InterPodConstraints(labels, affinity=(PodAffinityTerm("rack", mine),)),
+        "spread": InterPodConstraints(labels, spread=(SpreadConstraint("rack", 1, mine),)),
+    }.get(demand, InterPodConstraints(labels, anti_affinity=(PodAffinityTerm(demand, mine),)))
     cluster = large_cluster(1)
     cluster = replace(cluster, nodes=tuple(replace(n, labels={**n.labels, "node": n.name}) for n in cluster.nodes))
     for app in cluster.applications:
@@ -75,7 +75,9 @@ def test_demands_on_neighbours_are_explained_on_a_large_cluster(demand: str) -> 
 
 def test_counting_shows_that_one_rack_and_a_spread_exclude_each_other() -> None:
     """30 pods in one rack need 29 in every other, and the gang has 200 more. The solver gets no time."""
-    own = Neighbours((("job", "this"),), spread=(SpreadConstraint("rack", 1, (Requirement("job", Operator.EXISTS),)),))
+    own = InterPodConstraints(
+        (("job", "this"),), spread=(SpreadConstraint("rack", 1, (Requirement("job", Operator.EXISTS),)),)
+    )
     ps = TaskGroup("ps", 30, Resources(), topology=(TopologyConstraint(("rack",)),), neighbours=own)
     gang = Application("g", "root.t0.q0", (ps, TaskGroup("worker", 200, Resources(), neighbours=own)))
     cluster = replace(large_cluster(1), applications=(gang,))

@@ -17,8 +17,8 @@ from reference.cluster import (
     GangState,
     GangStatus,
     GangStyle,
+    InterPodConstraints,
     Limit,
-    Neighbours,
     Node,
     Queue,
     QueueTree,
@@ -108,7 +108,7 @@ def _gang(system: str, number: int, queue: str, pick: Pick) -> Application:
                 + pick([NOTHING] * 4 + [Resources(gpu=1000)]),
                 Constraints(pick([()] * 4 + [(("pool", "x"),)]), pick([(), (Toleration("dedicated", True),)])),
                 size=pick([None] * 7 + [count + 1]),
-                neighbours=Neighbours((("app", name),), **pick([{}] * 24 + rules)),
+                neighbours=InterPodConstraints((("app", name),), **pick([{}] * 24 + rules)),
             )
         )
     gang = Application(name, queue, tuple(groups), number, style=pick(list(GangStyle)), priority=pick([0, 0, 10]))

@@ -9,7 +9,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from reference.cluster import Neighbours, ReasonCode
+from reference.cluster import InterPodConstraints, ReasonCode
 from reference.framework.neighbourhood import company
 from reference.schedulers.volcano.actions.turns import Turns, tasks_in_order
 from reference.schedulers.volcano.api import Failure, Job, PodGroupPhase, Shape, SubJob, Task, TaskStatus
@@ -265,7 +265,7 @@ class ErrorCache:
 
     def __init__(self, session: Session, tasks: list[Task]) -> None:
         self._session = session
-        shapes: dict[str, set[tuple[Shape, Neighbours]]] = {}
+        shapes: dict[str, set[tuple[Shape, InterPodConstraints]]] = {}
         for task in tasks:
             if session.configuration.predicate_error_cache and (task.role or session.is_seed()):
                 shapes.setdefault(task.role, set()).add((task.shape, task.spec.neighbours))

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Hashable
 from dataclasses import replace
 
-from reference.cluster import PODS, Neighbours
+from reference.cluster import PODS, InterPodConstraints
 from reference.schedulers.volcano.actions.turns import Jobs, tasks_in_order
 from reference.schedulers.volcano.actions.victims import (
     attempt_key,
@@ -156,6 +156,6 @@ class Preemption:
 
     def _fits(self, task: Task, node: NodeInfo) -> bool:
         ports = task.spec.neighbours.host_ports
-        if ports and own_filter(self._session, Neighbours(host_ports=ports)).why_not(node.node):
+        if ports and own_filter(self._session, InterPodConstraints(host_ports=ports)).why_not(node.node):
             return False
         return self._session.allocatable(task) and self._session.why_not(task, node) is None

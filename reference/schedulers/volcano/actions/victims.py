@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Hashable, Sequence
 from dataclasses import replace
 
-from reference.cluster import ANYWHERE, PODS, Neighbours
+from reference.cluster import ANYWHERE, PODS, InterPodConstraints
 from reference.framework.neighbourhood import Filter
 from reference.framework.node_state import short_of
 from reference.schedulers.volcano.amounts import change
@@ -44,7 +44,7 @@ def would_fit(task: Task, node: NodeInfo, victims: Sequence[Task]) -> bool:
     return short_of(task.resreq, room) is None
 
 
-def own_filter(session: Session, pod: Neighbours) -> Filter:
+def own_filter(session: Session, pod: InterPodConstraints) -> Filter:
     """Return a filter of the pod's own rules, without the anti-affinity of bound pods."""
     rules = Filter(session.around, pod, ANYWHERE)
     rules.forbidden = set()

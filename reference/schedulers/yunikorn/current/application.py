@@ -12,7 +12,7 @@ import enum
 from dataclasses import dataclass, field
 from typing import Final
 
-from reference.cluster import ALONE, NOTHING, Constraints, GangStyle, Neighbours, Resources
+from reference.cluster import ALONE, NOTHING, Constraints, GangStyle, InterPodConstraints, Resources
 from reference.schedulers.yunikorn.current.messages import Allocation
 from reference.schedulers.yunikorn.current.queue import QueueState
 from reference.schedulers.yunikorn.current.states import ApplicationEvent, ApplicationState
@@ -55,7 +55,7 @@ class Request:
     required_node: str
     originator: bool
     constraints: Constraints
-    neighbours: Neighbours = ALONE
+    neighbours: InterPodConstraints = ALONE
     node: str = ""
     allocated: bool = False
     released: bool = False

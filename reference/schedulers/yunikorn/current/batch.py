@@ -20,7 +20,9 @@ from reference.schedulers.yunikorn.current.snapshot import start
 from reference.schedulers.yunikorn.options import NodeOrder, Options
 
 NAME: Final = "yunikorn-current"
-KNOWS: Final = frozenset({Feature.POD_AFFINITY, Feature.SPREAD, Feature.PRIORITY, Feature.USER_LIMITS, Feature.ELASTIC})
+SUPPORTED_FEATURES: Final = frozenset(
+    {Feature.POD_AFFINITY, Feature.SPREAD, Feature.PRIORITY, Feature.USER_LIMITS, Feature.ELASTIC}
+)
 """What of a cluster is read beyond plain gangs."""
 
 

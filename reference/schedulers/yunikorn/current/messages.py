@@ -9,7 +9,7 @@ from __future__ import annotations
 import enum
 from dataclasses import dataclass
 
-from reference.cluster import ALONE, ANYWHERE, NOTHING, Constraints, GangStyle, Neighbours, Resources
+from reference.cluster import ALONE, ANYWHERE, NOTHING, Constraints, GangStyle, InterPodConstraints, Resources
 from reference.schedulers.yunikorn.current.states import ApplicationState
 
 
@@ -59,7 +59,7 @@ class Allocation:
     required_node: str = ""
     originator: bool = False
     constraints: Constraints = ANYWHERE
-    neighbours: Neighbours = ALONE
+    neighbours: InterPodConstraints = ALONE
     preemptable: bool = True
     """allowPreemptSelf. A pod that opts out is still a victim of last resort."""
     can_preempt: bool = True

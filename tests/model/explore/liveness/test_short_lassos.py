@@ -221,13 +221,13 @@ def compare_with_exact(seed: int, reason: str, exhaust: Callable[[], None]) -> C
 
 def test_where_the_pairs_are_too_many_a_greedy_loop_is_shown(monkeypatch: pytest.MonkeyPatch) -> None:
     reason = "there are too many combinations of fairness conditions"
-    seen = compare_with_exact(22, reason, lambda: monkeypatch.setattr(shortest, "_MOST_PAIRS", 0))
+    seen = compare_with_exact(22, reason, lambda: monkeypatch.setattr(shortest, "_MAX_PAIRS", 0))
     assert min(seen["longer"], seen["told"], seen["certain"]) >= 1, seen
 
 
 def test_where_the_work_is_too_much_the_first_loop_is_shown(monkeypatch: pytest.MonkeyPatch) -> None:
     seen = compare_with_exact(
-        22, "there are too many steps to search", lambda: monkeypatch.setattr(shortest, "_MOST_WORK", 0)
+        22, "there are too many steps to search", lambda: monkeypatch.setattr(shortest, "_MAX_WORK", 0)
     )
     assert min(seen["longer"], seen["told"], seen["certain"]) >= 1, seen
 
@@ -269,7 +269,7 @@ def rings(*lengths: int) -> Machine:
 
 
 def test_so_many_starts_have_a_greedy_loop(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(shortest, "_MOST_PAIRS", 0)
+    monkeypatch.setattr(shortest, "_MAX_PAIRS", 0)
     machine = rings(8, 6, 5, 4, 3, 2)
     loops = []
     for starts in range(6):
