@@ -63,7 +63,7 @@ def test_a_spec_with_a_slice_is_proved_through_it(capsys: pytest.CaptureFixture[
     text = " ".join(capsys.readouterr().out.split())
     assert "a slice (an abstraction) of volcano" in text
     assert "HOLDS for the slice of volcano: 8 properties for any number of Queue (queues) and Job (jobs)" in text
-    assert "; the spec's own steps were compared with the slice only at the sizes below (" in text
+    assert "; refinement is checked only at the sizes below (" in text
 
 
 def test_the_time_limit_is_for_the_comparison_too(capsys: pytest.CaptureFixture[str]) -> None:
