@@ -149,8 +149,10 @@ def _state(event: Event, nodes: Mapping[str, str], app: _Application) -> dict[st
             return {f"placeholder[{a}, {p}]": "GONE", **placed}
     if event.change == Change.REMOVE and event.detail in ALLOCATION_REMOVALS and key in app.nodes:
         return _counted(a, app.nodes.pop(key), app, -1)
-    # The same record is written when an application that has ended leaves its queue.
-    if event.change == Change.REMOVE and event.detail == Detail.NONE and not app.has_ended:
+    if event.change == Change.REMOVE and event.detail == Detail.NONE:
+        # An application that has ended gets the same record when it leaves its queue, so it may or may not be removed.
+        if app.has_ended:
+            return {f"removed[{a}]": None, f"core[{a}]": None}
         app.is_removed = True
         return {f"removed[{a}]": True, f"core[{a}]": None}
     return {}

@@ -55,6 +55,13 @@ def test_long_runs_of_the_reference_conform(name: str) -> None:
         assert found.ending is Ending.CONFORMS, (seed, found.divergence)
 
 
+def test_an_application_that_completes_while_it_is_removed() -> None:
+    asked = [app_event(2, 201, "app1", "p1"), app_event(2, 201, "app1", "p2"), app_event(1, 204, "app1")]
+    cancelled = [app_event(3, 102, "app1", "p1"), app_event(3, 102, "app1", "p2")]
+    removed = [app_event(1, 207, "app1"), app_event(1, 208, "app1"), app_event(3, 0, "app1")]
+    assert run("removals", [*asked, *cancelled, *removed]).ending is Ending.CONFORMS
+
+
 @pytest.mark.parametrize("state", [208, 204], ids=["hidden", "repeated"])
 def test_a_state_too_many_is_refused(state: int) -> None:
     asked = app_event(2, 201, "app1", "p1")
