@@ -97,7 +97,7 @@ test-newest:
 
 test-verdicts: $(READY)
 	$(BIN)/python -m pytest -q -n $(WORKERS) --dist worksteal -m slow tests/solver_placement/verification \
-		tests/gangproof/fixes tests/gangproof/review tests/gangproof/test_api.py tests/model/conform/test_yunikorn_real_logs.py
+		tests/gangproof/fixes tests/gangproof/test_api.py tests/model/conform/test_yunikorn_real_logs.py
 
 test-slow: $(READY)
 	GANGPROOF_PEERS=present HYPOTHESIS_PROFILE=thorough $(BIN)/python -m pytest -q -m slow --timeout=3600
