@@ -8,10 +8,11 @@ they are batch pods.
 # float: seconds only
 from __future__ import annotations
 
+import contextlib
 import enum
 import time
 from collections import Counter
-from collections.abc import Collection, Mapping
+from collections.abc import Collection, Iterator, Mapping
 from dataclasses import dataclass, replace
 from typing import Final
 
@@ -22,6 +23,7 @@ from reference.framework import PolicyRun, get_policy
 from reference.schedulers.volcano import Step, StepKind
 from solver_placement.explain.drivers import jobs_without_executors
 from solver_placement.explain.edits import leaves, settled_pods, stays, without_foreign
+from solver_placement.explain.minimal import minimal_subset
 from solver_placement.reservations import with_reservations
 
 
@@ -124,21 +126,42 @@ def _bound_pods(cluster: Cluster) -> Counter[str]:
     return Counter(pod.application for pod in cluster.running if not pod.is_terminating)
 
 
+class _OutOfTime(Exception):
+    pass
+
+
+@dataclass(frozen=True, slots=True)
+class _Round:
+    """One run of the scheduler, with the gangs that it starts and those that still wait."""
+
+    cluster: Cluster
+    run: PolicyRun
+    started: frozenset[str]
+    left: frozenset[str]
+
+
 class _Forecast:
     def __init__(self, cluster: Cluster, run: PolicyRun, options: Mapping[str, object] | None, deadline: float) -> None:
         self._cluster, self._first, self._options, self._deadline = cluster, run, options, deadline
         self._holds, self._spark = cluster.on_hold(), jobs_without_executors(cluster)
-        self._found: dict[str, tuple[Outlook, str]] = {}
-        bound = _bound_pods(cluster)
+        bound, gangs = _bound_pods(cluster), cluster.gangs()
         self._elastic = {
             name
-            for name, gang in cluster.gangs().items()
+            for name, gang in gangs.items()
             if gang.state is GangState.PARTLY_PLACED and bound[name] + gang.succeeded >= gang.minimum
         }
         """Gangs that have their minimum. They finish even if their other pods never start."""
+        self._gated = frozenset(
+            name
+            for name, hold in self._holds.items()
+            if hold.code is ReasonCode.GATED and gangs[name].lifetime is not Lifetime.SERVICE
+        )
+        """Gated gangs that would finish, and so release any quota that they hold."""
+        self._started_without: dict[frozenset[str], set[str]] = {}
 
     def outlooks(self, reasons: Mapping[str, Reason]) -> dict[str, tuple[Outlook, str]]:
-        found = self._found
+        """Return the outlook and advice of each gang that is decided before the deadline."""
+        found: dict[str, tuple[Outlook, str]] = {}
         for name, reason in reasons.items():
             if reason.code is ReasonCode.UNSUPPORTED:
                 found[name] = Outlook.UNKNOWN, "Unknown: gangproof does not model this gang."
@@ -148,72 +171,85 @@ class _Forecast:
                     Outlook.EXTERNAL,
                     "No. The workload or its limit must be changed." if exceeds_limit(reason) else step,
                 )
-        last = self._drain(reasons)
-        for name, reason in reasons.items():
-            if name in found or last is None:
-                continue
-            own = only_gangs(self._cluster, {name}, {job.driver for job in self._spark if name in job.executors})
-            if (alone := self._run(own)) is None:
-                continue
-            if not self._starts(name, alone) and (sick := self._awaited_nodes(name, own)):
-                found[name] = Outlook.EXTERNAL, f"Only if nodes recover: {sample(sick)}."
-            elif not self._starts(name, alone):
-                subject = "Its remaining pods stay" if name in self._elastic else "It stays"
-                text = f"No. {subject} pending on the current nodes even after all other gangs have finished"
-                found[name] = Outlook.NEVER, _with_cause(text, alone.placement.pending[name], reason)
-            elif name in self._elastic:
-                found[name] = Outlook.WAIT, "Yes. It has its minimum, and can grow when other gangs are gone."
-            elif gated := self._awaited_gates(name, last):
-                found[name] = Outlook.EXTERNAL, f"Only after a controller lets {sample(gated)} start."
-            else:
-                text = (
-                    "No. It would start alone, but other pending workloads block it even after the rest have finished"
-                )
-                found[name] = Outlook.STUCK, _with_cause(text, last.placement.pending[name], reason)
+        last = _Round(self._cluster, self._first, frozenset(), frozenset(self._first.placement.pending))
+        rounds = self._rounds(last)
+        with contextlib.suppress(_OutOfTime):
+            while len(found) < len(reasons) and (following := next(rounds, None)):
+                last = following
+                for name in last.started & reasons.keys():
+                    if reasons[name].code is ReasonCode.PLACEHOLDER_TIMEOUT:
+                        found[name] = Outlook.WAIT, "Only if other gangs finish before its placeholders time out."
+                    else:
+                        found[name] = Outlook.WAIT, "Yes. It starts after other gangs finish."
+            for name, reason in reasons.items():
+                if name not in found:
+                    found[name] = self._lasting_outlook(name, reason, last)
         return found
 
-    def _drain(self, reasons: Mapping[str, Reason]) -> PolicyRun | None:
-        """Let gangs finish until none starts, and return the last run. None if that was not needed or took too long."""
-        cluster, run, first = self._cluster, self._first, self._first.placement.pending
-        left = set(first)
-        while reasons.keys() - self._found.keys():
+    def _rounds(self, start: _Round) -> Iterator[_Round]:
+        """Let the running gangs finish and schedule again, until no gang starts."""
+        cluster, run, left, first = start.cluster, start.run, start.left, self._first.placement.pending
+        while True:
             drivers = {job.driver for job in self._spark if job.executors <= left}
             cluster = _with_enqueued(only_gangs(_with_services(cluster, run), left, drivers), run)
-            if (following := self._run(cluster)) is None:
-                break
-            run = following
-            started = {name for name in left if first[name] != self._holds.get(name) and self._starts(name, run)}
-            for name in started & reasons.keys():
-                if reasons[name].code is ReasonCode.PLACEHOLDER_TIMEOUT:
-                    self._found[name] = Outlook.WAIT, "Only if other gangs finish before its placeholders time out."
-                else:
-                    self._found[name] = Outlook.WAIT, "Yes. It starts after other gangs finish."
-            if not (finished := started or left & self._elastic):
-                return run
+            run = self._run(cluster)
+            started = frozenset(n for n in left if first[n] != self._holds.get(n) and self._starts(n, run))
+            finished = started or left & self._elastic
             left -= finished
-        return None
+            yield _Round(cluster, run, started, left)
+            if not finished:
+                return
+
+    def _lasting_outlook(self, name: str, reason: Reason, last: _Round) -> tuple[Outlook, str]:
+        """Return the outlook of a gang that starts in no round."""
+        own = only_gangs(self._cluster, {name}, {job.driver for job in self._spark if name in job.executors})
+        if not self._starts(name, alone := self._run(own)):
+            if sick := self._awaited_nodes(name, own):
+                return Outlook.EXTERNAL, f"Only if nodes recover: {sample(sick)}."
+            subject = "Its remaining pods stay" if name in self._elastic else "It stays"
+            text = f"No. {subject} pending on the current nodes even after all other gangs have finished"
+            return Outlook.NEVER, _with_cause(text, alone.placement.pending[name], reason)
+        if name in self._elastic:
+            return Outlook.WAIT, "Yes. It has its minimum, and can grow when other gangs are gone."
+        if advice := self._awaited_gates(name, last):
+            return Outlook.EXTERNAL, advice
+        text = "No. It would start alone, but other pending workloads block it even after the rest have finished"
+        return Outlook.STUCK, _with_cause(text, last.run.placement.pending[name], reason)
 
     def _awaited_nodes(self, name: str, cluster: Cluster) -> list[str]:
         """Return the unhealthy nodes, if the gang would start after they recover."""
         if not (sick := unhealthy_nodes(cluster)):
             return []
         nodes = (replace(n, taints=tuple(t for t in n.taints if t.key not in _CONDITIONS)) for n in cluster.nodes)
-        run = self._run(replace(cluster, nodes=tuple(nodes)))
-        return sick if run and self._starts(name, run) else []
+        return sick if self._starts(name, self._run(replace(cluster, nodes=tuple(nodes)))) else []
 
-    def _awaited_gates(self, name: str, last: PolicyRun) -> list[str]:
-        """Return the gated gangs, if the gang would start without them. They can hold quota while they wait."""
-        gated = [gang for gang, hold in self._holds.items() if hold.code is ReasonCode.GATED]
-        run = self._run(only_gangs(self._cluster, last.placement.pending.keys() - gated)) if gated else None
-        return gated if run and self._starts(name, run) else []
+    def _awaited_gates(self, name: str, last: _Round) -> str:
+        """Return advice that names the gated gangs whose quota the gang needs, or "" if they do not block it."""
+
+        def starts_without(gone: frozenset[str]) -> bool:
+            if gone not in self._started_without:
+                rounds = self._rounds(replace(last, left=last.left - gone))
+                self._started_without[gone] = {started for each in rounds for started in each.started}
+            return name in self._started_without[gone]
+
+        gated = (self._gated & last.left) - {name}
+        if not gated or not starts_without(gated):
+            return ""
+        try:
+            enough = minimal_subset(gated, lambda gone: bool(gone) and starts_without(gone))
+            if any(starts_without(gated - {each}) for each in sorted(enough)):
+                return f"Only after a controller lets gated gangs start, for example {sample(sorted(enough))}."
+        except _OutOfTime:
+            return "Only after a controller lets gated gangs start."
+        return f"Only after a controller lets {sample(sorted(enough))} start."
 
     def _starts(self, name: str, run: PolicyRun) -> bool:
         """A gang whose pods are created only after admission counts as started once only its hold is left."""
         return run.placement.pending.get(name) in (None, self._holds.get(name))
 
-    def _run(self, cluster: Cluster) -> PolicyRun | None:
+    def _run(self, cluster: Cluster) -> PolicyRun:
         if time.monotonic() >= self._deadline:
-            return None
+            raise _OutOfTime
         return get_policy(self._first.policy).run(cluster, self._options)
 
 

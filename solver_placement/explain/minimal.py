@@ -11,9 +11,11 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass, field
+from typing import TypeVar
 
 from solver_placement.explain.fit import Fit
 
+Item = TypeVar("Item", int, str)
 Numbers = frozenset[int]
 Oracle = Callable[[Numbers], Fit]
 """Whether the gang fits with these constraints lifted."""
@@ -40,28 +42,34 @@ class Memory:
         return fit
 
 
-def blocking_set(everything: Numbers, lifted: Numbers, oracle: Oracle) -> tuple[Numbers, bool]:
-    """A deletion-minimal blocking set outside of ``lifted``, with which the gang does not fit.
+def minimal_subset(items: frozenset[Item], suffices: Callable[[frozenset[Item]], bool]) -> frozenset[Item]:
+    """Shrink ``items``, which suffice, until none can be dropped. Later items are dropped first, in halves."""
+    kept = items
 
-    Also whether it is known to be minimal: where the oracle does not know, a constraint is kept. Constraints of higher
-    number are dropped first.
-    """
-    kept, minimal = everything - lifted, True
-
-    def drop(candidates: list[int]) -> None:
-        nonlocal kept, minimal
-        fit = oracle(everything - (kept - set(candidates)))
-        if fit is Fit.NO:
+    def drop(candidates: list[Item]) -> None:
+        nonlocal kept
+        if suffices(kept - set(candidates)):
             kept -= set(candidates)
-        elif len(candidates) == 1:
-            minimal = minimal and fit is Fit.YES
-        else:
+        elif len(candidates) > 1:
             half = len(candidates) // 2
             drop(candidates[:half])
             drop(candidates[half:])
 
-    drop(sorted(kept, reverse=True))
-    return kept, minimal
+    drop(sorted(items, reverse=True))
+    return kept
+
+
+def blocking_set(everything: Numbers, lifted: Numbers, oracle: Oracle) -> tuple[Numbers, bool]:
+    """Return a blocking set outside ``lifted``, and whether it is proved minimal. Undecided constraints are kept."""
+    undecided: list[Numbers] = []
+
+    def blocks(kept: Numbers) -> bool:
+        if (fit := oracle(everything - kept)) is Fit.UNKNOWN:
+            undecided.append(kept)
+        return fit is Fit.NO
+
+    core = minimal_subset(everything - lifted, blocks)
+    return core, not any(len(core - each) == 1 for each in undecided)
 
 
 @dataclass

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from pathlib import Path
 
 import pytest
@@ -96,6 +97,11 @@ CASES = {
         [node(4), pod("web", "ReplicaSet"), pod_group("g", 4, 4)],
         "HHHV",
         ["stuck"],
+    ),
+    "a service blocks it, not a gated gang": (
+        [node(4), pod("web", "ReplicaSet"), pod_group("g", 4, 4), changed(pod_group("h", 1, 1), GATE)],
+        "HHHV",
+        ["stuck", "external"],
     ),
     "another scheduler's Job ends": ([*VOLCANO, pod("j", "Job", nodeName="n1"), volcano_job("g", 4)], "HHHH", ["wait"]),
     "a gang above its ResourceQuota": ([*VOLCANO, resource_quota(3), volcano_job("g", 4)], "HHHV", ["external"]),
@@ -206,28 +212,50 @@ def test_a_new_node_runs_the_daemons_too(tmp_path: Path) -> None:
     assert problem.fixes[0].manual == ("add 2 nodes like n1 (cpu 3)",)
 
 
-def test_a_workload_behind_an_admission_check_waits_for_the_controller(tmp_path: Path) -> None:
-    def kueue(kind: str, name: str, spec: dict, **more: dict) -> dict:
-        return obj("kueue.x-k8s.io/v1beta2", kind, name, spec=spec, **more)
+def kueue(kind: str, name: str, spec: dict, **more: dict) -> dict:
+    return obj("kueue.x-k8s.io/v1beta2", kind, name, spec=spec, **more)
 
-    groups = [
-        {"coveredResources": ["cpu"], "flavors": [{"name": "f", "resources": [{"name": "cpu", "nominalQuota": 2}]}]}
+
+def kueue_queue(name: str, cpu: int) -> list[dict]:
+    flavors = [{"name": "f", "resources": [{"name": "cpu", "nominalQuota": cpu}]}]
+    groups = [{"coveredResources": ["cpu"], "flavors": flavors}]
+    return [
+        kueue("ClusterQueue", name, {"namespaceSelector": {}, "resourceGroups": groups}),
+        kueue("LocalQueue", name, {"clusterQueue": name}),
     ]
-    workload = {"queueName": "q", "podSets": [{"name": "main", "count": 2, "template": {"spec": spec()}}]}
+
+
+def workload(name: str, pods: int, in_queue: str = "q", *, checked: bool = False) -> dict:
+    own = {"queueName": in_queue, "podSets": [{"name": "main", "count": pods, "template": {"spec": spec()}}]}
     reserved = {
-        "admission": {"clusterQueue": "q", "podSetAssignments": [{"name": "main", "flavors": {"cpu": "f"}}]},
+        "admission": {"clusterQueue": in_queue, "podSetAssignments": [{"name": "main", "flavors": {"cpu": "f"}}]},
         "admissionChecks": [{"name": "provision", "state": "Pending"}],
     }
-    objects = [
-        node(4),
-        kueue("ResourceFlavor", "f", {}),
-        kueue("ClusterQueue", "q", {"namespaceSelector": {}, "resourceGroups": groups}),
-        kueue("LocalQueue", "q", {"clusterQueue": "q"}),
-        kueue("Workload", "checked", workload, status=reserved),
-        kueue("Workload", "behind", workload),
-    ]
+    return kueue("Workload", name, own, status=reserved if checked else {})
+
+
+@pytest.mark.parametrize(
+    ("holding", "waiting", "named", "is_example"),
+    [
+        ({"one": 4}, [2], ["one"], False),
+        ({"one": 2, "two": 2}, [4], ["one", "two"], False),
+        ({"one": 1, "two": 3}, [2], ["two"], False),
+        ({"one": 2, "two": 2}, [2], ["one"], True),
+        ({"one": 4}, [3, 3], ["one"], False),  # the second starts a round later
+    ],
+)
+def test_advice_names_only_the_gated_workloads_that_hold_the_quota(
+    tmp_path: Path, holding: dict, waiting: list, named: list, is_example: bool
+) -> None:
+    objects = [node(9), kueue("ResourceFlavor", "f", {}), kueue_queue("q", 4), kueue_queue("other", 2)]
+    objects += [workload(name, pods, checked=True) for name, pods in holding.items()]
+    objects += [workload("unrelated", 2, "other", checked=True)]
+    objects += [workload(f"behind-{i}", pods) for i, pods in enumerate(waiting)]
     report = explain_pending(written(tmp_path / "cluster.json", objects))
-    assert [each.outlook.value for each in report.pending] == ["external", "external"]
+    assert {each.outlook.value for each in report.pending} == {"external"}
+    advice = [each.advice for each in report.pending if "behind" in each.gang]
+    found = [(re.findall(r"default/(\w+)", each), "for example" in each) for each in advice]
+    assert found == [(named, is_example)] * len(waiting)
 
 
 @pytest.mark.parametrize(("cpu", "exposed"), [("1", []), ("2", [("default/g",)])])
