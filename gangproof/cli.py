@@ -16,7 +16,6 @@ import os
 import re
 import signal
 import sys
-import traceback
 from collections.abc import Iterable
 from typing import Any, NamedTuple
 
@@ -165,7 +164,7 @@ def main(arguments: list[str] | None = None) -> None:
         # like other filters: when the reader of our output is gone (head, less), end by the signal; its status 141 is
         # none of ours, while an exception in the middle of printing would take the verdict's status away
         signal.signal(signal.SIGPIPE, signal.SIG_DFL)
-    gc.set_threshold(20_000)  # most objects live until the command ends, so frequent collections find nothing
+    gc.set_threshold(200_000)  # most objects live until the command ends, so frequent collections find nothing
     status = run(arguments)
     gc.freeze()  # spares the collections at exit
     sys.exit(status)
@@ -203,7 +202,7 @@ def run(arguments: list[str] | None = None) -> int:
             _say_on_stderr(f"error: the output cannot be written: {error.strerror}")
             return BAD_INPUT
         if os.environ.get("GANGPROOF_DEBUG"):
-            traceback.print_exc()
+            sys.excepthook(type(error), error, error.__traceback__)
         else:
             click.echo(
                 f"internal error: {type(error).__name__}: {error}\n"

@@ -3,8 +3,7 @@
 from __future__ import annotations
 
 import os
-import secrets
-import shutil
+import stat
 from collections.abc import Iterable, Sequence
 from pathlib import Path
 
@@ -47,12 +46,12 @@ def write_text(file: Path, text: str | Iterable[str]) -> None:
                 stream.writelines(pieces)
             return
         target = Path(os.path.realpath(file))
-        part = target.with_name(f".gangproof-{secrets.token_hex(6)}")
+        part = target.with_name(f".gangproof-{os.urandom(6).hex()}")
         try:
             with part.open("x", encoding="utf-8") as stream:
                 stream.writelines(pieces)
             if target.exists():
-                shutil.copymode(target, part)
+                part.chmod(stat.S_IMODE(target.stat().st_mode))
             part.replace(target)
         finally:
             part.unlink(missing_ok=True)

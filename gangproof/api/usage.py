@@ -6,7 +6,6 @@ from collections import Counter, defaultdict
 from dataclasses import dataclass
 
 from reference.cluster import NOTHING, Cluster, Placement, Resources, total
-from reference.schedulers.volcano.gangs import namespace_of
 
 
 @dataclass(frozen=True, slots=True)
@@ -38,7 +37,8 @@ def usage(cluster: Cluster, placement: Placement) -> list[Usage]:
             key, one = (app.name, group.name), group.pod_resource
             waiting = max(group.most - bound[key], 0) if status.hold else left.get(key, 0)
             if waiting or placed[key]:
-                pods[app.queue, namespace_of(app)].append((one * waiting, one * placed[key]))
+                namespace = app.namespace or (app.name.partition("/")[0] if "/" in app.name else "default")
+                pods[app.queue, namespace].append((one * waiting, one * placed[key]))
     return [
         Usage(*key, total(asked for asked, _ in pods[key]), total(given for _, given in pods[key]))
         for key in sorted(pods)

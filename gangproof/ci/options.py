@@ -6,12 +6,14 @@ import functools
 from collections.abc import Callable
 from dataclasses import dataclass
 from pathlib import Path
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 import click
 
-from gangproof.ci.cases import Suite
 from gangproof.files import check_file, write_text
+
+if TYPE_CHECKING:
+    from gangproof.ci.cases import Suite
 
 _FILE = click.Path(dir_okay=False, path_type=Path)
 

@@ -10,7 +10,6 @@ import click
 
 import gangproof
 from gangproof.ci.options import Reports, with_reports
-from gangproof.ci.suites import of_check
 from gangproof.commands.options import Count, Seconds
 from gangproof.commands.terminal import Bar, Interrupts, print_answer, warn
 from gangproof.files import check_file, write_text
@@ -74,7 +73,6 @@ def command(
     Exit status: 0 holds, 1 violated, 2 bad input, 3 unknown (a limit was reached), 4 vacuous.
     """
     from gangproof.api.specs import Instance, check_properties
-    from gangproof.render.verdict import headline, verdict_text
     from model.explore import INTERRUPTED, Saving
     from model.verdict import Outcome
 
@@ -99,15 +97,22 @@ def command(
             stop=interrupts.stop,
         )
     if only_trace:
+        from gangproof.render.verdict import headline
+
         write_trace(machine, verdict, shown, form or "table", None)
         click.echo(paragraph(headline(verdict), indent="  "), err=True)
     elif as_json:
         print_answer(verdict, shown)
     else:
+        from gangproof.render.verdict import verdict_text
+
         click.echo(verdict_text(machine, verdict, shown))
     if trace_file is not None:
         write_trace(machine, verdict, shown, form or "table", trace_file)
-    reports.write(lambda: of_check(instance.words, machine, verdict))
+    if reports:
+        from gangproof.ci.suites import of_check
+
+        reports.write(lambda: of_check(instance.words, machine, verdict))
     unfinished = not verdict.coverage.complete or any(p.outcome is Outcome.UNKNOWN for p in verdict.properties)
     if (saved := verdict.checkpoint) and unfinished:
         click.echo(f"checkpoint of {saved.stat().st_size:,} bytes: {saved}\nto resume: {_resume(saved)}", err=True)

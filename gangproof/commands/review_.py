@@ -9,7 +9,6 @@ import click
 
 import gangproof
 from gangproof.ci.options import Reports, with_reports
-from gangproof.ci.suites import of_changes
 from gangproof.commands.options import (
     Seconds,
     cluster_input,
@@ -102,7 +101,9 @@ def command(paths: tuple[str, ...], output: Path | None, as_json: bool, reports:
         if fixes and review.fixes and any(each.fixes for each in review.fixes.problems):
             hint = f" {fixes / 'README.txt'} lists all fixes and how to apply them."
         click.echo(paragraph(f"The page is in {output}.{hint}"))
-    if changed:
+    if changed and reports:
+        from gangproof.ci.suites import of_changes
+
         reports.write(lambda: of_changes(changed))
     warn(refusals := [refusal for each in result.reviews for refusal in each.placed.refusals])
     if refusals or (fail_on_regression and changed and changed.regressions):

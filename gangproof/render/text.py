@@ -4,7 +4,10 @@ from __future__ import annotations
 
 import textwrap
 from collections.abc import Sequence
-from fractions import Fraction
+from typing import TYPE_CHECKING
+
+if TYPE_CHECKING:
+    from fractions import Fraction
 
 WIDTH = 80
 
@@ -42,6 +45,6 @@ def paragraph(text: str, width: int = WIDTH, indent: str = "") -> str:
 
 def percent(value: Fraction) -> str:
     """``12.5 %``; ``< 0.1 %`` rather than a rounded zero."""
-    if 0 < value < Fraction(1, 1000):
+    if 0 < value * 1000 < 1:
         return "< 0.1 %"
     return f"{float(value * 100):.1f} %"

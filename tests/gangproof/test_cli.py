@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import os
+import re
 import shlex
 import subprocess
 import sys
@@ -149,16 +150,6 @@ def test_a_mistake_in_a_users_spec_names_its_line(capsys: pytest.CaptureFixture[
     assert f"broken.py:{line}" in capsys.readouterr().err
 
 
-def test_help_loads_nothing_heavy() -> None:
-    code = (
-        "import sys; from gangproof.cli import run; run(['--help']); "
-        "print([m for m in ('numba', 'llvmlite', 'ortools', 'z3', 'numpy', 'rich', 'yaml') if m in sys.modules])"
-    )
-    done = subprocess.run([sys.executable, "-c", code], capture_output=True, text=True, check=True)
-    assert done.stdout.splitlines()[-1] == "[]"
-    assert "check" in done.stdout
-
-
 def test_output_that_is_not_buffered_is_whole_or_an_error(tmp_path: Path) -> None:
     """A raw file takes of a write what fits, and says nothing of the rest."""
     # -B, because the limit would also truncate bytecode files.
@@ -214,11 +205,19 @@ def test_placements_as_text_fit_80_columns(capsys: pytest.CaptureFixture[str]) -
         assert max(map(len, capsys.readouterr().out.splitlines())) <= 80
 
 
-@pytest.mark.parametrize("arguments", [["check", "gang"], ["simulate", "gang"], ["schedule", str(EXAMPLE)]])
-def test_what_solves_placements_is_loaded_only_where_one_is_solved(arguments: list[str]) -> None:
-    """OR-Tools and what it imports take longer to load than a small spec to check."""
-    code = (
-        f"import sys; from gangproof.cli import run; run({arguments}); print('ortools' in sys.modules, file=sys.stderr)"
-    )
-    found = subprocess.run([sys.executable, "-c", code], capture_output=True, text=True, check=True)
-    assert found.stderr.split()[-1] == "False"
+@pytest.mark.parametrize(
+    ("arguments", "unused"),
+    [
+        (["--help"], "llvmlite numba numpy ortools yaml z3"),
+        (["check", "gang", "--json"], "gangproof.ci.cases jinja2 msgspec numba ortools reference.cluster yaml z3"),
+        (["simulate", "gang", "--walks", "1"], "numba ortools z3"),
+        (["schedule", str(EXAMPLE)], "jinja2 model numpy ortools reference.schedulers.volcano specs"),
+    ],
+)
+def test_a_command_imports_only_what_it_uses(arguments: list[str], unused: str) -> None:
+    """Imports take longer than a small check."""
+    command = [sys.executable, "-v", "-m", "gangproof", *arguments]
+    done = subprocess.run(command, capture_output=True, text=True, check=False)
+    imported = set(re.findall(r"^import '([\w.]+)'", done.stderr, re.MULTILINE))
+    assert (done.returncode in (0, 3), bool(done.stdout), "gangproof.cli" in imported) == (True, True, True)
+    assert not imported & set(unused.split())

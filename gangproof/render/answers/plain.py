@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import fields, is_dataclass
 from enum import Enum
-from fractions import Fraction
+from numbers import Rational
 from typing import Any
 
 
@@ -15,7 +15,7 @@ def plain(value: object) -> Any:
         return value
     if isinstance(value, Enum):
         return value.value
-    if isinstance(value, Fraction):
+    if isinstance(value, Rational):
         return round(float(value), 6)
     if isinstance(value, Mapping):
         return {plain(key): plain(each) for key, each in value.items()}
