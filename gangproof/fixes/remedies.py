@@ -17,10 +17,10 @@ from reference.cluster import VCORE, GangStyle, Node, Queue, Resources, TaskGrou
 from reference.cluster.settings.volcano import VolcanoSettings
 from reference.errors import InputError
 from reference.manifests import PlaceOf
-from reference.manifests.amounts import amount_of, kubernetes_resources
-from reference.manifests.objects import CORE
+from reference.manifests.core.amounts import amount_of, kubernetes_resources
+from reference.manifests.core.objects import CORE
+from reference.manifests.core.templates import at, section, text_at
 from reference.manifests.quantity import base_name, is_gpu
-from reference.manifests.templates import at, section, text_at
 from reference.manifests.volcano.configuration import scheduler_conf
 from reference.parsing.document import Field, embedded_yaml, value_field
 from reference.schedulers.amounts import show

@@ -9,10 +9,10 @@ from gangproof.fixes.edits import Addition, Edit, edited_value
 from reference.cluster import Cluster
 from reference.manifests import System
 from reference.manifests.collect import Collection
-from reference.manifests.objects import CORE
+from reference.manifests.core.objects import CORE
+from reference.manifests.core.templates import text_at
 from reference.manifests.sources import read_files
 from reference.manifests.systems import read_cluster
-from reference.manifests.templates import text_at
 from reference.parsing.document import value_field
 from reference.parsing.files import find_files
 from reference.parsing.memory import collector_paused

@@ -5,10 +5,10 @@ field, what was found and what was expected; whatever is dropped or assumed is a
 """
 
 from reference.errors import InputError, InputWarning
+from reference.manifests.assembly.queue_system import System
 from reference.manifests.load import LoadResult, load
 from reference.manifests.native.write import to_native
 from reference.manifests.notices import Place, PlaceOf
-from reference.manifests.queue_system import System
 from reference.parsing.document import ManifestError
 
 __all__ = [

@@ -11,17 +11,16 @@ from typing import Final
 from reference.cluster import Caveat
 from reference.cluster.cluster import Cluster
 from reference.cluster.node import Node
-from reference.manifests.admission import admitted, note_taints, rejection
-from reference.manifests.index import Index
-from reference.manifests.metadata import is_stored
+from reference.manifests.core.admission import admitted, note_taints, rejection
+from reference.manifests.core.index import Index
+from reference.manifests.core.nodes import read_node
+from reference.manifests.core.objects import CORE, Object, is_stored
+from reference.manifests.core.pods import Pod, read_pod
+from reference.manifests.core.templates import at, merged, text_at
 from reference.manifests.native.read import MARK, read_native
-from reference.manifests.nodes import read_node
 from reference.manifests.notices import Notices
-from reference.manifests.objects import CORE, Object
 from reference.manifests.openb import Table
-from reference.manifests.pods import Pod, read_pod
 from reference.manifests.systems import QUEUE_SYSTEMS
-from reference.manifests.templates import at, merged, text_at
 from reference.manifests.workloads import ADAPTERS, SUPPORTING_KINDS
 from reference.manifests.yunikorn.dump import Dump, read_dump_node
 from reference.manifests.yunikorn.queue_source import KEY, carried_config

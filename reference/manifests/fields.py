@@ -12,8 +12,8 @@ from dataclasses import dataclass
 from typing import Final
 
 from reference.cluster import Caveat
-from reference.manifests.objects import CORE, Object
-from reference.manifests.templates import (
+from reference.manifests.core.objects import CORE, Object
+from reference.manifests.core.templates import (
     section,
 )
 from reference.manifests.workloads.cron import RUN_KINDS

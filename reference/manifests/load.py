@@ -9,11 +9,11 @@ from pathlib import Path
 from reference.cluster.cluster import Cluster
 from reference.cluster.resources import Resources, total
 from reference.errors import InputError, InputWarning
+from reference.manifests.assembly.queue_system import System
 from reference.manifests.collect import Collection
 from reference.manifests.native.read import note_places
 from reference.manifests.notices import Place, PlaceOf
 from reference.manifests.openb import Table, choose, read_gangs, read_nodes
-from reference.manifests.queue_system import System
 from reference.manifests.sources import read_files
 from reference.manifests.systems import read_cluster
 from reference.manifests.yunikorn.queues import DEFAULT_QUEUE

@@ -7,18 +7,17 @@ from typing import TYPE_CHECKING, Final
 
 from reference.cluster import Application, Caveat, Cluster
 from reference.cluster.status import Lifetime
-from reference.manifests.budgets import read_budgets
-from reference.manifests.builder import ClusterBuilder
-from reference.manifests.gangs import pod_count
+from reference.manifests.assembly.budgets import read_budgets
+from reference.manifests.assembly.builder import ClusterBuilder
+from reference.manifests.assembly.gangs import pod_count
+from reference.manifests.assembly.ownership import link_workloads
+from reference.manifests.assembly.queue_system import QueueSystem, System, by_workload
+from reference.manifests.core.objects import CORE, is_stored
+from reference.manifests.core.pods import Pod, PodState
+from reference.manifests.core.templates import text_at
 from reference.manifests.kai.system import KAI
 from reference.manifests.kubernetes.system import KUBERNETES
 from reference.manifests.kueue.system import KUEUE
-from reference.manifests.metadata import is_stored
-from reference.manifests.objects import CORE
-from reference.manifests.ownership import link_workloads
-from reference.manifests.pods import Pod, PodState
-from reference.manifests.queue_system import QueueSystem, System, by_workload
-from reference.manifests.templates import text_at
 from reference.manifests.volcano.queues import namespace_weight
 from reference.manifests.volcano.system import VOLCANO
 from reference.manifests.yunikorn.system import YUNIKORN

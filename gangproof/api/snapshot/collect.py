@@ -14,7 +14,7 @@ from gangproof.api.snapshot.kubectl import Kubectl, KubectlError
 from gangproof.api.snapshot.redact import redact
 from reference.errors import InputError
 from reference.manifests.collect import NOT_COLLECTED, known_kinds
-from reference.manifests.objects import CORE
+from reference.manifests.core.objects import CORE
 from reference.manifests.systems import QUEUE_SYSTEMS
 from reference.parsing.progress import Progress
 

@@ -19,15 +19,14 @@ from reference.cluster import (
     Requirement,
     TopologyConstraint,
 )
-from reference.manifests.builder import ClusterBuilder, short_of_pods
-from reference.manifests.gangs import Part, leaf_group, levels_down_to, pod_count, split_by_shape
+from reference.manifests.assembly.builder import ClusterBuilder, short_of_pods
+from reference.manifests.assembly.gangs import Part, leaf_group, levels_down_to, pod_count, split_by_shape
+from reference.manifests.assembly.queue_tree import NamedQueues
+from reference.manifests.core.objects import Object, Texts, whole_number
+from reference.manifests.core.pods import Pod
+from reference.manifests.core.shapes import Shape
+from reference.manifests.core.templates import patched, text_at
 from reference.manifests.kai import grouper
-from reference.manifests.metadata import Texts
-from reference.manifests.objects import Object, whole_number
-from reference.manifests.pods import Pod
-from reference.manifests.queue_tree import NamedQueues
-from reference.manifests.shapes import Shape
-from reference.manifests.templates import patched, text_at
 from reference.parsing.document import Field
 
 POD_GROUP: Final = "pod-group-name"

@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Final
 
-from reference.manifests.builder import replicas
-from reference.manifests.index import Index
-from reference.manifests.pods import Pod
-from reference.manifests.priorities import number
-from reference.manifests.templates import text_at
+from reference.manifests.assembly.builder import replicas
+from reference.manifests.core.index import Index
+from reference.manifests.core.pods import Pod
+from reference.manifests.core.priorities import number
+from reference.manifests.core.templates import text_at
 from reference.manifests.workloads import PodSet
 from reference.manifests.workloads.jobset import REPLICATED_JOB
 

@@ -14,13 +14,13 @@ from typing import Final
 from reference.cluster.node import DEVICE
 from reference.cluster.queue import Queue
 from reference.cluster.resources import MEMORY, VCORE, Resources
+from reference.manifests.assembly.queue_tree import Declared, NamedQueues, assumed_queue, plant
+from reference.manifests.core.objects import Object, by_name
+from reference.manifests.core.priorities import number
+from reference.manifests.core.templates import at
 from reference.manifests.fields import object_caveats
 from reference.manifests.notices import Notices
-from reference.manifests.objects import Object, by_name
-from reference.manifests.priorities import number
 from reference.manifests.quantity import INT64_MAX
-from reference.manifests.queue_tree import Declared, NamedQueues, assumed_queue, plant
-from reference.manifests.templates import at
 from reference.manifests.yunikorn.queues import ROOT
 from reference.parsing.document import Field
 

@@ -10,14 +10,14 @@ from reference.cluster import (
     Reason,
     ReasonCode,
 )
-from reference.manifests.builder import ClusterBuilder
+from reference.manifests.assembly.builder import ClusterBuilder
+from reference.manifests.assembly.queue_system import Groups, QueueSystem, System, by_workload
+from reference.manifests.assembly.topologies import read_topologies
+from reference.manifests.core.pods import DEFAULT_SCHEDULER, Pod
 from reference.manifests.kai.gangs import NOT_PREEMPTIBLE, POD_GROUP, QUEUE_LABELS, KaiGangs, queue_name
 from reference.manifests.kai.grouper import split
 from reference.manifests.kai.queues import GROUP, read_kai_queues
 from reference.manifests.kubernetes.resource_quotas import within_quotas
-from reference.manifests.pods import DEFAULT_SCHEDULER, Pod
-from reference.manifests.queue_system import Groups, QueueSystem, System, by_workload
-from reference.manifests.topologies import read_topologies
 
 if TYPE_CHECKING:
     from reference.manifests.collect import Collection

@@ -9,9 +9,9 @@ from typing import Final
 
 from reference.cluster import Caveat
 from reference.cluster.settings.kubernetes import Profile, ScoringStrategy
-from reference.manifests.builder import ClusterBuilder
-from reference.manifests.objects import CORE, whole_number
-from reference.manifests.pods import DEFAULT_SCHEDULER, Pod
+from reference.manifests.assembly.builder import ClusterBuilder
+from reference.manifests.core.objects import CORE, whole_number
+from reference.manifests.core.pods import DEFAULT_SCHEDULER, Pod
 from reference.manifests.quantity import base_name
 from reference.parsing.document import Field, ManifestError, embedded_yaml
 

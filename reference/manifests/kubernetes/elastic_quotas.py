@@ -11,14 +11,13 @@ from typing import Final
 
 from reference.cluster.queue import Queue, QueueTree
 from reference.cluster.resources import MEMORY, VCORE, Resources, total
-from reference.manifests.amounts import kubernetes_resources
+from reference.manifests.assembly.queue_tree import segment
+from reference.manifests.core.amounts import kubernetes_resources
+from reference.manifests.core.objects import Object, is_stored
+from reference.manifests.core.pods import Pod
+from reference.manifests.core.requests import effective_request
 from reference.manifests.fields import object_caveats
-from reference.manifests.metadata import is_stored
 from reference.manifests.notices import Notices
-from reference.manifests.objects import Object
-from reference.manifests.pods import Pod
-from reference.manifests.queue_tree import segment
-from reference.manifests.requests import effective_request
 from reference.manifests.yunikorn.queues import DEFAULT_QUEUE, ROOT
 
 PARENT: Final = f"{ROOT}.elastic"

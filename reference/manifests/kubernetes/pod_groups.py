@@ -26,13 +26,20 @@ from reference.cluster.settings.kubernetes import (
     Profile,
     WaitingPods,
 )
-from reference.manifests.builder import ClusterBuilder, replicas, short_of_pods
-from reference.manifests.gangs import Part, leaf_group, pod_count, split_by_shape, startup_deadlock, workload_parts
+from reference.manifests.assembly.builder import ClusterBuilder, replicas, short_of_pods
+from reference.manifests.assembly.gangs import (
+    Part,
+    leaf_group,
+    pod_count,
+    split_by_shape,
+    startup_deadlock,
+    workload_parts,
+)
+from reference.manifests.assembly.queue_system import Groups, by_workload
+from reference.manifests.core.objects import Object, by_name, whole_number
+from reference.manifests.core.pods import DEFAULT_SCHEDULER, Pod
 from reference.manifests.kubernetes.configuration import read_profiles
 from reference.manifests.kubernetes.resource_quotas import within_quotas
-from reference.manifests.objects import Object, by_name, whole_number
-from reference.manifests.pods import DEFAULT_SCHEDULER, Pod
-from reference.manifests.queue_system import Groups, by_workload
 from reference.parsing.document import Field
 
 GROUP: Final = "scheduling.k8s.io"

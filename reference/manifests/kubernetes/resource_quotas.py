@@ -8,12 +8,12 @@ from dataclasses import replace
 from typing import Final
 
 from reference.cluster import Application, Caveat, Operator, Reason, ReasonCode, Requirement
-from reference.manifests.amounts import amount_of
-from reference.manifests.builder import ClusterBuilder
-from reference.manifests.objects import CORE, Object
-from reference.manifests.pods import Pod
+from reference.manifests.assembly.builder import ClusterBuilder
+from reference.manifests.core.amounts import amount_of
+from reference.manifests.core.objects import CORE, Object
+from reference.manifests.core.pods import Pod
+from reference.manifests.core.requests import effective_limits
 from reference.manifests.quantity import base_name
-from reference.manifests.requests import effective_limits
 from reference.parsing.document import Field
 from reference.schedulers.amounts import show
 

@@ -8,12 +8,12 @@ from typing import TYPE_CHECKING, Final
 from reference.cluster import (
     Caveat,
 )
-from reference.manifests.builder import DEFAULT_QUEUE, ClusterBuilder
+from reference.manifests.assembly.builder import DEFAULT_QUEUE, ClusterBuilder
+from reference.manifests.assembly.queue_system import Groups, QueueSystem, System
+from reference.manifests.core.objects import is_stored
+from reference.manifests.core.pods import DEFAULT_SCHEDULER, Pod
 from reference.manifests.kubernetes.elastic_quotas import read_quotas
 from reference.manifests.kubernetes.pod_groups import COSCHEDULING, GROUP, LABELS, read_gangs
-from reference.manifests.metadata import is_stored
-from reference.manifests.pods import DEFAULT_SCHEDULER, Pod
-from reference.manifests.queue_system import Groups, QueueSystem, System
 
 if TYPE_CHECKING:
     from reference.manifests.collect import Collection

@@ -6,10 +6,10 @@ from collections.abc import Iterator, Mapping
 
 from reference.cluster import Resources
 from reference.cluster.settings.kueue import Domain, PodSetAssignment
-from reference.manifests.amounts import amount_of
-from reference.manifests.objects import whole_number
+from reference.manifests.core.amounts import amount_of
+from reference.manifests.core.objects import whole_number
+from reference.manifests.core.templates import section
 from reference.manifests.quantity import base_name
-from reference.manifests.templates import section
 from reference.parsing.document import Field
 
 MAX_DOMAINS = 100_000

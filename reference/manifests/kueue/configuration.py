@@ -7,12 +7,12 @@ from typing import Final
 
 from reference.cluster import Caveat, Operator, Requirement
 from reference.cluster.settings.kueue import FairStrategy, KueueSettings
-from reference.manifests.index import Index
-from reference.manifests.neighbours import NAMESPACE_NAME, read_label_selector
-from reference.manifests.objects import CORE
-from reference.manifests.pods import Pod
+from reference.manifests.core.index import Index
+from reference.manifests.core.neighbours import NAMESPACE_NAME, read_label_selector
+from reference.manifests.core.objects import CORE
+from reference.manifests.core.pods import Pod
+from reference.manifests.core.templates import section
 from reference.manifests.quantity import base_name
-from reference.manifests.templates import section
 from reference.manifests.workloads.cron import RUN_KINDS
 from reference.parsing.document import Field, embedded_yaml
 

@@ -23,22 +23,21 @@ from reference.cluster import (
 from reference.cluster.flavor_quota import QuotaNode, infer_assignment, quota_tree, usage_of
 from reference.cluster.flavors import Flavors
 from reference.cluster.settings.kueue import PodSet, PodSetAssignment, ResourceFlavor, TopologyRequest, Workload
-from reference.manifests.admission import admitted
-from reference.manifests.builder import ClusterBuilder, replicas, short_of_pods
+from reference.manifests.assembly.builder import ClusterBuilder, replicas, short_of_pods
+from reference.manifests.assembly.gangs import Part, levels_down_to, split_by_shape, workload_parts
+from reference.manifests.assembly.queue_system import Groups, by_workload
+from reference.manifests.assembly.slices import Slices, slice_part
+from reference.manifests.core.admission import admitted
+from reference.manifests.core.neighbours import NAMESPACE_NAME, read_label_selector
+from reference.manifests.core.objects import CORE, Object, timestamp, whole_number
+from reference.manifests.core.pods import Pod, PodState
+from reference.manifests.core.templates import section
 from reference.manifests.fields import pod_caveats
-from reference.manifests.gangs import Part, levels_down_to, split_by_shape, workload_parts
 from reference.manifests.kubernetes.resource_quotas import within_quotas
 from reference.manifests.kueue.admission import read_assignment
 from reference.manifests.kueue.configuration import manages_unlabelled
 from reference.manifests.kueue.queue_specs import stop_policy
 from reference.manifests.kueue.queues import GROUP, Flavor, KueueQueues
-from reference.manifests.metadata import timestamp
-from reference.manifests.neighbours import NAMESPACE_NAME, read_label_selector
-from reference.manifests.objects import CORE, Object, whole_number
-from reference.manifests.pods import Pod, PodState
-from reference.manifests.queue_system import Groups, by_workload
-from reference.manifests.slices import Slices, slice_part
-from reference.manifests.templates import section
 from reference.parsing.document import Field
 
 QUEUE_NAME: Final = "kueue.x-k8s.io/queue-name"

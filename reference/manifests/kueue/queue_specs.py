@@ -6,12 +6,12 @@ from collections.abc import Mapping
 
 from reference.cluster import Resources
 from reference.cluster.settings.kueue import FlavorQuota, PreemptionPolicy, QueueSpec, ResourceFlavor, ResourceGroup
-from reference.manifests.amounts import amount_of
-from reference.manifests.constraints import read_toleration
-from reference.manifests.nodes import read_taint
-from reference.manifests.objects import Object
+from reference.manifests.core.amounts import amount_of
+from reference.manifests.core.constraints import read_toleration
+from reference.manifests.core.nodes import read_taint
+from reference.manifests.core.objects import Object
+from reference.manifests.core.templates import section
 from reference.manifests.quantity import base_name
-from reference.manifests.templates import section
 from reference.parsing.document import Field
 
 

@@ -15,12 +15,12 @@ from reference.cluster.node import ANYWHERE, Constraints
 from reference.cluster.queue import Queue
 from reference.cluster.resources import Resources
 from reference.cluster.settings.kueue import QueueSpec, ResourceFlavor
+from reference.manifests.assembly.queue_tree import Declared, NamedQueues, plant
+from reference.manifests.core.objects import Object, by_name
 from reference.manifests.fields import object_caveats
 from reference.manifests.kueue.queue_specs import read_flavor, read_queue_spec, stop_policy
 from reference.manifests.notices import Notices
-from reference.manifests.objects import Object, by_name
 from reference.manifests.quantity import QuantityError, parse_quantity
-from reference.manifests.queue_tree import Declared, NamedQueues, plant
 from reference.manifests.yunikorn.queues import ROOT
 from reference.parsing.document import Field
 

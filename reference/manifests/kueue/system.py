@@ -12,17 +12,17 @@ from reference.cluster import (
     QueueTree,
 )
 from reference.cluster.flavors import Flavors
-from reference.manifests.builder import ClusterBuilder
+from reference.manifests.assembly.builder import ClusterBuilder
+from reference.manifests.assembly.queue_system import Groups, QueueSystem, System
+from reference.manifests.assembly.queue_tree import without_use_of
+from reference.manifests.assembly.topologies import read_topologies
+from reference.manifests.core.objects import is_stored
+from reference.manifests.core.pods import DEFAULT_SCHEDULER, Pod
 from reference.manifests.kubernetes.pod_groups import read_gangs
 from reference.manifests.kubernetes.system import KUBERNETES
 from reference.manifests.kueue.configuration import manages_unlabelled, read_configuration
 from reference.manifests.kueue.gangs import QUEUE_NAME, WORKLOAD, KueueGangs
 from reference.manifests.kueue.queues import GROUP, read_kueue_queues
-from reference.manifests.metadata import is_stored
-from reference.manifests.pods import DEFAULT_SCHEDULER, Pod
-from reference.manifests.queue_system import Groups, QueueSystem, System
-from reference.manifests.queue_tree import without_use_of
-from reference.manifests.topologies import read_topologies
 from reference.schedulers.amounts import resource_name
 
 if TYPE_CHECKING:

@@ -17,13 +17,13 @@ from reference.cluster import (
     GangState,
 )
 from reference.cluster.settings.volcano import PendingPod, PodGroupStatus, pod_index
-from reference.manifests.builder import ClusterBuilder, short_of_pods
-from reference.manifests.gangs import Part, pod_count, split_by_shape
-from reference.manifests.neighbours import read_label_selector
-from reference.manifests.objects import CORE, whole_number
-from reference.manifests.pods import Pod, PodState
-from reference.manifests.queue_tree import NamedQueues
-from reference.manifests.slices import Slices, slice_part
+from reference.manifests.assembly.builder import ClusterBuilder, short_of_pods
+from reference.manifests.assembly.gangs import Part, pod_count, split_by_shape
+from reference.manifests.assembly.queue_tree import NamedQueues
+from reference.manifests.assembly.slices import Slices, slice_part
+from reference.manifests.core.neighbours import read_label_selector
+from reference.manifests.core.objects import CORE, whole_number
+from reference.manifests.core.pods import Pod, PodState
 from reference.manifests.volcano.configuration import parse_bool
 from reference.manifests.volcano.hypernodes import HyperNodes
 from reference.manifests.volcano.pod_groups import QUEUE_NAME, TASK, PodGroup

@@ -16,10 +16,10 @@ from reference.cluster.node import Node
 from reference.cluster.reasons import Caveat
 from reference.cluster.settings.volcano import TIER_LABEL
 from reference.cluster.topology import Topology, TopologyConstraint
-from reference.manifests.constraints import read_requirement
+from reference.manifests.core.constraints import read_requirement
+from reference.manifests.core.objects import Object, by_name, whole_number
 from reference.manifests.fields import object_caveats
 from reference.manifests.notices import Notices
-from reference.manifests.objects import Object, by_name, whole_number
 from reference.parsing.document import Field
 
 GROUP: Final = "topology.volcano.sh"

@@ -12,13 +12,12 @@ from reference.cluster import (
     ReasonCode,
     Resources,
 )
-from reference.manifests.amounts import kubernetes_resources
-from reference.manifests.builder import ClusterBuilder
-from reference.manifests.gangs import workload_parts
-from reference.manifests.metadata import is_stored
-from reference.manifests.objects import Object, whole_number
-from reference.manifests.pods import Pod
-from reference.manifests.queue_system import Groups, by_workload
+from reference.manifests.assembly.builder import ClusterBuilder
+from reference.manifests.assembly.gangs import workload_parts
+from reference.manifests.assembly.queue_system import Groups, by_workload
+from reference.manifests.core.amounts import kubernetes_resources
+from reference.manifests.core.objects import Object, is_stored, whole_number
+from reference.manifests.core.pods import Pod
 from reference.manifests.volcano.queues import DEFAULT, GROUP
 from reference.manifests.workloads.volcano import min_resources
 from reference.parsing.document import Field

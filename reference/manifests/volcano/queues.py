@@ -8,13 +8,12 @@ from typing import Final
 
 from reference.cluster import MEMORY, NOTHING, PODS, VCORE, Caveat, Queue, Resources
 from reference.cluster.settings.volcano import QueueStatus, VolcanoSettings
-from reference.manifests.amounts import kubernetes_resources
+from reference.manifests.assembly.queue_tree import Declared, NamedQueues, assumed_queue, plant
+from reference.manifests.core.amounts import kubernetes_resources
+from reference.manifests.core.objects import Object, by_name, is_stored
+from reference.manifests.core.priorities import number
 from reference.manifests.fields import object_caveats
-from reference.manifests.metadata import is_stored
 from reference.manifests.notices import UNENFORCED_MAXIMUM, Notices
-from reference.manifests.objects import Object, by_name
-from reference.manifests.priorities import number
-from reference.manifests.queue_tree import Declared, NamedQueues, assumed_queue, plant
 from reference.manifests.yunikorn.queues import ROOT
 from reference.parsing.document import Field, value_field
 

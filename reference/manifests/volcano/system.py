@@ -8,12 +8,12 @@ from typing import TYPE_CHECKING, Final
 
 from reference.cluster import Caveat
 from reference.cluster.settings.volcano import PluginSettings, VolcanoSettings
-from reference.manifests.builder import ClusterBuilder
-from reference.manifests.gangs import startup_deadlock
+from reference.manifests.assembly.builder import ClusterBuilder
+from reference.manifests.assembly.gangs import startup_deadlock
+from reference.manifests.assembly.queue_system import Groups, QueueSystem, System
+from reference.manifests.core.objects import CORE
+from reference.manifests.core.pods import DEFAULT_SCHEDULER, Pod
 from reference.manifests.kubernetes.resource_quotas import within_quotas
-from reference.manifests.objects import CORE
-from reference.manifests.pods import DEFAULT_SCHEDULER, Pod
-from reference.manifests.queue_system import Groups, QueueSystem, System
 from reference.manifests.volcano import hypernodes
 from reference.manifests.volcano.configuration import read_configuration, scheduler_conf
 from reference.manifests.volcano.gangs import VolcanoGangs

@@ -8,9 +8,9 @@ from dataclasses import replace
 from typing import Final
 
 from reference.manifests import workloads
-from reference.manifests.index import Index
-from reference.manifests.objects import Object, whole_number
-from reference.manifests.templates import (
+from reference.manifests.core.index import Index
+from reference.manifests.core.objects import Object, whole_number
+from reference.manifests.core.templates import (
     merged,
     text_at,
     with_labels,

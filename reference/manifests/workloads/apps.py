@@ -5,10 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Final
 
-from reference.manifests.index import Index
-from reference.manifests.metadata import texts
-from reference.manifests.objects import Object, whole_number
-from reference.manifests.templates import pod_template, text_at
+from reference.manifests.core.index import Index
+from reference.manifests.core.objects import Object, texts, whole_number
+from reference.manifests.core.templates import pod_template, text_at
 from reference.manifests.workloads.base import PodSet, Workload
 
 _REVISION_LABELS: Final = {"Deployment": "pod-template-hash", "StatefulSet": "controller-revision-hash"}

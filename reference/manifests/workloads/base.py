@@ -7,9 +7,9 @@ from dataclasses import dataclass, field
 from typing import Final
 
 from reference.cluster import Caveat, Reason, Resources, total
-from reference.manifests.index import Index
-from reference.manifests.objects import Object
-from reference.manifests.requests import effective_request
+from reference.manifests.core.index import Index
+from reference.manifests.core.objects import Object
+from reference.manifests.core.requests import effective_request
 from reference.parsing.document import Field
 
 MAX_GROUPS: Final = 100_000

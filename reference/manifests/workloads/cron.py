@@ -7,10 +7,9 @@ from dataclasses import replace
 from typing import Final
 
 from reference.cluster import Caveat
-from reference.manifests.index import Index
-from reference.manifests.metadata import is_stored, texts
-from reference.manifests.objects import Object
-from reference.manifests.templates import merged, patched
+from reference.manifests.core.index import Index
+from reference.manifests.core.objects import Object, is_stored, texts
+from reference.manifests.core.templates import merged, patched
 from reference.manifests.workloads.base import Adapter, Workload
 from reference.parsing.document import Field
 

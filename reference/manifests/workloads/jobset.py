@@ -6,9 +6,9 @@ from collections.abc import Iterator
 from dataclasses import replace
 from typing import Final
 
-from reference.manifests.index import Index
-from reference.manifests.objects import Object, whole_number
-from reference.manifests.templates import (
+from reference.manifests.core.index import Index
+from reference.manifests.core.objects import Object, whole_number
+from reference.manifests.core.templates import (
     exclusive,
     pod_template,
     section,

@@ -6,10 +6,10 @@ from collections.abc import Iterator
 from dataclasses import replace
 from typing import Final
 
-from reference.manifests.amounts import kubernetes_resources
-from reference.manifests.index import Index
-from reference.manifests.objects import Object, whole_number
-from reference.manifests.templates import (
+from reference.manifests.core.amounts import kubernetes_resources
+from reference.manifests.core.index import Index
+from reference.manifests.core.objects import Object, whole_number
+from reference.manifests.core.templates import (
     at,
     pod_template,
     section,

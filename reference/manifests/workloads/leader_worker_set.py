@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Final
 
-from reference.manifests.index import Index
-from reference.manifests.objects import Object, whole_number
-from reference.manifests.templates import (
+from reference.manifests.core.index import Index
+from reference.manifests.core.objects import Object, whole_number
+from reference.manifests.core.templates import (
     exclusive,
     text_at,
     with_labels,

@@ -8,10 +8,9 @@ from dataclasses import replace
 from typing import Final
 
 from reference.cluster import Caveat
-from reference.manifests.index import Index
-from reference.manifests.metadata import texts
-from reference.manifests.objects import Object, whole_number
-from reference.manifests.templates import (
+from reference.manifests.core.index import Index
+from reference.manifests.core.objects import Object, texts, whole_number
+from reference.manifests.core.templates import (
     at,
     extended,
     patched,

@@ -9,12 +9,10 @@ from fractions import Fraction
 from typing import Final
 
 from reference.cluster import Caveat, Resources, total
-from reference.manifests.amounts import amount_of, kubernetes_resources
-from reference.manifests.index import Index
-from reference.manifests.metadata import texts
-from reference.manifests.objects import Object, whole_number
-from reference.manifests.quantity import QuantityError, kubernetes_amount
-from reference.manifests.templates import (
+from reference.manifests.core.amounts import amount_of, kubernetes_resources
+from reference.manifests.core.index import Index
+from reference.manifests.core.objects import Object, texts, whole_number
+from reference.manifests.core.templates import (
     at,
     extended,
     merged,
@@ -22,6 +20,7 @@ from reference.manifests.templates import (
     text_at,
     with_labels,
 )
+from reference.manifests.quantity import QuantityError, kubernetes_amount
 from reference.manifests.workloads.base import GangRequest, PodSet, Workload
 from reference.parsing.document import Field
 

@@ -7,11 +7,10 @@ from dataclasses import replace
 from typing import Final
 
 from reference.cluster import Reason, ReasonCode
-from reference.manifests.amounts import kubernetes_resources
-from reference.manifests.index import Index
-from reference.manifests.metadata import texts
-from reference.manifests.objects import Object, whole_number
-from reference.manifests.templates import (
+from reference.manifests.core.amounts import kubernetes_resources
+from reference.manifests.core.index import Index
+from reference.manifests.core.objects import Object, texts, whole_number
+from reference.manifests.core.templates import (
     at,
     merged,
     patched,

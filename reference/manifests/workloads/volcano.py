@@ -6,12 +6,11 @@ from collections.abc import Iterator, Sequence
 from typing import Final
 
 from reference.cluster import Caveat, Resources
-from reference.manifests.index import Index
-from reference.manifests.metadata import is_stored
-from reference.manifests.objects import Object, whole_number
-from reference.manifests.pods import DEFAULT_SCHEDULER
-from reference.manifests.priorities import number
-from reference.manifests.templates import (
+from reference.manifests.core.index import Index
+from reference.manifests.core.objects import Object, is_stored, whole_number
+from reference.manifests.core.pods import DEFAULT_SCHEDULER
+from reference.manifests.core.priorities import number
+from reference.manifests.core.templates import (
     at,
     pod_template,
     section,

@@ -7,9 +7,9 @@ from __future__ import annotations
 
 import re
 
-from reference.manifests.index import Index
-from reference.manifests.objects import CORE
-from reference.manifests.pods import DEFAULT_SCHEDULER, Pod
+from reference.manifests.core.index import Index
+from reference.manifests.core.objects import CORE
+from reference.manifests.core.pods import DEFAULT_SCHEDULER, Pod
 from reference.manifests.yunikorn.labels import DOMAIN
 from reference.manifests.yunikorn.queue_source import shim_options
 

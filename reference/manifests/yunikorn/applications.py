@@ -23,20 +23,19 @@ from reference.cluster import (
     User,
 )
 from reference.cluster.settings.yunikorn import UndersizedGroup
-from reference.manifests.admission import admitted, rejection
-from reference.manifests.amounts import largest
-from reference.manifests.builder import ClusterBuilder, replicas
-from reference.manifests.constraints import NODE_NAME
-from reference.manifests.gangs import Part, pod_count, split_by_shape, workload_parts
+from reference.manifests.assembly.builder import ClusterBuilder, replicas
+from reference.manifests.assembly.gangs import Part, pod_count, split_by_shape, workload_parts
+from reference.manifests.assembly.queue_system import without_created
+from reference.manifests.core.admission import admitted, rejection
+from reference.manifests.core.amounts import largest
+from reference.manifests.core.constraints import NODE_NAME
+from reference.manifests.core.objects import CORE, is_stored, timestamp
+from reference.manifests.core.pods import Pod, PodState
+from reference.manifests.core.requests import effective_request
+from reference.manifests.core.shapes import Shape
+from reference.manifests.core.templates import section
 from reference.manifests.kubernetes.resource_quotas import note_placeholder_quota
-from reference.manifests.metadata import is_stored, timestamp
-from reference.manifests.objects import CORE
-from reference.manifests.pods import Pod, PodState
 from reference.manifests.quantity import kubernetes_quantity
-from reference.manifests.queue_system import without_created
-from reference.manifests.requests import effective_request
-from reference.manifests.shapes import Shape
-from reference.manifests.templates import section
 from reference.manifests.yunikorn.labels import (
     ALLOW_PREEMPTION,
     POLICY,

@@ -24,8 +24,8 @@ from reference.cluster import (
 )
 from reference.cluster.settings.yunikorn import UndersizedGroup
 from reference.cluster.status import remainder, required_pods
-from reference.manifests.amounts import largest
-from reference.manifests.builder import ClusterBuilder, short_of_pods
+from reference.manifests.assembly.builder import ClusterBuilder, short_of_pods
+from reference.manifests.core.amounts import largest
 from reference.manifests.quantity import INT64_MAX
 from reference.manifests.yunikorn.dump import Dump, amounts
 from reference.manifests.yunikorn.placement import PlacementManager

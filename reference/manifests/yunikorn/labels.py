@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from typing import Final
 
-from reference.manifests.pods import Pod
+from reference.manifests.core.pods import Pod
 from reference.parsing.document import Field
 
 DOMAIN: Final = "yunikorn.apache.org/"

@@ -9,10 +9,9 @@ import re
 from dataclasses import dataclass
 
 from reference.cluster import MEMORY, NOTHING, VCORE, Resources
-from reference.manifests.amounts import amount_of, kubernetes_resources
-from reference.manifests.index import Index
-from reference.manifests.metadata import Texts
-from reference.manifests.objects import CORE
+from reference.manifests.core.amounts import amount_of, kubernetes_resources
+from reference.manifests.core.index import Index
+from reference.manifests.core.objects import CORE, Texts
 from reference.manifests.yunikorn.labels import DOMAIN
 from reference.parsing.document import ManifestError, embedded_json
 

@@ -12,11 +12,10 @@ import itertools
 import zlib
 from typing import Final
 
-from reference.manifests.index import Index
-from reference.manifests.metadata import is_stored
+from reference.manifests.core.index import Index
+from reference.manifests.core.objects import CORE, is_stored
+from reference.manifests.core.templates import section
 from reference.manifests.notices import Notices
-from reference.manifests.objects import CORE
-from reference.manifests.templates import section
 from reference.manifests.yunikorn.queues import QueueConfig, default_queues, read_queue_config
 from reference.parsing.document import Field, embedded_yaml
 from reference.parsing.files import decode

@@ -8,10 +8,10 @@ from typing import TYPE_CHECKING, Final
 
 from reference.cluster import Caveat
 from reference.cluster.settings.yunikorn import DEFAULT_PROPERTIES
-from reference.manifests.builder import ClusterBuilder
+from reference.manifests.assembly.builder import ClusterBuilder
+from reference.manifests.assembly.queue_system import QueueSystem, System
+from reference.manifests.core.pods import Pod
 from reference.manifests.kubernetes.resource_quotas import within_quotas
-from reference.manifests.pods import Pod
-from reference.manifests.queue_system import QueueSystem, System
 from reference.manifests.yunikorn.admission import AdmissionController
 from reference.manifests.yunikorn.applications import ApplicationReader
 from reference.manifests.yunikorn.dump import read_dump_queues

@@ -12,9 +12,9 @@ from typing import Final
 from reference.cluster.gang import GangStyle, TaskGroup
 from reference.cluster.reasons import Caveat
 from reference.cluster.resources import PODS, VCORE, Resources
-from reference.manifests.amounts import amount_of
-from reference.manifests.constraints import read_constraints
-from reference.manifests.neighbours import read_neighbours
+from reference.manifests.core.amounts import amount_of
+from reference.manifests.core.constraints import read_constraints
+from reference.manifests.core.neighbours import read_neighbours
 from reference.manifests.notices import Notices
 from reference.manifests.quantity import INT64_MAX, QuantityError, base_name, parse_quantity
 from reference.parsing.document import Field, embedded_json

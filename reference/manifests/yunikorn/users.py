@@ -13,8 +13,8 @@ from typing import Final
 
 from reference.cluster import NOBODY, NOTHING, Limit, Resources, User
 from reference.cluster.queue import WILDCARD
+from reference.manifests.core.pods import Pod
 from reference.manifests.notices import Notices
-from reference.manifests.pods import Pod
 from reference.manifests.yunikorn.queue_parts import count_of, queue_resources
 from reference.parsing.document import Field, ManifestError, embedded_json, only_keys
 

@@ -11,8 +11,8 @@ from typing import Any
 
 from reference.cluster import Node, Operator, Requirement, Resources, Taint
 from reference.cluster.neighbours import PodAffinityTerm, Selector
-from reference.manifests.amounts import kubernetes_resources
-from reference.manifests.constraints import read_constraints, read_effect, read_requirement
+from reference.manifests.core.amounts import kubernetes_resources
+from reference.manifests.core.constraints import read_constraints, read_effect, read_requirement
 from reference.manifests.notices import Notices
 from reference.parsing.document import Field, only_keys
 from reference.schedulers.kubernetes.api import (

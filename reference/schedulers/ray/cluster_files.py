@@ -25,11 +25,10 @@ from typing import Final
 
 from reference.cluster import Caveat
 from reference.errors import InputWarning
-from reference.manifests.metadata import texts
+from reference.manifests.core.objects import texts, unread
+from reference.manifests.core.templates import at
 from reference.manifests.notices import Notices
-from reference.manifests.objects import unread
 from reference.manifests.quantity import INT64_MAX, QuantityError, parse_quantity
-from reference.manifests.templates import at
 from reference.parsing.document import Field, ManifestError, embedded_json, yaml_fields
 from reference.parsing.files import find_files, format_of, read_text
 from reference.parsing.reading import read_documents

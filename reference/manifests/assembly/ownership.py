@@ -9,12 +9,11 @@ from dataclasses import replace
 from typing import Final
 
 from reference.cluster import Caveat
-from reference.manifests.admission import admitted, rejection
-from reference.manifests.index import Index
-from reference.manifests.metadata import is_stored
-from reference.manifests.objects import Object
-from reference.manifests.pods import Pod, PodState, template_pod
-from reference.manifests.templates import text_at
+from reference.manifests.core.admission import admitted, rejection
+from reference.manifests.core.index import Index
+from reference.manifests.core.objects import Object, is_stored
+from reference.manifests.core.pods import Pod, PodState, template_pod
+from reference.manifests.core.templates import text_at
 from reference.manifests.workloads import ADAPTERS, PodSet, Workload
 from reference.manifests.workloads.cron import RUN_KINDS
 from reference.parsing.document import Field, ManifestError

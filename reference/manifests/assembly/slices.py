@@ -10,7 +10,7 @@ from dataclasses import dataclass
 
 from reference.cluster.gang import CompositeGroup
 from reference.cluster.topology import TopologyConstraint
-from reference.manifests.gangs import Part
+from reference.manifests.assembly.gangs import Part
 from reference.manifests.notices import Notices
 from reference.parsing.document import Field
 

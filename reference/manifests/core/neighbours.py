@@ -10,9 +10,8 @@ from typing import Final
 
 from reference.cluster.neighbours import HostPort, InterPodConstraints, PodAffinityTerm, Selector, SpreadConstraint
 from reference.cluster.node import Operator, Requirement
-from reference.manifests.constraints import read_requirement, read_weight
-from reference.manifests.metadata import texts
-from reference.manifests.objects import whole_number
+from reference.manifests.core.constraints import read_requirement, read_weight
+from reference.manifests.core.objects import texts, whole_number
 from reference.parsing.document import Field
 
 NAMESPACE: Final = "kubernetes.io/metadata.namespace"

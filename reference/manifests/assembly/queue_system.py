@@ -7,9 +7,9 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
-from reference.manifests.builder import ClusterBuilder
-from reference.manifests.objects import Object
-from reference.manifests.pods import Pod
+from reference.manifests.assembly.builder import ClusterBuilder
+from reference.manifests.core.objects import Object
+from reference.manifests.core.pods import Pod
 
 if TYPE_CHECKING:
     from reference.manifests.collect import Collection

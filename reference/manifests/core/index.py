@@ -5,9 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from reference.errors import InputError
-from reference.manifests.metadata import namespace_of, object_name
+from reference.manifests.core.objects import Object, namespace_of, object_name
 from reference.manifests.notices import Notices
-from reference.manifests.objects import Object
 
 
 class Index:

@@ -6,8 +6,8 @@ from collections.abc import Iterable
 from typing import Final
 
 from reference.cluster import Caveat
+from reference.manifests.core.objects import Object, by_name
 from reference.manifests.notices import Notices
-from reference.manifests.objects import Object, by_name
 from reference.parsing.document import Field
 
 _BUILT_IN: Final = {"system-cluster-critical": 2_000_000_000, "system-node-critical": 2_000_001_000}

@@ -7,8 +7,8 @@ from collections.abc import Iterable
 from reference.cluster import (
     Topology,
 )
+from reference.manifests.core.objects import Object, by_name
 from reference.manifests.notices import Notices
-from reference.manifests.objects import Object, by_name
 
 
 def read_topologies(objects: Iterable[Object], notices: Notices) -> tuple[Topology, ...]:

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from reference.cluster.node import Node, Taint
 from reference.cluster.resources import PODS, Resources
-from reference.manifests.amounts import kubernetes_resources
-from reference.manifests.constraints import read_effect
-from reference.manifests.metadata import is_stored
+from reference.manifests.core.amounts import kubernetes_resources
+from reference.manifests.core.constraints import read_effect
+from reference.manifests.core.objects import is_stored
+from reference.manifests.core.templates import at
 from reference.manifests.notices import Notices
-from reference.manifests.templates import at
 from reference.parsing.document import Field
 
 

@@ -5,9 +5,9 @@ from __future__ import annotations
 import re
 
 from reference.cluster import DisruptionBudget, Operator, Requirement
-from reference.manifests.builder import ClusterBuilder
-from reference.manifests.neighbours import NAMESPACE, read_label_selector
-from reference.manifests.objects import whole_number
+from reference.manifests.assembly.builder import ClusterBuilder
+from reference.manifests.core.neighbours import NAMESPACE, read_label_selector
+from reference.manifests.core.objects import whole_number
 from reference.parsing.document import Field
 
 

@@ -29,17 +29,16 @@ from reference.cluster import (
     total,
 )
 from reference.cluster.status import Lifetime, is_whole, remainder, required_pods, without_groups
-from reference.manifests.admission import admission_caveats, namespace_caveats
-from reference.manifests.amounts import largest
-from reference.manifests.constraints import NODE_NAME, read_toleration
+from reference.manifests.assembly.gangs import WEIGHT, Part, pod_count, task_groups, weight_of
+from reference.manifests.core.admission import admission_caveats, namespace_caveats
+from reference.manifests.core.amounts import largest
+from reference.manifests.core.constraints import NODE_NAME, read_toleration
+from reference.manifests.core.objects import Object, is_stored, timestamp
+from reference.manifests.core.pods import Pod, PodState
+from reference.manifests.core.priorities import Priorities
+from reference.manifests.core.shapes import Shapes
 from reference.manifests.fields import object_caveats, pod_caveats, template_caveats
-from reference.manifests.gangs import WEIGHT, Part, pod_count, task_groups, weight_of
-from reference.manifests.metadata import is_stored, timestamp
 from reference.manifests.notices import PlaceOf
-from reference.manifests.objects import Object
-from reference.manifests.pods import Pod, PodState
-from reference.manifests.priorities import Priorities
-from reference.manifests.shapes import Shapes
 from reference.parsing.document import Field, ManifestError
 
 if TYPE_CHECKING:

@@ -6,13 +6,12 @@ from collections.abc import Iterator, Mapping
 from typing import Final
 
 from reference.cluster import Caveat, Node, Reason, ReasonCode, TaintEffect
-from reference.manifests.amounts import amount_of, kubernetes_resources
-from reference.manifests.index import Index
-from reference.manifests.metadata import is_stored, texts
-from reference.manifests.objects import CORE, Object
+from reference.manifests.core.amounts import amount_of, kubernetes_resources
+from reference.manifests.core.index import Index
+from reference.manifests.core.objects import CORE, Object, is_stored, texts
+from reference.manifests.core.requests import effective_limits, effective_request
+from reference.manifests.core.templates import extended, merged, patched, section, text_at
 from reference.manifests.quantity import base_name
-from reference.manifests.requests import effective_limits, effective_request
-from reference.manifests.templates import extended, merged, patched, section, text_at
 from reference.parsing.document import Field
 
 _CONTAINERS: Final = ("containers", "initContainers")

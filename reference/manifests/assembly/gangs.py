@@ -18,9 +18,9 @@ from reference.cluster import (
     TopologyConstraint,
 )
 from reference.cluster.status import required_pods
+from reference.manifests.core.pods import Pod
+from reference.manifests.core.shapes import Shape, Shapes
 from reference.manifests.notices import Notices
-from reference.manifests.pods import Pod
-from reference.manifests.shapes import Shape, Shapes
 from reference.parsing.document import Field
 
 WEIGHT: Final = "gangproof.dev/weight"

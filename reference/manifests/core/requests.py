@@ -6,7 +6,7 @@ from dataclasses import replace
 from typing import Final
 
 from reference.cluster.resources import MEMORY, NOTHING, VCORE, Resources
-from reference.manifests.amounts import kubernetes_resources, largest
+from reference.manifests.core.amounts import kubernetes_resources, largest
 from reference.parsing.document import Field
 
 CONTAINER_STATUSES: Final = ("containerStatuses", "initContainerStatuses")

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Final
 
 from reference.cluster import Reason, ReasonCode
 from reference.cluster.status import Lifetime
-from reference.manifests.metadata import Texts, created_at, namespace_of, object_name, texts
+from reference.manifests.core.objects import Texts, created_at, namespace_of, object_name, texts
 from reference.parsing.document import Field
 
 if TYPE_CHECKING:

@@ -20,14 +20,13 @@ from reference.cluster import (
     Requirement,
     Resources,
 )
-from reference.manifests.constraints import NODE_NAME, read_constraints
-from reference.manifests.index import Index
-from reference.manifests.metadata import texts
-from reference.manifests.neighbours import NAMESPACE_NAME, read_host_ports, read_neighbours, selected_keys
-from reference.manifests.objects import CORE
-from reference.manifests.pods import Pod
-from reference.manifests.priorities import Priorities
-from reference.manifests.requests import CONTAINER_STATUSES, effective_request, is_resize_infeasible
+from reference.manifests.core.constraints import NODE_NAME, read_constraints
+from reference.manifests.core.index import Index
+from reference.manifests.core.neighbours import NAMESPACE_NAME, read_host_ports, read_neighbours, selected_keys
+from reference.manifests.core.objects import CORE, texts
+from reference.manifests.core.pods import Pod
+from reference.manifests.core.priorities import Priorities
+from reference.manifests.core.requests import CONTAINER_STATUSES, effective_request, is_resize_infeasible
 from reference.parsing.document import Field, ManifestError
 
 _encode: Final = msgspec.json.Encoder(decimal_format="number").encode  # cache keys, much faster than repr
