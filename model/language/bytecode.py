@@ -10,10 +10,13 @@ import bisect
 import dis
 import functools
 import re
-from collections.abc import Iterator
+import sys
+from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 from types import CodeType, FrameType
-from typing import Any
+from typing import Any, TypeVar
+
+T = TypeVar("T")
 
 _IGNORED = {"EXTENDED_ARG", "NOP", "RESUME", "NOT_TAKEN", "TO_BOOL", "KW_NAMES", "END_FOR", "MAKE_CELL"}
 _SYNONYMS = {
@@ -31,6 +34,9 @@ _SYNONYMS = {
     "TEST_NONE": "POP_JUMP.*_NONE",
     "EXIT": "RETURN_(VALUE|CONST)|RAISE_VARARGS",
 }
+# A call takes two instructions in 3.11, and the end of a loop takes two since 3.13.
+_FIRST_HALVES = {dis.opmap.get("PRECALL"), dis.opmap["END_FOR"] if sys.version_info >= (3, 13) else None}
+_SUBSCRIPT = 26  # the argument of BINARY_OP for x[i], since 3.14
 
 
 @dataclass(slots=True)
@@ -40,36 +46,37 @@ class Instruction:
     opname: str
     argval: Any
     offset: int
-    positions: dis.Positions | None
+    positions: tuple[int | None, ...]
+    """First line, last line, first column, last column."""
     effect: int
     target: int | None = None
     comprehension_end: int | None = None
     """Set inside a list, set or dict comprehension that is compiled into the enclosing function, as since 3.12."""
 
 
-class _ByIdentity:
-    """A cache key for a code object, whose own hash is slow to compute."""
+def per_code(function: Callable[[CodeType], T]) -> Callable[[CodeType], T]:
+    """Cache a function of a code object by the object's identity, because its own hash is slow to compute."""
+    known: dict[int, tuple[CodeType, T]] = {}  # holding the code keeps its identity unique
 
-    __slots__ = ("code",)
+    def cached(code: CodeType) -> T:
+        found = known.get(id(code))
+        if found is None:
+            if len(known) > 4096:
+                known.clear()
+            found = known[id(code)] = code, function(code)
+        return found[1]
 
-    def __init__(self, code: CodeType) -> None:
-        self.code = code
-
-    def __hash__(self) -> int:
-        return id(self.code)
-
-    def __eq__(self, other: object) -> bool:
-        return isinstance(other, _ByIdentity) and other.code is self.code
+    return cached
 
 
 def instructions(code: CodeType) -> list[Instruction]:
     """Return the instructions of ``code``."""
-    return _decoded(_ByIdentity(code))[0]
+    return _decoded(code)[0]
 
 
 def executing(frame: FrameType) -> tuple[list[Instruction], int]:
     """Return the instructions of ``frame`` and the index of the one that it is executing."""
-    found, offsets = _decoded(_ByIdentity(frame.f_code))
+    found, offsets = _decoded(frame.f_code)
     return found, bisect.bisect_right(offsets, frame.f_lasti) - 1
 
 
@@ -79,10 +86,10 @@ def in_comprehension(frame: FrameType) -> bool:
     return frame.f_code.co_name in ("<listcomp>", "<setcomp>", "<dictcomp>") or found[i].comprehension_end is not None
 
 
-@functools.lru_cache(maxsize=4096)
-def _decoded(key: _ByIdentity) -> tuple[list[Instruction], list[int]]:
+@per_code
+def _decoded(code: CodeType) -> tuple[list[Instruction], list[int]]:
     found: list[Instruction] = []
-    for each in _normalised(key.code):
+    for each in _normalised(code):
         if each.opname == "TEST_TRUTH" and found[-1].opname == "COPY":  # since 3.12, ``and`` and ``or`` test a copy
             found.pop()
         found.append(each)
@@ -99,26 +106,58 @@ def _common_name(opname: str) -> str:
     return next((name for name, pattern in _SYNONYMS.items() if re.fullmatch(pattern, opname)), opname)
 
 
+@functools.cache
+def _describe(opcode: int, argument: int) -> tuple[str, str, Any, int]:
+    """Return the common name of an operation, the table that its argument indexes, the index, and the stack effect.
+
+    If the table is "", the third item is the value itself. tests/model/language/test_bytecode.py compares with `dis`.
+    """
+    opname = dis.opname[opcode]
+    name, version = _common_name(opname), sys.version_info[:2]
+    if opcode in dis.hasjrel:
+        return name, "jump", -2 * argument if "BACKWARD" in opname else 2 * argument, 0
+    effect = dis.stack_effect(opcode, argument if opcode >= dis.HAVE_ARGUMENT else None) - (opname == "PRECALL")
+    if opname.count("_FAST") == 2:  # two instructions in one, such as STORE_FAST_LOAD_FAST
+        return name, "pair", divmod(argument, 16), effect
+    if opcode in dis.hasname:
+        has_flag = opname == "LOAD_GLOBAL" or (opname == "LOAD_ATTR" and version >= (3, 12))
+        return name, "name", argument >> (2 if opname == "LOAD_SUPER_ATTR" else has_flag), effect
+    if opcode in dis.haslocal or opcode in dis.hasfree:
+        return name, "local", argument, effect
+    if opcode in dis.hasconst:
+        return name, "const", argument, effect
+    if opname == "COMPARE_OP":
+        return name, "", dis.cmp_op[argument >> {(3, 11): 0, (3, 12): 4}.get(version, 5)], effect
+    is_subscript = opname == "BINARY_OP" and argument == _SUBSCRIPT
+    return "BINARY_SUBSCR" if is_subscript else name, "", argument, effect
+
+
 def _normalised(code: CodeType) -> Iterator[Instruction]:
-    previous: dis.Instruction | None = None
-    for raw in dis.get_instructions(code):
-        before, previous = previous, raw
-        name = "BINARY_SUBSCR" if (raw.opname, raw.argrepr) == ("BINARY_OP", "[]") else _common_name(raw.opname)
-        if name in _IGNORED or (before is not None and _is_second_half(before)):
+    """Decode ``code``. `dis.get_instructions` would take a quarter of the time of building a spec."""
+    cells = (name for name in code.co_cellvars if name not in code.co_varnames)
+    local = (*code.co_varnames, *cells, *code.co_freevars)
+    tables = {"name": code.co_names, "const": code.co_consts, "local": local}
+    raw, positions = code.co_code, list(code.co_positions())
+    offsets = [2 * i for i, opcode in enumerate(raw[::2]) if opcode]  # inline caches are zeros
+    high, skip = 0, False
+    for offset, following in zip(offsets, [*offsets[1:], len(raw)], strict=True):
+        opcode, argument = raw[offset], raw[offset + 1] | high
+        high = argument << 8 if opcode == dis.EXTENDED_ARG else 0
+        if high or skip:
+            skip = skip and bool(high)
             continue
-        if name.count("_FAST") == 2:  # two instructions in one, such as STORE_FAST_LOAD_FAST
-            for verb, variable in zip(re.findall("LOAD|STORE", name), raw.argval, strict=True):
-                yield Instruction(f"{verb}_LOCAL", variable, raw.offset, raw.positions, 1 if verb == "LOAD" else -1)
-        elif raw.opcode in dis.hasjrel:
-            yield Instruction(name, None, raw.offset, raw.positions, 0, target=raw.argval)
+        skip = opcode in _FIRST_HALVES
+        name, table, value, effect = _describe(opcode, argument)
+        if name in _IGNORED:
+            continue
+        at = positions[offset // 2]
+        if table == "jump":
+            yield Instruction(name, None, offset, at, 0, following + value)
+        elif table == "pair":
+            for verb, index in zip(re.findall("LOAD|STORE", name), value, strict=True):
+                yield Instruction(f"{verb}_LOCAL", local[index], offset, at, 1 if verb == "LOAD" else -1)
         else:
-            effect = dis.stack_effect(raw.opcode, raw.arg) - (raw.opname == "PRECALL")
-            yield Instruction(name, raw.argval, raw.offset, raw.positions, effect)
-
-
-def _is_second_half(before: dis.Instruction) -> bool:
-    """A call takes two instructions in 3.11, and the end of a loop takes two since 3.13."""
-    return before.opname == "PRECALL" or (before.opname == "END_FOR" and dis.stack_effect(before.opcode) == -1)
+            yield Instruction(name, tables[table][value] if table else value, offset, at, effect)
 
 
 def _mark_comprehensions(found: list[Instruction]) -> None:

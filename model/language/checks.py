@@ -20,7 +20,7 @@ from model.language.sorts import Sort, is_sort
 from model.language.tracing import closed
 from model.language.types import BOOL, LARGEST, SortType, describe_domain, domain_type
 from model.language.variables import Table, VariableBase
-from model.language.walking import free_symbols, levels, walk
+from model.language.walking import children, free_symbols
 
 if TYPE_CHECKING:
     from model.language.machine import Action, Machine
@@ -151,32 +151,48 @@ def _check_conflicts(machine: Machine, action: Action) -> None:
 
 
 def check_expression(machine: Machine, owner: str, expr: Expr, bound: frozenset[int], at: Location) -> None:
-    """Every symbol is bound, every sort declared, all is of this machine, and ``<`` only on ordered sorts."""
-    if levels(expr) > MAX_LEVELS:
-        raise SpecError(f"{owner}: the expression is nested too deeply; combine values with sum_, all_, any_", at)
-    parts = list(walk(expr))
-    for symbol in free_symbols(expr, bound):
+    """Check nesting and that symbols are bound, sorts are declared, variables are this machine's, and ``<`` is used
+    only on ordered sorts."""
+    known: dict[int, tuple[int, frozenset[int]]] = {}
+    parts: list[Expr] = []
+
+    def visit(part: Expr, room: int) -> tuple[int, frozenset[int]]:
+        """Return the depth of ``part`` and the uids of its free symbols."""
+        found = known.get(id(part))
+        if found is None and room:
+            parts.append(part)
+            deepest, free = 0, frozenset((part.uid,) if isinstance(part, Symbol) else ())
+            for child in children(part):
+                depth, below = visit(child, room - 1)
+                deepest, free = depth if depth > deepest else deepest, free | below
+            if isinstance(part, Quantified):
+                free -= {s.uid for s in part.symbols}
+            found = known[id(part)] = deepest + 1, free
+        if found is None or found[0] > room:
+            raise SpecError(f"{owner}: the expression is nested too deeply; combine values with sum_, all_, any_", at)
+        return found
+
+    if not visit(expr, MAX_LEVELS)[1] <= bound:
+        symbol = next(free_symbols(expr, bound))
         used_at = at if isinstance(expr, Symbol) else expr.at
         raise SpecError(f"{owner}: {symbol!r} is used outside the generator, loop or action that binds it", used_at)
     for part in parts:
-        match part:
-            case Quantified(symbols=symbols):
-                for symbol in symbols:
-                    _check_sort(machine, owner, symbol, part.at)
-            case Op(op=op, args=args) if op not in ("==", "!="):
-                kind = args[0].type
-                if isinstance(kind, SortType) and not machine.sorts[kind.sort].ordered:
-                    raise SpecError(
-                        f"{owner}: {part!r} compares elements of {kind.sort.__name__}, "
-                        "which is not declared ordered=True",
-                        part.at,
-                    )
-            case Read(variable=variable) if not any(variable is v for v in machine.variables):
-                raise SpecError(f"{owner}: {variable.name} belongs to another machine", part.at)
-            case Lookup(table=table) if not any(table is t for t in machine.tables):
-                raise SpecError(f"{owner}: {table.name} belongs to another machine", part.at)
-            case Const(value=value) if isinstance(value, int) and abs(value) > LARGEST:
-                raise SpecError(f"{owner}: an integer must be within -2**40..2**40, not {value}", part.at)
+        if isinstance(part, Op):
+            kind = part.args[0].type
+            if isinstance(kind, SortType) and part.op not in ("==", "!=") and not machine.sorts[kind.sort].ordered:
+                compares = f"{part!r} compares elements of {kind.sort.__name__}"
+                raise SpecError(f"{owner}: {compares}, which is not declared ordered=True", part.at)
+        elif isinstance(part, Read):
+            if id(part.variable) not in map(id, machine.variables):
+                raise SpecError(f"{owner}: {part.variable.name} belongs to another machine", part.at)
+        elif isinstance(part, Const):
+            if isinstance(part.value, int) and abs(part.value) > LARGEST:
+                raise SpecError(f"{owner}: an integer must be within -2**40..2**40, not {part.value}", part.at)
+        elif isinstance(part, Quantified):
+            for symbol in part.symbols:
+                _check_sort(machine, owner, symbol, part.at)
+        elif isinstance(part, Lookup) and id(part.table) not in map(id, machine.tables):
+            raise SpecError(f"{owner}: {part.table.name} belongs to another machine", part.at)
 
 
 def _check_sort(machine: Machine, owner: str, symbol: Symbol, at: Location) -> None:

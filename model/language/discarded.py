@@ -7,12 +7,12 @@ builds ends up in the spec. This also covers a helper that is called without ``r
 from __future__ import annotations
 
 import sys
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable
 from contextvars import ContextVar
 from types import CodeType, FrameType
 
 from model.language import bytecode
-from model.language.errors import Location, SpecError, is_language
+from model.language.errors import LANGUAGE, Location, SpecError
 
 _Site = tuple[int, int]
 """The identity of a code object, and the offset of the instruction that drops the value."""
@@ -25,19 +25,21 @@ class Statements:
         self._top = top
         self._built: dict[_Site, tuple[Location, list[object]]] = {}
         self._effective: set[_Site] = set()
-        # By code identity and instruction. Holding the code keeps its identity unique.
-        self._drops: dict[tuple[int, int], tuple[int, CodeType]] = {}
 
-    def _running(self) -> Iterator[tuple[_Site, FrameType]]:
-        frame: FrameType | None = sys._getframe(2)
-        while frame is not None and frame is not self._top:
+    def _running(self) -> list[tuple[_Site, FrameType]]:
+        running = []
+        frame: FrameType | None = sys._getframe(3)
+        top = self._top
+        while frame is not top and frame is not None:
             code = frame.f_code
-            key = id(code), frame.f_lasti
-            if key not in self._drops:
-                self._drops[key] = 0 if is_language(code) else _dropped_at(frame), code
-            if offset := self._drops[key][0]:
-                yield (id(code), offset), frame
+            if not code.co_filename.startswith(LANGUAGE):
+                known = _drops(code)
+                if (offset := known.get(frame.f_lasti)) is None:
+                    offset = known[frame.f_lasti] = _dropped_at(frame)
+                if offset:
+                    running.append(((id(code), offset), frame))
             frame = frame.f_back
+        return running
 
     def built(self, value: object) -> None:
         """Note that the running statements have built ``value``."""
@@ -70,6 +72,12 @@ def note_built(value: object) -> None:
     """Report a new expression to the body that is being read, if there is one."""
     if (statements := STATEMENTS.get()) is not None:
         statements.built(value)
+
+
+@bytecode.per_code
+def _drops(code: CodeType) -> dict[int, int]:
+    """The results of `_dropped_at` so far, by the offset of the running instruction."""
+    return {}
 
 
 def _dropped_at(frame: FrameType) -> int:

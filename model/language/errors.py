@@ -8,7 +8,6 @@ import functools
 import linecache
 import os
 import sys
-import sysconfig
 from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
@@ -16,8 +15,8 @@ from types import CodeType, FrameType, TracebackType
 
 from gangproof.errors import UserError
 
-_LANGUAGE = str(Path(__file__).parent) + os.sep
-_LIBRARY = sysconfig.get_paths()["stdlib"] + os.sep
+LANGUAGE = str(Path(__file__).parent) + os.sep
+_LIBRARY = str(Path(enum.__file__).parent) + os.sep
 
 
 @dataclass(frozen=True, slots=True)
@@ -41,6 +40,9 @@ class Location:
         return str(path.relative_to(here)) if path.is_relative_to(here) else self.file
 
 
+_location = functools.lru_cache(maxsize=4096)(Location)
+
+
 class SpecError(UserError):
     """A mistake in a spec, told with the line where it was made."""
 
@@ -52,18 +54,18 @@ class SpecError(UserError):
 
 def is_language(code: CodeType) -> bool:
     """Whether ``code`` is of this package, and so not the user's."""
-    return code.co_filename.startswith(_LANGUAGE)
+    return code.co_filename.startswith(LANGUAGE)
 
 
 @functools.lru_cache(maxsize=1_000)
-def folder_of(file: str) -> Path:
+def folder_of(file: str) -> str:
     """Return the folder of a source file. Functions in a spec's folder count as its helpers."""
-    return Path(file).parent
+    return str(Path(file).parent)
 
 
 def user_frame(frame: FrameType) -> FrameType:
     """``frame``, or the nearest caller that is the user's."""
-    while frame.f_back is not None and is_language(frame.f_code):
+    while frame.f_code.co_filename.startswith(LANGUAGE) and frame.f_back is not None:
         frame = frame.f_back
     return frame
 
@@ -71,7 +73,7 @@ def user_frame(frame: FrameType) -> FrameType:
 def line_of(frame: FrameType) -> Location:
     """The line that ``frame``, or its nearest caller outside this package, executes."""
     frame = user_frame(frame)
-    return Location(frame.f_code.co_filename, frame.f_lineno)
+    return _location(frame.f_code.co_filename, frame.f_lineno)
 
 
 def spec_line(frame: FrameType) -> Location:

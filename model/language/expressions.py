@@ -9,6 +9,7 @@ ones. Engines walk these classes and no others:
 from __future__ import annotations
 
 import enum
+import functools
 import itertools
 from typing import TYPE_CHECKING, Any, Final, TypeAlias
 
@@ -115,8 +116,8 @@ class Const(Expr):
 
     def __init__(self, value: int | bool | enum.Enum) -> None:
         if isinstance(value, enum.Enum):
-            super().__init__(EnumType(type(value)))
-            self.raw = EnumType(type(value)).members.index(value)
+            kind, self.raw = _member(type(value), value._name_)
+            super().__init__(kind)
         elif isinstance(value, bool):
             super().__init__(BOOL)
             self.raw = int(value)
@@ -127,6 +128,11 @@ class Const(Expr):
 
     def __repr__(self) -> str:
         return str(self.value)
+
+
+@functools.lru_cache(maxsize=4096)
+def _member(cls: type[enum.Enum], name: str) -> tuple[EnumType, int]:
+    return EnumType(cls), [member._name_ for member in cls].index(name)
 
 
 _symbol_numbers = itertools.count()
@@ -273,7 +279,7 @@ def lift(value: object) -> Expr:
 
 def _expect(value: object, type_: Type, use: str) -> Expr:
     expr = lift(value)
-    if expr.type != type_:
+    if expr.type is not type_ and expr.type != type_:
         raise SpecError(f"{use} takes {type_}, found {expr!r}, which is {expr.type}", where())
     return expr
 

@@ -83,7 +83,7 @@ class Selection:
         self.computed: list[tuple[Symbol, ComputedElement[object]]] = []
         indices = list(self.given)
         for position, each in enumerate(self.given):
-            if isinstance(each, ComputedElement):
+            if not isinstance(each, Symbol) and isinstance(each, ComputedElement):  # the second test is slow
                 indices[position] = symbol = bound_symbol(each._sort)
                 self.computed.append((symbol, each))
         self.indices = tuple(indices)

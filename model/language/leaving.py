@@ -9,6 +9,7 @@ from __future__ import annotations
 import ast
 import functools
 import linecache
+import re
 from collections.abc import Iterator
 from types import FrameType
 
@@ -19,6 +20,11 @@ _OWN_SCOPE = (ast.FunctionDef, ast.AsyncFunctionDef, ast.ClassDef)
 def way_out_of_block(frame: FrameType) -> str | None:
     """The statement that leaves the ``with`` block that ``frame`` enters; None if there is none, or no source to
     read."""
+    code = frame.f_code
+    last = max(line or 0 for _, _, line in code.co_lines())
+    rest = "".join(linecache.getlines(code.co_filename)[frame.f_lineno - 1 : last])
+    if not re.search("return|break|continue", rest):  # the usual case, which needs no parsing
+        return None
     found = [w for w in _blocks(frame.f_code.co_filename) if w.lineno <= frame.f_lineno <= _head_end(w)]
     return next((word for block in found[-1:] for word in _ways_out(block.body, in_loop=False)), None)
 

@@ -6,6 +6,8 @@ verdict can rest on it. As in TLC, evaluation goes from left to right and stops 
 
 from __future__ import annotations
 
+import itertools
+import operator
 from collections.abc import Collection, Sequence
 from typing import TYPE_CHECKING
 
@@ -73,11 +75,12 @@ class _Definedness:
         self._known: dict[int, Expr | None] = {}
 
     def of(self, expr: Expr) -> Expr | None:
-        if id(expr) not in self._known:
+        key = id(expr)
+        if key not in self._known:
             below = list(map(self.of, children(expr)))
-            is_total = not isinstance(expr, Partial) and all(each is None for each in below)
-            self._known[id(expr)] = None if is_total else _combined(expr, below)
-        return self._known[id(expr)]
+            is_total = not isinstance(expr, Partial) and all(map(operator.is_, below, itertools.repeat(None)))
+            self._known[key] = None if is_total else _combined(expr, below)
+        return self._known[key]
 
 
 def _combined(expr: Expr, below: Sequence[Expr | None]) -> Expr | None:

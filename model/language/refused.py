@@ -25,7 +25,7 @@ _OF_TWO = {"min": "ite(a < b, a, b)", "max": "ite(a < b, b, a)"}
 def _compared_by(frame: FrameType) -> str | None:
     """``min`` or ``max`` if ``frame`` is calling it right now."""
     instructions, i = bytecode.executing(frame)
-    line, end, start, stop = instructions[i].positions or (None,) * 4
+    line, end, start, stop = instructions[i].positions
     if line is None or start is None or stop is None:
         return None
     # Positions count bytes of the line.

@@ -7,7 +7,6 @@ operator of an expression can catch these, and each would make a spec that says 
 
 from __future__ import annotations
 
-import functools
 import inspect
 import itertools
 from collections.abc import Collection, Iterator, Mapping
@@ -25,73 +24,101 @@ _NAMES = {"LOAD_LOCAL", "LOAD_GLOBAL"}
 
 def check_code(body: FunctionType, variables: Collection[str]) -> None:
     """SpecError for a trap in ``body`` or in a helper that it names; ``variables`` are names that hold variables."""
-    for name, instruction in _assignments(body.__code__):
-        if name in variables:
+    for instruction in _assignments(body.__code__):
+        if (name := instruction.argval) in variables:
             raise SpecError(
                 f"{name} is a variable of the machine, and this only sets a Python name; write {name}[...] = ... "
                 f"or, for a single cell, {name}.next = ...",
                 _location(instruction, body.__code__),
             )
+    if is_language(body.__code__):
+        return
     for code, values in _codes(body, set(), None):
         _Code(code, values, is_body=code is body.__code__).check()
 
 
-@functools.lru_cache(maxsize=1_000)
-def _names(code: CodeType) -> tuple[str, ...]:
-    """The names that ``code`` and what is nested in it use and do not set up themselves: they may hold anything."""
-    nested = [name for c in code.co_consts if isinstance(c, CodeType) for name in _names(c)]
-    return tuple(dict.fromkeys([*code.co_names, *code.co_freevars, *nested]))
+@bytecode.per_code
+def _nested(code: CodeType) -> list[CodeType]:
+    return [each for each in code.co_consts if isinstance(each, CodeType)]
 
 
-def _codes(
-    function: FunctionType, seen: set[CodeType], bound: object
-) -> Iterator[tuple[CodeType, Mapping[str, object]]]:
-    """The code of ``function``, of what is nested in it and of the helpers it names, with what their names hold.
+@bytecode.per_code
+def _names(code: CodeType) -> frozenset[str]:
+    """The outer names that ``code`` or a function nested in it may read."""
+    return frozenset(code.co_names + code.co_freevars).union(*map(_names, _nested(code)))
+
+
+def _codes(function: FunctionType, seen: set[int], bound: object) -> Iterator[tuple[CodeType, Mapping[str, object]]]:
+    """Yield the code of ``function``, its nested functions and its helpers, each with the values of its names.
 
     ``bound`` is the object whose method ``function`` is, or None.
     """
-    if function.__code__ in seen or is_language(function.__code__):
-        return
-    values = {n: function.__globals__[n] for n in _names(function.__code__) if n in function.__globals__}
-    for name, cell in zip(function.__code__.co_freevars, function.__closure__ or (), strict=True):
+    top, outer = function.__code__, function.__globals__
+    values = {name: outer[name] for name in _names(top) if name in outer}
+    for name, cell in zip(top.co_freevars, function.__closure__ or (), strict=True):
         try:
             values[name] = cell.cell_contents
         except ValueError:  # the name has no value yet
             values.pop(name, None)
-    folder = folder_of(function.__code__.co_filename)
-    todo = [(function.__code__, values)]
+    folder = folder_of(top.co_filename)
+    todo = [(top, values)]
     while todo:
         code, around = todo.pop()
-        seen.add(code)
-        visible = {name: value for name, value in around.items() if name not in {*code.co_varnames, *code.co_cellvars}}
-        if code is function.__code__ and bound is not None and code.co_argcount:
+        seen.add(id(code))
+        visible = around.copy()
+        for name in code.co_varnames + code.co_cellvars:
+            visible.pop(name, None)
+        if code is top and bound is not None and code.co_argcount:
             visible[code.co_varnames[0]] = bound
         yield code, visible
-        todo += [(c, visible) for c in code.co_consts if isinstance(c, CodeType)]
-        for helper, owner in _helpers(bytecode.instructions(code), visible):
-            if folder_of(helper.__code__.co_filename) == folder:
-                yield from _codes(helper, seen, owner)
+        todo += [(each, visible) for each in _nested(code)]
+        for name, *attributes in _paths(code):
+            owner, held = None, visible.get(name)
+            for attribute in attributes:
+                owner, held = held, _attribute(held, attribute)
+            if isinstance(held, FunctionType) and id(held.__code__) not in seen:
+                if folder_of(held.__code__.co_filename) == folder:
+                    yield from _codes(held, seen, owner)
 
 
-def _helpers(
-    instructions: list[bytecode.Instruction], values: Mapping[str, object]
-) -> Iterator[tuple[FunctionType, object]]:
-    """The functions that are named, and the object that each is a method of."""
-    for i, each in enumerate(instructions):
+@bytecode.per_code
+def _paths(code: CodeType) -> list[tuple[str, ...]]:
+    """Each ``name.attribute...`` that ``code`` reads."""
+    paths: list[list[str]] = []
+    is_open = False
+    for each in bytecode.instructions(code):
         if each.opname in _NAMES:
-            owner, held = None, values.get(each.argval)
-            while i + 1 < len(instructions) and instructions[i + 1].opname == "LOAD_ATTR":
-                i += 1
-                owner, held = held, inspect.getattr_static(held, instructions[i].argval, None)
-            if isinstance(held, FunctionType):
-                yield held, owner
+            paths.append([])
+        is_open = each.opname in _NAMES or (is_open and each.opname == "LOAD_ATTR")
+        if is_open:
+            paths[-1].append(each.argval)
+    return list(dict.fromkeys(map(tuple, paths)))
 
 
-def _assignments(code: CodeType) -> Iterator[tuple[str, bytecode.Instruction]]:
-    """Plain assignments to local names; the targets of loops and ``with`` are not meant."""
-    for before, each in itertools.pairwise(bytecode.instructions(code)):
-        if each.opname == "STORE_LOCAL" and before.opname != "FOR_ITER":
-            yield each.argval, each
+def _attribute(owner: object, name: str) -> object:
+    """Return an attribute, or None, without running a property. `inspect.getattr_static` alone is slow."""
+    if owner is None:
+        return None
+    if isinstance(owner, type):
+        return inspect.getattr_static(owner, name, None)
+    shared = next((vars(cls)[name] for cls in type(owner).__mro__ if name in cls.__dict__), None)
+    if type(owner).__dictoffset__ and not hasattr(type(shared), "__set__"):
+        return object.__getattribute__(owner, "__dict__").get(name, shared)
+    return shared
+
+
+@bytecode.per_code
+def _assignments(code: CodeType) -> list[bytecode.Instruction]:
+    """The assignments to local names, without the targets of loops."""
+    pairs = itertools.pairwise(bytecode.instructions(code))
+    return [each for before, each in pairs if each.opname == "STORE_LOCAL" and before.opname != "FOR_ITER"]
+
+
+@bytecode.per_code
+def _suspects(code: CodeType) -> list[int]:
+    """The indices of the instructions at which a trap can be."""
+    kinds = {"IS_OP", "COMPARE_OP", "CONTAINS_OP", "TEST_NONE", "TEST_TRUTH", "POP_TOP"}
+    return [i for i, each in enumerate(bytecode.instructions(code)) if each.opname in kinds]
 
 
 class _Code:
@@ -106,7 +133,8 @@ class _Code:
 
     def check(self) -> None:
         """SpecError for the first trap."""
-        for i, each in enumerate(self.instructions):
+        for i in _suspects(self.code):
+            each = self.instructions[i]
             if each.opname == "IS_OP":
                 right = _operand(self.instructions, i)
                 left = _operand(self.instructions, right.start)
@@ -179,7 +207,7 @@ class _Code:
             return None, 0
         held, length = self.values.get(first.argval), 1
         while length < len(operand) and self.instructions[operand.start + length].opname == "LOAD_ATTR":
-            held = inspect.getattr_static(held, self.instructions[operand.start + length].argval, None)
+            held = _attribute(held, self.instructions[operand.start + length].argval)
             length += 1
         return held, length
 
@@ -207,5 +235,4 @@ def _is_plain(held: object) -> bool:
 
 
 def _location(instruction: bytecode.Instruction, code: CodeType) -> Location:
-    found = instruction.positions.lineno if instruction.positions is not None else None
-    return Location(code.co_filename, code.co_firstlineno if found is None else found)
+    return Location(code.co_filename, instruction.positions[0] or code.co_firstlineno)

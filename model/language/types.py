@@ -7,6 +7,7 @@ sort. Its type forgets the bounds of a range.
 from __future__ import annotations
 
 import enum
+import functools
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, Final, TypeAlias
 
@@ -69,12 +70,15 @@ INT: Final = IntType()
 
 def domain_type(domain: Domain) -> Type:
     """The type of the values of ``domain``."""
-    from model.language.sorts import Sort
-
     if isinstance(domain, range):
         return INT
-    if domain is bool:
-        return BOOL
+    return BOOL if domain is bool else _class_type(domain)
+
+
+@functools.lru_cache(maxsize=1_000)
+def _class_type(domain: type) -> Type:
+    from model.language.sorts import Sort
+
     if issubclass(domain, enum.Enum):
         return EnumType(domain)
     if issubclass(domain, Sort):

@@ -187,6 +187,8 @@ class Variable(_NoValue, VariableBase, Generic[I]):
     """A variable over one to three sorts: ``x[a]``, ``x[a, n]``; in an action also ``x[a] = e``, ``x[a] += e``."""
 
     def __getitem__(self, index: I | ComputedElement[I]) -> Expr:
+        if isinstance(index, Symbol):
+            return self._read(self._indices(index))
         selection = Selection(index)
         read = self._read(self._indices(selection.indices))
         return _SelectedCell(selection, read) if selection.computed else read
@@ -264,6 +266,8 @@ class Table(_NoValue, Generic[I]):
 def check_indices(name: str, sorts: tuple[type[Sort], ...], index: object) -> tuple[Expr, ...]:
     """``index`` as one symbol per sort, or SpecError: too many, too few, of another sort."""
     given = index if isinstance(index, tuple) else (index,)
+    if len(given) == len(sorts) and all(map(operator.is_, map(type, given), sorts)):
+        return given
     wanted = ", ".join(s.__name__ for s in sorts)
     if len(given) != len(sorts):
         raise SpecError(f"{name} is indexed by [{wanted}], found {len(given)} indices", where())

@@ -1,0 +1,47 @@
+"""The instruction decoder agrees with `dis`. `make test-newest` runs this on another Python version."""
+
+from __future__ import annotations
+
+import dis
+import inspect
+import re
+from collections.abc import Iterator
+from types import CodeType
+
+import pytest
+
+from model.language import bytecode, quantifiers, traps, variables
+
+# Enough names, constants and arguments, and a jump long enough, for extended arguments.
+LONG = "def f(x):\n for i in x:\n" + "".join(f"  v{i} = g{i}.a{i}({i + 1000}) == x\n" for i in range(300))
+
+
+def codes(code: CodeType) -> Iterator[CodeType]:
+    yield code
+    for each in code.co_consts:
+        if isinstance(each, CodeType):
+            yield from codes(each)
+
+
+@pytest.mark.parametrize("source", [quantifiers, traps, variables, LONG], ids=["quantifiers", "traps", "data", "long"])
+def test_decoded_instructions_agree_with_dis(source: object) -> None:
+    text = source if isinstance(source, str) else inspect.getsource(source)  # type: ignore[arg-type]
+    for code in codes(compile(text, "spec.py", "exec")):
+        expected = {each.offset: each for each in dis.get_instructions(code)}
+        found = list(bytecode._normalised(code))
+        for each in found:
+            raw = expected[each.offset]
+            assert each.positions == raw.positions
+            assert (each.opname == "BINARY_SUBSCR") == (
+                raw.opname in ("BINARY_SUBSCR", "BINARY_SLICE") or (raw.opname, raw.argrepr) == ("BINARY_OP", "[]")
+            )
+            if raw.opcode in dis.hasjrel:
+                assert each.target == raw.argval
+            elif raw.opname.count("_FAST") == 2:
+                assert raw.argval == tuple(other.argval for other in found if other.offset == each.offset)
+            elif re.fullmatch("(LOAD|STORE)_(LOCAL|GLOBAL|ATTR|CONST)|COMPARE_OP", each.opname):
+                assert each.argval == raw.argval
+        calls = [each for each in expected.values() if each.opname in ("CALL", "CALL_KW")]
+        assert sum(each.opname == "CALL" for each in found) == len(calls)
+        names = {each.offset for each in expected.values() if each.opcode in (*dis.hasname, *dis.haslocal)}
+        assert names <= {each.offset for each in found}
