@@ -27,10 +27,15 @@ class Instance:
 
     action: Action
     values: tuple[int, ...]
+    _environment: Environment = field(init=False, repr=False, compare=False)
+
+    def __post_init__(self) -> None:
+        by_uid = {s.uid: v for s, v in zip(self.action.symbols, self.values, strict=True)}
+        object.__setattr__(self, "_environment", by_uid)
 
     def environment(self) -> Environment:
         """The values by symbol."""
-        return {s.uid: v for s, v in zip(self.action.symbols, self.values, strict=True)}
+        return dict(self._environment)
 
 
 class FaultKind(enum.Enum):
@@ -90,8 +95,10 @@ class Semantics:
 
     def is_enabled(self, instance: Instance, state: State) -> bool:
         """Whether every conjunct of the guard holds."""
-        env = instance.environment()
-        return all(self.evaluate(g.condition, state, env) for g in instance.action.guards)
+        for guard in instance.action.guards:
+            if not self._meanings.of(guard.condition)(state, instance._environment, None):
+                return False
+        return True
 
     def fire(self, instance: Instance, state: State) -> State | Fault:
         """The state after the step, or the fault. The instance must be enabled."""
@@ -180,8 +187,9 @@ class Semantics:
         return None
 
     def _instance_of(self, step: Step) -> Instance | None:
-        wanted = (step.action, step.arguments)
-        return next((i for i in self.instances if (i.action.name, self.arguments(i)) == wanted), None)
+        return next(
+            (i for i in self.instances if i.action.name == step.action and self.arguments(i) == step.arguments), None
+        )
 
     def run(self, start: State, numbers: Iterable[int]) -> Trace:
         """The run from ``start`` by the instances with these numbers, each enabled; only the last may be a fault."""

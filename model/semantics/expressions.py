@@ -1,8 +1,6 @@
-"""What an expression means: a function of a state. A part of `model.semantics`, as plain.
+"""The meaning of an expression: a function of a state, composed once from the functions of its parts.
 
-The function is put together once from those of the expression's parts. Whatever is asked of all parts is asked of all
-of them: neither ``&`` nor ``all`` stops early, so a part that has no meaning is never passed over. Only ``ite`` looks
-at one of its branches alone.
+Evaluation goes from left to right and stops once the result is known.
 """
 
 from __future__ import annotations
@@ -29,7 +27,7 @@ class Meanings:
         self._cells: dict[str, dict[tuple[int, ...], int]] = {}
         for number, cell in enumerate(machine.cells()):
             self._cells.setdefault(cell.variable.name, {})[cell.indices] = number
-        # By identity. The expression is kept as well, or another one might lie where it lay.
+        # By identity. Holding the expression keeps its identity unique.
         self._known: dict[int, tuple[Expr, Meaning]] = {}
         self._bindings: dict[tuple[Symbol, ...], list[Environment]] = {}
 
@@ -47,7 +45,14 @@ class Meanings:
             case Symbol(uid=uid):
                 return lambda state, env, after: env[uid]
             case Read(variable=variable, indices=indices):
-                cells, position = self._cells[variable.name], self._position(indices)
+                cells = self._cells[variable.name]
+                if not indices:
+                    cell = cells[()]
+                    return lambda state, env, after: state[cell]
+                if len(indices) == 1 and isinstance(indices[0], Symbol):
+                    row, uid = list(cells.values()), indices[0].uid
+                    return lambda state, env, after: state[row[env[uid]]]
+                position = self._position(indices)
                 return lambda state, env, after: state[cells[position(state, env, after)]]
             case Lookup(table=table, indices=indices):
                 values, position = table.values, self._position(indices)
@@ -57,26 +62,23 @@ class Meanings:
             case Ite(condition=c, then=t, otherwise=e):
                 holds, then, otherwise = self.of(c), self.of(t), self.of(e)
                 return lambda state, env, after: (then if holds(state, env, after) else otherwise)(state, env, after)
-            case Op(op=op, args=(x,)):
-                one, only = _UNARY[op], self.of(x)
-                return lambda state, env, after: one(only(state, env, after))
+            case Op(op="~", args=(x,)):
+                only = self.of(x)
+                return lambda state, env, after: 1 - only(state, env, after)
             case Op(op=op, args=(x, y)):
-                two, left, right = _BINARY[op], self.of(x), self.of(y)
-                return lambda state, env, after: two(left(state, env, after), right(state, env, after))
+                return _binary(op, self.of(x), self.of(y))
             case Quantified(kind=kind, symbols=symbols, body=body):
-                fold, each, bindings = _FOLD[kind], self.of(body), self.bindings(symbols)
-                return lambda state, env, after: fold([each(state, {**env, **inner}, after) for inner in bindings])
+                return _quantified(kind, self.of(body), self.bindings(symbols))
         raise TypeError(f"not an expression: {expr!r}")
 
     def _position(self, indices: tuple[Expr, ...]) -> Callable[[State, Environment, State | None], tuple[int, ...]]:
         """The raw values of ``indices``, together."""
-        match [self.of(i) for i in indices]:
-            case []:
-                return lambda state, env, after: ()
-            case [only]:
-                return lambda state, env, after: (only(state, env, after),)
-            case parts:
-                return lambda state, env, after: tuple([part(state, env, after) for part in parts])
+        uids = [each.uid for each in indices if isinstance(each, Symbol)]
+        if len(uids) == len(indices) > 1:
+            select = operator.itemgetter(*uids)
+            return lambda state, env, after: select(env)
+        parts = [self.of(each) for each in indices]
+        return lambda state, env, after: tuple([part(state, env, after) for part in parts])
 
     def bindings(self, symbols: tuple[Symbol, ...]) -> list[Environment]:
         """Every combination of values of ``symbols``, by uid."""
@@ -96,33 +98,51 @@ def _after(body: Meaning) -> Meaning:
     return meaning
 
 
-_UNARY: Final[Mapping[str, Callable[[int], int]]] = {"~": lambda x: 1 - x}
+def _binary(op: str, left: Meaning, right: Meaning) -> Meaning:
+    if op == "&":
+        return lambda state, env, after: left(state, env, after) and right(state, env, after)
+    if op == "|":
+        return lambda state, env, after: left(state, env, after) or right(state, env, after)
+    if op == "=>":
+        return lambda state, env, after: right(state, env, after) if left(state, env, after) else 1
+    if op in _COMPARISONS:
+        holds = _COMPARISONS[op]
+        return lambda state, env, after: 1 if holds(left(state, env, after), right(state, env, after)) else 0
+    apply = _ARITHMETIC[op]
+    return lambda state, env, after: apply(left(state, env, after), right(state, env, after))
 
-_BINARY: Final[Mapping[str, Callable[[int, int], int]]] = {
+
+def _quantified(kind: str, body: Meaning, bindings: list[Environment]) -> Meaning:
+    if kind in _FOLDS:
+        fold = _FOLDS[kind]
+        return lambda state, env, after: fold([body(state, env | inner, after) for inner in bindings])
+    decisive = {"all": 0, "any": 1}[kind]
+
+    def meaning(state: State, env: Environment, after: State | None) -> int:
+        for inner in bindings:
+            if body(state, env | inner, after) == decisive:
+                return decisive
+        return 1 - decisive
+
+    return meaning
+
+
+_ARITHMETIC: Final[Mapping[str, Callable[[int, int], int]]] = {
     "+": operator.add,
     "-": operator.sub,
     "*": operator.mul,
     "//": operator.floordiv,
     "%": operator.mod,
-    "==": lambda x, y: int(x == y),
-    "!=": lambda x, y: int(x != y),
-    "<": lambda x, y: int(x < y),
-    "<=": lambda x, y: int(x <= y),
-    ">": lambda x, y: int(x > y),
-    ">=": lambda x, y: int(x >= y),
-    "&": operator.and_,
-    "|": operator.or_,
-    "=>": lambda x, y: (1 - x) | y,
 }
-
-_FOLD: Final[Mapping[str, Callable[[list[int]], int]]] = {
-    "sum": sum,
-    "count": sum,
-    "all": lambda v: int(all(v)),
-    "any": lambda v: int(any(v)),
-    "min": min,
-    "max": max,
+_COMPARISONS: Final[Mapping[str, Callable[[int, int], bool]]] = {
+    "==": operator.eq,
+    "!=": operator.ne,
+    "<": operator.lt,
+    "<=": operator.le,
+    ">": operator.gt,
+    ">=": operator.ge,
 }
+_FOLDS: Final[Mapping[str, Callable[[list[int]], int]]] = {"sum": sum, "count": sum, "min": min, "max": max}
 
 
 __all__ = ["Environment", "Meaning", "Meanings", "State"]
