@@ -1,6 +1,6 @@
-"""Optimal gang placement with OR-Tools CP-SAT: bounds, proofs, and greedy versus optimal.
+"""Optimal gang placement with OR-Tools CP-SAT.
 
-``solve(cluster)`` answers with a ``Solution``; ``compare(cluster, policies)`` with a ``Comparison``.
+``solve(cluster)`` returns a ``Solution``. ``compare(cluster, policies)`` compares greedy policies with it.
 """
 
 from solver_placement.answer import Objective, Phase, Solution, Status

@@ -1,4 +1,4 @@
-"""What the solver answers: a placement, what it is worth, and how much better any other could be."""
+"""The solver's result: a placement, its objective values and their bounds."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from solver_placement.classes.problem import Unsound
 
 
 class Status(enum.Enum):
-    """OPTIMAL: weight and nodes are both proven. FEASIBLE: not all of it was proven within the budget."""
+    """OPTIMAL if every objective is proven, otherwise FEASIBLE."""
 
     OPTIMAL = "OPTIMAL"
     FEASIBLE = "FEASIBLE"
@@ -21,19 +21,19 @@ class Status(enum.Enum):
 
 @dataclass(frozen=True, slots=True)
 class Objective:
-    """First the weight of the admitted gangs (more is better), then the nodes in use (fewer is better)."""
+    """The weight of the admitted gangs (maximised first) and the number of nodes in use (minimised second)."""
 
     weight: int
     nodes: int
 
     def better_than(self, other: Objective) -> bool:
-        """Whether this one is strictly better."""
+        """Return whether this is strictly better than ``other``."""
         return (self.weight, -self.nodes) > (other.weight, -other.nodes)
 
 
 @dataclass(frozen=True, slots=True)
 class Phase:
-    """One objective of several: its value, and the best it can be while those before it are as good as they are.
+    """One objective's value, and its bound given the values of the earlier objectives.
 
     ``sense`` is ``maximise`` or ``minimise``.
     """
@@ -45,7 +45,7 @@ class Phase:
 
     @property
     def proven(self) -> bool:
-        """Whether nothing better is possible in this phase."""
+        """Whether the value is optimal."""
         return self.value == self.bound
 
     @property
@@ -66,13 +66,11 @@ class Phase:
 
 @dataclass(frozen=True, slots=True)
 class Solution:
-    """``bound``: no placement has more weight. ``nodes_bound``: none of at least this weight uses fewer nodes.
+    """A placement with its bounds.
 
-    Where other objectives come before, both are of placements that are as good in those.
-
-    ``phases`` are the objectives in their order. ``launched`` counts the nodes to launch by type; ``cluster`` is the
-    question with those nodes in it, which is what the placement is for. ``refusals`` are the rules that
-    `reference.validate` finds it to break: none, unless the solver has a fault.
+    ``bound`` is an upper bound on the weight, and ``nodes_bound`` a lower bound on the nodes needed for this weight.
+    Both assume the values of any earlier objectives. ``launched`` counts the nodes to launch by type, and ``cluster``
+    includes them. ``refusals`` are the violations that `reference.validate` finds; any is a solver bug.
     """
 
     placement: Placement
@@ -88,9 +86,9 @@ class Solution:
     refusals: tuple[Violation, ...]
 
     def accepted(self) -> Solution:
-        """Itself, for a caller that does not show ``refusals``; Unsound if there is one."""
+        """Return the solution, or raise Unsound if it failed validation."""
         if self.refusals:
-            raise Unsound(f"the judge refuses the solver's placement: {self.refusals[0]}")
+            raise Unsound(f"the solver's placement failed validation: {self.refusals[0]}")
         return self
 
     @property
@@ -104,17 +102,17 @@ class Solution:
 
     @property
     def weight_proven(self) -> bool:
-        """Whether no placement has more weight, whatever is known about the nodes."""
+        """Whether the weight is optimal."""
         return self.objective.weight == self.bound
 
 
 def gap(weight: int, bound: int) -> Fraction:
-    """What ``weight`` leaves of ``bound``, as a fraction of the bound."""
+    """Return the shortfall of ``weight`` as a fraction of ``bound``."""
     return Fraction(bound - weight, bound) if bound else Fraction(0)
 
 
 def left_out(proven: bool) -> str:
-    """Why a gang that is not hopeless is pending; ``proven``: no placement has more weight."""
+    """Return why a gang that fits on its own is pending. ``proven`` means that the weight is optimal."""
     return (
         "no placement holds it together with all admitted gangs" if proven else "left out of the best placement found"
     )

@@ -1,9 +1,9 @@
-"""One call to CP-SAT: budgets, workers, and a bound that can be believed.
+"""Run CP-SAT within a budget, and return a valid bound.
 
-A first attempt with CP-SAT's defaults has a deterministic budget. What it cannot prove goes, unless ``workers`` is 1,
-to a second one until the deadline or the last step. Racing workers would make the answer differ between runs, so they
-are interleaved in a fixed order. For two that does not pay: one thread with every constraint in its linear program
-proves packing problems sooner. Either way the same seed gives the same answer unless the clock ends the run.
+The first attempt uses CP-SAT's defaults and a deterministic budget. If it proves nothing and ``workers`` is above 1, a
+second attempt runs until the deadline or the step limit. Workers are interleaved in a fixed order, so a seed gives the
+same result unless the deadline ends the run. With two workers, one thread with every constraint in its linear program
+is used instead, because it proves packing problems sooner.
 """
 
 # float: seconds only
@@ -24,32 +24,29 @@ STEP = 0.1
 
 
 class Watch:
-    """Somebody who looks on: is told of progress, and may ask for an end, from another thread.
-
-    The best answer so far, with its bound, is then the answer.
-    """
+    """Receives progress, and can stop the solver from another thread. The best solution so far is then returned."""
 
     def __init__(self, tell: Callable[[int, int], None] | None = None) -> None:
         self.stopped = False
         self.phase = "weight"
-        """What the values that are told are of."""
+        """The objective that the reported values belong to."""
         self._tell = tell
         self._running: cp_model.CpSolver | None = None
 
     def stop(self) -> None:
-        """End what runs, and start nothing more."""
+        """Stop the current run and prevent further ones."""
         self.stopped = True
         if (running := self._running) is not None:
             running.stop_search()
 
     def tell(self, weight: int, bound: int) -> None:
-        """The best weight so far and its bound."""
+        """Report the best value so far and its bound."""
         if self._tell is not None:
             self._tell(weight, bound)
 
     def solve(self, solver: cp_model.CpSolver, model: cp_model.CpModel, progress: _Progress | None = None) -> int:
         """Run ``solver``, so that ``stop`` can end it, and Ctrl-C raises KeyboardInterrupt."""
-        # CP-SAT's own handler ends only this one run, and does not put Python's back: the next Ctrl-C would kill.
+        # CP-SAT's handler stops only this run and does not restore Python's, so the next Ctrl-C would kill.
         solver.parameters.catch_sigint_signal = False
         self._running = solver
         try:
@@ -61,7 +58,7 @@ class Watch:
                     while not running.done():
                         wait([running], timeout=0.1)
                 finally:
-                    while not running.done():  # a search that has not begun yet does not hear it
+                    while not running.done():  # a search that has not started ignores the request
                         solver.stop_search()
                         wait([running], timeout=0.01)
                 return int(running.result())
@@ -71,12 +68,12 @@ class Watch:
 
 @dataclass(frozen=True, slots=True)
 class Effort:
-    """How hard to try.
+    """The budget and settings of a search.
 
-    ``deadline`` is on the clock of ``time.monotonic``; ``patience`` is in CP-SAT's deterministic seconds;
-    ``fewest_nodes`` is False where only the weight is of interest; a phase ends once it is within ``gap`` of its
-    bound, or after ``steps`` steps of the search; ``watch`` looks on. With ``all_linear`` a single worker keeps every
-    constraint in its linear program, which is slower and proves more.
+    ``deadline`` is a ``time.monotonic`` value. ``patience`` limits the first attempt, in CP-SAT's deterministic
+    seconds. ``fewest_nodes`` is False if only the weight matters. A phase ends within ``gap`` of its bound, or after
+    ``steps`` search steps. ``all_linear`` keeps every constraint in the linear program, which is slower but proves
+    more.
     """
 
     deadline: float
@@ -90,24 +87,24 @@ class Effort:
     watch: Watch = field(default_factory=Watch)
 
     def left(self) -> float:
-        """Seconds until the deadline, at least 0; 0 where somebody asked for an end."""
+        """Return the seconds until the deadline, or 0 after a stop request."""
         return 0.0 if self.watch.stopped else max(0.0, self.deadline - time.monotonic())
 
     def reached(self, value: float, bound: int) -> bool:
-        """Whether ``value`` is near enough to its ``bound``."""
+        """Return whether ``value`` is within the gap of ``bound``."""
         return abs(bound - value) <= self.gap * abs(bound)
 
     def for_weight(self) -> Effort:
-        """The part that the first phase may take: three quarters of the time, where a second one follows."""
+        """Return the budget of the first phase: three quarters of the time if a second phase follows."""
         return self.until(0.75 * self.left()) if self.fewest_nodes else self
 
     def until(self, seconds: float) -> Effort:
-        """The same effort that ends ``seconds`` from now, if that is sooner."""
+        """Return a copy that ends at most ``seconds`` from now."""
         return replace(self, deadline=min(self.deadline, time.monotonic() + seconds))
 
 
 class Outcome(enum.Enum):
-    """What a run ended with: a proven optimum, a solution, nothing, or a proof that there is none."""
+    """The result of a run: a proven optimum, a solution, no solution yet, or proven infeasibility."""
 
     OPTIMAL = "optimal"
     FEASIBLE = "feasible"
@@ -117,9 +114,9 @@ class Outcome(enum.Enum):
 
 @dataclass(frozen=True, slots=True)
 class Run:
-    """``values[i]`` of variable i where there is a solution. ``bound`` bounds the objective; None: nothing is known.
+    """A CP-SAT result.
 
-    ``work`` is in CP-SAT's deterministic seconds.
+    ``values`` is empty without a solution, and ``bound`` is None if unknown. ``work`` is in deterministic seconds.
     """
 
     outcome: Outcome
@@ -130,15 +127,15 @@ class Run:
 
 
 class _Progress(cp_model.CpSolverSolutionCallback):
-    """Tells the watch of each solution, and ends the run at one that is near enough to the bound."""
+    """Reports each solution, and stops the run at one within the gap."""
 
     def __init__(self, effort: Effort, bound: int, maximise: bool) -> None:
         super().__init__()
-        self._effort, self._bound, self._sharper = effort, bound, min if maximise else max
+        self._effort, self._bound, self._tighter = effort, bound, min if maximise else max
         self.reached = False
 
     def on_solution_callback(self) -> None:
-        value, self._bound = round(self.objective_value), self._sharper(self._bound, round(self.best_objective_bound))
+        value, self._bound = round(self.objective_value), self._tighter(self._bound, round(self.best_objective_bound))
         self._effort.watch.tell(value, self._bound)
         self.reached = self._effort.reached(value, self._bound)
         if self.reached:
@@ -146,9 +143,9 @@ class _Progress(cp_model.CpSolverSolutionCallback):
 
 
 def run(model: cp_model.CpModel, effort: Effort, maximise: bool, watched: int | None = None) -> Run:
-    """Solve ``model`` until proven or until the effort is spent; the best of both attempts.
+    """Solve ``model`` until it is proven or the budget is spent.
 
-    Where the objective is that of a phase, ``watched`` is its bound so far: progress is then told, and the gap heeded.
+    ``watched`` is the current bound of a phase. If it is given, progress is reported and the gap applies.
     """
     progress = None if watched is None else _Progress(effort, watched, maximise)
     first = _attempt(model, effort, maximise, 1, progress)
@@ -163,9 +160,9 @@ def run(model: cp_model.CpModel, effort: Effort, maximise: bool, watched: int | 
 
 
 def _best(first: Run, second: Run, maximise: bool) -> Run:
-    sharper = min if maximise else max
+    tighter = min if maximise else max
     bounds = [r.bound for r in (first, second) if r.bound is not None]
-    bound = sharper(bounds) if bounds else None
+    bound = tighter(bounds) if bounds else None
     solved = [r for r in (second, first) if r.values]
     if not solved:
         return Run(second.outcome, 0, bound, ())
@@ -200,18 +197,20 @@ def _read(solver: cp_model.CpSolver, model: cp_model.CpModel, status: int, maxim
     if status == cp_model.MODEL_INVALID:
         raise AssertionError(f"invalid CP-SAT model: {model.validate()}")
     if status == cp_model.UNKNOWN:
-        # stopped before a first solution, perhaps in presolve: the bound in the answer may never have been set
+        # Stopped before the first solution, perhaps in presolve, so the bound may be unset.
         return Run(Outcome.NOTHING, 0, None, ())
     values = tuple(solver.response_proto.solution)
-    objective, bound = _exactly(model, values, solver.response_proto.inner_objective_lower_bound, maximise)
+    objective, bound = _exact_objective(model, values, solver.response_proto.inner_objective_lower_bound, maximise)
     if status == cp_model.OPTIMAL:
         return Run(Outcome.OPTIMAL, objective, objective, values)
-    believable = bound >= objective if maximise else bound <= objective
-    return Run(Outcome.FEASIBLE, objective, bound if believable else None, values)
+    is_valid = bound >= objective if maximise else bound <= objective
+    return Run(Outcome.FEASIBLE, objective, bound if is_valid else None, values)
 
 
-def _exactly(model: cp_model.CpModel, values: Sequence[int], inner_bound: int, maximise: bool) -> tuple[int, int]:
-    """Objective and bound in integers: what CP-SAT tells as floats is rounded beyond 2**53. It minimises inside."""
+def _exact_objective(
+    model: cp_model.CpModel, values: Sequence[int], inner_bound: int, maximise: bool
+) -> tuple[int, int]:
+    """Return the objective and bound as integers. CP-SAT's floats round above 2**53, and it minimises internally."""
     inner = model.proto.objective
     assert inner.offset == 0, "an objective here is a weighted sum without a constant"
     reached = sum(c * values[v] for v, c in zip(inner.vars, inner.coeffs, strict=True))

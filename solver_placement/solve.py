@@ -1,9 +1,7 @@
-"""``solve``: the optimal placement of a cluster's gangs, or the best found, with a bound.
+"""Find the optimal placement of a cluster's gangs, or the best one within the budget, with a bound.
 
-Objective: the most weight of admitted gangs, then the fewest nodes, unless others are named. Every rule is exact:
-gangs are all or nothing, nodes hold their pods in every resource and by device, labels, taints, affinity and cordons,
-required topology, pods that attract and repel each other, queue maxima, reserved amounts and application counts at
-every level. The plain question goes to one of ``METHODS``, any other to ``phases.lexicographic``.
+The default objectives are the admitted weight, then the number of nodes. Every placement rule is modelled exactly. The
+default objectives without inter-pod rules use one of ``METHODS``; all else uses ``phases.lexicographic``.
 """
 
 # float: seconds only
@@ -38,7 +36,7 @@ from solver_placement.objectives.names import OBJECTIVES
 from solver_placement.phases.lexicographic import Lexicographic
 
 Method = Callable[[Problem, Packing, Effort], Found]
-"""From a problem and a packing to start from, never to a worse one."""
+"""Improves a starting packing, and never returns a worse one."""
 
 FEW_NODE_VARIABLES = 200
 """Up to here the model over single nodes is tried before the search, whose kernels take half a second to load."""
@@ -57,10 +55,10 @@ SUPPORTED_FEATURES = frozenset(
         Feature.FLAVORS,
     }
 )
-"""What the models know of a cluster beyond plain gangs."""
+"""The cluster features that the solver models."""
 
 KNOWS_LAUNCHES = SUPPORTED_FEATURES | {Feature.NODE_TYPES}
-"""The same where nodes may be launched."""
+"""The supported features when nodes may be launched."""
 
 READS: Mapping[str, frozenset[Feature]] = MappingProxyType(
     {
@@ -69,10 +67,9 @@ READS: Mapping[str, frozenset[Feature]] = MappingProxyType(
         "topology": frozenset({Feature.PREFERRED_TOPOLOGY}),
     }
 )
-"""What only steers, and the objective that reads it."""
+"""The soft features that each objective uses."""
 
 DEFAULT = ("admission", "nodes")
-"""The objectives of the plain question."""
 
 NEIGHBOURS = frozenset({Feature.POD_AFFINITY, Feature.SPREAD})
 
@@ -85,7 +82,7 @@ def supported_features(objectives: Iterable[str] = (), *, launch: bool = False) 
 
 
 def by_patterns(problem: Problem, start: Packing, effort: Effort) -> Found:
-    """All maximal patterns of every node class, counted. ProblemTooLarge where they are too many to list."""
+    """Solve over all maximal patterns of each node class. Raise ProblemTooLarge if there are too many."""
     patterns = all_patterns(problem)
     if patterns is None:
         raise ProblemTooLarge(TOO_MANY_PATTERNS)
@@ -93,24 +90,24 @@ def by_patterns(problem: Problem, start: Packing, effort: Effort) -> Found:
 
 
 def by_nodes(problem: Problem, start: Packing, effort: Effort) -> Found:
-    """Pods of each class on each node."""
+    """Solve with one variable for each pod class and node."""
     return two_phases(problem, NodeModel(problem), bounded(problem, start, effort), effort)
 
 
 def by_greedy(problem: Problem, start: Packing, effort: Effort) -> Found:
-    """The greedy start alone, with the bounds of the relaxation."""
+    """Return the greedy start with the bounds of the relaxation."""
     return bounded(problem, start, effort)
 
 
 def by_relaxation(problem: Problem, start: Packing, effort: Effort) -> Found:
-    """The greedy start, with the bounds of all nodes as one pool: weaker than those of ``greedy``, but instant."""
+    """Return the greedy start with the bounds of all nodes pooled. These are weaker than ``greedy``'s, but instant."""
     from solver_placement.methods.pooled import pooled_bounds  # loads HiGHS
 
     return Found(start, *pooled_bounds(problem, problem.weight(start), effort))
 
 
 def auto(problem: Problem, start: Packing, effort: Effort) -> Found:
-    """A short try of an exact model where one is small, and the search for what is then still open."""
+    """Try an exact model briefly if one is small, then search."""
     patterns = all_patterns(problem)
     if patterns is None and node_variables(problem) > FEW_NODE_VARIABLES:
         return search(problem, start, effort)
@@ -120,7 +117,7 @@ def auto(problem: Problem, start: Packing, effort: Effort) -> Found:
 
 
 def bounded(problem: Problem, start: Packing, effort: Effort) -> Found:
-    """``start`` with the relaxation's bounds on weight and on the nodes for at least its weight."""
+    """Return ``start`` with the relaxation's bounds on the weight, and on the nodes needed for its weight."""
     bound = weight_bound(problem, effort.until(0.2 * effort.left()))
     if not effort.fewest_nodes:
         return Found(start, bound, 0)
@@ -137,7 +134,7 @@ METHODS: Mapping[str, Method] = MappingProxyType(
         "relaxation": by_relaxation,
     }
 )
-"""What ``solve`` can do, by name; ``auto`` chooses."""
+"""The solving methods by name."""
 
 
 def solve(
@@ -158,21 +155,20 @@ def solve(
 ) -> Solution:
     """Place the waiting gangs of ``cluster`` beside its running pods.
 
-    ``time_limit`` is in seconds and holds for the search; reading the problem and building a model come on top. The
-    answer is never worse than any of ``starts``, good placements of the same cluster. Without ``fewest_nodes`` the
-    second phase is left out, and the status is OPTIMAL as soon as the weight is proven. ``objectives`` names others
-    (``OBJECTIVES``), the first one first; with ``moves``, running pods may move. With ``launch``, nodes of the
-    cluster's node types may be launched, at the least price unless ``objectives`` says otherwise. ``watch`` is told of
-    progress, and may ask for an end: the answer is then the best so far. Before any objective, as many of the gangs
-    in ``first`` are admitted as possible.
+    - ``time_limit`` is in seconds, and excludes building the model.
+    - ``starts`` are valid placements of the same cluster. The result is no worse than any of them.
+    - ``fewest_nodes=False`` skips the second phase, so a proven weight is OPTIMAL.
+    - ``objectives`` are names from ``OBJECTIVES``, highest priority first. With ``moves``, running pods may move.
+    - ``launch`` allows new nodes of the cluster's node types, by default at the lowest cost.
+    - ``watch`` receives progress and can stop the search.
+    - ``first`` names gangs of which as many as possible are admitted before any objective applies.
+    - ``gap`` and ``steps`` end a phase within that fraction of its bound, or after that many search steps.
 
-    A phase ends once its value is within ``gap`` (a fraction) of its bound, or its search has taken ``steps`` steps.
-    The same input and seed give the same answer unless the clock or ``watch`` ends a phase, or a part of one.
-    Every answer is judged by `reference.validate`: see `Solution.refusals`.
+    The same input and seed give the same result unless the time limit or ``watch`` ends a search. Every result is
+    checked by `reference.validate`: see `Solution.refusals`.
 
-    Raises ValueError for an unknown method, ProblemTooLarge where a method
-    or an objective cannot be used here, and InputError for an unknown objective, or
-    a cluster with rules that are not in ``SUPPORTED_FEATURES``.
+    Raises ValueError for an unknown method, ProblemTooLarge if a method or objective cannot handle the cluster, and
+    InputError for an unknown objective or a rule outside ``SUPPORTED_FEATURES``.
     """
     if method not in METHODS:
         raise ValueError(f"unknown method {method!r}; there are {', '.join(sorted(METHODS))}")
@@ -194,7 +190,7 @@ def solve(
     placement = replace(placement, pending={**placement.pending, **contradictions(offered.cluster)})
     weights = {app.name: max(app.weight, 0) for app in cluster.applications}
     weight = sum(weights[name] for name in placement.admitted)
-    # where running pods may move, the phase counts their nodes too
+    # If running pods may move, the phase counts their nodes too.
     nodes = next((phase.value for phase in phases if phase.name == "nodes"), placement.nodes_used())
     by_priority = {phase.name: phase.bound for phase in phases if phase.counts_weight}
     bound = by_priority.get("admission", sum((by_priority or weights).values()))
@@ -217,7 +213,7 @@ def solve(
 
 
 def _objectives(names: Sequence[str], launching: bool) -> tuple[str, ...]:
-    """The objectives to take, the default ones where none is named."""
+    """Validate the objectives, or return the defaults if none is named."""
     if unknown := sorted(set(names) - set(OBJECTIVES)):
         raise InputError(f"the objective {', '.join(unknown)}", f"some of {', '.join(OBJECTIVES)}")
     return tuple(names) or (("admission", "cost", "nodes") if launching else DEFAULT)
@@ -227,10 +223,10 @@ Answer = tuple[Placement, tuple[Phase, ...]]
 
 
 def _plain(cluster: Cluster, method: str, starts: Iterable[Placement], effort: Effort) -> Answer:
-    """The most weight, then the fewest nodes, where no pod looks at its neighbours."""
+    """Solve for the default objectives without inter-pod rules."""
     problem = reduce_cluster(cluster)
     if not all(gang.pods for gang in problem.gangs):
-        # a composite group can be whole without a pod, which nothing that prices pods expects
+        # A composite can be satisfied with no pods, which column generation cannot price.
         names = DEFAULT if effort.fewest_nodes else DEFAULT[:1]
         return Lexicographic(Question(Offer(cluster), names), names, method, starts).solve(effort)
     found = Found(problem.empty(), 0, 0)
@@ -250,7 +246,7 @@ def _plain(cluster: Cluster, method: str, starts: Iterable[Placement], effort: E
 def _in_phases(
     question: Question, names: Sequence[str], method: str, starts: Iterable[Placement], effort: Effort
 ) -> Answer:
-    """Any objectives and rules. A large question that begins with admission begins with its plain, coarser self."""
+    """Solve for any objectives. A large admission problem starts from a solution that ignores inter-pod rules."""
     phases = Lexicographic(question, names, method, starts)
     if names[0] == "admission" and not question.first and not phases.exact and not phases.first_is_proven:
         plain, _ = reduce_to(as_resources(question.cluster), frozenset(Feature) - NEIGHBOURS, "")

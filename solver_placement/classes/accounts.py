@@ -1,4 +1,4 @@
-"""Limits that depend on who a gang is: maxapplications of queues, and YuniKorn's limits of users and groups."""
+"""Application and user limits: maxapplications of queues, and YuniKorn's limits for users and groups."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from reference.cluster.queue import WILDCARD
 
 @dataclass(slots=True, eq=False)
 class Account:
-    """One limit, and what the bound pods hold of it."""
+    """One limit and its usage by bound pods."""
 
     name: str
     max_applications: int | None
@@ -33,7 +33,7 @@ class Account:
 
 
 class Accounts:
-    """The accounts of a cluster. ``usage`` is what the bound pods hold of each queue, without the queues below it."""
+    """The accounts of a cluster. ``usage`` is each queue's usage by bound pods, excluding child queues."""
 
     def __init__(self, cluster: Cluster) -> None:
         self._queues = cluster.queues
@@ -59,7 +59,7 @@ class Accounts:
         return app.counts_as if is_shared else ""
 
     def tag(self, app: Application) -> Hashable:
-        """Return a value that is equal for gangs which no account tells apart."""
+        """Return a value that is equal for gangs with the same accounts."""
         return tuple((each.name, each.counts(app)) for each in self.of(app)), self.shared_id(app)
 
     def _find(self, leaf: str, user: User) -> Iterator[Account]:

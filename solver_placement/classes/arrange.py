@@ -1,4 +1,4 @@
-"""The devices of one node, and whether shares fit on them: bin packing, small enough to try every way."""
+"""Exact bin packing of fractional requests (shares) onto the devices of one node."""
 
 from __future__ import annotations
 
@@ -8,36 +8,33 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
 MAX_STEPS = 20_000
-"""Steps after which the search for an arrangement gives up."""
+"""The step budget of one search."""
 
 MAX_SHARES = 400
-"""Shares beyond which it gives up at once: each is a level of recursion."""
+"""The most shares to search over. Each is a level of recursion."""
 
 
 @dataclass(frozen=True, slots=True)
 class Devices:
-    """``count`` devices of ``size`` each, whole ones of running pods not among them; ``held`` are running shares."""
+    """``count`` devices of ``size`` each, excluding those used whole. ``held`` are the shares of running pods."""
 
     count: int
     size: int
     held: tuple[int, ...] = ()
 
     def free(self) -> list[int]:
-        """What each device has left in one arrangement of the running shares."""
+        """Return each device's free amount in one arrangement of the running shares."""
         taken = loads(self.held, self.count, self.size)
         assert taken is not None, "overcommitted devices are not offered"
         return [self.size - load for load in taken]
 
 
 class GaveUp(Exception):
-    """Whether the shares fit was not found out within ``MAX_STEPS``."""
+    """The search exceeded ``MAX_STEPS`` or ``MAX_SHARES``."""
 
 
 def arrange(shares: Sequence[int], devices: int, size: int) -> list[int] | None:
-    """A device for each of ``shares`` such that none holds more than ``size``; None where there is none.
-
-    Every way is tried, largest shares first. Raises GaveUp.
-    """
+    """Return a device for each share, or None if they do not fit. Raises GaveUp."""
     if len(shares) > MAX_SHARES:
         raise GaveUp
     order = sorted(range(len(shares)), key=lambda i: -shares[i])
@@ -74,9 +71,9 @@ def arrange(shares: Sequence[int], devices: int, size: int) -> list[int] | None:
 
 @functools.lru_cache(1 << 14)
 def loads(shares: tuple[int, ...], devices: int, size: int) -> tuple[int, ...] | None:
-    """What each device holds in an arrangement of ``shares``; None where there is none.
+    """Return each device's load in an arrangement of ``shares``, or None if they do not fit.
 
-    It never gives up. That is for what cannot be passed over: the running pods, and an answer.
+    This has no budget. Use it where a decision is required: for running pods and final results.
     """
     try:
         at = arrange(shares, devices, size)
@@ -88,11 +85,11 @@ def loads(shares: tuple[int, ...], devices: int, size: int) -> tuple[int, ...] |
 
 
 def _by_completion(shares: Counter[int], devices: int, size: int) -> tuple[int, ...] | None:
-    """Fills one device after the other, each with the largest share left: quick where little may be wasted."""
+    """Bin completion: fill one device at a time, starting with the largest share. Fast if there is little slack."""
     sizes, refuted = sorted(+shares, reverse=True), set[tuple[int, ...]]()
 
     def wastes(choices: range, free: int, most: int) -> Iterator[int]:
-        """Takes each maximal filling out of ``shares`` in turn, and yields what it leaves of ``free``."""
+        """Remove each maximal filling from ``shares`` in turn, and yield the space that it leaves."""
         for i in choices:
             for k in range(min(shares[sizes[i]], free // sizes[i]), 0, -1):
                 shares[sizes[i]] -= k

@@ -1,4 +1,4 @@
-"""Gangs whose demands on neighbours cannot be met, whatever else is placed: the cases that counting decides."""
+"""Find gangs whose inter-pod rules can never be met, by counting domains."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from solver_placement.classes.neighbours import company, selects
 
 
 def contradictions(cluster: Cluster) -> dict[str, str]:
-    """The reason for each such gang. Groups inside composites are not looked at: the gang may do without them."""
+    """Return the reason for each such gang. Groups inside composites are optional, so they are skipped."""
     labels = {g.neighbours.labels for app in cluster.applications for g in app.task_groups}
     labels |= {pod.neighbours.labels for pod in (*cluster.running, *cluster.foreign)}
 

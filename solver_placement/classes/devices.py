@@ -1,8 +1,8 @@
-"""What is handed out by device: a share has one device, a pod that asks for more has whole ones.
+"""Resources that are allocated by device. A share uses part of one device, and larger requests use whole devices.
 
-A node's shares are a bin packing of their own, inside the packing of nodes. Heuristics keep what every device has left;
-models have a variable for each device; bounds use dual feasible functions: a function f with f(x) + f(y) + ... <= 1
-wherever x + y + ... <= 1 turns the shares of a node into one row (Lueker 1983; Fekete and Schepers 2001).
+A node's shares are a bin-packing problem of their own. Heuristics track each device's free amount, and models have a
+variable per device. Bounds use dual feasible functions: if f(x) + f(y) + ... <= 1 whenever x + y + ... <= 1, then f
+turns a node's shares into one linear row (Lueker 1983; Fekete and Schepers 2001).
 """
 
 from __future__ import annotations
@@ -19,7 +19,7 @@ Amounts = npt.NDArray[np.int64]
 
 
 def surely_arranged(problem: Problem, node: NodeClass, pattern: Sequence[tuple[int, int]]) -> bool:
-    """``arranged``, and False where that was not found out."""
+    """Like ``Problem.arranged``, but return False if the search gives up."""
     try:
         return problem.arranged(node, pattern)
     except GaveUp:
@@ -27,7 +27,7 @@ def surely_arranged(problem: Problem, node: NodeClass, pattern: Sequence[tuple[i
 
 
 def cut_to_fit(problem: Problem, node: NodeClass, pattern: Pattern) -> Pattern:
-    """``pattern`` without as many of its smallest shares as it takes to arrange the others."""
+    """Drop the smallest shares from ``pattern`` until the rest fit the devices."""
     kept = dict(pattern)
     while kept and not surely_arranged(problem, node, tuple(kept.items())):
         t = min(kept, key=lambda t: (_least_share(problem, node, t), t))
@@ -43,7 +43,7 @@ def _least_share(problem: Problem, node: NodeClass, t: int) -> int:
 
 
 def device_rows(problem: Problem, node: NodeClass) -> Iterator[tuple[dict[int, int], int]]:
-    """Rows (amount per pod class, most) that every pattern of ``node`` keeps, from dual feasible functions."""
+    """Yield rows (coefficient by pod class, limit) that are valid for every pattern of ``node``."""
     for r, devices in enumerate(node.devices):
         if devices is None:
             continue
@@ -62,7 +62,7 @@ def device_rows(problem: Problem, node: NodeClass) -> Iterator[tuple[dict[int, i
 
 
 def _thresholds(sizes: Sequence[int], size: int) -> Iterator[tuple[dict[int, int], int]]:
-    """Shares above 1 - e count whole, those below e not at all (e up to a half)."""
+    """For e up to a half, shares above 1 - e count as 1 and shares below e as 0."""
     edges = sorted({e for x in sizes for e in (x, size - x + 1, x + 1) if 0 < e <= size // 2})
     for e in edges:
         yield {x: size if x > size - e else x if x >= e else 0 for x in sizes}, size
@@ -76,7 +76,7 @@ def _roundings(sizes: Sequence[int], size: int) -> Iterator[tuple[dict[int, int]
 
 
 class DeviceState:
-    """What every device of some nodes has left; ``classes[s]`` is the node class of the s-th of them."""
+    """The free amount on each device of some nodes. ``classes[s]`` is the class of node s."""
 
     def __init__(self, problem: Problem, classes: Sequence[int]) -> None:
         self._problem = problem
@@ -101,7 +101,7 @@ class DeviceState:
         return bool(self._free)
 
     def room(self, t: int) -> Amounts | None:
-        """How many pods of class ``t`` the devices of each node take; None where there is no such limit."""
+        """Return how many pods of class ``t`` each node's devices hold, or None if it uses no devices."""
         least: Amounts | None = None
         for r, free in self._free.items():
             if not (asked := self._problem.pods[t].request[r]):
@@ -113,7 +113,7 @@ class DeviceState:
         return least
 
     def take(self, s: int, t: int, k: int) -> None:
-        """Devices for ``k`` pods of class ``t``, for which there is room: the fullest that will do."""
+        """Put ``k`` pods of class ``t`` on the fullest devices of node ``s`` that have room."""
         for r, free in self._free.items():
             asked, size = self._problem.pods[t].request[r], self._size[r]
             if not asked or not self._has[r][s]:
@@ -126,7 +126,7 @@ class DeviceState:
                 taken.append(d)
 
     def give(self, s: int, t: int, k: int) -> None:
-        """Take ``k`` pods of class ``t`` off node ``s`` again."""
+        """Remove ``k`` pods of class ``t`` from node ``s``."""
         for r, free in self._free.items():
             asked, size = self._problem.pods[t].request[r], self._size[r]
             if asked and self._has[r][s]:
@@ -135,7 +135,7 @@ class DeviceState:
 
 
 def room_alone(request: Sequence[int], devices: Sequence[Devices | None]) -> int:
-    """No node with ``devices`` holds more pods of ``request`` than this, whatever its other resources."""
+    """Return an upper bound on the pods of ``request`` that ``devices`` hold."""
     rooms = [
         d.count // (a // d.size) if a >= d.size else d.count * (d.size // a)
         for a, d in zip(request, devices, strict=True)

@@ -36,7 +36,7 @@ def resource_name(resource: str) -> str:
 
 
 class Quota:
-    """The quota that admitted Workloads leave. Without Kueue, it limits nothing."""
+    """The quota left by admitted Workloads. Without Kueue, it is unlimited."""
 
     def __init__(self, cluster: Cluster) -> None:
         settings = cluster.settings.kueue or KueueSettings()

@@ -1,4 +1,4 @@
-"""Nodes that no gang of the input can tell apart, found before anything is asked of a single node."""
+"""Group the nodes that no gang can distinguish, so that filters run once for each kind."""
 
 from __future__ import annotations
 
@@ -12,16 +12,16 @@ from solver_placement.classes.arrange import loads
 from solver_placement.classes.options import ladder
 
 Free = Mapping[str, int | None]
-"""Free amount per type that a node lists, at least 0; ``pods`` is None (any number) where the node does not list it."""
+"""The free amount of each resource, at least 0. ``pods`` is None (unlimited) if the node does not list it."""
 
 
 @dataclass(frozen=True, slots=True)
 class Detail:
-    """What classes have to keep apart, beyond what admission and the number of nodes depend on.
+    """Distinctions that classes must keep for objectives other than admission and node count.
 
-    Gangs, task groups and nodes (by name) are alike only with equal tags. With ``grow``, more than what makes a gang
-    whole may be placed, and gangs of no weight; with ``topologies``, preferred topology is counted over those levels.
-    Running pods that are ``lifted`` hold nothing of their nodes, and still count for their queues.
+    Gangs, task groups and nodes are merged only if their tags are equal. ``grow`` allows pods beyond a gang's minimum,
+    and gangs of weight 0. ``topologies`` gives the levels for scoring preferred topology. Running pods in ``lifted``
+    free their nodes but still count against their queues.
     """
 
     gang_tag: Callable[[Application], Hashable] = lambda app: None
@@ -32,7 +32,7 @@ class Detail:
     lifted: frozenset[str] = frozenset()
 
     def levels(self, apps: Sequence[Application]) -> set[tuple[str, ...]]:
-        """The labels of every level on which a domain is chosen for some of ``apps``."""
+        """Return the labels of every level at which one of ``apps`` chooses a domain."""
         return {keys for app in apps for near in app.all_topology for keys in ladder(near, self.topologies) if keys}
 
 
@@ -41,10 +41,10 @@ PLAIN = Detail()
 
 @dataclass(frozen=True, slots=True)
 class NodeKind:
-    """Nodes with the same free amounts and taints, and the same labels as far as a gang asks for them.
+    """Nodes with the same free amounts, taints and relevant labels.
 
-    ``held`` are the shares of running pods per type that the node hands out by device. It is ``crowded`` where
-    they do not fit on the devices of some type: it then hands out nothing of that.
+    ``held`` are the shares of running pods, by resource. ``crowded`` means that the shares of some resource do not fit
+    the devices, so none of it is free.
     """
 
     node: Node
@@ -56,7 +56,7 @@ class NodeKind:
 
 
 def node_kinds(cluster: Cluster, detail: Detail = PLAIN) -> list[NodeKind]:
-    """The kinds of ``cluster``'s nodes, by first name; names within a kind are sorted."""
+    """Return the kinds of nodes, ordered by their first node's name."""
     constraints = {group.constraints for app in cluster.applications for group in app.task_groups}
     asked = {key for c in constraints for key, _ in c.node_selector}
     asked |= {requirement.key for c in constraints for term in c.affinity_terms for requirement in term}
@@ -99,7 +99,7 @@ def _crowded(held: tuple[int, ...], free: int) -> bool:
 
 
 def _free(node: Node, used: Mapping[str, int]) -> Free:
-    """What ``node`` has left beside ``used``, its running pods; an overcommitted type counts as 0."""
+    """Return the free amounts of ``node``. An overcommitted resource counts as 0."""
     available = node.available
     free: dict[str, int | None] = {r: max(available.amount(r) - used.get(r, 0), 0) for r in node.capacity}
     free.setdefault(PODS, None)

@@ -1,4 +1,4 @@
-"""Nodes that may be launched, as nodes of the question: an autoscaler's side of it."""
+"""Add the nodes that an autoscaler may launch to the cluster."""
 
 from __future__ import annotations
 
@@ -11,14 +11,15 @@ from solver_placement.classes.problem import ProblemTooLarge
 
 HOSTNAME = "kubernetes.io/hostname"
 MAX_LAUNCHES = 200_000
-"""Nodes of one type that are offered."""
+"""The most new nodes of one type."""
 
 
 @dataclass(frozen=True, slots=True)
 class Offer:
-    """``cluster`` has every node that may be launched; ``prices`` of those that do not have to be in any case.
+    """A cluster that includes every node that may be launched.
 
-    ``types`` is the type of each such node, ``forced`` those that the minima of types ask for.
+    ``types`` gives the type of each new node. ``forced`` are those that a type's minimum requires, and ``prices``
+    covers the rest.
     """
 
     cluster: Cluster
@@ -27,7 +28,7 @@ class Offer:
     forced: frozenset[str] = frozenset()
 
     def launched(self, placement: Placement) -> tuple[Cluster, dict[str, int]]:
-        """The cluster with the nodes that are launched for ``placement``, and how many of each type those are."""
+        """Return the cluster with only the new nodes that ``placement`` needs, and their count by type."""
         used = {a.node for a in placement.assignments} | {move.target for move in placement.moves} | self.forced
         kept = tuple(node for node in self.cluster.nodes if node.name not in self.types or node.name in used)
         counts = Counter(self.types[node.name] for node in kept if node.name in self.types)
@@ -35,10 +36,7 @@ class Offer:
 
 
 def offer(cluster: Cluster, moves: bool = False) -> Offer:
-    """As many new nodes of each type as it may have, and as could hold a pod; with ``moves`` a running one too.
-
-    Each has a host name of its own. Raises ProblemTooLarge.
-    """
+    """Add nodes of each type up to its maximum, and at most one for each pod to place. Raises ProblemTooLarge."""
     if not cluster.node_types:
         return Offer(cluster)
     pods = sum(group.most for app in cluster.applications for group in app.task_groups) + moves * len(cluster.running)

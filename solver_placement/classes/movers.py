@@ -1,4 +1,4 @@
-"""Running pods that may move, as gangs of one that have to be placed: at home, or at the cost of a move."""
+"""Model each movable running pod as a gang of one that must be placed."""
 
 from __future__ import annotations
 
@@ -12,16 +12,16 @@ from solver_placement.classes.kinds import node_kinds
 from solver_placement.classes.neighbours import company, selects
 
 NO_QUEUE = ""
-"""The queue of such a gang: the pod's own has counted it already."""
+"""The queue of such a gang. The pod is already charged to its real queue."""
 
 GROUP = "a running pod"
 
 
 def movable(cluster: Cluster) -> dict[str, RunningPod]:
-    """The running pods that may move, by the name of their gang of one.
+    """Return the running pods that may move, by the name of their gang of one.
 
-    A pod stays if it could not be put back where it is (a cordon, a taint, an overcommitted node, anti-affinity that is
-    broken already), or if it has, or is selected by, a pod affinity or a topology spread.
+    A pod is fixed if it could not be scheduled back onto its node (a cordon, a taint, overcommitment, violated
+    anti-affinity), or if it takes part in a pod affinity or a topology spread.
     """
     nodes, free = {node.name: node for node in cluster.nodes}, cluster.free_by_node()
     everyone = {g.neighbours for app in cluster.applications for g in app.task_groups}
@@ -44,7 +44,7 @@ def movable(cluster: Cluster) -> dict[str, RunningPod]:
 
 
 def _clashing(cluster: Cluster) -> set[str]:
-    """Running pods that share a domain in spite of the anti-affinity of one of them."""
+    """Return the running pods that already violate an anti-affinity."""
     labels = {node.name: node.labels for node in cluster.nodes}
     bound = [pod for pod in (*cluster.running, *cluster.foreign) if pod.node in labels]
     keys = {term.topology_key for pod in bound for term in pod.neighbours.anti_affinity}
@@ -63,20 +63,20 @@ def _clashing(cluster: Cluster) -> set[str]:
 
 
 def as_gang(name: str, pod: RunningPod) -> Application:
-    """The gang of one that stands for ``pod``."""
+    """Return the gang of one that represents ``pod``."""
     group = TaskGroup(GROUP, 1, pod.resources - Resources({PODS: 1}), pod.constraints, neighbours=pod.neighbours)
     return Application(name, NO_QUEUE, (group,), weight=0)
 
 
 def with_gangs(placement: Placement, movers: Mapping[str, RunningPod]) -> Placement:
-    """``placement`` with the gangs of ``movers`` where its moves leave them."""
+    """Convert the moves of ``placement`` into assignments of the gangs of ``movers``."""
     target = {move.pod: move.target for move in placement.moves}
     cells = (Assignment(name, GROUP, target.get(pod.name, pod.node), 1) for name, pod in movers.items())
     return Placement((*placement.assignments, *cells), (*placement.admitted, *movers), flavors=placement.flavors)
 
 
 def with_moves(placement: Placement, movers: Mapping[str, RunningPod], class_of: Mapping[str, int]) -> Placement:
-    """The way back. Pods of one class stand in for each other: as many stay as can, those of high priority first."""
+    """Invert ``with_gangs``. Pods of one class are interchangeable, so as many as possible stay, by priority."""
     room = Counter((class_of[a.application], a.node) for a in placement.assignments if a.application in movers)
     leaving: dict[int, list[RunningPod]] = {}
     for name, pod in sorted(movers.items(), key=lambda item: (-item[1].priority, item[0])):

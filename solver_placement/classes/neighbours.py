@@ -1,8 +1,7 @@
-"""What pods demand of other pods, as rules on counts: so many pods of these classes in that domain.
+"""Inter-pod rules as constraints on pod counts by class and domain.
 
-Rules speak of pod classes and of places by number. A place is a node, or a class of nodes that are in the same domains.
-They mean what ``reference.validate.neighbours`` holds against a placement. ``allows`` is what Kubernetes asks of one
-more pod, which is never more lenient.
+A place is a node, or a class of nodes in the same domains. The rules match ``reference.validate.neighbours``.
+``allows`` is Kubernetes' check for one more pod, which is at least as strict.
 """
 
 from __future__ import annotations
@@ -30,7 +29,7 @@ def selects(selector: Selector, labels: tuple[tuple[str, str], ...]) -> bool:
 
 
 def company(neighbours: InterPodConstraints) -> Iterator[Selector]:
-    """Selects the pods without which one with ``neighbours`` may have no place: those of its affinity and spread."""
+    """Yield the selectors of the pods that this pod may depend on, through affinity or spread."""
     if neighbours.affinity:
         yield tuple(requirement for term in neighbours.affinity for requirement in term.selector)
     yield from (each.selector for each in neighbours.spread)
@@ -38,16 +37,16 @@ def company(neighbours: InterPodConstraints) -> Iterator[Selector]:
 
 @dataclass(frozen=True, slots=True, eq=False)
 class Level:
-    """``domain[p]`` of each place, -1 for none; ``running[d]``: selected pods that run in domain d.
+    """``domain[p]`` is the domain of place p, or -1. ``running[d]`` counts the selected running pods in domain d.
 
-    Arrays by domain have one entry more, so that -1 is an index too.
+    Arrays by domain have one extra entry, so -1 is a valid index.
     """
 
     domain: Numbers
     running: Numbers
 
     def tally(self, by_place: Numbers) -> Numbers:
-        """Counts by place, summed by domain."""
+        """Sum counts by place into counts by domain."""
         found = np.zeros_like(self.running)
         np.add.at(found, self.domain, by_place)
         return found
@@ -55,7 +54,7 @@ class Level:
 
 @dataclass(frozen=True, slots=True, eq=False)
 class Apart:
-    """Anti-affinity: no ``selected`` pod shares a domain with one of ``carriers``, of which ``guards[d]`` run in d."""
+    """Anti-affinity: no ``selected`` pod shares a domain with a carrier. ``guards`` counts running carriers."""
 
     carriers: frozenset[int]
     selected: frozenset[int]
@@ -63,23 +62,22 @@ class Apart:
     guards: Numbers
 
     def allows(self, t: int, carriers: Numbers, selected: Numbers) -> Mask:
-        """The places for one more pod of class ``t``, beside so many carriers and selected pods on each."""
-        foes = (t in self.carriers) * (self.level.tally(selected) + self.level.running)
-        foes += (t in self.selected) * (self.level.tally(carriers) + self.guards)
-        allowed: Mask = (self.level.domain < 0) | (foes[self.level.domain] == 0)
+        """Return the places that accept one more pod of class ``t``, given the pod counts by place."""
+        conflicts = (t in self.carriers) * (self.level.tally(selected) + self.level.running)
+        conflicts += (t in self.selected) * (self.level.tally(carriers) + self.guards)
+        allowed: Mask = (self.level.domain < 0) | (conflicts[self.level.domain] == 0)
         return allowed
 
 
 @dataclass(frozen=True, slots=True, eq=False)
 class Together:
-    """Affinity: ``carriers`` need a ``selected`` pod in their domain on every level, but for the first of all."""
+    """Affinity: ``carriers`` need a ``selected`` pod in their domain at every level. The first pod is exempt."""
 
     carriers: frozenset[int]
     selected: frozenset[int]
     levels: tuple[Level, ...]
 
     def allows(self, t: int, carriers: Numbers, selected: Numbers) -> Mask:
-        """As ``Apart.allows``."""
         allowed = np.ones(len(carriers), np.bool_)
         there = [level.tally(selected) + level.running for level in self.levels]
         first = t in self.selected and not any(each[:-1].any() for each in there)
@@ -100,7 +98,7 @@ class Even:
     min_domains: int
 
     def allows(self, t: int, carriers: Numbers, selected: Numbers) -> Mask:
-        """As ``Apart.allows``, whichever nodes are launched."""
+        """The result holds whichever nodes are launched."""
         if t not in self.carriers:
             return np.ones(len(carriers), np.bool_)
         there = self.level.tally(selected) + self.level.running
@@ -115,7 +113,7 @@ Rule = Apart | Together | Even
 def rules_of(
     cluster: Cluster, groups: Sequence[TaskGroup], places: Sequence[Node], optional: Collection[str] = ()
 ) -> list[Rule]:
-    """The rules on pods of ``groups`` at ``places``; ``optional`` names the nodes that are there only if launched."""
+    """Return the rules for ``groups`` at ``places``. ``optional`` names the nodes that exist only if launched."""
     tables = _Tables(cluster, groups, places)
     rules: list[Rule] = []
     everyone = dict.fromkeys((*tables.classes, *tables.running))
@@ -145,13 +143,13 @@ def rules_of(
 
 
 def _numbered(nodes: Sequence[Node], key: str) -> dict[str, int]:
-    """The domain of each node that has the label ``key``."""
+    """Return the domain number of each node that has the label ``key``."""
     numbers: dict[str, int] = {}
     return {node.name: numbers.setdefault(node.labels[key], len(numbers)) for node in nodes if key in node.labels}
 
 
 class _Tables:
-    """Pod classes, and running pods on their nodes, by what they are to other pods."""
+    """Pod classes and the nodes of running pods, grouped by their labels and inter-pod rules."""
 
     def __init__(self, cluster: Cluster, groups: Sequence[TaskGroup], places: Sequence[Node]) -> None:
         self.nodes, self.places = cluster.nodes, places
@@ -187,7 +185,7 @@ class _Tables:
 
 
 class Tags:
-    """What the rules of ``cluster`` can tell apart: pods, or nodes, with equal tags are the same to all of them."""
+    """Tags that are equal for pods, or for nodes, that no inter-pod rule distinguishes."""
 
     def __init__(self, cluster: Cluster) -> None:
         groups = [group for app in cluster.applications for group in app.task_groups]
@@ -204,12 +202,12 @@ class Tags:
                 self._keys |= {each.key for term in group.constraints.affinity_terms for each in term}
 
     def pod(self, group: TaskGroup) -> Hashable:
-        """Its own demands, and who selects it."""
+        """Return the pod's own rules and the selectors that match it."""
         own = group.neighbours
         if own not in self._selecting:
             self._selecting[own] = frozenset(each for each in self._selectors if selects(each, own.labels))
         return own.affinity, own.anti_affinity, own.spread and (own.spread, group.constraints), self._selecting[own]
 
     def node(self, node: Node) -> Hashable:
-        """The labels that rules look at."""
+        """Return the node's labels that some rule uses."""
         return frozenset(pair for pair in node.labels.items() if pair[0] in self._keys)

@@ -1,7 +1,6 @@
-"""The usual anti-affinity, "at most one of us on a node", is a resource of which each node has one.
+"""Encode "at most one per node" anti-affinity as a resource of which each node has one unit.
 
-As a resource it is known to every method and every bound, and nodes stay in their classes though each has a host name
-of its own. Other demands on neighbours cannot be said so.
+Every method and bound then handles it, and nodes stay in their classes despite distinct host names.
 """
 
 from __future__ import annotations
@@ -17,22 +16,19 @@ from solver_placement.classes.host_ports import ports_as_anti_affinity
 from solver_placement.classes.neighbours import selects
 
 MAX_RESOURCES = 16
-"""Terms that become resources, those of most pods first: each is a dimension of every knapsack."""
+"""The most terms to encode, in order of pod count. Each adds a dimension to every knapsack."""
 
 
 def as_resources(cluster: Cluster) -> Cluster:
-    """``cluster`` with the same good placements, and without the anti-affinity terms that it can do without.
-
-    Those are terms that can be a resource, and terms of running pods that select no waiting pod.
-    """
+    """Return an equivalent cluster with such terms encoded, and without terms that affect no waiting pod."""
     cluster = ports_as_anti_affinity(cluster)
     groups = [group for app in cluster.applications for group in app.task_groups]
     pods: Counter[PodAffinityTerm] = Counter()
     for group in groups:
         pods.update(dict.fromkeys(group.neighbours.anti_affinity, group.most))
     if not pods and not repelling_terms(cluster):
-        is_minded = any(group.neighbours.minds_others for group in groups)
-        return cluster if is_minded else replace(cluster, foreign=())
+        has_rules = any(group.neighbours.minds_others for group in groups)
+        return cluster if has_rules else replace(cluster, foreign=())
     waiting = {group.neighbours for group in groups}
     names: dict[PodAffinityTerm, str] = {}
     for term, _ in pods.most_common():

@@ -1,9 +1,8 @@
-"""The ways in which one gang can be whole: how many pods of which group, and which of them in which domain.
+"""Enumerate the ways in which a gang can reach its minimum: pod counts by group, and their domains.
 
-A plain gang has one way. A composite group of which a few children are enough has one for each choice of children, a
-gang with a minimum of its own one for each way to reach it, and a required topology one for each domain. A preferred
-topology adds a way for each domain of each level, and one for anywhere. Pods beyond those that make a gang whole are
-not listed: a way says how many more of each group may join it. Which domains are worth a look the caller says.
+A plain gang has one way. There is one for each choice of a composite's children, each distribution of a gang-wide
+minimum, and each domain of a required topology. A preferred topology adds one for each domain of each level, and one
+without a domain. Pods beyond the minimum are not enumerated.
 """
 
 from __future__ import annotations
@@ -19,10 +18,10 @@ from solver_placement.classes.problem import ProblemTooLarge
 T = TypeVar("T")
 
 Domain = tuple[tuple[str, ...], tuple[str, ...]]
-"""Node labels, and their values in it."""
+"""Node label keys and their values."""
 
 MAX_WAYS = 20_000
-"""Ways of one gang; a gang with more is refused."""
+"""The most ways that one gang may have."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -36,7 +35,7 @@ class Part:
 
 @dataclass(frozen=True, slots=True)
 class Way:
-    """``missed`` is by how many levels, in all, its domains are wider than those that the gang prefers."""
+    """``missed`` is the total number of levels by which the domains are wider than preferred."""
 
     parts: tuple[Part, ...]
     missed: int
@@ -44,19 +43,19 @@ class Way:
 
 Within = dict[str, frozenset[Domain]]
 Domains = Mapping[tuple[str, ...], Sequence[tuple[str, ...]]]
-"""The domains that there are, for the labels of each constraint."""
+"""The existing domains for each tuple of label keys."""
 
 
 def required_keys(app: Application) -> Iterator[tuple[str, ...]]:
-    """The labels of every required topology constraint of ``app``."""
+    """Yield the label keys of every required topology of ``app``."""
     return (constraint.keys for constraint in app.all_topology if constraint.required)
 
 
 def ladder(constraint: TopologyConstraint, topologies: Sequence[Topology] | None) -> list[tuple[str, ...]]:
-    """The levels that will do for a constraint, as labels, the best first; ``()`` is anywhere.
+    """Return the acceptable levels of a constraint as label keys, best first. ``()`` means anywhere.
 
-    A wish widens through its own labels, then through the levels above them in the first of ``topologies`` that has
-    them. With ``topologies`` None, wishes are not looked at.
+    A preference widens through its own labels, then through the levels above them in the first of ``topologies`` that
+    has them. If ``topologies`` is None, preferences are ignored.
     """
     keys = constraint.keys
     if constraint.required:
@@ -74,29 +73,28 @@ def ways(
     grow: bool = False,
     topologies: Sequence[Topology] | None = None,
 ) -> list[Way]:
-    """Every way in which ``app`` can be whole, without those with a part for which ``has_room`` is False.
+    """Return the ways of ``app`` whose parts all satisfy ``has_room``.
 
-    With ``grow`` also those with more groups than it takes; ``topologies`` as in ``ladder``. Raises ProblemTooLarge
-    where there are more than ``MAX_WAYS``.
+    ``grow`` adds ways with more groups than needed. Raises ProblemTooLarge above ``MAX_WAYS``.
     """
     found: dict[Way, None] = {}
     every = (
         (counts, *chosen)
-        for counts in _few(app, _counts(app, grow))
+        for counts in _limited(app, _counts(app, grow))
         for chosen in _domains(app, counts, domains, has_room, topologies)
     )
-    for counts, within, missed in _few(app, every):
+    for counts, within, missed in _limited(app, every):
         parts = (Part(g, counts[g.name], within[g.name]) for g in app.task_groups if counts.get(g.name))
         found[Way(tuple(parts), missed)] = None
     return list(found)
 
 
 def minimal_counts(app: Application) -> Iterator[dict[str, int]]:
-    """Yield the pods per task group of each smallest way to be whole. Raises ProblemTooLarge."""
-    return _few(app, _counts(app, grow=False))
+    """Yield the pods by task group of each smallest way. Raises ProblemTooLarge."""
+    return _limited(app, _counts(app, grow=False))
 
 
-def _few(app: Application, choices: Iterator[T]) -> Iterator[T]:
+def _limited(app: Application, choices: Iterator[T]) -> Iterator[T]:
     for number, choice in enumerate(choices):
         if number == MAX_WAYS:
             raise ProblemTooLarge(
@@ -107,14 +105,14 @@ def _few(app: Application, choices: Iterator[T]) -> Iterator[T]:
 
 
 def _counts(app: Application, grow: bool) -> Iterator[dict[str, int]]:
-    """Pods per group, no more than it takes, of each way to be whole."""
+    """Yield the minimal pod counts by group of each way."""
     composites = {each.name: each for each in app.composites}
     groups = {each.name: each for each in app.task_groups}
     inside = {child for each in app.composites for child in each.children}
     more = grow or app.min_members is not None
 
     def whole(name: str) -> list[frozenset[str]]:
-        """Sets of task groups that make ``name`` whole."""
+        """Return the sets of task groups that satisfy ``name``."""
         if name in groups:
             return [frozenset((name,))]
         each = composites[name]
@@ -122,16 +120,16 @@ def _counts(app: Application, grow: bool) -> Iterator[dict[str, int]]:
         chosen = (c for size in sizes for c in itertools.combinations(each.children, size))
         below = {child: whole(child) for child in each.children}
         every = (frozenset[str]().union(*sets) for c in chosen for sets in itertools.product(*(below[x] for x in c)))
-        return list(_few(app, every))
+        return list(_limited(app, every))
 
     tops = [name for name in (*groups, *composites) if name not in inside]
     seen: set[tuple[tuple[str, int], ...]] = set()
     for sets in itertools.product(*(whole(name) for name in tops)):
         taken = [groups[name] for name in sorted(frozenset().union(*sets))]
         missing = max((app.min_members or 0) - sum(g.min_member for g in taken), 0)
-        for extra in _spread(missing, [g.most - g.min_member for g in taken]):
+        for extra in _splits(missing, [g.most - g.min_member for g in taken]):
             least = [g.min_member + n for g, n in zip(taken, extra, strict=True)]
-            # a group that may be empty grows only from a first pod, which settles its domains
+            # An optional group can grow only after a first pod fixes its domains.
             for counts in itertools.product(*((0, 1) if grow and not n else (n,) for n in least)):
                 key = tuple((g.name, n) for g, n in zip(taken, counts, strict=True) if n)
                 if key not in seen:
@@ -139,15 +137,15 @@ def _counts(app: Application, grow: bool) -> Iterator[dict[str, int]]:
                     yield dict(key)
 
 
-def _spread(total: int, most: Sequence[int]) -> Iterator[tuple[int, ...]]:
-    """All ways to write ``total`` as a sum of counts of at most ``most``."""
+def _splits(total: int, most: Sequence[int]) -> Iterator[tuple[int, ...]]:
+    """Yield each way to split ``total`` into counts of at most ``most``."""
     if not most:
         if total == 0:
             yield ()
         return
     rest = sum(most[1:])
     for first in range(max(0, total - rest), min(total, most[0]) + 1):
-        for others in _spread(total - first, most[1:]):
+        for others in _splits(total - first, most[1:]):
             yield (first, *others)
 
 
@@ -158,12 +156,11 @@ def _domains(
     has_room: Callable[[Part], bool],
     topologies: Sequence[Topology] | None,
 ) -> Iterator[tuple[Within, int]]:
-    """For every choice of one domain for each constraint: those of each group with pods, and the levels missed."""
-    below = _below(app)
+    """For each choice of domains, yield the domains of each nonempty group and the number of levels missed."""
     groups = {each.name: each for each in app.task_groups if counts.get(each.name)}
     constraints: list[tuple[TopologyConstraint, list[str]]] = [(c, list(groups)) for c in app.topology]
     for each in app.composites:
-        constraints += [(c, [name for name in below[each.name] if name in groups]) for c in each.topology]
+        constraints += [(c, [name for name in groups_below(app, each.name) if name in groups]) for c in each.topology]
     constraints += [(c, [name]) for name, group in groups.items() for c in group.topology]
     asked = [(ladder(c, topologies), names) for c, names in constraints if names]
 
@@ -186,11 +183,9 @@ def _domains(
         yield from choose(0, start, 0)
 
 
-def _below(app: Application) -> dict[str, set[str]]:
-    """The task groups below each composite group, at any depth."""
-    composites = {each.name: each for each in app.composites}
-
-    def names(name: str) -> set[str]:
-        return {name} if name not in composites else set().union(*(names(c) for c in composites[name].children))
-
-    return {name: names(name) for name in composites}
+def groups_below(app: Application, name: str) -> tuple[str, ...]:
+    """Return the task groups under the composite ``name`` at any depth, or ``name`` if it is a task group."""
+    inner = {each.name: each for each in app.composites}
+    if name not in inner:
+        return (name,)
+    return tuple(group for child in inner[name].children for group in groups_below(app, child))

@@ -1,7 +1,7 @@
-"""Gangs that no placement can admit, each with a reason that is certain.
+"""Find gangs that no placement can admit, with the reason.
 
-Only what one look at the input proves is said here: a task group that no node takes, or that all nodes alone cannot
-hold, a gang larger than what a queue on its path has left beside the running pods, or a gang that is worth nothing.
+These checks are cheap and certain: a task group that the nodes cannot hold, a gang larger than a queue's remaining
+quota, or a gang without weight.
 """
 
 from __future__ import annotations
@@ -17,16 +17,13 @@ from solver_placement.classes.movers import NO_QUEUE
 from solver_placement.classes.options import required_keys
 
 UNLIMITED = 2**62
-"""Members that a node holds where nothing that they ask for is limited on it."""
+"""The room of a node that limits none of a pod's resources."""
 
 
 def find_hopeless(
     cluster: Cluster, kinds: Sequence[NodeKind], accounts: Accounts, weightless: bool = False
 ) -> dict[str, str]:
-    """The reason per gang that can never be admitted beside the running pods; ``kinds`` are the cluster's nodes.
-
-    With ``weightless``, gangs of no weight may be admitted.
-    """
+    """Return the reason for each gang that cannot be admitted. ``weightless`` allows gangs of weight 0."""
     verdicts: dict[tuple[Constraints, tuple[tuple[str, int], ...]], tuple[int, str]] = {}
     usage = {
         q.name: sum((accounts.usage[each.name] for each in q.walk()), Counter[str]())
@@ -40,7 +37,7 @@ def find_hopeless(
     for app in cluster.applications:
         wanted = app.weight > 0 or (weightless and not app.weight) or app.queue == NO_QUEUE
         reason = None if wanted else f"weight {app.weight}: admitting it is worth nothing"
-        # of a composite group some children are enough: what all of them need says nothing
+        # A composite may need only some of its children, so their sum proves nothing.
         needed = () if app.composites else tuple(g for g in app.task_groups if g.min_member)
         if reason is None and not app.composites:
             reason = _larger_than_queue(app, cluster.queues.path(app.queue), usage) or _over_account(app, accounts)
@@ -65,7 +62,7 @@ def find_hopeless(
 
 
 def why_no_way(app: Application) -> str:
-    """The reason for a gang none of whose ways to be whole has room, where ``find_hopeless`` knows none."""
+    """Return the reason for a gang that passes ``find_hopeless`` but has no way with room."""
     keys = sorted({", ".join(keys) for keys in required_keys(app)})
     if keys:
         text = f"no domain of {' and of '.join(keys)} has room for the pods that have to be in one together"
@@ -74,7 +71,7 @@ def why_no_way(app: Application) -> str:
 
 
 def _larger_than_cluster(app: Application, free: Counter[str]) -> str | None:
-    """The first resource of which its groups together ask more than all nodes have free."""
+    """Report the first resource of which the gang needs more than all nodes have free."""
     short = (
         f"{name} {show(name, need)} > {show(name, free[name])} free"
         for name, need in app.placeholder_ask.items()
@@ -84,7 +81,7 @@ def _larger_than_cluster(app: Application, free: Counter[str]) -> str | None:
 
 
 def _larger_than_queue(app: Application, path: Sequence[Queue], usage: Mapping[str, Mapping[str, int]]) -> str | None:
-    """The first queue, from the root, that the gang overflows on its own."""
+    """Report the first queue, from the root, whose remaining quota the gang exceeds."""
     ask = app.placeholder_ask
     for queue in path:
         for name, limit in queue.maximum.items():
@@ -114,7 +111,7 @@ def _over_account(app: Application, accounts: Accounts) -> Reason | None:
 
 
 def _room(group: TaskGroup, kinds: Sequence[NodeKind]) -> tuple[int, str]:
-    """How many members all nodes hold with nothing beside them, and why the nodes that hold none do not."""
+    """Return how many of the group's pods all nodes hold, and why nodes reject them."""
     request = {r: a for r, a in group.pod_resource.items() if a > 0}
     why: Counter[str] = Counter()
     room = 0

@@ -1,9 +1,7 @@
-"""The counted problem that the solver works on, and the way back to names.
+"""The problem in counted classes, and the mapping back to names.
 
-Identical pods, gangs and nodes are classes; the solver counts class members and never names them, so no two names can
-be exchanged to give the same answer again. ``reduction`` makes a problem from a cluster, ``Problem.invert`` gives
-names back, in one fixed order, and ``Problem.check`` is the reduction's own soundness check: every answer passes it
-before it is inverted. The shape (apply, then invert) follows CVXPY's reductions. All arithmetic is on integers.
+``reduction`` builds a problem from a cluster. ``Problem.check`` verifies a solution, and ``Problem.invert`` assigns
+names in a fixed order. This follows the apply-and-invert design of CVXPY's reductions. All arithmetic is on integers.
 """
 
 from __future__ import annotations
@@ -19,19 +17,19 @@ from reference.cluster.placement import FlavorAssignment
 from solver_placement.classes.arrange import Devices, arrange, loads
 
 Pattern = tuple[tuple[int, int], ...]
-"""What one node holds: (pod class, count), by pod class, counts at least 1. ``()`` is an empty node."""
+"""The contents of one node, as sorted pairs of pod class and positive count."""
 
 Form = tuple[int, Pattern, Pattern]
-"""Of a way to be whole: levels of preferred topology missed, its pods, and the pods that may join them."""
+"""A way's missed levels of preferred topology, its required pods and its optional pods."""
 
 Charge = tuple[tuple[FlavorResource, int], ...]
 """The Kueue quota that one pod reserves."""
 
 LARGEST = 2**53
-"""Above this, sums are refused: up to here integers pass through every solver interface unchanged."""
+"""The largest supported sum. Integers up to this pass through every solver interface unchanged."""
 
 LARGEST_WEIGHT = 2**40
-"""Above this, the sum of all weights is refused: bounds on it pass through floats, which must tell neighbours apart."""
+"""The largest supported total weight. Bounds pass through floats, which must separate adjacent integers."""
 
 
 class ProblemTooLarge(UserError, ValueError):
@@ -39,12 +37,12 @@ class ProblemTooLarge(UserError, ValueError):
 
 
 class Unsound(AssertionError):
-    """An answer that breaks the rules of its own problem: a fault in the solver, never in the input."""
+    """A result that violates its own problem. This is always a solver bug."""
 
 
 @dataclass(frozen=True, slots=True)
 class PodClass:
-    """Identical pods: ``request`` per resource of the problem, in scaled units; ``total`` pods in all gangs."""
+    """Identical pods: ``request`` by resource in scaled units, and their ``total`` count."""
 
     request: tuple[int, ...]
     total: int
@@ -52,11 +50,11 @@ class PodClass:
 
 @dataclass(frozen=True, slots=True)
 class GangClass:
-    """One way of identical gangs: ``pods`` as (pod class, count); ``members`` in order of submission, then name.
+    """One way of a family of identical gangs. ``members`` are ordered by submission time, then name.
 
-    The classes of one ``family`` are ways of the same gangs: each of the members is in one of them at most, which is a
-    row of its own among the problem's limits. ``missed`` counts levels of preferred topology; ``spare`` are the pods
-    that may join one such gang. A class with ``extra`` is no way, but up to so many of those pods, each by itself.
+    A limit row lets each member use at most one way of its ``family``. ``missed`` counts levels of preferred topology,
+    and ``spare`` are a gang's optional pods. If ``extra`` is set, the class instead counts up to that many optional
+    pods.
     """
 
     pods: Pattern
@@ -72,12 +70,11 @@ class GangClass:
 
     @property
     def count(self) -> int:
-        """How many gangs are in the class."""
         return self.extra or len(self.members)
 
     @property
     def form(self) -> Form:
-        """What tells it from the other ways of its family."""
+        """The key that distinguishes the ways of a family."""
         return self.missed, self.pods, self.spare
 
 
@@ -103,7 +100,7 @@ def flavor_assignments(pods: Iterable[tuple[str, Reservation, int]]) -> tuple[Fl
 
 @dataclass(frozen=True, slots=True)
 class Piece:
-    """``count`` pods of a gang's task group ``group``, which are of class ``pods``; ``spare`` more may join."""
+    """``count`` required and ``spare`` optional pods of the task group ``group``, in pod class ``pods``."""
 
     group: str
     pods: int
@@ -114,9 +111,9 @@ class Piece:
 
 @dataclass(frozen=True, slots=True)
 class NodeClass:
-    """Identical nodes: ``free`` per resource; ``fits[t]`` is the most pods of class t that one of them holds alone.
+    """Identical nodes. ``free`` is by resource, and ``fits[t]`` is the most pods of class t that one node holds.
 
-    ``devices`` are those of each resource that is handed out by device and asked for in shares, None for the others.
+    ``devices`` is by resource too, and None unless the resource is requested in shares of a device.
     """
 
     free: tuple[int, ...]
@@ -126,13 +123,12 @@ class NodeClass:
 
     @property
     def count(self) -> int:
-        """How many nodes are in the class."""
         return len(self.members)
 
 
 @dataclass(frozen=True, slots=True)
 class Limit:
-    """A queue's row: the sum over gang classes of ``uses[g]`` x admitted gangs of g is at most ``limit``."""
+    """A linear row: the sum of ``uses[g]`` times the admitted gangs of class g is at most ``limit``."""
 
     name: str
     uses: Mapping[int, int]
@@ -141,21 +137,21 @@ class Limit:
 
 @dataclass(frozen=True, slots=True)
 class Packing:
-    """A class-level answer: ``gangs[g]`` admitted of gang class g; ``nodes[c]`` the patterns of node class c in use."""
+    """A solution in classes: the admitted ``gangs`` by gang class, and the patterns of ``nodes`` by node class."""
 
     gangs: tuple[int, ...]
     nodes: tuple[tuple[Pattern, ...], ...]
 
     def nodes_used(self) -> int:
-        """How many nodes hold a pod."""
+        """Return the number of nodes that hold a pod."""
         return sum(1 for patterns in self.nodes for pattern in patterns if pattern)
 
 
 @dataclass(frozen=True, slots=True)
 class Problem:
-    """The counted problem. ``hopeless`` gangs can never be admitted, with the reason; they are in no gang class.
+    """The counted problem. ``hopeless`` gives the reason for each gang that presolve removed.
 
-    ``looser`` is the same without topology, where there is one: far smaller, and a bound on it is one on this too.
+    ``looser`` is the relaxation without topology, if there is any. It is far smaller, and its bounds are valid here.
     """
 
     resources: tuple[str, ...]
@@ -170,16 +166,16 @@ class Problem:
     looser: Problem | None = None
 
     def weight(self, packing: Packing) -> int:
-        """The weight of the gangs that ``packing`` admits."""
+        """Return the weight of the gangs that ``packing`` admits."""
         return sum(gang.weight * n for gang, n in zip(self.gangs, packing.gangs, strict=True))
 
     @property
     def everything(self) -> int:
-        """The weight of all gangs in classes: no packing has more."""
+        """The total weight of all gangs in classes."""
         return self.most([gang.weight for gang in self.gangs])
 
     def most(self, worth: Sequence[int]) -> int:
-        """The most that a packing can come to where a gang of class g is worth ``worth[g]``, whatever the nodes."""
+        """Return an upper bound, ignoring nodes, on the objective with coefficient ``worth[g]`` for class g."""
         best: Counter[int] = Counter()
         for g, (gang, each) in enumerate(zip(self.gangs, worth, strict=True)):
             key = -1 - g if gang.extra else gang.family
@@ -187,11 +183,11 @@ class Problem:
         return best.total()
 
     def application(self, g: int) -> Application:
-        """One of the gangs of class ``g``."""
+        """Return a representative gang of class ``g``."""
         return self._applications[self.gangs[g].members[0]]
 
     def task_groups(self) -> list[TaskGroup]:
-        """For each pod class, a task group whose pods are of it."""
+        """Return a representative task group for each pod class."""
         found: dict[int, TaskGroup] = {}
         for g, gang in enumerate(self.gangs):
             if any(t not in found for t, _ in gang.pods):
@@ -200,7 +196,7 @@ class Problem:
         return [found[t] for t in range(len(self.pods))]
 
     def demand(self, gangs: Sequence[int]) -> list[int]:
-        """Pods per pod class of ``gangs[g]`` gangs of each class."""
+        """Return the pods by pod class that ``gangs[g]`` gangs of each class need."""
         need = [0] * len(self.pods)
         for gang, n in zip(self.gangs, gangs, strict=True):
             for t, k in gang.pods:
@@ -208,16 +204,13 @@ class Problem:
         return need
 
     def split(self, pattern: Iterable[tuple[int, int]], r: int, size: int) -> tuple[list[tuple[int, int]], int]:
-        """Of resource ``r``, in devices of ``size``: a (pod class, share) for each sharing pod, and whole devices."""
+        """Split the use of resource ``r`` into pairs of pod class and share, and a number of whole devices."""
         asked = [(t, k, self.pods[t].request[r]) for t, k in pattern]
         shares = [(t, a) for t, k, a in asked for _ in range(k) if 0 < a < size]
         return shares, sum(k * (a // size) for _, k, a in asked if a >= size)
 
     def arranged(self, node: NodeClass, pattern: Iterable[tuple[int, int]], patient: bool = False) -> bool:
-        """Whether the devices of ``node`` can be arranged for ``pattern``, which it fits by sums.
-
-        Raises GaveUp, unless ``patient``.
-        """
+        """Return whether ``pattern`` fits the devices of ``node``. Raises GaveUp unless ``patient``."""
         for r, devices in enumerate(node.devices):
             if devices is not None:
                 shares, whole = self.split(pattern, r, devices.size)
@@ -227,11 +220,11 @@ class Problem:
         return True
 
     def empty(self) -> Packing:
-        """The answer that admits nothing; always feasible."""
+        """Return the packing that admits nothing, which is always feasible."""
         return Packing((0,) * len(self.gangs), ((),) * len(self.nodes))
 
     def trim(self, packing: Packing) -> Packing:
-        """``packing`` without pods beyond what its gangs need; surplus leaves the emptiest patterns first."""
+        """Remove the pods that no admitted gang needs, from the emptiest patterns first."""
         have: Counter[int] = Counter()
         for patterns in packing.nodes:
             for pattern in patterns:
@@ -248,36 +241,33 @@ class Problem:
         return Packing(packing.gangs, tuple(tuple(_patterns(each)) for each in trimmed))
 
     def check(self, packing: Packing) -> None:
-        """Raise Unsound unless ``packing`` keeps every rule of the problem and holds exactly its gangs' pods."""
+        """Raise Unsound unless ``packing`` is feasible and holds exactly its gangs' pods."""
 
-        def hold(rule: bool, message: str) -> None:
+        def require(rule: bool, message: str) -> None:
             if not rule:
                 raise Unsound(message)
 
         for gang, n in zip(self.gangs, packing.gangs, strict=True):
-            hold(0 <= n <= gang.count, f"{n} of {gang.count} gangs admitted")
+            require(0 <= n <= gang.count, f"{n} of {gang.count} gangs admitted")
         have = [0] * len(self.pods)
         for c, (node, patterns) in enumerate(zip(self.nodes, packing.nodes, strict=True)):
-            hold(len(patterns) <= node.count, f"node class {c}: {len(patterns)} of {node.count} nodes used")
+            require(len(patterns) <= node.count, f"node class {c}: {len(patterns)} of {node.count} nodes used")
             for pattern in patterns:
                 for t, k in pattern:
-                    hold(0 < k <= node.fits[t], f"node class {c}: {k} pods of class {t}")
+                    require(0 < k <= node.fits[t], f"node class {c}: {k} pods of class {t}")
                     have[t] += k
                 for r, free in enumerate(node.free):
                     used = sum(self.pods[t].request[r] * k for t, k in pattern)
-                    hold(used <= free, f"node class {c}: {self.resources[r]} {used} of {free}")
+                    require(used <= free, f"node class {c}: {self.resources[r]} {used} of {free}")
                 arranged = self.arranged(node, pattern, patient=True)
-                hold(arranged, f"node class {c}: {pattern} cannot be arranged on the devices")
-        hold(have == self.demand(packing.gangs), "the pods placed are not the pods of the admitted gangs")
+                require(arranged, f"node class {c}: {pattern} cannot be arranged on the devices")
+        require(have == self.demand(packing.gangs), "the pods placed are not the pods of the admitted gangs")
         for row in self.limits:
             used = sum(n * packing.gangs[g] for g, n in row.uses.items())
-            hold(used <= row.limit, f"{row.name}: {used} of {row.limit}")
+            require(used <= row.limit, f"{row.name}: {used} of {row.limit}")
 
     def pack(self, placement: Placement) -> Packing:
-        """The counts of ``placement``, which must be good.
-
-        Gangs that are in no class (worth nothing) are left out, and so are pods that no way of their gang has.
-        """
+        """Convert a valid placement to a packing, dropping gangs and pods that are in no class."""
         classes = {(g.family, g.form): i for i, g in enumerate(self.gangs) if not g.extra}
         extras = {(g.family, g.pods[0][0]): i for i, g in enumerate(self.gangs) if g.extra and g.pods}
         family_of = {name: g.family for g in self.gangs for name in g.members}
@@ -324,7 +314,7 @@ class Problem:
         node_of: Mapping[str, int],
         flavors: Mapping[tuple[str, str], str],
     ) -> bool:
-        """Whether pods that are ``there`` (per group and node) make a gang whole by ``parts``."""
+        """Return whether the pods in ``there`` (by group and node) satisfy the way ``parts``."""
         for piece in parts:
             own = piece.reservation
             if any(flavors.get((own.pod_set, resource), flavor) != flavor for (flavor, resource), _ in own.charge):
@@ -336,9 +326,9 @@ class Problem:
         return True
 
     def invert(self, packing: Packing, left_out: str) -> Placement:
-        """Names for ``packing``: earliest gangs of each class, nodes by name, fullest patterns first.
+        """Convert a packing to a placement: earliest gangs first, nodes by name, fullest patterns first.
 
-        ``left_out`` is the pending reason of gangs that could be admitted but are not.
+        ``left_out`` is the reason given for pending gangs that presolve did not remove.
         """
         self.check(packing)
         waiting: list[list[tuple[str, str, int]]] = [[] for _ in self.pods]
@@ -382,21 +372,20 @@ class Problem:
 
 
 def pattern_of(counts: Mapping[int, int]) -> Pattern:
-    """Counts per pod class as a pattern."""
+    """Convert counts by pod class to a pattern."""
     return tuple(sorted((t, k) for t, k in counts.items() if k))
 
 
 def _patterns(slots: Iterable[Mapping[int, int]]) -> list[Pattern]:
-    """Sorted patterns of the slots that hold something."""
     return sorted(p for p in map(pattern_of, slots) if p)
 
 
 def packing_of(gangs: Iterable[int], slots: Iterable[Iterable[Mapping[int, int]]]) -> Packing:
-    """A ``Packing`` from counts per slot (pod class -> count) for each node class; empty slots are dropped."""
+    """Build a ``Packing`` from the pod counts of each node, by node class. Empty nodes are dropped."""
     return Packing(tuple(gangs), tuple(tuple(_patterns(each)) for each in slots))
 
 
 def better(problem: Problem, one: Packing, two: Packing) -> Packing:
-    """The better of two packings; the first of equals, so that a search keeps moving."""
+    """Return the better packing, or ``one`` on a tie so that a search keeps moving."""
     first, second = ((problem.weight(p), -p.nodes_used()) for p in (one, two))
     return one if first >= second else two

@@ -1,4 +1,4 @@
-"""A counted problem with all that objectives and rules on neighbours look at, and no more detail than they need."""
+"""A counted problem with the extra detail that its objectives and inter-pod rules need."""
 
 from __future__ import annotations
 
@@ -19,15 +19,15 @@ from solver_placement.classes.problem import Packing
 from solver_placement.classes.reduction import reduce_cluster
 
 GROWING = frozenset({"guaranteed", "fairness", "members", "fragmentation"})
-"""Objectives that a pod can improve without making a gang whole."""
+"""Objectives that pods beyond a gang's minimum can improve."""
 
 
 class Question:
-    """``problem`` for the objectives ``names``. Raises ProblemTooLarge.
+    """The ``problem`` for the objectives ``names``. Raises ProblemTooLarge.
 
-    ``groups[t]`` and ``places[c]`` stand for a pod class and a node class; ``fits`` is node classes x pod classes.
-    ``base`` is the packing that changes nothing, and ``home[c]`` the pods that may move on one node of class c in it.
-    ``staying`` is the cluster without those. Of pod classes in ``counted`` a surplus cannot just be trimmed away.
+    ``groups[t]`` and ``places[c]`` represent a pod class and a node class. ``base`` is the packing that changes
+    nothing, and ``home[c]`` its movable pods on one node of class c. ``staying`` is the cluster without movable pods.
+    Surplus pods of the classes in ``counted`` cannot be trimmed, because a rule or an objective counts them.
     """
 
     def __init__(self, offered: Offer, names: Sequence[str], first: frozenset[str] = frozenset()) -> None:
@@ -55,7 +55,7 @@ class Question:
         self.requests = np.array([pod.request for pod in problem.pods], np.int64).reshape(kinds, width)
         self.free = np.array([node.free for node in problem.nodes], np.int64).reshape(len(problem.nodes), width)
         self.rows: list[list[tuple[int, int]]] = [[] for _ in problem.gangs]
-        """For each gang class: the limits that it is in, by number, and what it uses of each."""
+        """For each gang class, pairs of limit index and coefficient."""
         for i, row in enumerate(problem.limits):
             for g, n in row.uses.items():
                 self.rows[g].append((i, n))
@@ -82,18 +82,18 @@ class Question:
         return Detail(gang_tag, pod_tag, node_tags, grow, lowered.topologies if "topology" in names else None)
 
     def pack(self, placement: Placement) -> Packing:
-        """The counts of a good placement."""
+        """Convert a valid placement to a packing."""
         return self.problem.pack(movers.with_gangs(placement, self.movers))
 
     def invert(self, packing: Packing, left_out: str) -> Placement:
-        """Names for ``packing``, and its moves; see ``Problem.invert``."""
+        """Like ``Problem.invert``, and also derive the moves."""
         gangs = (gang for gang in self.problem.gangs if gang.queue == movers.NO_QUEUE)
         class_of = {name: gang.pods[0][0] for gang in gangs for name in gang.members}
         return movers.with_moves(self.problem.invert(packing, left_out), self.movers, class_of)
 
 
 def running_gpus(cluster: Cluster) -> dict[str, list[int]]:
-    """By node, the thousandths of a GPU that each running pod with any holds."""
+    """Return the GPU requests of the running pods on each node, in thousandths."""
     gpu = gpu_resource(cluster.nodes) or ""
     held: dict[str, list[int]] = {node.name: [] for node in cluster.nodes}
     for pod in cluster.running:
@@ -103,7 +103,7 @@ def running_gpus(cluster: Cluster) -> dict[str, list[int]]:
 
 
 def _idle(cluster: Cluster) -> dict[str, Hashable]:
-    """All that the fragmentation of a node depends on."""
+    """Return the properties of each node that its fragmentation depends on."""
     free, held = cluster.free_by_node(), running_gpus(cluster)
     constraints = {group.constraints for app in cluster.applications for group in app.task_groups}
     return {

@@ -1,4 +1,4 @@
-"""What the queues allow, as rows over gang classes: maxima, application counts, amounts reserved for others."""
+"""Queue limits as linear rows over gang classes: maxima, application counts and reservations."""
 
 from __future__ import annotations
 
@@ -11,18 +11,18 @@ from solver_placement.classes.accounts import Account, Accounts
 from solver_placement.classes.problem import GangClass, Limit, ProblemTooLarge
 
 MAX_FORMS = 4096
-"""Rows of one maximum, from the queues below it that have something reserved: twice as many for each."""
+"""The most rows for one maximum. Each child queue with a reservation doubles their number."""
 
 Form = tuple[frozenset[str], int]
-"""A sum: what these queues use (what is below them not included), and a constant."""
+"""The sum of the direct usage of some queues and a constant."""
 
 
 def queue_rows(
     cluster: Cluster, accounts: Accounts, gangs: Sequence[GangClass], asks: Sequence[Resources]
 ) -> tuple[Limit, ...]:
-    """Rows of all queues that can bind, scaled by their common divisor; ``asks[g]`` is what a gang of class g takes.
+    """Return the queue rows that can bind. ``asks[g]`` is the request of a gang of class g.
 
-    A limit that the running pods break already is one at what they hold. Raises ProblemTooLarge.
+    A limit that running pods already exceed allows nothing more. Raises ProblemTooLarge.
     """
     usage = accounts.usage
     rows: list[Limit] = []
@@ -93,7 +93,7 @@ def _reserved(
     r: str,
     limit: int,
 ) -> Iterator[tuple[dict[int, int], int]]:
-    """A queue below counts with what it uses or has reserved: the larger of two is a row for each of them."""
+    """A child counts with the larger of its usage and its reservation, so yield a row for each alternative."""
     if not any(below.reserved.amount(r) for below in queue.walk() if below is not queue):
         return
     forms = _forms(queue, r)
@@ -105,7 +105,7 @@ def _reserved(
 
 
 def _forms(queue: Queue, r: str) -> list[Form]:
-    """The sums of which the greatest is what the queues below ``queue`` take of it."""
+    """Return the sums whose maximum is the usage of ``queue``."""
     choices: list[list[Form]] = []
     count = 1
     for child in queue.children:

@@ -1,9 +1,8 @@
-"""Reduction: from a cluster's names to a problem's classes.
+"""Reduce a cluster to a problem in counted classes.
 
-Grouped are pods with the same request that the same nodes admit, gangs that can be whole in the same ways and have the
-same weight and queue, and nodes with the same free capacity that admit the same pods. A gang class is one way of such
-gangs; a row says that each is whole in one of them. Each resource is divided by the greatest common divisor of what the
-pods ask of it, and capacities are rounded down to that unit, which loses nothing.
+Pods are grouped by request and eligible nodes; gangs by their ways, weight and queue; and nodes by free capacity and
+eligible pods. Each resource is divided by the greatest common divisor of its requests. Rounding capacities down to that
+unit loses nothing.
 """
 
 from __future__ import annotations
@@ -45,11 +44,10 @@ Amounts = tuple[int, ...]
 
 
 def reduce_cluster(cluster: Cluster, detail: Detail = PLAIN) -> Problem:
-    """Group ``cluster`` into classes, which keep apart what ``detail`` says.
+    """Group ``cluster`` into classes, keeping the distinctions in ``detail``.
 
-    A node that does not list ``pods`` takes any number of pods; other types that it does not list are not there. Free
-    capacity and queue head room below 0 count as 0. Raises ProblemTooLarge where sums leave the solver's integers, or a
-    gang can be whole in too many ways.
+    A node that does not list ``pods`` takes any number of pods. Negative free capacity or quota counts as 0. Raises
+    ProblemTooLarge if sums overflow the solver's integers or a gang has too many ways.
     """
     if needs_flavors(cluster):
         cluster = without_summed_quota(cluster)
@@ -86,7 +84,7 @@ def reduce_cluster(cluster: Cluster, detail: Detail = PLAIN) -> Problem:
 
 
 def _looser(cluster: Cluster, apps: Sequence[Application], hopeless: Mapping[str, str]) -> Problem | None:
-    """The problem of the gangs that are not hopeless, without their topology; None where they have none."""
+    """Return the problem without topology, or None if no gang requires one."""
     if not any(True for app in apps for _ in required_keys(app)):
         return None
     kept = tuple(app for app in apps if app.name not in hopeless)
@@ -95,7 +93,7 @@ def _looser(cluster: Cluster, apps: Sequence[Application], hopeless: Mapping[str
 
 
 def _units(apps: Sequence[Application], kinds: Sequence[NodeKind]) -> tuple[tuple[str, ...], Amounts, Amounts]:
-    """The resources that are asked for, the unit of each, and how many units all gangs can ask for in all."""
+    """Return the requested resources, the unit of each, and the total demand in units."""
     asked: dict[str, list[tuple[int, int]]] = {}
     for app in apps:
         for group in app.task_groups:
@@ -112,20 +110,20 @@ def _units(apps: Sequence[Application], kinds: Sequence[NodeKind]) -> tuple[tupl
     most = tuple(sum(a // u * n for a, n in asked[r]) for r, u in zip(resources, units, strict=True))
     for name, amount in zip(resources, most, strict=True):
         if amount > LARGEST:
-            most_of_it = max(apps, key=lambda app: sum(g.pod_resource.amount(name) * g.most for g in app.task_groups))
+            largest = max(apps, key=lambda app: sum(g.pod_resource.amount(name) * g.most for g in app.task_groups))
             raise ProblemTooLarge(
-                f"the gangs ask {amount} units of {name} in all, application {most_of_it.name!r} the most; "
+                f"the gangs ask {amount} units of {name} in all, application {largest.name!r} the most; "
                 f"at most {LARGEST} can be counted"
             )
     return resources, units, most
 
 
 class _Space:
-    """Requests and capacities in units, and which pods the kinds of nodes take."""
+    """Requests and capacities in units, and the pods that each node kind accepts."""
 
     def __init__(self, kinds: Sequence[NodeKind], resources: tuple[str, ...], units: Amounts, most: Amounts) -> None:
         self.kinds, self.resources, self.units = kinds, resources, units
-        # No node can hand out more than all gangs ask: the cap makes "unlimited" a number and more nodes identical.
+        # Capping at the total demand makes "unlimited" a number and merges more nodes.
         self.capacity = [
             tuple(
                 top if (have := kind.free.get(r, 0)) is None else min(have // u, top)
@@ -151,17 +149,17 @@ class _Space:
             return None
         held = tuple(share // unit for share in kind.held[r])
         free = kind.free.get(r, 0)
-        assert free is not None, "what is handed out by device is listed"
+        assert free is not None, "a device resource has a capacity"
         size = DEVICE // unit
-        # no more devices than there are pods for, and those that running shares are on
+        # Cap the devices at the total demand plus those with running shares.
         return Devices(min((free // unit + sum(held)) // size, most + len(held)), size, held)
 
     def request(self, amounts: Resources) -> Amounts:
-        """What one pod asks for, in units."""
+        """Convert a pod's request to units."""
         return tuple(max(amounts.amount(r), 0) // u for r, u in zip(self.resources, self.units, strict=True))
 
     def rooms(self, part: Part) -> tuple[Amounts, Amounts]:
-        """The request of a part's pods, and how many of them one node of each kind holds alone."""
+        """Return the request of a part's pods, and how many fit on one node of each kind."""
         request, constraints = self.request(part.group.pod_resource), part.group.constraints
         key = (constraints, request)
         if (rooms := self._rooms.get(key)) is None:
@@ -179,18 +177,18 @@ class _Space:
         return request, rooms
 
     def has_room(self, part: Part) -> bool:
-        """Whether all nodes, with nothing else on them, hold the part."""
+        """Return whether the nodes can hold the part on its own."""
         _, rooms = self.rooms(part)
         return sum(room * len(kind.names) for room, kind in zip(rooms, self.kinds, strict=True)) >= part.count
 
 
 Pieces = dict[Form, list[tuple[Piece, ...]]]
-"""The ways of one gang; several have one form where its task groups are alike."""
+"""The ways of one gang. Several share a form if its task groups are identical."""
 
 
 @dataclass
 class _Family:
-    """Gangs that are alike; ``asks`` has what each of their ways takes, ``pieces`` each gang's parts of a way."""
+    """Identical gangs. ``asks`` is the request of each way, and ``pieces`` maps each gang's ways to task groups."""
 
     weight: int
     queue: str
@@ -200,7 +198,7 @@ class _Family:
 
 
 Classes = dict[tuple[Amounts, Amounts, Hashable, Charge], int]
-"""Pod classes by the request, by how many of them one node of each kind holds, by their tag and their quota."""
+"""Pod class numbers by request, room on each node kind, tag and quota charge."""
 
 
 def _families(
@@ -212,7 +210,7 @@ def _families(
     accounts: Accounts,
     quota: Quota,
 ) -> tuple[list[_Family], Classes, Counter[int]]:
-    """Gangs that are alike, the classes of their pods, and the most pods of each class in all gangs."""
+    """Return the families, their pod classes, and the total demand for each pod class."""
     domains = _all_domains(cluster, detail.levels(apps))
     classes: Classes = {}
     totals: Counter[int] = Counter()
@@ -250,7 +248,7 @@ def _families(
 def _patterns(
     app: Application, found: Iterable[tuple[Way, Choice]], space: _Space, classes: Classes, detail: Detail
 ) -> tuple[Pieces, dict[Form, Resources]]:
-    """What each way takes: the pods of each class, which group they are of, and the sum of the amounts."""
+    """Return the pieces and the total request of each way."""
     pieces: Pieces = {}
     asks: dict[Form, Resources] = {}
     tags = {group.name: detail.pod_tag(group) for group in app.task_groups}
@@ -273,7 +271,7 @@ def _patterns(
 
 
 def _extras(gangs: Sequence[GangClass]) -> tuple[tuple[GangClass, ...], list[Limit]]:
-    """Classes of members beyond the minimum, numbered after ``gangs``; and rows: only what admitted gangs can take."""
+    """Return the classes of optional pods, numbered after ``gangs``, and rows that tie them to admitted gangs."""
     spare: dict[tuple[int, int], dict[int, int]] = {}
     for g, gang in enumerate(gangs):
         for t, k in gang.spare:
@@ -298,7 +296,7 @@ def _node_classes(space: _Space, classes: Classes, totals: Counter[int]) -> tupl
 
 
 def _one_way_each(gangs: Sequence[GangClass]) -> Iterator[Limit]:
-    """A gang is whole in one way: of the classes of one family, no more gangs than it has."""
+    """Yield rows that let each gang use at most one way."""
     families: dict[int, list[int]] = {}
     for g, gang in enumerate(gangs):
         families.setdefault(gang.family, []).append(g)
@@ -309,7 +307,7 @@ def _one_way_each(gangs: Sequence[GangClass]) -> Iterator[Limit]:
 
 
 def _all_domains(cluster: Cluster, levels: Iterable[tuple[str, ...]]) -> dict[tuple[str, ...], list[tuple[str, ...]]]:
-    """The domains that nodes are in, for the labels of each of ``levels``."""
+    """Return the existing domains of each of ``levels``."""
     return {
         keys: sorted({tuple(n.labels[k] for k in keys) for n in cluster.nodes if all(k in n.labels for k in keys)})
         for keys in levels
@@ -317,5 +315,5 @@ def _all_domains(cluster: Cluster, levels: Iterable[tuple[str, ...]]) -> dict[tu
 
 
 def _fit(request: Amounts, capacity: Amounts) -> int:
-    """How many pods of ``request`` one node of ``capacity`` holds; a request always asks one of ``pods``."""
+    """Return how many pods of ``request`` fit ``capacity``. Every request includes one of ``pods``."""
     return min(have // want for want, have in zip(request, capacity, strict=True) if want)

@@ -1,4 +1,4 @@
-"""Numbers that no real cluster has are refused at the door, by the field that has them: most are a wrong unit."""
+"""Reject implausibly large numbers, which usually mean a wrong unit, and name the field."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ EXBI = 2**60
 
 
 def check_sizes(apps: Iterable[Application]) -> None:
-    """Raises ProblemTooLarge for a minimum, a request or a weight that is beyond counting."""
+    """Raise ProblemTooLarge if a minimum, a request or a weight is too large for the solver."""
     weights = 0
     for app in apps:
         fields = [("min_members", app.min_members or 0, MAX_MEMBERS)]

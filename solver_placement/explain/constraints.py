@@ -16,15 +16,16 @@ from reference.cluster.topology import TopologyConstraint
 from reference.errors import sample
 from reference.schedulers.amounts import resource_name, show
 from solver_placement.classes.neighbours import company, selects
+from solver_placement.classes.options import groups_below
 from solver_placement.explain import edits
 from solver_placement.explain.neighbours import term_text
 
 FEW_OWNERS = 4
-"""Running pods are told apart by gang where they are of at most so many gangs, else by how near their queues are."""
+"""Running pods are grouped by gang up to this many gangs, and otherwise by queue."""
 
 
 class Kind(enum.Enum):
-    """What kind of constraint it is."""
+    """The kind of a constraint. The values are part of the JSON output."""
 
     QUEUE_MAXIMUM = "queue maximum"
     MAX_APPLICATIONS = "queue maxapplications"
@@ -50,9 +51,11 @@ class Kind(enum.Enum):
 
 @dataclass(frozen=True, slots=True)
 class Constraint:
-    """``where`` is the queue, task group, composite or gang that has it, "" where it belongs to nodes; ``what`` is the
-    resource, label, taint or topology keys. ``text`` says it, ``relax`` says how it is lifted. ``lift`` is that edit;
-    None where no edit of the cluster's rules helps."""
+    """One rule that may block a gang.
+
+    ``where`` is its queue, task group, composite or gang, or "" for nodes. ``what`` is the resource, label, taint or
+    topology keys. ``text`` describes the rule and ``relax`` how to lift it. ``lift`` is that edit, if one exists.
+    """
 
     kind: Kind
     where: str
@@ -63,7 +66,7 @@ class Constraint:
 
 
 Owner = tuple[str, str]
-"""Whose running pods: a queue, and a gang in it or "" for all that are there."""
+"""A group of running pods: a queue, and a gang in it or "" for all its pods."""
 
 
 COMPANY: Owner = ("", "the gang's company")
@@ -71,7 +74,7 @@ COMPANY: Owner = ("", "the gang's company")
 
 
 def owners(cluster: Cluster, app: Application) -> Callable[[RunningPod], Owner]:
-    """Which owner a running pod belongs to, or ``COMPANY``."""
+    """Return a function from a running pod to its owner, or to ``COMPANY``."""
     owner = _owners(cluster, app)
     selectors = {each for group in app.task_groups for each in company(group.neighbours)}
     wanted = functools.cache(lambda labels: any(selects(each, labels) for each in selectors))
@@ -81,8 +84,10 @@ def owners(cluster: Cluster, app: Application) -> Callable[[RunningPod], Owner]:
 
 
 def _owners(cluster: Cluster, app: Application) -> Callable[[RunningPod], Owner]:
-    """Which owner a running pod belongs to: its gang where gangs are few, else the lowest queue above both it and
-    ``app``. So pods that count against the same maxima go together, and their subsets stay few."""
+    """Group running pods by gang if there are few, otherwise by the lowest queue that they share with ``app``.
+
+    Pods that count against the same maxima stay together, which keeps the number of subsets small.
+    """
     if len({(pod.queue, pod.application) for pod in cluster.running}) <= FEW_OWNERS:
         return lambda pod: (pod.queue, pod.application)
     path = [queue.name for queue in cluster.queues.path(app.queue)]
@@ -95,7 +100,7 @@ def _owners(cluster: Cluster, app: Application) -> Callable[[RunningPod], Owner]
 
 
 def constraints(cluster: Cluster, app: Application) -> list[Constraint]:
-    """What may block ``app`` in ``cluster``, in the order in which a user would look at it."""
+    """Return the constraints that may block ``app``, in display order."""
     if not cluster.nodes:
         return [Constraint(Kind.NO_NODES, "", "", "the cluster has no nodes", "add nodes", None)]
     asked = edits.asked(app)
@@ -154,7 +159,7 @@ def _inside(queue: Queue, other: Queue) -> bool:
 
 
 def topologies(app: Application) -> Iterator[tuple[str, tuple[str, ...], tuple[str, ...]]]:
-    """The required topology of the gang and its parts: who has it, its keys, the task groups that it speaks of."""
+    """Yield the owner, keys and task groups of each required topology in the gang."""
 
     def each(
         where: str, near: tuple[TopologyConstraint, ...], groups: tuple[str, ...]
@@ -169,7 +174,7 @@ def topologies(app: Application) -> Iterator[tuple[str, tuple[str, ...], tuple[s
     for group in app.task_groups:
         yield from each(group.name, group.topology, (group.name,))
     for composite in app.composites:
-        yield from each(composite.name, composite.topology, edits.groups_below(app, composite.name))
+        yield from each(composite.name, composite.topology, groups_below(app, composite.name))
 
 
 def _topology(app: Application) -> Iterator[Constraint]:
@@ -191,7 +196,7 @@ def _neighbours(cluster: Cluster, app: Application) -> Iterator[Constraint]:
         text = f"{kind.value} of {whose}: {what}"
         return Constraint(kind, where, what, text, f"drop the {text}", lift)
 
-    # what several task groups demand alike is one constraint, as it is one thought of who wrote it
+    # A rule that several task groups share is reported as one constraint.
     lifts: dict[tuple[Kind, str], list[tuple[str, edits.Edit]]] = {}
     for group in app.task_groups:
         own, name = group.neighbours, group.name
@@ -253,7 +258,7 @@ def _of(count: int, cluster: Cluster) -> str:
 
 
 def taint_text(taint: Taint) -> str:
-    """``key=value:effect`` as ``kubectl`` writes it."""
+    """Format a taint as ``key=value:effect``, like ``kubectl``."""
     return f"{taint.key}={taint.value}:{taint.effect.value}" if taint.value else f"{taint.key}:{taint.effect.value}"
 
 

@@ -28,15 +28,12 @@ Edit = Callable[[Cluster], Cluster]
 
 
 def all_of(edits: Sequence[Edit]) -> Edit:
-    """One after the other."""
+    """Compose edits in order."""
     return lambda cluster: functools.reduce(lambda edited, edit: edit(edited), edits, cluster)
 
 
 def asked(app: Application) -> dict[str, int]:
-    """What ``app`` asks for at its minimum, in name order; types of which no pod asks anything are left out.
-
-    The minimum: all pods outside of composites, the minimum of the whole gang where it is larger counted in pods.
-    """
+    """Return the gang's minimum request by resource name, omitting resources that no pod requests."""
     types = sorted({name for g in app.task_groups for name, amount in g.pod_resource.items() if amount > 0})
     least = app.placeholder_ask
     return {
@@ -44,21 +41,13 @@ def asked(app: Application) -> dict[str, int]:
     }
 
 
-def groups_below(app: Application, name: str) -> tuple[str, ...]:
-    """The task groups in the composite ``name``, at any depth; ``name`` itself where it is a task group."""
-    inner = {each.name: each for each in app.composites}
-    if name not in inner:
-        return (name,)
-    return tuple(group for child in inner[name].children for group in groups_below(app, child))
-
-
 def bare(cluster: Cluster) -> Cluster:
-    """The nodes without taints and cordons."""
+    """Remove all taints and cordons."""
     return replace(cluster, nodes=tuple(replace(node, taints=(), schedulable=True) for node in cluster.nodes))
 
 
 def only_affinity(group: TaskGroup) -> Constraints:
-    """The required node affinity of ``group``, and nothing else."""
+    """Return only the required node affinity of ``group``."""
     return Constraints(affinity_terms=group.constraints.affinity_terms)
 
 
@@ -76,17 +65,17 @@ def _without(amounts: Resources, name: str) -> Resources:
 
 
 def without_maximum(queue: str, resource: str) -> Edit:
-    """The queue has no maximum for the resource."""
+    """Remove a queue's maximum for one resource."""
     return _queue(queue, lambda q: replace(q, maximum=_without(q.maximum, resource)))
 
 
 def without_max_applications(queue: str) -> Edit:
-    """The queue takes any number of applications."""
+    """Remove a queue's limit on applications."""
     return _queue(queue, lambda q: replace(q, max_applications=None))
 
 
 def without_reserved(queue: str, resource: str) -> Edit:
-    """Others may use what the queue has reserved of the resource."""
+    """Let other queues use a queue's reserved amount of one resource."""
     return _queue(queue, lambda q: replace(q, reserved=_without(q.reserved, resource)))
 
 
@@ -103,7 +92,7 @@ def _group(app: str, group: str, change: Callable[[TaskGroup], TaskGroup]) -> Ed
 
 
 def without_selector(app: str, group: str, key: str, value: str) -> Edit:
-    """The task group does not ask for this label."""
+    """Remove one label from a task group's node selector."""
 
     def change(g: TaskGroup) -> TaskGroup:
         kept = tuple(pair for pair in g.constraints.node_selector if pair != (key, value))
@@ -113,27 +102,27 @@ def without_selector(app: str, group: str, key: str, value: str) -> Edit:
 
 
 def without_affinity(app: str, group: str) -> Edit:
-    """The task group requires no node affinity."""
+    """Remove a task group's required node affinity."""
     return _group(app, group, lambda g: _on_more_nodes(g, replace(g.constraints, affinity_terms=())))
 
 
 def _on_more_nodes(group: TaskGroup, constraints: Constraints) -> TaskGroup:
-    """More nodes are more domains to spread over, which could be harder: the spread goes too."""
+    """Also remove the topology spread, because more domains could make it harder to satisfy."""
     return replace(group, constraints=constraints, neighbours=replace(group.neighbours, spread=()))
 
 
 def without_pod_affinity(app: str, group: str) -> Edit:
-    """The task group needs no other pods near it."""
+    """Remove a task group's pod affinity."""
     return _group(app, group, lambda g: replace(g, neighbours=replace(g.neighbours, affinity=())))
 
 
 def without_spread(app: str, group: str) -> Edit:
-    """The task group has no topology spread."""
+    """Remove a task group's topology spread."""
     return _group(app, group, lambda g: replace(g, neighbours=replace(g.neighbours, spread=())))
 
 
 def without_host_ports(app: str, group: str) -> Edit:
-    """The task group uses no host port."""
+    """Remove a task group's host ports."""
     return _group(app, group, lambda g: replace(g, neighbours=replace(g.neighbours, host_ports=())))
 
 
@@ -142,12 +131,12 @@ def _not_repelling(neighbours: InterPodConstraints, term: PodAffinityTerm) -> In
 
 
 def without_anti_affinity(app: str, group: str, term: PodAffinityTerm) -> Edit:
-    """The task group does not have this term."""
+    """Remove one anti-affinity term from a task group."""
     return _group(app, group, lambda g: replace(g, neighbours=_not_repelling(g.neighbours, term)))
 
 
 def without_running_anti_affinity(term: PodAffinityTerm) -> Edit:
-    """No running pod has this term."""
+    """Remove one anti-affinity term from all running pods."""
 
     def change(pod: RunningPod) -> RunningPod:
         own = pod.neighbours
@@ -159,7 +148,7 @@ def without_running_anti_affinity(term: PodAffinityTerm) -> Edit:
 
 
 def without_topology(app: str, where: str, keys: tuple[str, ...]) -> Edit:
-    """The gang ("") or this part of it need not be in one domain of ``keys``."""
+    """Remove the required topology ``keys`` from the part ``where``, or from the gang if that is ""."""
 
     def kept(near: tuple[TopologyConstraint, ...]) -> tuple[TopologyConstraint, ...]:
         return tuple(each for each in near if not each.required or each.keys != keys)
@@ -181,16 +170,15 @@ def _nodes(change: Callable[[Node], Node]) -> Edit:
 
 
 def without_taint(taint: Taint) -> Edit:
-    """No node has the taint."""
+    """Remove a taint from all nodes."""
     return _nodes(lambda n: replace(n, taints=tuple(t for t in n.taints if t != taint)) if taint in n.taints else n)
 
 
 uncordoned: Edit = _nodes(lambda n: n if n.schedulable else replace(n, schedulable=True))
-"""No node is cordoned."""
 
 
 def without_running(owner: Callable[[RunningPod], tuple[str, str]], key: tuple[str, str]) -> Edit:
-    """The running pods of one owner have ended."""
+    """Remove the running pods of one owner."""
     return lambda cluster: replace(cluster, running=tuple(pod for pod in cluster.running if owner(pod) != key))
 
 
@@ -215,7 +203,7 @@ def without_foreign(cluster: Cluster, names: Container[str]) -> Cluster:
 
 
 def roomy(app: Application, resource: str) -> Edit:
-    """Every node has room for the whole gang, as far as ``resource`` goes."""
+    """Give every node enough of ``resource`` for the whole gang."""
     most = sum(group.pod_resource.amount(resource) * group.most for group in app.task_groups)
 
     raised = functools.cache(lambda capacity, amount: Resources({**capacity, resource: amount}))
@@ -239,7 +227,7 @@ def roomy(app: Application, resource: str) -> Edit:
 
 
 def settled_pods(app: Application, group: TaskGroup, node: str, count: int) -> list[RunningPod]:
-    """``count`` members of ``group`` that run on ``node`` now."""
+    """Return ``count`` running pods of ``group`` on ``node``."""
     return [
         RunningPod(
             f"{app.name}/{group.name}@{node}/{i}",

@@ -41,7 +41,7 @@ SUPPORTED_FEATURES = frozenset(
     | {Feature.POD_AFFINITY, Feature.SPREAD, Feature.FLAVORS}
     | {Feature.PREFERRED_TOPOLOGY, Feature.PRIORITY, Feature.SHARES}
 )
-"""What an explanation knows of a cluster beyond plain gangs. What only steers blocks nothing: it is known in that."""
+"""Includes the soft features, which never block a gang."""
 
 MAX_SETS = 16
 
@@ -56,7 +56,7 @@ class Status(enum.Enum):
 
 @dataclass(frozen=True, slots=True)
 class Correction:
-    """Lift all of ``constraints`` and the gang fits, as ``placement`` shows; ``steps`` say how, one for each."""
+    """Constraints to lift so that the gang fits, with one step for each and the resulting placement."""
 
     constraints: tuple[Constraint, ...]
     steps: tuple[str, ...]
@@ -67,11 +67,10 @@ class Correction:
 class Explanation:
     """Why ``gang`` is pending.
 
-    ``blocking`` is a minimal set that blocks it: with everything else lifted it does not fit, and without any one of
-    the set it does. ``other_blocking`` are more such sets, each for itself enough to block. ``corrections`` come
-    smallest first. ``minimal``: each set is proved minimal; ``complete``: there are no others; ``in_time``: what they
-    are not is not for lack of time. Where the gang fits, ``placement`` shows how, and all else is empty. ``questions``
-    is how many subsets were decided.
+    ``blocking`` is a minimal set of constraints that blocks the gang even if all others are lifted, and
+    ``other_blocking`` lists more such sets. ``corrections`` are sorted smallest first. ``minimal`` means that each set
+    is proved minimal, ``complete`` that all sets are listed, and ``in_time`` that the time limit cut nothing short. If
+    the gang fits, only ``placement`` is set. ``questions`` counts the subsets decided.
     """
 
     gang: str
@@ -113,7 +112,7 @@ def explain_pending(
 
 
 def waiting_gang(cluster: Cluster, gang: str) -> Application:
-    """The waiting gang of that name, or the only one called so in some namespace; else InputError."""
+    """Return the waiting gang of that name, whose namespace is optional if unique, or raise InputError."""
     names = {each.name: each.definition for each in cluster.statuses if each.hold}
     names |= {app.name: app for app in cluster.applications}
     if gang in names:
@@ -148,8 +147,6 @@ def settled(cluster: Cluster, placement: Placement, gang: str) -> Cluster:
 
 
 class _Search:
-    """The tables, the clock, and what is known of one gang."""
-
     def __init__(self, cluster: Cluster, app: Application, began: float, time_limit: float, seed: int) -> None:
         self.cluster, self.app, self.began = cluster, app, began
         self.effort = Effort(began + time_limit, workers=2, seed=seed)
@@ -190,7 +187,7 @@ class _Search:
         return self._answer(Status.BLOCKED, found)
 
     def _recheck(self, everything: Numbers, blocking: Numbers) -> None:
-        """The blocking set alone blocks, on the cluster with all else lifted."""
+        """Check on the edited cluster that the blocking set alone blocks the gang."""
         edited = self._lifted(everything - blocking)
         app = edited.applications[0]
         question = Ground(edited, app, constraints(edited, app)).question(frozenset())
@@ -205,8 +202,8 @@ class _Search:
         return follow_edits(self.cluster, edited) if self.by_flavor else edited
 
     def _placed(self, lifted: Numbers) -> Placement:
-        """The placement found with ``lifted``, which the judge accepts on the cluster without them."""
-        # what was remembered of a smaller lifting serves a larger one
+        """Return the validated placement for the cluster without the ``lifted`` constraints."""
+        # A placement found with fewer constraints lifted is still valid.
         known = next(each for each in (lifted, *self.answers) if each <= lifted and self._counts(each) is not None)
         counts = self._counts(known)
         assert counts is not None
@@ -214,9 +211,7 @@ class _Search:
         placement = replace(placement, flavors=self.answers[known].flavors)
         faults = validate(self._lifted(lifted), placement)
         if faults:
-            raise Unsound(
-                f"the judge refuses the placement of {self.app.name} without {self._named(lifted)}: {faults[0]}"
-            )
+            raise Unsound(f"the placement of {self.app.name} without {self._named(lifted)} is invalid: {faults[0]}")
         return placement
 
     def _counts(self, lifted: Numbers) -> Counts | None:
@@ -229,7 +224,7 @@ class _Search:
         return Correction(tuple(self._named(lifted)), steps, placement)
 
     def _step(self, number: int, lifted: Numbers, placement: Placement) -> str:
-        """How one constraint of a correction is lifted; for a maximum, how far."""
+        """Describe how to lift one constraint of a correction, including the new value of a maximum."""
         constraint = self.constraints[number]
         if constraint.kind is Kind.FLAVOR_QUOTA:
             return quota_step(constraint, self.cluster, self._lifted(lifted), placement)
@@ -243,7 +238,6 @@ class _Search:
         return f"{constraint.relax} from {amounts[0]} to {amounts[1]}"
 
     def _answer(self, status: Status, found: Found, placement: Placement | None = None) -> Explanation:
-        # the smallest set says most
         blocking = sorted(found.blocking, key=lambda s: (len(s), sorted(s)))
         return Explanation(
             self.app.name,

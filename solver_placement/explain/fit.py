@@ -1,7 +1,7 @@
-"""Does one gang fit? Counted, not named: so many pods of a task group on so many nodes that look alike.
+"""Decide whether one gang fits.
 
-What arithmetic decides is decided at once: sums that cannot be enough, or a first fit that is. The rest goes to CP-SAT
-as a question without objective. A required domain of topology is tried one by one.
+Capacity sums refute, and first fit confirms, most cases. The rest go to CP-SAT. The domains of a required topology are
+tried one by one.
 """
 
 # float: seconds only
@@ -25,7 +25,7 @@ Counts = npt.NDArray[np.int64]
 
 
 class Fit(enum.Enum):
-    """Whether it fits; UNKNOWN where the time ran out."""
+    """Whether a gang fits. UNKNOWN means that the time ran out."""
 
     YES = "yes"
     NO = "no"
@@ -34,7 +34,7 @@ class Fit(enum.Enum):
 
 @dataclass(frozen=True, slots=True)
 class Answer:
-    """``counts``: groups x nodes, where it fits."""
+    """A decision. If the gang fits, ``counts`` holds its pods by group and node."""
 
     fit: Fit
     counts: Counts | None = None
@@ -43,27 +43,27 @@ class Answer:
 
 _NO = Answer(Fit.NO)
 LEAVES = 1000
-"""Domains of several topologies, one inside the other, that are looked at one by one."""
+"""The maximum number of nested topology domains to try one by one."""
 
 SHARE = 4
-"""One undecided question may use one part in this many of the time that is left."""
+"""One CP-SAT call may use 1/SHARE of the remaining time."""
 
 
 def decide(question: Question, effort: Effort) -> Answer:
-    """Whether the gang of ``question`` can be placed whole, with a placement; exact unless the time runs out."""
+    """Decide whether the gang fits, and return a placement if so."""
     if not question.applications:
         return _NO
     fixed = _least(question.app)
     if (question.requests.T @ fixed > question.ask).any():
         return _NO
     open_questions = []
-    for each in _by_domain(question, _refuted(question, fixed)):
-        answer = _at_once(each, fixed, LEAVES)
+    for each in _by_domain(question, _possible_domains(question, fixed)):
+        answer = _decide_cheaply(each, fixed, LEAVES)
         if answer.fit is Fit.YES:
             return answer
         if answer.fit is Fit.UNKNOWN:
             open_questions.append(each)
-    # those that arithmetic cannot decide wait until all others have been looked at
+    # Call CP-SAT only after the cheap checks have tried every domain.
     fit = Fit.NO
     for each in open_questions:
         answer = _ask(each, effort)
@@ -73,9 +73,9 @@ def decide(question: Question, effort: Effort) -> Answer:
     return Answer(fit)
 
 
-def _at_once(question: Question, fixed: Counts, leaves: int) -> Answer:
-    """What arithmetic says, in each domain of the topology for itself while these are at most ``leaves`` in all."""
-    possible = _refuted(question, fixed)
+def _decide_cheaply(question: Question, fixed: Counts, leaves: int) -> Answer:
+    """Decide without CP-SAT, trying up to ``leaves`` topology domains."""
+    possible = _possible_domains(question, fixed)
     if possible is None:
         return _NO
     if not question.near:
@@ -86,7 +86,7 @@ def _at_once(question: Question, fixed: Counts, leaves: int) -> Answer:
         return Answer(Fit.UNKNOWN)
     fit = Fit.NO
     for each in inside:
-        answer = _at_once(each, fixed, leaves // len(inside))
+        answer = _decide_cheaply(each, fixed, leaves // len(inside))
         if answer.fit is Fit.YES:
             return answer
         fit = Fit.UNKNOWN if answer.fit is Fit.UNKNOWN else fit
@@ -94,13 +94,13 @@ def _at_once(question: Question, fixed: Counts, leaves: int) -> Answer:
 
 
 def _by_domain(question: Question, possible: Sequence[Sequence[int]] | None) -> list[Question]:
-    """The question in each possible domain of its first topology; itself where it has none, nothing for None."""
+    """Split the question by the possible domains of its first topology."""
     if possible is None:
         return []
     if not question.near:
         return [question]
     near, *rest = question.near
-    # a domain that does not exist: the pods may still be none
+    # If no domain is possible, use an empty one: these groups may need no pods.
     return [
         replace(question, admits=_inside(question.admits, near, near.domain == d), near=tuple(rest))
         for d in (possible[0] or [near.domains])
@@ -108,7 +108,7 @@ def _by_domain(question: Question, possible: Sequence[Sequence[int]] | None) -> 
 
 
 def _inside(admits: Mask, near: Near, nodes: Mask) -> Mask:
-    """``admits`` with the pods that ``near`` speaks of on ``nodes`` only."""
+    """Restrict the groups of ``near`` to ``nodes``."""
     narrowed = admits.copy()
     narrowed[list(near.groups)] &= nodes
     return narrowed
@@ -117,13 +117,13 @@ def _inside(admits: Mask, near: Near, nodes: Mask) -> Mask:
 def _ask(question: Question, effort: Effort) -> Answer:
     if effort.left() <= 0:
         return Answer(Fit.UNKNOWN)
-    # a floor, so that the last questions are still asked in earnest
+    # The lower limit gives the last calls a useful amount of time.
     outcome, counts = solve_counts(question, effort.until(max(effort.left() / SHARE, min(effort.left(), 0.5))))
     return Answer({True: Fit.YES, False: Fit.NO, None: Fit.UNKNOWN}[outcome], counts)
 
 
 def _least(app: Application) -> Counts:
-    """The pods that have to run in any case: the minimum of groups outside of composites, 0 inside."""
+    """Return the pods that each group needs in any placement: its minimum, or 0 inside a composite."""
     inside = {child for each in app.composites for child in each.children}
     return np.array([0 if group.name in inside else group.min_member for group in app.task_groups], np.int64)
 
@@ -133,7 +133,7 @@ def _is_plain(app: Application) -> bool:
 
 
 def fits_per_node(question: Question) -> Counts:
-    """Groups x nodes: the most pods of a group that a node holds alone."""
+    """Return, by group and node, how many pods of that group alone fit."""
     room = np.zeros(question.admits.shape, np.int64)
     for g, request in enumerate(question.requests):
         asked = request > 0
@@ -141,8 +141,8 @@ def fits_per_node(question: Question) -> Counts:
     return np.where(question.admits, room, 0)
 
 
-def _refuted(question: Question, fixed: Counts) -> list[list[int]] | None:
-    """The domains of each topology that sums alone leave; None where they say that the gang does not fit."""
+def _possible_domains(question: Question, fixed: Counts) -> list[list[int]] | None:
+    """Return the domains of each topology that capacity sums allow, or None if the sums refute the gang."""
     fits = fits_per_node(question)
     possible: list[list[int]] = []
     if (fits.sum(axis=1) < fixed).any() or _short(question, fixed, question.admits):
@@ -171,7 +171,7 @@ def _refuted(question: Question, fixed: Counts) -> list[list[int]] | None:
 
 
 def _short(question: Question, need: Counts, admits: Mask) -> bool:
-    """Whether, of some resource, the nodes that take any of the pods have less than all of them ask."""
+    """Return whether the eligible nodes together lack some resource."""
     for r in range(question.requests.shape[1]):
         askers = (question.requests[:, r] > 0) & (need > 0)
         nodes = admits[askers].any(axis=0)
@@ -181,7 +181,7 @@ def _short(question: Question, need: Counts, admits: Mask) -> bool:
 
 
 def first_fit(question: Question) -> Counts | None:
-    """The minimum of every group, those with the least room first, each on the fullest nodes; None where that fails."""
+    """Place each group's minimum on the fullest nodes, most constrained group first. Return None on failure."""
     fits = fits_per_node(question)
     free = question.free.copy()
     counts = np.zeros_like(fits)

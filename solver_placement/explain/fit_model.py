@@ -1,7 +1,6 @@
-"""The question as integers for CP-SAT: pods of each task group on each node, no objective.
+"""A CP-SAT feasibility model of one gang, with a variable for each task group and node.
 
-Of nodes that look alike only as many are kept as the gang has pods. Where there is one task group, or one node of a
-look, a whole look is one count.
+Of identical nodes, only as many are kept as the gang has pods.
 """
 
 from __future__ import annotations
@@ -14,8 +13,8 @@ import numpy.typing as npt
 from ortools.sat.python import cp_model
 
 from reference.cluster import Application
+from solver_placement.classes.options import groups_below
 from solver_placement.engine import Effort, Outcome, run
-from solver_placement.explain.edits import groups_below
 from solver_placement.explain.ground import Question
 from solver_placement.explain.neighbours import levels
 from solver_placement.formulations.neighbour_rows import add_rules
@@ -24,7 +23,7 @@ LinearExpr = cp_model.LinearExpr
 
 
 def solve_counts(question: Question, effort: Effort) -> tuple[bool | None, npt.NDArray[np.int64] | None]:
-    """Whether there are counts (groups x nodes) that place the gang, and such counts; None where the time ran out."""
+    """Return whether the gang fits (None if the time ran out), and its pods by group and node."""
     model = cp_model.CpModel()
     app = question.app
     pods = _members(model, app)
@@ -57,14 +56,14 @@ def solve_counts(question: Question, effort: Effort) -> tuple[bool | None, npt.N
 
 
 def _members(model: cp_model.CpModel, app: Application) -> list[cp_model.IntVar]:
-    """Pods of each group, such that the gang is whole: groups and composites outside of composites are."""
+    """Return each group's pod count, constrained so that the gang has its minimum."""
     inside = {child for each in app.composites for child in each.children}
     pods, whole = [], {}
     for group in app.task_groups:
         count = model.new_int_var(0, group.most, f"members {group.name}")
         is_whole = whole[group.name] = model.new_bool_var(f"whole {group.name}")
         if group.name not in inside or group.min_member == 0:
-            model.add(is_whole == 1)  # with a minimum of 0, no pod is enough
+            model.add(is_whole == 1)  # a minimum of 0 is always met
         model.add(count >= group.min_member * is_whole)
         model.add(count <= group.most * is_whole)
         pods.append(count)
@@ -85,18 +84,18 @@ def _members(model: cp_model.CpModel, app: Application) -> list[cp_model.IntVar]
 
 
 def _useful_nodes(question: Question) -> list[int]:
-    """Nodes that admit some pod; of those that look alike, no more than the gang has pods."""
+    """Return the nodes that admit a pod, keeping no more identical ones than the gang has pods."""
     most = sum(group.most for group in question.app.task_groups)
-    looks: dict[tuple[bytes, ...], int] = {}
+    seen: dict[tuple[bytes, ...], int] = {}
     kept: list[int] = []
     tables = [near.domain for near in question.near] + [each.domain for r in question.rules for each in levels(r)]
     for n in range(question.free.shape[0]):
         if not question.admits[:, n].any():
             continue
         domains = np.array([domain[n] for domain in tables], np.int64)
-        look = (question.free[n].tobytes(), question.admits[:, n].tobytes(), domains.tobytes())
-        looks[look] = looks.get(look, 0) + 1
-        if looks[look] <= most:
+        signature = (question.free[n].tobytes(), question.admits[:, n].tobytes(), domains.tobytes())
+        seen[signature] = seen.get(signature, 0) + 1
+        if seen[signature] <= most:
             kept.append(n)
     return kept
 
@@ -108,7 +107,7 @@ def _capacities(
     for n in nodes:
         here = [g for g in range(len(question.requests)) if (g, n) in cells]
         if len(here) < 2:
-            continue  # the count's own limit says it
+            continue  # the variable's upper bound is enough
         for r, unit in enumerate(units):
             uses = {g: int(question.requests[g, r]) // unit for g in here if question.requests[g, r]}
             if uses:

@@ -1,6 +1,6 @@
-"""One gang against a cluster, as arrays: what each constraint takes away, so that a subset is judged without edits.
+"""One gang and its cluster as arrays, so that a subset of constraints is decided without editing the cluster.
 
-Amounts are 64-bit integers in the base units of ``reference.cluster.resources``; a cluster with larger ones is refused.
+Amounts are 64-bit integers in the base units of ``reference.cluster.resources``. Larger ones are rejected.
 """
 
 from __future__ import annotations
@@ -23,7 +23,7 @@ Amounts = npt.NDArray[np.int64]
 Mask = npt.NDArray[np.bool_]
 
 LARGEST_AMOUNT = 2**53
-"""Above this, amounts are refused: sums of a few hundred of them still fit 64 bits."""
+"""The largest supported amount. Sums of a few hundred still fit 64 bits."""
 
 ON_NEIGHBOURS = frozenset({Kind.POD_AFFINITY, Kind.POD_ANTI_AFFINITY, Kind.SPREAD, Kind.HOST_PORT})
 CHANGING_RULES = ON_NEIGHBOURS | {Kind.RUNNING_PODS, Kind.NODE_SELECTOR, Kind.NODE_AFFINITY}
@@ -31,7 +31,7 @@ CHANGING_RULES = ON_NEIGHBOURS | {Kind.RUNNING_PODS, Kind.NODE_SELECTOR, Kind.NO
 
 @dataclass(frozen=True, slots=True)
 class Near:
-    """Pods of ``groups`` (by index) have to be in one domain; ``domain[n]`` is that of node n, -1 where it has none."""
+    """The pods of ``groups`` must share a domain. ``domain[n]`` is the domain of node n, or -1 if it has none."""
 
     groups: tuple[int, ...]
     domain: npt.NDArray[np.int64]
@@ -40,11 +40,11 @@ class Near:
 
 @dataclass(frozen=True, slots=True)
 class Question:
-    """What is left for a subset of constraints.
+    """The placement problem under one subset of constraints.
 
-    ``free``: nodes x resources, at most what the gang asks in all. ``admits``: groups x nodes. ``ask[r]``: the most of
-    resource r that the queues let the gang have. ``applications``: whether they let it start at all. ``rules`` are
-    those on neighbours, over groups and nodes.
+    ``free`` is indexed by node and resource, and capped at the gang's total request. ``admits`` is indexed by group and
+    node. ``ask[r]`` is the amount of resource r that the queues allow, and ``applications`` whether they allow another
+    application. ``rules`` are the inter-pod rules.
     """
 
     app: Application
@@ -58,7 +58,7 @@ class Question:
 
 
 class Ground:
-    """The tables of ``app`` in ``cluster``; ``question(lifted)`` is what they say without some of ``constraints``."""
+    """Precomputed tables for ``app`` in ``cluster``."""
 
     def __init__(self, cluster: Cluster, app: Application, constraints: Sequence[Constraint]) -> None:
         self.cluster, self.app, self.constraints = cluster, app, constraints
@@ -88,7 +88,7 @@ class Ground:
         return np.array(rows, np.int64).reshape(len(rows), len(self.resources))
 
     def _running(self) -> dict[int, Amounts]:
-        """What the running pods of each constraint hold: nodes x resources."""
+        """Return the usage of each RUNNING_PODS constraint, by node and resource."""
         owner = owners(self.cluster, self.app)
         numbers = {(c.where, c.what): i for i, c in enumerate(self.constraints) if c.kind is Kind.RUNNING_PODS}
         numbers[COMPANY] = -1  # never lifted
@@ -101,7 +101,7 @@ class Ground:
         return {i: self._table(rows) for i, rows in held.items()}
 
     def _forbids(self, constraint: Constraint) -> Mask | None:
-        """Groups x nodes that the constraint forbids; None for one that does not speak of single nodes."""
+        """Return the groups and nodes that a constraint excludes, or None if it is not about single nodes."""
         nodes, groups = self.cluster.nodes, self.app.task_groups
 
         def of(rule: Callable[[TaskGroup, int], bool]) -> Mask:
@@ -142,7 +142,7 @@ class Ground:
         return found
 
     def question(self, lifted: frozenset[int]) -> Question:
-        """What is asked of the nodes where the constraints of these numbers do not hold."""
+        """Return the problem without the constraints whose indices are in ``lifted``."""
         free = self._available.copy()
         for i, held in self._held.items():
             if i not in lifted:
@@ -157,7 +157,7 @@ class Ground:
             if mask is not None and i not in lifted:
                 admits &= ~mask
         rules = self._rules(frozenset(i for i in lifted if self.constraints[i].kind in CHANGING_RULES))
-        # pods that have no company but each other stay where the running ones are, or all where the first one goes
+        # Pods with affinity only to each other join the running ones, or else all share one domain.
         closed = [rule for rule in rules if isinstance(rule, Together) and rule.selected <= rule.carriers]
         begun = [rule for rule in closed if any(level.running.any() for level in rule.levels)]
         nears = [near for i, near in self._near.items() if i not in lifted]
@@ -168,7 +168,7 @@ class Ground:
         ask = np.array([self._allowed(r, lifted) for r in range(len(self.resources))], np.int64)
         kept = [c for i, c in enumerate(self.constraints) if c.kind is Kind.MAX_APPLICATIONS and i not in lifted]
         applications = all(self._more_applications(c.where, lifted) for c in kept)
-        # what no pod of the gang can make better is decided by the running pods alone
+        # Rules that the gang's own pods cannot help to satisfy depend only on the running pods.
         settled = [rule for rule in rules if isinstance(rule, Apart) or not rule.selected or rule in begun]
         for g in range(len(admits)):
             admits[g] &= allowed(settled, g, np.zeros(admits.shape, np.int64))
@@ -186,24 +186,24 @@ class Ground:
         return self._known_rules[lifted]
 
     def _more_applications(self, queue: str, lifted: frozenset[int]) -> bool:
-        """Whether one application more may run in a queue that has ``max_applications``."""
+        """Return whether a queue's ``max_applications`` allows one more."""
         ended, owner = self._ended(lifted), owners(self.cluster, self.app)
         left = replace(self.cluster, running=tuple(pod for pod in self.cluster.running if owner(pod) not in ended))
         most = self.cluster.queues.path(queue)[-1].max_applications or 0
         return len(left.running_applications(queue)) < most
 
     def _ended(self, lifted: frozenset[int]) -> set[tuple[str, str]]:
-        """Whose running pods are gone."""
+        """Return the owners whose running pods are removed."""
         return {(c.where, c.what) for i in lifted if (c := self.constraints[i]).kind is Kind.RUNNING_PODS}
 
     def needed_maximum(self, queue: str, resource: str, ask: int, lifted: frozenset[int]) -> int:
-        """The maximum of ``queue`` that just lets the gang have ``ask`` of ``resource``."""
+        """Return the smallest maximum of ``queue`` that allows the gang ``ask`` of ``resource``."""
         found = self.cluster.queues.path(queue)[-1]
         use = self._usage(resource, lifted)
         return max(self._taken(found, resource, use, lifted, ask, kept) for kept in (False, True))
 
     def _allowed(self, r: int, lifted: frozenset[int]) -> int:
-        """The most of resource r that every queue on the gang's path lets it have; what it asks at most if no limit."""
+        """Return the amount of resource r that the gang's queues allow, up to its total request."""
         name, most = self.resources[r], int(self.most[r])
         limited = {c.where for i, c in enumerate(self.constraints)
                    if c.kind is Kind.QUEUE_MAXIMUM and c.what == name and i not in lifted}  # fmt: skip
@@ -214,7 +214,7 @@ class Ground:
         return most
 
     def _largest(self, queue: Queue, name: str, use: Mapping[str, int], lifted: frozenset[int], most: int) -> int:
-        """The largest ask up to ``most`` within the maximum of ``queue``: with more, it is never right again."""
+        """Return the largest request up to ``most`` that the maximum of ``queue`` allows."""
         limit = max(queue.maximum[name], 0)
         before = self._taken(queue, name, use, lifted, 0, kept=True)
 
@@ -229,7 +229,7 @@ class Ground:
         return low
 
     def _usage(self, name: str, lifted: frozenset[int]) -> dict[str, int]:
-        """What running pods hold of a resource, by their own queue."""
+        """Return the running pods' usage of a resource, by queue."""
         ended, owner = self._ended(lifted), owners(self.cluster, self.app)
         use: dict[str, int] = {}
         for pod in self.cluster.running:
@@ -240,8 +240,7 @@ class Ground:
     def _taken(
         self, queue: Queue, name: str, use: Mapping[str, int], lifted: frozenset[int], ask: int, kept: bool
     ) -> int:
-        """What is taken of ``queue`` with ``ask`` more in the gang's queue: what queues below use or, where ``kept``
-        counts, have reserved, if more."""
+        """Return the usage of ``queue`` plus ``ask``. With ``kept``, a child counts at least its reservation."""
         free_for_all = {c.where for i in lifted
                         if (c := self.constraints[i]).kind is Kind.QUEUE_RESERVED and c.what == name}  # fmt: skip
 
@@ -257,5 +256,5 @@ class Ground:
 
 
 def _misses(pair: str, group: TaskGroup, labels: Mapping[str, str]) -> bool:
-    """Whether a node lacks the label ``key=value`` that ``group`` selects by."""
+    """Return whether a node lacks the label ``key=value`` that ``group`` selects."""
     return any(f"{key}={value}" == pair and labels.get(key) != value for key, value in group.constraints.node_selector)

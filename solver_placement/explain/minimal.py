@@ -1,10 +1,8 @@
-"""Minimal sets over an oracle: which constraints block, and which liftings help.
+"""Enumerate minimal blocking sets and minimal corrections with a monotone oracle.
 
-The oracle says whether the gang fits with some constraints lifted; lifting more never hurts. A blocking set is minimal
-if it blocks with all else lifted, and no part of it does. A correction is minimal if the gang fits with it lifted, and
-with no part of it. Each correction hits every blocking set, and the other way round: the search asks for a smallest
-set that hits all blocking sets known so far; it is a correction, or what it leaves contains one more blocking set
-(Reiter 1987; Liffiton and Sakallah 2008). So corrections come smallest first.
+Corrections are the minimal hitting sets of the blocking sets (Reiter 1987; Liffiton and Sakallah 2008). The search
+takes a smallest set that hits all known blocking sets. Either it is a correction, or its complement contains a new
+blocking set. Corrections therefore come smallest first.
 """
 
 from __future__ import annotations
@@ -22,7 +20,7 @@ Oracle = Callable[[Numbers], Fit]
 
 
 class Memory:
-    """An oracle that remembers: what fits still fits with more lifted, what does not does not with less."""
+    """A caching oracle that uses monotonicity: lifting more constraints never makes the gang fit less."""
 
     def __init__(self, oracle: Oracle) -> None:
         self._oracle = oracle
@@ -74,9 +72,7 @@ def blocking_set(everything: Numbers, lifted: Numbers, oracle: Oracle) -> tuple[
 
 @dataclass
 class Found:
-    """``blocking``: the blocking sets met, in the order found; ``corrections``: smallest first. ``complete``: these are
-    all there are of both. ``minimal``: every one of them is known to be minimal. ``in_time``: the oracle knew
-    everything, and the clock ended nothing."""
+    """Blocking sets in the order found, and corrections smallest first. ``Explanation`` describes the flags."""
 
     blocking: list[Numbers] = field(default_factory=list)
     corrections: list[Numbers] = field(default_factory=list)
@@ -86,9 +82,9 @@ class Found:
 
 
 def explore(everything: Numbers, oracle: Oracle, most: int, in_time: Callable[[], bool]) -> Found:
-    """Blocking sets and corrections of a gang that does not fit, up to ``most`` of each, while ``in_time``.
+    """Find up to ``most`` blocking sets and corrections while ``in_time()`` holds, and at least one blocking set.
 
-    ``oracle`` must say YES with everything lifted, and NO with nothing lifted. There is always a blocking set.
+    ``oracle`` must return YES with everything lifted, and NO with nothing lifted.
     """
     found = Found()
     hitting: set[Numbers] = {frozenset()}
@@ -116,6 +112,6 @@ def explore(everything: Numbers, oracle: Oracle, most: int, in_time: Callable[[]
 
 
 def _hit(hitting: Iterable[Numbers], core: Numbers) -> set[Numbers]:
-    """The minimal sets that hit what ``hitting`` hits, and ``core`` too (Berge)."""
+    """Extend the minimal hitting sets to hit ``core`` too (Berge's algorithm)."""
     candidates = {each if each & core else each | {c} for each in hitting for c in core}
     return {each for each in candidates if not any(other < each for other in candidates)}

@@ -1,7 +1,7 @@
-"""Demands on neighbours in an explanation: their words, and what counting decides of them.
+"""Inter-pod rules in an explanation: their text, and counting arguments that refute them.
 
-Lifting more must never make a gang fit less. Affinity and spread would break that, so running pods that they select are
-not among those that may end, and a spread goes together with any node selector that says which domains it counts.
+Lifting a constraint must never make a gang fit less. So running pods that its affinity or spread selects are never
+removed, and lifting a node selector also lifts the spread whose domains it defines.
 """
 
 from __future__ import annotations
@@ -19,7 +19,7 @@ if TYPE_CHECKING:
 
 
 def term_text(term: PodAffinityTerm | SpreadConstraint) -> str:
-    """Whom a term selects, as ``kubectl -l`` takes it, and its topology key."""
+    """Format a term's selector in ``kubectl -l`` syntax, with its topology key."""
     parts = []
     for each in term.selector:
         if each.operator in (Operator.EXISTS, Operator.DOES_NOT_EXIST):
@@ -46,12 +46,12 @@ def neighbour_rules(cluster: Cluster, app: Application) -> list[Rule]:
 
 
 def levels(rule: Rule) -> Sequence[Level]:
-    """The domains that a rule tells apart."""
+    """Return the topology levels that a rule uses."""
     return rule.levels if isinstance(rule, Together) else (rule.level,)
 
 
 def allowed(rules: Sequence[Rule], g: int, counts: Numbers) -> Mask:
-    """The nodes that take one more pod of group ``g`` beside ``counts`` (groups x nodes)."""
+    """Return the nodes that accept one more pod of group ``g``, given ``counts`` by group and node."""
     found = np.ones(counts.shape[1], np.bool_)
     for rule in rules:
         found &= rule.allows(g, *(counts[sorted(each)].sum(axis=0) for each in (rule.carriers, rule.selected)))
@@ -59,7 +59,7 @@ def allowed(rules: Sequence[Rule], g: int, counts: Numbers) -> Mask:
 
 
 def too_few_domains(question: Question, fits: Numbers, needed: Numbers) -> bool:
-    """Whether the domains cannot hold ``needed`` pods of each group, of which a node holds ``fits`` alone."""
+    """Return whether the domains cannot hold the ``needed`` pods. ``fits`` is each node's room by group."""
     for rule in question.rules:
         both = sorted(rule.carriers & rule.selected)
         if isinstance(rule, Together) or not both:
@@ -80,10 +80,7 @@ def _all_and_each(groups: list[int]) -> list[list[int]]:
 
 
 def _fewest(question: Question, rule: Even, fits: Numbers) -> int:
-    """An upper bound on the selected pods in the emptiest domain; no domain gets more than the skew above it.
-
-    Every domain needs room for so many, and some groups need pods enough for what the others have no room for.
-    """
+    """Return an upper bound on the selected pods in the emptiest domain, from the room and the pods available."""
     level, selected = rule.level, sorted(rule.selected)
     running = level.running[:-1]
     if len(running) < rule.min_domains:
@@ -95,6 +92,6 @@ def _fewest(question: Question, rule: Even, fits: Numbers) -> int:
     for groups in _all_and_each(selected):
         others = np.sort(running + level.tally(alone - fits[groups].sum(axis=0))[:-1])
         pods = sum(question.app.task_groups[g].most for g in groups)
-        # the emptiest has no more than the mean of any k domains, even if these get all of the pods
+        # The emptiest domain has at most the mean of any k domains, even if those get all the pods.
         fewest = min(fewest, int(((others.cumsum() + pods) // np.arange(1, len(others) + 1)).min()))
     return fewest

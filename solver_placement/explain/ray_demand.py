@@ -51,7 +51,7 @@ def _diagnosis(
     reply = schedule(alone)
     fitting: dict[str, NodeTypeConfig] = {}
     for bundle in bundles:
-        types = [t for t in _kinds(request) if not bundle.label_selectors or bundle.label_match(t.labels)]
+        types = [t for t in _node_types(request) if not bundle.label_selectors or bundle.label_match(t.labels)]
         large = [t for t in types if all(amount <= t.resources.get(n, 0) for n, amount in bundle.bundle)]
         if not large:
             advice = "No. Add a node type that fits, or change the request."
@@ -67,7 +67,7 @@ def _diagnosis(
     return Diagnosis(name, reason, Outlook.WAIT, "Yes. It fits after other work finishes.", minimum=count)
 
 
-def _kinds(request: SchedulingRequest) -> list[NodeTypeConfig]:
+def _node_types(request: SchedulingRequest) -> list[NodeTypeConfig]:
     """Return the node types as they are declared, and as their running nodes report them."""
     types = request.node_types
     running = ((types[each.node_type], each) for each in request.instances if each.total and each.node_type in types)

@@ -1,8 +1,4 @@
-"""The exact model over single nodes: how many pods of each class on each node, how many gangs of each class.
-
-Nodes of one class are alike, so within a class they are ordered by what they hold. The same model over a few nodes
-is a window of ``layouts.ByNode``.
-"""
+"""The exact model over single nodes. Nodes of one class are ordered by their contents to break symmetry."""
 
 from __future__ import annotations
 
@@ -21,26 +17,26 @@ LinearExpr = cp_model.LinearExpr
 
 
 class Formulation(Protocol):
-    """A CP-SAT model of a problem: what the two phases of ``exact`` need from it."""
+    """The interface that ``exact.two_phases`` needs from a CP-SAT model."""
 
     model: cp_model.CpModel
     gangs: list[cp_model.IntVar]
 
     def weight(self) -> cp_model.LinearExprT:
-        """The weight of the admitted gangs."""
+        """Return the weight of the admitted gangs."""
 
     def nodes_used(self) -> cp_model.LinearExprT:
-        """Nodes in use; adds what it takes to count them when first called."""
+        """Return the number of nodes in use. The first call may add variables."""
 
     def hint(self, packing: Packing) -> None:
         """Make ``packing`` the hint."""
 
     def read(self, values: Sequence[int]) -> Packing:
-        """The packing that a solution stands for."""
+        """Convert a solution to a packing."""
 
 
 def add_gangs(model: cp_model.CpModel, problem: Problem) -> list[cp_model.IntVar]:
-    """One count per gang class, under every queue row."""
+    """Add a count for each gang class, and the problem's limits."""
     gangs = [model.new_int_var(0, g.count, f"gangs{i}") for i, g in enumerate(problem.gangs)]
     for row in problem.limits:
         model.add(LinearExpr.weighted_sum([gangs[g] for g in row.uses], list(row.uses.values())) <= row.limit)
@@ -48,12 +44,12 @@ def add_gangs(model: cp_model.CpModel, problem: Problem) -> list[cp_model.IntVar
 
 
 def weight_of(problem: Problem, gangs: Sequence[cp_model.IntVar]) -> cp_model.LinearExprT:
-    """The objective of the first phase."""
+    """Return the weight of the admitted gangs."""
     return LinearExpr.weighted_sum(list(gangs), [g.weight for g in problem.gangs])
 
 
 def demand_of(problem: Problem, gangs: Sequence[cp_model.IntVar]) -> list[cp_model.LinearExprT]:
-    """Pods needed per pod class."""
+    """Return the pods needed in each pod class."""
     terms: list[tuple[list[cp_model.IntVar], list[int]]] = [([], []) for _ in problem.pods]
     for gang, count in zip(problem.gangs, gangs, strict=True):
         for t, k in gang.pods:
@@ -63,7 +59,7 @@ def demand_of(problem: Problem, gangs: Sequence[cp_model.IntVar]) -> list[cp_mod
 
 
 class NodeModel:
-    """``slots[s]`` is the node class of the s-th node in the model; all nodes are in it where ``slots`` is None."""
+    """A count for each pod class and node. ``slots`` gives the class of each node, and defaults to all nodes."""
 
     def __init__(self, problem: Problem, slots: Sequence[int] | None = None) -> None:
         self.problem = problem
@@ -85,7 +81,7 @@ class NodeModel:
             self._devices(c, here)
             self.pods.append(here)
         for t, need in enumerate(demand_of(problem, self.gangs)):
-            # surplus is harmless and is trimmed: the inequality is the easier row
+            # An inequality is easier to solve, and the surplus is trimmed later.
             self.model.add(LinearExpr.sum(placed[t]) >= need)
         for (a, one), (b, two) in pairwise(zip(self.slots, self.pods, strict=True)):
             if a == b:
@@ -101,7 +97,7 @@ class NodeModel:
                 self.model.add(used <= (free if flag is None else free * flag))
 
     def _devices(self, c: int, here: dict[int, cp_model.IntVar]) -> None:
-        """A count of each sharing class on each device, beside the rows that hold for all devices together."""
+        """Add a count for each sharing class and device, and the dual feasible rows."""
         node = self.problem.nodes[c]
         if c not in self._rows:
             self._rows[c] = list(device_rows(self.problem, node))
@@ -132,11 +128,11 @@ class NodeModel:
             self.model.add(LinearExpr.sum(whole) + LinearExpr.sum(flags) <= devices.count)
 
     def weight(self) -> cp_model.LinearExprT:
-        """The weight of the admitted gangs."""
+        """Return the weight of the admitted gangs."""
         return weight_of(self.problem, self.gangs)
 
     def nodes_used(self) -> cp_model.LinearExprT:
-        """The sum of one flag per node, 1 where it holds a pod."""
+        """Return the number of nodes in use."""
         if not self._flags:
             for s, (c, here) in enumerate(zip(self.slots, self.pods, strict=True)):
                 flag = self.model.new_bool_var(f"used{s}")
@@ -150,12 +146,12 @@ class NodeModel:
         return LinearExpr.sum(self._flags)
 
     def nodes_of(self, c: int) -> cp_model.LinearExprT:
-        """The flags of the nodes of one class."""
+        """Return the number of nodes of class ``c`` in use."""
         self.nodes_used()
         return LinearExpr.sum([flag for slot, flag in zip(self.slots, self._flags, strict=True) if slot == c])
 
     def hint(self, packing: Packing) -> None:
-        """Patterns go to the slots of their class, most of the ordering pod class first."""
+        """Hint ``packing``, in the order that the symmetry constraints require."""
         values = dict(zip(self.gangs, packing.gangs, strict=True))
         queues = [[dict(p) for p in patterns] for patterns in packing.nodes]
         for s, (c, here) in enumerate(zip(self.slots, self.pods, strict=True)):
@@ -170,12 +166,12 @@ class NodeModel:
         set_hint(self.model, values)
 
     def counts(self, values: Sequence[int]) -> tuple[list[int], list[dict[int, int]]]:
-        """Gangs per class and pods per slot of a solution, surplus included."""
+        """Return a solution's gangs by class and pods by slot, including surplus."""
         gangs = [values[v.index] for v in self.gangs]
         return gangs, [{t: values[v.index] for t, v in here.items()} for here in self.pods]
 
     def read(self, values: Sequence[int]) -> Packing:
-        """The packing of a solution, trimmed. Only for a model of all nodes."""
+        """Convert a solution to a trimmed packing. The model must cover all nodes."""
         gangs, pods = self.counts(values)
         slots: list[list[dict[int, int]]] = [[] for _ in self.problem.nodes]
         for c, here in zip(self.slots, pods, strict=True):

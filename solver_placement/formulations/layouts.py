@@ -1,7 +1,6 @@
-"""Models on which any objective can be stated: by node, by pattern, or by pools of nodes, which is a relaxation.
+"""Models for any objective: by node, by pattern, or by pools of nodes (a relaxation).
 
-Each is a model of a *window*: the nodes, gang classes and pod classes that may change in a packing. The whole question
-is the window that has everything, so the exact model and a step of the neighbourhood search are the same code.
+Each covers a *window*: the nodes, gang classes and pod classes that may change in a packing.
 """
 
 from __future__ import annotations
@@ -20,14 +19,15 @@ from solver_placement.formulations.cpsat import NodeModel
 from solver_placement.formulations.neighbour_rows import Expr, add_rules, total
 
 MAX_POOL_CELLS = 12_000
-"""Counts of pod classes on node classes in the relaxation; beyond it, node classes are pooled."""
+"""The most variables in the relaxation. Above this, node classes are pooled."""
 
 
 @dataclass(frozen=True, slots=True)
 class Window:
-    """Of ``packing``, may change: ``nodes[c]`` (by position; past its patterns are empty ones), ``gangs``, ``pods``.
+    """The part of ``packing`` that may change.
 
-    ``pods`` has every class that is on those nodes.
+    ``nodes[c]`` are positions in class c; those past its patterns are empty nodes. ``pods`` includes every class on
+    them.
     """
 
     packing: Packing
@@ -37,30 +37,30 @@ class Window:
 
     @staticmethod
     def whole(question: Question, packing: Packing) -> Window:
-        """Everything may change."""
+        """Return the window that covers everything."""
         problem = question.problem
         nodes = {c: range(node.count) for c, node in enumerate(problem.nodes)}
         return Window(packing, nodes, range(len(problem.gangs)), range(len(problem.pods)))
 
     def held(self, c: int) -> list[Pattern]:
-        """What each of its nodes of class ``c`` holds now."""
+        """Return the current pattern of each of the window's nodes of class ``c``."""
         patterns = self.packing.nodes[c]
         return [patterns[i] if i < len(patterns) else () for i in self.nodes[c]]
 
 
 @dataclass(frozen=True, slots=True)
 class Bin:
-    """``nodes[c]`` nodes of each class, and the pods of each class on all of them together."""
+    """``nodes[c]`` nodes of each class, and their combined pod counts."""
 
     nodes: Mapping[int, int]
     pods: Mapping[int, cp_model.IntVar]
 
 
 class Layout:
-    """``gangs[g]`` is a variable inside the window and a number outside. ``shared`` is for objectives' own variables.
+    """A model of a window. ``gangs[g]`` is a variable inside it and a constant outside.
 
-    Nodes of the window are in ``bins`` or in ``choices`` (node class, pattern, how many nodes hold it); ``kept`` counts
-    the others by class and pattern, empty ones too.
+    The window's nodes are in ``bins`` or in ``choices`` (node class, pattern, node count). ``kept`` counts the other
+    nodes by class and pattern. ``shared`` caches variables that objectives add.
     """
 
     def __init__(self, question: Question, window: Window, model: cp_model.CpModel) -> None:
@@ -78,23 +78,23 @@ class Layout:
             model.add(self.over_gangs(problem.limits[i].uses) <= problem.limits[i].limit)
 
     def variable(self, most: int, hint: int) -> cp_model.IntVar:
-        """A count from 0 to ``most``, which is ``hint`` in the window's packing."""
+        """Add a count from 0 to ``most``, with its current value as ``hint``."""
         made = self.model.new_int_var(0, most, "")
         self.model.add_hint(made, hint)
         return made
 
     def over_gangs(self, worth: Mapping[int, int]) -> Expr:
-        """The sum of ``worth[g]`` for each admitted gang of class g."""
+        """Return the sum of ``worth[g]`` over the admitted gangs."""
         now, free = self.window.packing.gangs, self._free
         fixed = sum(n * now[g] for g, n in worth.items() if g not in free)
         return total(count * worth[g] for g in worth if (count := free.get(g)) is not None) + fixed
 
     def used(self, c: int) -> Expr:
-        """At least the nodes of class ``c`` in bins that hold a pod."""
+        """Return an expression that is at least the number of used nodes of class ``c`` in bins."""
         return 0
 
     def read_gangs(self, values: Sequence[int]) -> list[int]:
-        """Gangs per class in a solution."""
+        """Return a solution's gang count by class."""
         return [values[self._free[g].index] if g in self._free else n for g, n in enumerate(self.window.packing.gangs)]
 
     def _demand(self) -> dict[int, Expr]:
@@ -109,7 +109,7 @@ class Exact(Layout):
     """A layout whose solutions are packings."""
 
     def _close(self) -> None:
-        """The nodes hold the pods of the admitted gangs, and the pods keep the rules on neighbours."""
+        """Add the pod demand of the admitted gangs, and the inter-pod rules."""
         cells: dict[int, list[tuple[int, Expr]]] = {}
         for each in self.bins:
             for t, count in each.pods.items():
@@ -126,7 +126,7 @@ class Exact(Layout):
         add_rules(self.model, self.question.rules, cells)
 
     def read(self, values: Sequence[int]) -> Packing:
-        """The packing that a solution stands for."""
+        """Convert a solution to a packing."""
         slots: list[list[dict[int, int]]] = [[] for _ in self.question.places]
         for (c, pattern), n in self.kept.items():
             slots[c] += [dict(pattern)] * n
@@ -138,7 +138,7 @@ class Exact(Layout):
 
 
 class ByNode(Exact):
-    """A count of each pod class on each node: ``NodeModel`` on the part of the problem that the window has."""
+    """``NodeModel`` restricted to the window."""
 
     def __init__(self, question: Question, window: Window) -> None:
         problem, pods = question.problem, list(window.pods)
@@ -160,7 +160,7 @@ class ByNode(Exact):
 
 
 class ByPattern(Exact):
-    """How many nodes of class c hold each of ``patterns[c]``, what one of them holds now, or nothing."""
+    """Each node of class c holds one of ``patterns[c]``, a current pattern of its class, or nothing."""
 
     def __init__(self, question: Question, window: Window, patterns: Mapping[int, Sequence[Pattern]]) -> None:
         super().__init__(question, window, cp_model.CpModel())
@@ -173,7 +173,7 @@ class ByPattern(Exact):
 
 
 class ByPool(Layout):
-    """The relaxation: no walls between the nodes of a pool, and most pods that move need room in the sum only."""
+    """The relaxation: a pool's nodes share their capacity, and most movable pods need room only in the total."""
 
     def __init__(self, question: Question, packing: Packing) -> None:
         super().__init__(question, Window.whole(question, packing), cp_model.CpModel())
@@ -196,12 +196,12 @@ class ByPool(Layout):
         for r in range(len(problem.resources)):
             room = total(used * node.free[r] for used, node in zip(self.nodes, problem.nodes, strict=True))
             self.model.add(total(count * problem.pods[t].request[r] for t, count in need.items()) <= room)
-        # a pod that moves may launch a node, and so make a domain, which is not seen here
+        # A moved pod may launch a node and so create a domain, which this model cannot see.
         if len(self.bins) == len(problem.nodes) and not (question.moving and question.offered.prices):
             add_rules(self.model, question.rules, cells)
 
     def _cramped(self) -> list[int]:
-        """Pods that may move but have few nodes to go to, as many classes as there are cells for: they need a place."""
+        """Return the movable pod classes with the least room elsewhere. These get real variables, up to the limit."""
         question, problem = self.question, self.question.problem
         left, counts = question.free.copy(), np.array([node.count for node in problem.nodes], np.int64)
         for c, home in enumerate(question.home):
@@ -213,7 +213,7 @@ class ByPool(Layout):
         return order[: np.count_nonzero(cells <= MAX_POOL_CELLS)]
 
     def _pools(self) -> list[list[int]]:
-        """Each node class by itself; if that is too much, by free amounts, by capacity, or all in one."""
+        """Pool nodes by class or, if that is too large, by free amounts, by capacity, or all together."""
         question = self.question
         keys: list[Sequence[Hashable]] = [
             range(len(question.places)),
@@ -252,7 +252,7 @@ class ByPool(Layout):
 
 
 def census(question: Question, packing: Packing) -> Counter[tuple[int, Pattern]]:
-    """How many nodes of each class hold each pattern, the empty one too."""
+    """Count the nodes of each class by pattern, including the empty pattern."""
     found = Counter((c, pattern) for c, patterns in enumerate(packing.nodes) for pattern in patterns)
     for c, (node, patterns) in enumerate(zip(question.problem.nodes, packing.nodes, strict=True)):
         if node.count > len(patterns):

@@ -1,4 +1,4 @@
-"""Affinity, anti-affinity and topology spread as constraints of CP-SAT, over counts of pod classes at places."""
+"""Affinity, anti-affinity and topology spread as CP-SAT constraints on pod counts."""
 
 from __future__ import annotations
 
@@ -11,13 +11,13 @@ from solver_placement.classes.neighbours import Apart, Even, Level, Rule, Togeth
 
 Expr: TypeAlias = "cp_model.LinearExpr | int"
 Cells = Mapping[int, Sequence[tuple[int, Expr]]]
-"""By pod class: (place, count), a place any number of times. A count is a number for pods that are not to change."""
+"""Pairs of place and count, by pod class. A place may repeat, and a fixed count is an int."""
 
 MAX_PODS = 2**40
 
 
 def add_rules(model: cp_model.CpModel, rules: Iterable[Rule], cells: Cells) -> None:
-    """Make ``cells`` keep ``rules``."""
+    """Constrain ``cells`` to satisfy ``rules``."""
     for rule in rules:
         match rule:
             case Apart():
@@ -29,7 +29,7 @@ def add_rules(model: cp_model.CpModel, rules: Iterable[Rule], cells: Cells) -> N
 
 
 def total(terms: Iterable[Expr]) -> Expr:
-    """The sum; a number where all terms are."""
+    """Return the sum, as an int if all terms are ints."""
     listed = list(terms)
     numbers = [term for term in listed if isinstance(term, int)]
     return sum(numbers) if len(numbers) == len(listed) else cp_model.LinearExpr.sum(listed)
@@ -64,7 +64,7 @@ def _apart(model: cp_model.CpModel, rule: Apart, cells: Cells) -> None:
 
 
 def _together(model: cp_model.CpModel, rule: Together, cells: Cells) -> None:
-    """A domain with carriers has a selected pod that is none of them, or the one carrier that was the first."""
+    """A domain with carriers needs a selected pod that is not a carrier, or the first carrier placed."""
     first: dict[int, list[tuple[int, Expr]]] = {}
     if not any(level.running.any() for level in rule.levels):
         for t in sorted(rule.carriers & rule.selected):

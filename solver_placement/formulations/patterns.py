@@ -1,7 +1,6 @@
-"""The exact model over patterns: how many nodes of each class hold each maximal pattern.
+"""The exact model over patterns: the number of nodes of each class that hold each maximal pattern.
 
-Nodes are counted, not named, so the model has no symmetry at all. It exists where the maximal patterns can be listed;
-with surplus allowed, maximal patterns are all that is needed, for both objectives.
+This model has no symmetry. Surplus pods are allowed, so maximal patterns suffice for both objectives.
 """
 
 from __future__ import annotations
@@ -16,15 +15,15 @@ from solver_placement.engine import set_hint
 from solver_placement.formulations.cpsat import LinearExpr, add_gangs, demand_of, weight_of
 
 MAX_CLASSES = 500
-"""Pod classes of a node up to which its patterns are listed: each is a level of recursion."""
+"""The most pod classes for which a node's patterns are listed. Each is a level of recursion."""
 
 
 def maximal_patterns(problem: Problem, node: NodeClass, most: int) -> list[Pattern] | None:
-    """Every pattern of ``node`` to which no pod can be added; None when that takes more than ``most`` steps."""
+    """Return the maximal patterns of ``node``, or None if that takes more than ``most`` steps."""
     classes = [t for t, fit in enumerate(node.fits) if fit]
     if len(classes) > MAX_CLASSES:
         return None
-    # large pods first: the tree then narrows early
+    # Large pods first narrow the tree early.
     classes.sort(key=lambda t: (node.fits[t], problem.pods[t].request))
     by_device = any(node.devices)
     found: list[Pattern] = []
@@ -60,7 +59,7 @@ def maximal_patterns(problem: Problem, node: NodeClass, most: int) -> list[Patte
 
 
 def all_patterns(problem: Problem, most: int = 20_000) -> list[list[Pattern]] | None:
-    """Maximal patterns per node class, or None where there are too many to list."""
+    """Return the maximal patterns of each node class, or None if there are too many."""
     lists: list[list[Pattern]] = []
     for node in problem.nodes:
         patterns = maximal_patterns(problem, node, most)
@@ -72,7 +71,7 @@ def all_patterns(problem: Problem, most: int = 20_000) -> list[list[Pattern]] | 
 
 
 class PatternModel:
-    """``patterns[c]`` are the patterns that node class c may hold; with all maximal ones the model is exact."""
+    """A count for each of ``patterns[c]``. The model is exact if they include all maximal patterns."""
 
     def __init__(self, problem: Problem, patterns: Sequence[Sequence[Pattern]]) -> None:
         self.problem = problem
@@ -93,15 +92,15 @@ class PatternModel:
             self.model.add(LinearExpr.weighted_sum(variables, amounts) >= need)
 
     def weight(self) -> cp_model.LinearExprT:
-        """The weight of the admitted gangs."""
+        """Return the weight of the admitted gangs."""
         return weight_of(self.problem, self.gangs)
 
     def nodes_used(self) -> cp_model.LinearExprT:
-        """The number of nodes that hold a pattern."""
+        """Return the number of nodes in use."""
         return LinearExpr.sum([count for counts in self.counts for count in counts])
 
     def hint(self, packing: Packing) -> None:
-        """Each pattern of ``packing`` counts for the first listed pattern that covers it."""
+        """Hint ``packing``, replacing each pattern with the first listed one that covers it."""
         values = dict(zip(self.gangs, packing.gangs, strict=True))
         for here, counts, held in zip(self.patterns, self.counts, packing.nodes, strict=True):
             times = [0] * len(here)
@@ -113,7 +112,7 @@ class PatternModel:
         set_hint(self.model, values)
 
     def read(self, values: Sequence[int]) -> Packing:
-        """The packing of a solution, trimmed."""
+        """Convert a solution to a trimmed packing."""
         gangs = [values[v.index] for v in self.gangs]
         slots = [
             [dict(pattern) for pattern, count in zip(here, counts, strict=True) for _ in range(values[count.index])]

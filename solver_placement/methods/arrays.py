@@ -1,4 +1,4 @@
-"""A problem as arrays, for the methods that look at all classes at once."""
+"""A problem as NumPy arrays."""
 
 # float: copies of the counts for linear programs, which only guide
 from __future__ import annotations
@@ -15,12 +15,12 @@ from solver_placement.classes.problem import Packing, Pattern, Problem, packing_
 Ints = npt.NDArray[np.int64]
 Floats = npt.NDArray[np.float64]
 Column = tuple[int, Pattern]
-"""A node class, and what one of its nodes holds."""
+"""A node class and the pattern of one of its nodes."""
 
 
 @dataclass(frozen=True, slots=True)
 class Sparse:
-    """A matrix by its entries: ``value[i]`` is at ``row[i]``, ``column[i]``."""
+    """A sparse matrix in coordinate format."""
 
     row: Ints
     column: Ints
@@ -29,19 +29,19 @@ class Sparse:
 
     @staticmethod
     def of(columns: Sequence[Sequence[tuple[int, int]]], rows: int) -> Sparse:
-        """From the (row, value) pairs of each column."""
+        """Build a matrix from the (row, value) pairs of each column."""
         entries = np.fromiter(chain.from_iterable(chain.from_iterable(columns)), np.int64).reshape(-1, 2)
         column = np.repeat(np.arange(len(columns)), np.array([len(each) for each in columns], np.int64))
         return Sparse(entries[:, 0], column, entries[:, 1], (rows, len(columns)))
 
     def times(self, counts: Ints) -> Ints:
-        """The sum of ``counts[j]`` times column j, exactly."""
+        """Return the exact matrix-vector product."""
         total = np.zeros(self.shape[0], np.int64)
         np.add.at(total, self.row, self.value * counts[self.column])
         return total
 
     def priced(self, prices: Floats) -> Floats:
-        """What each column is worth at a price per row."""
+        """Return each column's value at the given row prices."""
         return np.bincount(self.column, self.value * prices[self.row], self.shape[1]).astype(np.float64)
 
 
@@ -63,20 +63,20 @@ class Arrays:
             for g, n in row.uses.items():
                 rows[g].append((i, n))
         self.uses = Sparse.of(rows, len(problem.limits))
-        # Linear programs have absolute tolerances: weights and limits are given to them in these units.
+        # Linear solvers have absolute tolerances, so weights and limits are scaled by these units.
         self.weight_unit = max(1.0, float(self.weights.max()) / 1000)
         self.limit_units = np.array([max([1, *map(abs, row.uses.values())]) for row in problem.limits], np.float64)
 
     def patterns(self, columns: Iterable[Column]) -> Sparse:
-        """Pod classes x ``columns``."""
+        """Return the matrix of pod classes by ``columns``."""
         return Sparse.of([pattern for _, pattern in columns], len(self.requests))
 
     def held(self, columns: Sequence[Column]) -> Ints:
-        """Pods of each class on one node for each of ``columns``."""
+        """Return the pods of each class in ``columns``."""
         return self.patterns(columns).times(np.ones(len(columns), np.int64))
 
     def packing(self, gangs: Ints, columns: Sequence[Column]) -> Packing:
-        """The packing of a proposal made on floats: gangs that lack pods or break a limit go, the lightest first."""
+        """Repair a rounded proposal by dropping gangs that lack pods or exceed a limit, lightest first."""
         slots: list[list[dict[int, int]]] = [[] for _ in self.nodes]
         taken = []
         for c, pattern in columns:
@@ -86,13 +86,13 @@ class Arrays:
         gangs = np.clip(gangs, 0, self.gangs)
         rules = ((self.needs, self.held(taken)), (self.uses, self.limits))
         while True:
-            guilty = np.concatenate([m.column[(m.times(gangs) > most)[m.row] & (m.value > 0)] for m, most in rules])
-            guilty = guilty[gangs[guilty] > 0]
-            if not len(guilty):
+            violating = np.concatenate([m.column[(m.times(gangs) > most)[m.row] & (m.value > 0)] for m, most in rules])
+            violating = violating[gangs[violating] > 0]
+            if not len(violating):
                 return self.problem.trim(packing_of(gangs.tolist(), slots))
-            gangs[guilty[self.weights[guilty].argmin()]] -= 1
+            gangs[violating[self.weights[violating].argmin()]] -= 1
 
 
 def columns_of(packing: Packing) -> list[Column]:
-    """One column for each node in use."""
+    """Return one column for each node in use."""
     return [(c, pattern) for c, patterns in enumerate(packing.nodes) for pattern in patterns]

@@ -1,8 +1,7 @@
-"""Bounds in seconds, at any size: pod classes against node classes, whole classes of nodes as one bin.
+"""Fast bounds from a relaxation that treats each node class as one bin.
 
-The relaxation forgets the walls between the nodes of a class; rounding cuts (Chvátal-Gomory: a row divided by
-capacity / q and rounded down, valid for every single node and so for their sum) bring part of them back. It never
-gives a placement.
+Chvátal-Gomory cuts recover some of the lost strength: a capacity row is divided by capacity / q and rounded down, which
+is valid for each node and so for their sum.
 """
 
 from __future__ import annotations
@@ -21,7 +20,7 @@ DIVISORS = (2, 3, 4, 5, 6, 7, 8)
 
 
 class Relaxation:
-    """Pods of each class on each class of nodes, as one count; the last row counts used nodes when asked for."""
+    """A CP-SAT model with one count for each pod class and node class."""
 
     def __init__(self, problem: Problem) -> None:
         self.problem = problem
@@ -45,7 +44,7 @@ class Relaxation:
             self.model.add(LinearExpr.sum(counts) == need)
 
     def hint(self, packing: Packing) -> None:
-        """A packing is a solution here: a run that stops early still has one, and with it a bound to be believed."""
+        """Hint ``packing``, so that a run that stops early still has a solution and a valid bound."""
         values = dict(zip(self.gangs, packing.gangs, strict=True))
         for count, here, patterns in zip(self.nodes, self.pods, packing.nodes, strict=True):
             values[count] = len(patterns)
@@ -57,7 +56,7 @@ class Relaxation:
 
 
 def _rows(problem: Problem, node: NodeClass) -> Iterator[tuple[dict[int, int], int]]:
-    """Rows that hold on each single node of the class: its capacities, and what rounding makes of them."""
+    """Yield the capacity rows and cuts that hold on each node of the class."""
     seen: set[tuple[tuple[tuple[int, int], ...], int]] = set()
     for r, free in enumerate(node.free):
         uses = {t: p.request[r] for t, p in enumerate(problem.pods) if node.fits[t] and p.request[r]}
@@ -75,7 +74,7 @@ def _rows(problem: Problem, node: NodeClass) -> Iterator[tuple[dict[int, int], i
 
 
 def weight_bound(problem: Problem, effort: Effort) -> int:
-    """No placement admits more weight than this."""
+    """Return an upper bound on the admitted weight."""
     trivial = problem.everything
     if not problem.gangs:
         return 0
@@ -87,7 +86,7 @@ def weight_bound(problem: Problem, effort: Effort) -> int:
 
 
 def nodes_bound(problem: Problem, packing: Packing, effort: Effort) -> int:
-    """No placement of at least the weight of ``packing`` uses fewer nodes than this."""
+    """Return a lower bound on the nodes needed for the weight of ``packing``."""
     weight = problem.weight(packing)
     if weight <= 0:
         return 0

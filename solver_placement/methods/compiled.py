@@ -1,4 +1,4 @@
-"""Kernels compiled by Numba. Only ``search`` imports this, so small inputs never pay for the compiler."""
+"""Numba compilation. Only ``search`` imports this, so small inputs never load the compiler."""
 
 from __future__ import annotations
 
@@ -18,8 +18,8 @@ def compiled(signature: str) -> Callable[[F], F]:
     def decorate(function: F) -> F:
         try:
             return cast(F, numba.njit(signature, nogil=True, error_model="numpy", cache=True)(function))
-        except Exception:  # noqa: BLE001 - a damaged pickle raises anything; a fault of the kernel comes again below
-            # Emptied, the cache is filled by the next process. A read-only or full one stays unused.
+        except Exception:  # noqa: BLE001 - a damaged cache can raise anything; a kernel error recurs below
+            # The next process refills the cache. A read-only or full cache stays unused.
             with suppress(RuntimeError, OSError):
                 FunctionCache(function).flush()  # type: ignore[no-untyped-call]
             return cast(F, numba.njit(signature, nogil=True, error_model="numpy")(function))

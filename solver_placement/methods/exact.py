@@ -1,4 +1,4 @@
-"""Two phases on one formulation: the most weight, then, with that weight kept, the fewest nodes."""
+"""Solve one exact formulation in two phases: maximise the weight, then minimise the nodes at that weight."""
 
 # float: seconds only
 from __future__ import annotations
@@ -12,28 +12,25 @@ from solver_placement.formulations.cpsat import Formulation
 
 @dataclass(frozen=True, slots=True)
 class Found:
-    """A packing with what is known about better ones: see ``answer.Solution`` for the two bounds."""
+    """A packing and its bounds, as defined in ``answer.Solution``."""
 
     packing: Packing
     bound: int
     nodes_bound: int
 
     def settled(self, problem: Problem, effort: Effort) -> bool:
-        """Whether the packing is as near to its bounds as ``effort`` asks."""
+        """Return whether both objectives are within the gap of ``effort``."""
         nodes = not effort.fewest_nodes or effort.reached(self.packing.nodes_used(), self.nodes_bound)
         return nodes and effort.reached(problem.weight(self.packing), self.bound)
 
 
 def node_variables(problem: Problem) -> int:
-    """How many counts of pod classes on single nodes there are: the size of the model over nodes."""
+    """Return the number of variables in the model over single nodes."""
     return sum(node.count * (len(node.fits) - node.fits.count(0)) for node in problem.nodes)
 
 
 def two_phases(problem: Problem, formulation: Formulation, start: Found, effort: Effort) -> Found:
-    """Improve ``start`` by ``formulation``, which must be exact, until both phases are proven or the effort is spent.
-
-    Three quarters of the time may go to the weight.
-    """
+    """Improve ``start`` with an exact ``formulation`` until both phases are proven or the budget is spent."""
     best, bound = start.packing, start.bound
     weight = formulation.weight()
     effort.watch.tell(problem.weight(best), bound)
@@ -47,7 +44,7 @@ def two_phases(problem: Problem, formulation: Formulation, start: Found, effort:
             bound = min(bound, first.bound)
         if first.values:
             best = better(problem, formulation.read(first.values), best)
-    # a bound on nodes for at least some weight is one for any greater weight too
+    # A node bound for some weight also holds for any greater weight.
     kept, fewest = problem.weight(best), start.nodes_bound
     if not effort.fewest_nodes or effort.reached(best.nodes_used(), fewest):
         return Found(best, bound, fewest)

@@ -1,9 +1,4 @@
-"""A first answer in a moment: gangs in several orders, each placed first-fit or not at all.
-
-It is the start and the floor of the exact methods, and a method of its own. Orders: most weight for the scarcest
-resource first; largest pods first (first-fit decreasing, which packs well where everything fits); most weight
-first; fewest pods first.
-"""
+"""First-fit placement in several gang orders. The best result is the starting point of the other methods."""
 
 # float: shares order the gangs; what fits is decided on integers
 from __future__ import annotations
@@ -19,11 +14,11 @@ from solver_placement.classes.problem import Packing, Pattern, Problem, better, 
 Amounts = npt.NDArray[np.int64]
 
 CHUNK = 256
-"""Nodes looked at in one go."""
+"""Nodes scanned in one vector operation."""
 
 
 class Bins:
-    """Every node's free capacity as one matrix (nodes x resources), and what was put on each node."""
+    """The free capacity and the pods of every node. A slot is the index of one node."""
 
     def __init__(self, problem: Problem) -> None:
         self.problem = problem
@@ -38,7 +33,7 @@ class Bins:
         self._most: dict[int, int] = {}
 
     def _put(self, s: int, t: int, k: int) -> None:
-        """``k`` more pods of class ``t`` on slot ``s``; fewer where ``k`` is negative."""
+        """Add ``k`` pods of class ``t`` to slot ``s``. A negative ``k`` removes pods."""
         self.free[s] -= self.requests[t] * k
         if k > 0:
             self.devices.take(s, t, k)
@@ -47,7 +42,7 @@ class Bins:
         self.held[s][t] = self.held[s].get(t, 0) + k
 
     def place(self, pods: Pattern) -> bool:
-        """Put all of ``pods`` on the first nodes that take them, large pods first; or change nothing."""
+        """Place all of ``pods`` first-fit, large pods first, or change nothing."""
         undo: list[tuple[int, int, int]] = []
         for t, count in sorted(pods, key=lambda tk: self.problem.pods[tk[0]].request, reverse=True):
             taken = self._first_fit(t, count, settled=not undo)
@@ -61,9 +56,9 @@ class Bins:
         return True
 
     def _first_fit(self, t: int, count: int, settled: bool) -> list[tuple[int, int]] | None:
-        """(slot, pods) for ``count`` pods of class ``t``; None where they do not fit.
+        """Return pairs of slot and count for ``count`` pods of class ``t``, or None if they do not fit.
 
-        Where nothing on the nodes is about to be taken back (``settled``), what is found full is not looked at again.
+        ``settled`` means that no placement can be undone, so full nodes can be skipped from now on.
         """
         if count > self._most.get(t, count):
             return None
@@ -91,7 +86,7 @@ class Bins:
         return None
 
     def packing(self, gangs: list[int]) -> Packing:
-        """The answer so far."""
+        """Return the current packing."""
         slots: list[list[dict[int, int]]] = [[] for _ in self.problem.nodes]
         for c, held in zip(self.slots, self.held, strict=True):
             slots[c].append(held)
@@ -99,7 +94,7 @@ class Bins:
 
 
 class FirstFit:
-    """Gangs one after the other, each as often as it fits under the queue rows and on the nodes."""
+    """Admits gangs in order while they fit the limits and the nodes."""
 
     def __init__(self, problem: Problem) -> None:
         self.problem = problem
@@ -112,7 +107,7 @@ class FirstFit:
                 self._rows[g].append((i, n))
 
     def admit(self, order: Sequence[int], most: Sequence[int]) -> None:
-        """Bring each gang class of ``order`` up to ``most[g]`` gangs, or as near as it gets."""
+        """Admit up to ``most[g]`` gangs of each class in ``order``."""
         for g in order:
             while self.gangs[g] < most[g]:
                 if any(self._room[i] < n for i, n in self._rows[g]) or not self.bins.place(self.problem.gangs[g].pods):
@@ -122,12 +117,12 @@ class FirstFit:
                     self._room[i] -= n
 
     def packing(self) -> Packing:
-        """The answer so far."""
+        """Return the current packing."""
         return self.bins.packing(self.gangs)
 
 
 def greedy_start(problem: Problem) -> Packing:
-    """The best of the orders, by weight, then by fewest nodes."""
+    """Return the best first-fit packing over all orders."""
     best = problem.empty()
     for order in orders(problem):
         fit = FirstFit(problem)
@@ -137,10 +132,7 @@ def greedy_start(problem: Problem) -> Packing:
 
 
 def orders(problem: Problem) -> list[list[int]]:
-    """Gang classes by weight per share, by the share of one pod, by weight, and by fewest pods.
-
-    A share is the largest of any resource. Shares are scores that order; nothing is decided on them.
-    """
+    """Return the gang classes by weight per dominant share, by largest pod, by weight, and by fewest pods."""
     supply = [sum(n.free[r] * n.count for n in problem.nodes) for r in range(len(problem.resources))]
 
     def share(used: Sequence[int]) -> float:

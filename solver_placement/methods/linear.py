@@ -1,4 +1,4 @@
-"""A linear program in HiGHS that grows and is solved again from its last basis. Its answers only guide."""
+"""An incremental HiGHS linear program, re-solved from its last basis. Its results only guide the search."""
 
 # float: linear programs; bounds and packings are derived from them on integers elsewhere
 from __future__ import annotations
@@ -16,7 +16,7 @@ Entries = tuple[Ints, Ints, Floats | Ints]
 
 
 class Program:
-    """Maximise subject to rows of at most ``limits``. ``work`` grows with the effort spent, the same in every run."""
+    """A maximisation with rows of at most ``limits``. ``work`` is a deterministic measure of effort."""
 
     def __init__(self, limits: Floats, **options: str | int | float | bool) -> None:
         self._highs: Any = highspy.Highs()  # type: ignore[no-untyped-call]
@@ -42,7 +42,7 @@ class Program:
         assert status != highspy.HighsStatus.kError
 
     def remove(self, variables: Ints) -> None:
-        """Delete ``variables``, ascending; later ones move up."""
+        """Delete ``variables``, given in ascending order. Later variables are renumbered."""
         self._highs.deleteCols(len(variables), variables)
 
     def bound(self, variables: Ints, lower: Floats | Ints, upper: Floats | Ints) -> None:
@@ -50,7 +50,7 @@ class Program:
         self._highs.changeColsBounds(len(variables), variables, lower, upper)
 
     def solve(self, effort: Effort) -> bool:
-        """Whether an optimum was found; ``value`` is then its objective."""
+        """Return whether an optimum was found. ``value`` is then its objective."""
         if effort.left() <= 0:
             return False
         self.set(time_limit=self._highs.getRunTime() + effort.left())
@@ -61,9 +61,9 @@ class Program:
         return bool(self._highs.getModelStatus() == highspy.HighsModelStatus.kOptimal)
 
     def solve_whole(self, nodes: int, least: float, effort: Effort) -> bool:
-        """Whether an integer solution above ``least`` was found within ``nodes`` tree nodes."""
+        """Return whether an integer solution above ``least`` was found within ``nodes`` tree nodes."""
 
-        def look(event: Any) -> None:
+        def check_deadline(event: Any) -> None:
             if effort.left() <= 0:
                 event.interrupt()
 
@@ -72,7 +72,7 @@ class Program:
         self._highs.changeColsIntegrality(len(variables), variables, np.ones(len(variables), np.uint8))
         self.set(presolve="on", simplex_strategy=1, mip_max_nodes=nodes, mip_rel_gap=0.0, time_limit=effort.left())
         self.set(objective_bound=-least, mip_pscost_minreliable=0, mip_allow_restart=False)
-        self._highs.cbMipInterrupt.subscribe(look)
+        self._highs.cbMipInterrupt.subscribe(check_deadline)
         self._highs.run()
         info = self._highs.getInfo()
         self.value = info.objective_function_value
@@ -80,9 +80,9 @@ class Program:
         return bool(info.primal_solution_status == highspy.kSolutionStatusFeasible and self.value >= least)
 
     def primal(self) -> Floats:
-        """The value of each variable."""
+        """Return the value of each variable."""
         return np.array(self._highs.getSolution().col_value)
 
     def dual(self) -> Floats:
-        """The price of each row, at least 0."""
+        """Return the nonnegative price of each row."""
         return np.array(self._highs.getSolution().row_dual).clip(0)

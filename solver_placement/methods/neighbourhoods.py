@@ -1,6 +1,6 @@
-"""Which nodes to empty and fill anew, while the others keep their pods."""
+"""Choose the nodes that a neighbourhood search step empties and refills."""
 
-# float: chances only
+# float: probabilities only
 from __future__ import annotations
 
 from collections.abc import Sequence
@@ -12,7 +12,7 @@ from solver_placement.methods.arrays import Arrays, Column, Floats
 
 
 def every_node(arrays: Arrays, used: Sequence[Column]) -> list[Column]:
-    """``used``, and an empty column for each other node."""
+    """Return ``used`` and an empty column for each idle node."""
     idle = arrays.nodes - np.bincount(np.array([c for c, _ in used], np.int64), minlength=len(arrays.nodes))
     return [*used, *((c, ()) for c in np.repeat(np.arange(len(idle)), idle).tolist())]
 
@@ -20,10 +20,10 @@ def every_node(arrays: Arrays, used: Sequence[Column]) -> list[Column]:
 def split(
     arrays: Arrays, nodes: Sequence[Column], losses: Floats, size: int, chance: np.random.Generator
 ) -> tuple[list[Column], list[Column]]:
-    """About ``size`` of ``nodes`` to empty, and the others.
+    """Split ``nodes`` into about ``size`` to empty, and the rest.
 
-    Nodes are drawn at random, those with high ``losses`` (worth that their pods leave unused) more often. Under
-    required topology a node brings its domain along, since a gang can leave or enter a domain only as a whole.
+    Nodes with high ``losses`` (unused value) are drawn more often. With required topology, a node's whole domain is
+    chosen, because a gang can only enter or leave a domain as a whole.
     """
     losses = losses.clip(0)
     odds = 1 + losses / max(losses.mean(), 1e-6)

@@ -1,8 +1,8 @@
-"""One phase of the search: steps that raise the score or lower its bound, until the two meet.
+"""One phase of the search: raise the score and lower its bound until they meet.
 
-No one kind of step is best on all inputs, so they take turns: next is the kind that has had the least work, and work
-that brought progress counts less. Work is counted (pivots, tree nodes), never timed, so the same seed takes the same
-steps on a fast machine and on a slow one. The clock only says when to stop.
+No kind of step is best on all inputs, so the kind with the least work so far goes next. Work that made progress counts
+less. Work is counted in pivots and tree nodes, so a seed takes the same steps on any machine. The clock only ends the
+search.
 """
 
 # float: prices, work and seconds; bounds are computed, and packings checked, on integers
@@ -33,16 +33,16 @@ SECOND = 50_000_000
 """Work that takes about a second."""
 
 MAX_ROWS = 1_500
-"""Pod classes beyond which the master of the whole cluster is so slow that neighbourhoods go first."""
+"""Above this many pod classes the full master is slow, so neighbourhood steps go first."""
 
 MAX_NODE_VARIABLES = 40_000
-"""Counts of pods on nodes up to which CP-SAT gets turns on the exact model."""
+"""The largest node model that CP-SAT gets turns on."""
 
 
 class Phase:
-    """The search for the most weight or, with ``at_least`` a weight, for the fewest nodes.
+    """Maximises the weight or, if ``at_least`` is set, minimises the nodes needed for that weight.
 
-    ``best`` is the best packing so far, which may lack that weight. ``bound`` bounds the score (see ``prices``).
+    ``best`` is the best packing so far, which may be below that weight. ``bound`` bounds the score (see ``prices``).
     """
 
     def __init__(self, problem: Problem, at_least: int | None, best: Packing, effort: Effort) -> None:
@@ -54,7 +54,7 @@ class Phase:
         self.master = Master(self.pricing, at_least)
         self.master.proven = proven
         self._admissions = Admissions(self.master)
-        self._chance = np.random.default_rng(abs(effort.seed))
+        self._rng = np.random.default_rng(abs(effort.seed))
         self._size = 24.0
         self._turns: dict[Callable[[], None], int] = {}
         late = len(self.problem.pods) ** 2 * 50 if len(self.problem.pods) > MAX_ROWS else 0
@@ -74,16 +74,14 @@ class Phase:
 
     @property
     def score(self) -> float:
-        """The score of ``best``."""
         return score(self.problem, self.best, self.at_least)
 
     @property
     def work(self) -> int:
-        """The work done so far."""
         return self.pricing.work
 
     def goes_on(self) -> bool:
-        """Whether there is reason and effort for another step. Whoever watches is told where the phase stands."""
+        """Report progress, and return whether to take another step."""
         effort = self.effort
         if self.at_least is None:
             effort.watch.tell(int(self.score), self.bound)
@@ -99,7 +97,7 @@ class Phase:
         return list(self._spent)
 
     def step(self, kind: Callable[[], None] | None = None) -> None:
-        """Take a step of one of the ``kinds``, by default the one whose turn it is."""
+        """Take one step of ``kind``, by default of the kind whose turn it is."""
         kind = kind or min(self._spent, key=self._spent.__getitem__)
         work, before = self.pricing.work, (self.score, self.bound)
         self._turns[kind] = self._turns.get(kind, 0) + 1
@@ -109,14 +107,14 @@ class Phase:
         self._spent[kind] += work if (self.score, self.bound) == before and kind != self.generate else work / 3
 
     def offer(self, packing: Packing) -> None:
-        """Keep ``packing`` unless it is worse: moving among equals gives later neighbourhoods something new."""
+        """Keep ``packing`` unless it is worse. Accepting ties varies later neighbourhoods."""
         if self.at_least is not None:
             self.best = better(self.problem, packing, self.best)
         elif self.problem.weight(packing) >= self.score:
             self.best = packing
 
     def generate(self) -> None:
-        """Column generation on the whole cluster, for the bound and for the prices that guide all else."""
+        """Run column generation on the whole cluster, for the bound and the prices that guide other steps."""
         master, turn = self.master, self._turns[self.generate]
         end = self.pricing.work + turn * 2 * SECOND
         if not master.columns:
@@ -133,13 +131,13 @@ class Phase:
             self._spent[self.generate] = math.inf
 
     def round_off(self) -> None:
-        """Make the gangs of the linear solution whole, keep most of its whole nodes, and dive for the others."""
-        values = dive(self.master, self.score + 1, self._chance, self.effort, gangs_only=True)
+        """Round the gangs of the linear solution, keep most of its integral nodes, and dive for the rest."""
+        values = dive(self.master, self.score + 1, self._rng, self.effort, gangs_only=True)
         if values is not None:
             self._complete(values)
 
     def whole_gangs(self) -> None:
-        """One round of ``admissions``: a sharper bound, a new cut, or a start for a dive."""
+        """Run one round of ``admissions``, for a tighter bound, a new cut or a start for a dive."""
         effort = self._reseeded(0.05 * self._turns[self.whole_gangs])
         self.bound, chosen = self._admissions.choose(int(self.score), self.bound, effort)
         self._count(chosen, len(self.problem.gangs))
@@ -147,12 +145,12 @@ class Phase:
             self._complete(values)
 
     def fewer_nodes(self) -> None:
-        """Search for the weight anew, on the nodes that the linear solution uses.
+        """Maximise the weight again on only the nodes that the linear solution uses.
 
-        Where that weight was hard to reach, a dive for few nodes misses it narrowly; the first phase can make that up.
+        If the weight was hard to reach, a dive for fewer nodes narrowly misses it. A first phase can recover it.
         """
         master, problem = self.master, self.problem
-        values = dive(master, self.score + 1, self._chance, self.effort, gangs_only=True)
+        values = dive(master, self.score + 1, self._rng, self.effort, gangs_only=True)
         if values is None or self.at_least is None or not master.columns:
             return
         used = np.bincount([c for c, _ in master.columns], values[master.first :], len(problem.nodes))
@@ -170,7 +168,7 @@ class Phase:
         self.offer(inner.best)
 
     def refill(self) -> None:
-        """Empty some nodes and dive for them. Neighbourhoods grow while their linear program promises nothing."""
+        """Empty some nodes and dive for them. Neighbourhoods grow while their relaxation shows no gain."""
         before, part = self.score, self._neighbourhood()
         promising = part.value + WHOLE >= before + 1
         self._dive(part)
@@ -178,7 +176,7 @@ class Phase:
             self._size = min(max(self._size * (0.97 if promising else 1.1), 12), 400)
 
     def integer_master(self) -> None:
-        """Empty some nodes, and let HiGHS choose whole gangs and whole patterns for them. It proves nothing."""
+        """Empty some nodes and solve their master as an integer program. This gives no bound."""
         part = self._neighbourhood()
         if part.value + WHOLE >= self.score + 1:
             self._dive(part)
@@ -186,7 +184,7 @@ class Phase:
                 self.offer(part.packing(values))
 
     def exact(self) -> None:
-        """CP-SAT on the exact model of all nodes, twice as long each turn: it can prove what prices cannot."""
+        """Run CP-SAT on the exact model, twice as long each turn. It can prove bounds that prices cannot."""
         patterns = all_patterns(self.problem)
         model = NodeModel(self.problem) if patterns is None else PatternModel(self.problem, patterns)
         goal = model.weight() if self.at_least is None else -model.nodes_used()
@@ -209,7 +207,7 @@ class Phase:
         return self.master.proven
 
     def _reseeded(self, patience: float = 0.0) -> Effort:
-        return replace(self.effort, workers=1, patience=patience, seed=int(self._chance.integers(2**31)))
+        return replace(self.effort, workers=1, patience=patience, seed=int(self._rng.integers(2**31)))
 
     def _count(self, found: Run, variables: int) -> None:
         self.pricing.work += int(2 * found.work * SECOND) + 3000 * variables
@@ -217,7 +215,7 @@ class Phase:
     def _complete(self, values: Floats) -> None:
         """Dive from ``values`` of the master's variables."""
         master, whole = self.master, self.master.used(values)
-        order = self._chance.permutation(len(whole))[int(self._size * self._chance.random()) :]
+        order = self._rng.permutation(len(whole))[int(self._size * self._rng.random()) :]
         support = itertools.compress(master.columns, values[master.first :] > WHOLE)
         gangs = master.packing(values).gangs
         self._dive(self._part([whole[i] for i in order], gangs, list(support)))
@@ -227,12 +225,12 @@ class Phase:
         losses = self.master.losses(self._prices, nodes)
         if self.at_least is not None:
             losses -= [not pattern for _, pattern in nodes]  # an idle node costs nothing
-        size = int(self._size * self._chance.uniform(0.7, 2))
-        emptied, kept = split(self.arrays, nodes, losses, size, self._chance)
+        size = int(self._size * self._rng.uniform(0.7, 2))
+        emptied, kept = split(self.arrays, nodes, losses, size, self._rng)
         return self._part(kept, self.best.gangs, [each for each in emptied if each[1]])
 
     def _part(self, kept: Sequence[Column], gangs: Sequence[int], columns: Sequence[Column]) -> Master:
-        """The solved master of the nodes that are not ``kept``, starting from ``columns``."""
+        """Solve the master of the nodes that are not ``kept``, starting from ``columns``."""
         part, end = Master(self.pricing, self.at_least, kept, gangs), self.pricing.work + SECOND
 
         def enough(value: float, bound: float) -> bool:
@@ -244,5 +242,5 @@ class Phase:
         return part
 
     def _dive(self, part: Master) -> None:
-        if (values := dive(part, self.score, self._chance, self.effort)) is not None:
+        if (values := dive(part, self.score, self._rng, self.effort)) is not None:
             self.offer(part.packing(values))

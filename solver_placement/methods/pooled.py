@@ -1,8 +1,7 @@
-"""The instant relaxation: all nodes as one pool of resources, in a linear program of a few rows.
+"""A fast relaxation that pools the resources of all nodes in a small linear program.
 
-Devices stay single in the pool: what one of them holds is a path from empty to full, an arc for each share (the
-arc-flow model of bin packing, Valério de Carvalho 1999). Only the prices are taken from the program. What a node is
-worth at them is computed here, so they are proven whatever the program did.
+Devices stay separate, in the arc-flow model of bin packing (Valério de Carvalho 1999). Only the prices come from the
+program. Node values are recomputed here, so the bound is valid whatever the linear solver returns.
 """
 
 # float: prices; ``prices.bound_at`` rounds them to the safe side
@@ -17,10 +16,10 @@ from solver_placement.methods.linear import Entries, Program
 from solver_placement.methods.prices import Prices, bound_at
 
 MAX_ARCS = 30_000
-"""Beyond this, devices count by their sum only."""
+"""Above this many arcs, devices count only by their sum."""
 
 ROUNDING = 1 + 1e-9
-"""Covers the rounding of sums of floats in what a node is worth."""
+"""Covers floating-point error in a node's value."""
 
 
 class _Devices:
@@ -36,14 +35,14 @@ class _Devices:
         self.end = first + len(self.shares) + size + 1
 
     def add_arcs(self, program: Program) -> None:
-        """An arc takes a device from one level to a higher one, and provides the share between them."""
+        """Add an arc for each share and fill level of a device."""
         share, level = (self.shares[:, None] + np.arange(self.size) <= self.size).nonzero()
         arcs, ones, start = np.arange(len(share)), np.ones(len(share)), self.first + len(self.shares) + level
         entries = (self.first + share, arcs, -ones), (start, arcs, ones), (start + self.shares[share], arcs, -ones)
         program.add(0 * ones, np.inf * ones, *entries)
 
     def priced(self, dual: Floats) -> tuple[Floats, Floats]:
-        """What each pod class pays for devices, and the most that those of each node class can earn."""
+        """Return the device cost of each pod class, and the maximum device value of each node class."""
         prices, best = dual[self.first : self.first + len(self.shares)], np.zeros(self.size + 1)
         for level in range(1, self.size + 1):
             fit = self.shares <= level
@@ -52,7 +51,7 @@ class _Devices:
 
 
 def _devices(arrays: Arrays, first: int) -> list[_Devices]:
-    """Of the resources that every node that has them hands out by device."""
+    """Return the devices of each resource that all nodes allocate by device."""
     found: list[_Devices] = []
     for r in range(arrays.free.shape[1]):
         each = [node.devices[r] for node in arrays.problem.nodes if node.free[r]]
@@ -64,7 +63,7 @@ def _devices(arrays: Arrays, first: int) -> list[_Devices]:
 
 
 def pooled(arrays: Arrays, at_least: int | None, effort: Effort) -> Prices:
-    """Proven prices for the most weight, or the fewest nodes for ``at_least`` a weight. All 0 without the time."""
+    """Return proven prices for the phase given by ``at_least``. They are all 0 if the time runs out."""
     free = np.minimum(arrays.free, arrays.fits.astype(np.float64) @ arrays.requests)
     units = free.max(axis=0).clip(1)
     free, requests, uses = free / units, arrays.requests / units, arrays.uses
@@ -95,7 +94,7 @@ def pooled(arrays: Arrays, at_least: int | None, effort: Effort) -> Prices:
 
 
 def pooled_bounds(problem: Problem, weight: int, effort: Effort) -> tuple[int, int]:
-    """No packing has more weight than the first, and none of at least ``weight`` fewer nodes than the second."""
+    """Return an upper bound on the weight, and a lower bound on the nodes needed for ``weight``."""
     arrays = Arrays(problem)
     most, fewest = (bound_at(problem, pooled(arrays, each, effort), each) for each in (None, weight))
     return min(most, problem.everything), max(-fewest, 0)

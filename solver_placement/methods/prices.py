@@ -1,9 +1,9 @@
-"""Prices, and the Lagrangian bound that they prove.
+"""Prices and their Lagrangian bound.
 
-Any prices that are not negative give a bound, good ones a sharp one (Farley 1990). They come from linear programs on
-floats; the bound is computed from them on integers, so no tolerance of a linear solver is in it.
+Any nonnegative prices give a bound (Farley 1990). They come from floating-point linear programs, but the bound is
+computed on integers, so it does not depend on solver tolerances.
 
-Both phases maximise a *score*: the weight, or, where ``at_least`` a weight is demanded, minus the nodes in use.
+Both phases maximise a *score*: the weight or, if a weight of ``at_least`` is required, minus the nodes in use.
 """
 
 # float: prices; they are rounded to the safe side before a bound is computed
@@ -16,14 +16,14 @@ from solver_placement.classes.problem import Packing, Problem
 from solver_placement.methods.arrays import Arrays, Floats
 
 SCALE = 1 << 80
-"""Prices are rounded to multiples of 1 / SCALE. A power of two: multiplying a float by it is exact."""
+"""Prices are rounded to multiples of 1 / SCALE. It is a power of two, so scaling a float is exact."""
 
 
 @dataclass(frozen=True, slots=True)
 class Prices:
-    """Per pod class, per limit, and per unit of weight (1 in the first phase).
+    """Prices by pod class, by limit, and per unit of weight (1 in the first phase).
 
-    ``nodes[c]`` is what a node of class c is worth. The prices are *proven* if no pattern of it is worth more.
+    ``nodes[c]`` is the value of a node of class c. The prices are *proven* if no pattern is worth more than its node.
     """
 
     pods: Floats
@@ -32,7 +32,7 @@ class Prices:
     nodes: Floats
 
     def towards(self, other: Prices, share: float) -> Prices:
-        """The prices ``share`` of the way to ``other``."""
+        """Interpolate towards ``other`` by the fraction ``share``."""
         return Prices(
             self.pods + share * (other.pods - self.pods),
             self.limits + share * (other.limits - self.limits),
@@ -41,18 +41,18 @@ class Prices:
         )
 
     def gains(self, arrays: Arrays) -> Floats:
-        """What one gang of each class is worth beyond what it pays."""
+        """Return the reduced profit of one gang of each class."""
         return self.weight * arrays.weights - arrays.needs.priced(self.pods) - arrays.uses.priced(self.limits)
 
 
 def score(problem: Problem, packing: Packing, at_least: int | None) -> float:
-    """The score of ``packing``; minus infinity where it lacks the weight demanded."""
+    """Return the score of ``packing``, or minus infinity if it is below the required weight."""
     weight = problem.weight(packing)
     return weight if at_least is None else -packing.nodes_used() if weight >= at_least else -math.inf
 
 
 def lagrangian(problem: Problem, proven: Prices, at_least: int | None) -> tuple[int, list[int]]:
-    """A bound on the score of any packing, and the gain of each gang class in it, both times ``SCALE``."""
+    """Return an upper bound on the score, and the reduced profit of each gang class, both times ``SCALE``."""
     pods = [int(price * SCALE) for price in proven.pods.tolist()]
     per_weight, per_node = (SCALE, 0) if at_least is None else (int(proven.weight * SCALE), SCALE)
     gains = [gang.weight * per_weight - sum(k * pods[t] for t, k in gang.pods) for gang in problem.gangs]
@@ -69,5 +69,5 @@ def lagrangian(problem: Problem, proven: Prices, at_least: int | None) -> tuple[
 
 
 def bound_at(problem: Problem, proven: Prices, at_least: int | None) -> int:
-    """No packing has a higher score."""
+    """Return an upper bound on the score."""
     return lagrangian(problem, proven, at_least)[0] // SCALE

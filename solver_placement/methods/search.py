@@ -1,4 +1,4 @@
-"""Large inputs: the pooled relaxation for a bound at once, then a ``Phase`` for the weight and one for the nodes."""
+"""The search for large inputs: one ``Phase`` for the weight, then one for the nodes."""
 
 # float: seconds only
 from __future__ import annotations
@@ -12,14 +12,14 @@ from solver_placement.methods.exact import Found
 
 
 def search(problem: Problem, best: Packing, effort: Effort) -> Found:
-    """The most weight, then the fewest nodes, from the start ``best``."""
+    """Search from the packing ``best``."""
     return search_on(problem, Found(best, problem.everything, 0), effort)
 
 
 def search_on(problem: Problem, known: Found, effort: Effort) -> Found:
-    """Improve the packing and the bounds of ``known``. Three quarters of the time may go to the weight.
+    """Improve the packing and the bounds of ``known``.
 
-    Loading the kernels is not counted against the deadline: the first run on a machine compiles them, for seconds.
+    Loading the kernels does not count against the deadline, because the first run spends seconds compiling them.
     """
     if known.settled(problem, effort) or effort.left() <= 0:
         return known
@@ -36,7 +36,7 @@ def search_on(problem: Problem, known: Found, effort: Effort) -> Found:
     second: Phase | None = None
     while first.goes_on():
         first.step()
-        # Where everything may fit, the prices of the weight are all 0. Those of the fewest nodes still guide.
+        # If everything may fit, the weight prices are all 0, but the prices for fewest nodes still guide.
         while first.bound == everything and first.goes_on() and (second is None or second.work < 3 * first.work):
             second = second or Phase(problem, everything, first.best, first.effort)
             second.offer(first.best)
@@ -44,7 +44,7 @@ def search_on(problem: Problem, known: Found, effort: Effort) -> Found:
             first.offer(second.best)
     best, fewest = first.best, known.nodes_bound
     while effort.fewest_nodes and effort.left() > 0:
-        # fewer nodes may come with more weight, which is then the weight to keep
+        # A packing with fewer nodes may also have more weight, which must then be kept.
         if second is None or second.at_least != problem.weight(best):
             second = Phase(problem, problem.weight(best), best, effort)
         second.effort, second.bound = effort, min(second.bound, -fewest)

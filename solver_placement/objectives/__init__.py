@@ -1,1 +1,1 @@
-"""What may be optimised: each objective as phases, which a packing has a value of and a model an expression for."""
+"""The objectives. Each consists of phases, with a value on a packing and an expression in a model."""

@@ -1,8 +1,8 @@
-"""FGD's fragmentation as an objective: the idle GPU that a pod of the workload could not use, summed over those pods.
+"""FGD's fragmentation: the idle GPU that a pod of the workload cannot use, summed over those pods.
 
-It is the metric of ``reference.placement_metrics`` times the number of pods, so an integer. What a node contributes is
-no linear function of its pods, so it is exact on patterns only. In bins it is bounded from below: whoever cannot use a
-node while it is empty cannot use what is idle on it later.
+This is the metric of ``reference.placement_metrics`` times the number of pods, so it is an integer. It is not linear in
+a node's pods, so it is exact only on patterns. Bins give a lower bound: a pod that cannot use an empty node cannot use
+its idle GPU later either.
 """
 
 from __future__ import annotations
@@ -22,11 +22,11 @@ from solver_placement.formulations.neighbour_rows import Expr, total
 from solver_placement.objectives.goals import OverNodes
 
 MAX_DEVICES = 4096
-"""GPUs of one node."""
+"""The most GPUs on one node."""
 
 
 class Fragmentation(OverNodes):
-    """In thousandths of a GPU times pods; a node that is not launched has none. Raises ProblemTooLarge."""
+    """Measured in thousandths of a GPU times pods. Unlaunched nodes count 0. Raises ProblemTooLarge."""
 
     needs_patterns = True
 
@@ -59,7 +59,7 @@ class Fragmentation(OverNodes):
         return [max(amounts.get(name, LARGEST if name == PODS else 0), 0) for name in self._others]
 
     def _on_devices(self, capacity: int, held: tuple[int, ...]) -> tuple[int, list[int]]:
-        """What is idle, and what of it each class of the workload cannot use, as far as devices go."""
+        """Return the idle amount, and the part that each workload class cannot use."""
         devices = Devices(capacity)
         for amount in held:
             devices.take(min(amount, sum(devices.free)))
@@ -67,7 +67,7 @@ class Fragmentation(OverNodes):
         return sum(devices.free), [lost[asked] for asked in self._wanted]
 
     def _able(self, node: Node, pattern: Pattern) -> Mask:
-        """The classes of the workload that ask for GPU, and find all else on the node."""
+        """Return the workload classes that request a GPU and whose other requests fit the node."""
         if node.name not in self._admitted:
             admits = np.array([node.admits(pod.constraints) for pod in self._workload], np.bool_)
             self._admitted[node.name] = admits & (np.array(self._wanted) > 0)
@@ -88,7 +88,7 @@ class Fragmentation(OverNodes):
 
     def of_bins(self, layout: Layout) -> Expr:
         question, terms = self.question, list[Expr]()
-        # where pods move to is not seen in a pool: they may fill what is idle anywhere
+        # A pool does not show where pods move, so they may fill any idle GPU.
         for each in () if question.moving else layout.bins:
             idle, never = list[Expr](), list[int]()
             for c, count in each.nodes.items():

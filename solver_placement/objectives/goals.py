@@ -1,4 +1,4 @@
-"""What one phase of an objective is, and the two plain kinds: a sum over admitted gangs, and a sum over nodes."""
+"""The interface of an objective phase, and its two basic kinds: sums over gangs and sums over nodes."""
 
 # float: urgency only orders gangs
 from __future__ import annotations
@@ -16,28 +16,28 @@ from solver_placement.formulations.layouts import Bin, Layout, census
 from solver_placement.formulations.neighbour_rows import Expr, total
 
 MAX_CUTS, MAX_ON_A_NODE = 12, 256
-"""Pod classes of a node, and pods of one, up to which cuts on moves are worth their time."""
+"""The most pod classes on a node, and pods of one class, for which cuts on moves are added."""
 
 
 class Goal(ABC):
-    """One phase. ``sign`` is 1 where more is better, else -1; no packing is better than ``limit``, none is below 0."""
+    """One phase. ``sign`` is 1 to maximise and -1 to minimise. ``limit`` is a trivial bound. Values are nonnegative."""
 
     needs_patterns = False
-    """Whether ``express`` is only a bound where nodes are bins."""
+    """Whether ``express`` is exact only on patterns, and a bound on bins."""
 
     def __init__(self, name: str, sign: int, limit: int) -> None:
         self.name, self.sign, self.limit = name, sign, limit
 
     @abstractmethod
     def value(self, packing: Packing) -> int:
-        """What ``packing`` comes to."""
+        """Return the value of ``packing``."""
 
     @abstractmethod
     def express(self, layout: Layout) -> Expr:
-        """The same in a model: an expression that can be made as good as the value."""
+        """Return a model expression whose best value equals ``value``."""
 
     def urgency(self, g: int, size: float, gangs: Numbers) -> float:
-        """For the greedy: the lower, the sooner a gang of class ``g`` and of that size, with ``gangs`` admitted."""
+        """Return the greedy's sort key for a gang of class ``g``, given the admitted ``gangs``. Lower goes first."""
         return 0.0
 
 
@@ -59,7 +59,7 @@ class OverGangs(Goal):
 
 
 class OverNodes(Goal):
-    """Each node costs something for what it holds; ``limit`` is the cost of the nodes that are in no class."""
+    """A sum of node costs. ``limit`` is the cost of the nodes that are in no class."""
 
     def __init__(self, name: str, question: Question, limit: int = 0) -> None:
         super().__init__(name, -1, limit)
@@ -67,11 +67,11 @@ class OverNodes(Goal):
 
     @abstractmethod
     def of_node(self, c: int, pattern: Pattern) -> int:
-        """The cost of a node of class ``c`` that holds ``pattern``."""
+        """Return the cost of a node of class ``c`` that holds ``pattern``."""
 
     @abstractmethod
     def of_bins(self, layout: Layout) -> Expr:
-        """The cost of the nodes that are in bins."""
+        """Return the cost of the nodes in bins."""
 
     def value(self, packing: Packing) -> int:
         return self.limit + sum(n * self.of_node(*key) for key, n in census(self.question, packing).items())
@@ -111,7 +111,7 @@ class Moves(OverNodes):
         for c, n in each.nodes.items():
             home.update({t: k * n for t, k in self.question.home[c].items()})
         left: list[Expr] = []
-        # A move between two nodes of a pool leaves its count as it is: there the count only bounds the moves.
+        # A move within a pool does not change its count, so there the count only bounds the moves.
         single = sum(each.nodes.values()) == 1
         for t, k in home.items():
             if t not in each.pods or (single and max(each.pods[t].proto.domain) <= k):
@@ -124,13 +124,13 @@ class Moves(OverNodes):
         return total(left)
 
     def _cuts(self, layout: Layout, each: Bin, gone: Expr) -> None:
-        """Without them a linear program puts a fraction of a pod in every gap, and nobody has to leave."""
+        """Without these cuts, the relaxation fills every gap with a fraction of a pod and no pod has to move."""
         question, ((c, nodes),) = self.question, each.nodes.items()
         guests = sorted(
             each.pods.keys() - question.home[c].keys(), key=lambda t: (t in question.moving, question.fits[c, t], t)
         )
         hulls = {t: self._evictions(c, t) for t in guests[:MAX_CUTS]}
-        # of pods that take more than half of one resource, a node holds one in all
+        # A node holds at most one pod that takes over half of a resource.
         large = {
             tuple(t for t in hulls if 2 * question.requests[t, r] > free) for r, free in enumerate(question.free[c])
         }
@@ -141,7 +141,7 @@ class Moves(OverNodes):
                 layout.model.add((gone - low * nodes) * (more - k) >= (each.pods[t] - k * nodes) * (high - low))
 
     def _evictions(self, c: int, t: int) -> list[tuple[int, int]]:
-        """The lower convex hull of (pods of class ``t`` on a node of class ``c``, at least so many pods have left)."""
+        """Return the lower convex hull of (pods of class ``t`` added, minimum pods moved away) for node class ``c``."""
         node, pods = self.question.problem.nodes[c], self.question.problem.pods
         home = [pods[u].request for u, k in self.question.home[c].items() for _ in range(k)]
         staying = [list(accumulate(sorted(amounts))) for amounts in zip(*home, strict=True)]

@@ -1,4 +1,4 @@
-"""The objectives by name, each as its phases. docs/objectives.md defines them."""
+"""The phases of each named objective. docs/objectives.md defines them."""
 
 from __future__ import annotations
 
@@ -33,8 +33,8 @@ def _members(question: Question) -> Iterator[Goal]:
 
 def _cost(question: Question) -> Iterator[Goal]:
     if sum(question.offered.prices.values()) > LARGEST:
-        dearest = max(question.cluster.node_types, key=lambda kind: kind.price)
-        raise ProblemTooLarge(f"node type {dearest.name!r}: price {dearest.price}; all prices may sum to {LARGEST}")
+        costliest = max(question.cluster.node_types, key=lambda kind: kind.price)
+        raise ProblemTooLarge(f"node type {costliest.name!r}: price {costliest.price}; all prices may sum to {LARGEST}")
     yield Price("cost", question, question.prices)
 
 

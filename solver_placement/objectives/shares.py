@@ -1,8 +1,8 @@
-"""Objectives on what queues and namespaces hold, running pods included: guaranteed amounts, and max-min fairness.
+"""Objectives on the usage of queues and namespaces, including running pods: guarantees and max-min fairness.
 
-Max-min: the least share is the most that it can be, then the second least, and so on. Phase k takes the *sum* of the k
-least shares, which orders packings in the same way and needs no choice of who is k-th: that sum is the greatest value
-of k x level - (what shares lack of the level).
+Max-min fairness maximises the smallest share, then the second smallest, and so on. Phase k maximises the *sum* of the k
+smallest shares, which gives the same order without choosing the k-th. That sum is the maximum over all levels of k x
+level - (the shares' total shortfall below the level).
 """
 
 from __future__ import annotations
@@ -23,17 +23,17 @@ from solver_placement.formulations.neighbour_rows import Expr, total
 from solver_placement.objectives.goals import Goal
 
 SHARES = 10_000
-"""All of something, as shares count."""
+"""The value of a 100 % share."""
 
 MOST = 2**61
-"""Of amounts times ``SHARES``: CP-SAT adds them up in 64 bits."""
+"""The limit on amounts times ``SHARES``, which CP-SAT sums in 64 bits."""
 
 FINE = 1024
-"""Parts of a ten-thousandth to which the share of one gang is rounded up in a cut."""
+"""In a cut, a gang's share is rounded up to a multiple of 1/FINE of a unit."""
 
 
 class _Part:
-    """Of one resource: ``uses[g]`` for each gang of class g and ``held`` by running pods, of ``whole``."""
+    """One resource of a share: ``uses[g]`` for each gang of class g plus ``held``, out of ``whole``."""
 
     def __init__(self, question: Question, classes: Sequence[int], name: str, held: int, whole: int) -> None:
         problem, uses, room = question.problem, {}, 0
@@ -59,7 +59,7 @@ class _Part:
 
 
 class Share:
-    """The largest part of ``whole``, over its resources, that gang ``classes`` hold together with ``held``."""
+    """The dominant share of ``whole`` that the gang ``classes`` and the running pods (``held``) use."""
 
     def __init__(self, question: Question, classes: Sequence[int], held: Resources, whole: Mapping[str, int]) -> None:
         self.classes = classes
@@ -67,11 +67,11 @@ class Share:
         self.limit = max((part.share(part.most) for part in self._parts), default=0)
 
     def value(self, gangs: Numbers) -> int:
-        """In ten-thousandths, rounded down, with so many gangs of each class."""
+        """Return the share in ten-thousandths, rounded down."""
         return max((part.share(part.amount(gangs)) for part in self._parts), default=0)
 
     def express(self, layout: Layout) -> Expr:
-        """A variable that is at most the share."""
+        """Return a variable that is at most the share."""
         if self not in layout.shared:
             layout.shared[self] = self._variable(layout) if self._parts else 0
         return layout.shared[self]
@@ -89,14 +89,14 @@ class Share:
             model.add(amount * SHARES >= share * part.whole).only_enforce_if(chosen)
             for g, n in part.uses.items():
                 alone[g] = max(alone.get(g, 0), min(FINE * SHARES * n // part.whole + 1, FINE * SHARES))
-        # a cut that needs no choice of resource: the share of a sum is at most the sum of the shares
+        # This cut needs no choice of resource: the share of a sum is at most the sum of the shares.
         running = max(part.share(part.held) + bool(part.held) for part in self._parts)
         model.add(share * FINE <= layout.over_gangs(alone) + running * FINE)
         return share
 
 
 class LeastShares(Goal):
-    """The sum of the ``k`` least of ``shares``. One that ``leads`` has the greedy serve the least share first."""
+    """The sum of the ``k`` smallest ``shares``. With ``leads``, the greedy serves the smallest share first."""
 
     def __init__(self, name: str, shares: Sequence[Share], k: int, leads: bool) -> None:
         super().__init__(name, 1, sum(sorted(share.limit for share in shares)[:k]))
@@ -130,7 +130,7 @@ class LeastShares(Goal):
 
 
 def guaranteed(question: Question) -> Iterator[Goal]:
-    """The parts of their guaranteed amounts that queues with waiting gangs hold, summed over queues and resources."""
+    """Yield the phase that sums the fulfilled fraction of each guarantee, over queues with waiting gangs."""
     shares = [
         _of_queue(question, queue, {name: amount})
         for queue in question.cluster.queues
@@ -141,9 +141,9 @@ def guaranteed(question: Question) -> Iterator[Goal]:
 
 
 def fairness(question: Question) -> Iterator[Goal]:
-    """Max-min dominant shares over weights: among sibling queues, level by level from the root, then among namespaces.
+    """Yield the phases of weighted max-min fairness: among sibling queues from the root down, then among namespaces.
 
-    Only those with a waiting gang take part, and only if they have a rival.
+    A queue or namespace takes part only if it and at least one sibling have a waiting gang.
     """
     cluster = question.cluster
     everything = Resources({r: n for r, n in sum_of(node.available for node in cluster.nodes).items() if r != PODS})

@@ -1,1 +1,1 @@
-"""Any objectives and any rules, phase by phase: exactly where that is small enough, else by search with a bound."""
+"""Optimise any objectives under any rules, phase by phase: exactly if small, otherwise by search with a bound."""

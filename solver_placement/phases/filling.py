@@ -1,6 +1,6 @@
-"""The greedy for any objectives and rules: the most urgent gang next, pod by pod on the fullest node that takes it.
+"""The greedy for any objectives and rules: place the most urgent gang next, each pod on the fullest node that fits.
 
-Where running pods may move, a pod without room gets it by evicting a few that have room elsewhere.
+If running pods may move, it makes room by moving a few that fit elsewhere.
 """
 
 # float: sizes order gangs and nodes; what fits is decided on integers
@@ -23,11 +23,11 @@ from solver_placement.classes.question import Question
 from solver_placement.objectives.goals import Goal, OverNodes
 
 MAX_EVICTION_TRIES = 30
-"""Nodes on which room is sought for one pod."""
+"""The most nodes on which to try making room for one pod."""
 
 
 class Filler:
-    """``packing`` on single nodes (slots), to which gangs are added while ``go_on`` says so."""
+    """Adds gangs to ``packing`` while ``go_on()`` is true. A slot is the index of one node."""
 
     def __init__(self, question: Question, packing: Packing, go_on: Callable[[], bool] = lambda: True) -> None:
         self.question, self.problem, self._go_on = question, question.problem, go_on
@@ -60,11 +60,11 @@ class Filler:
                     self._put(s, t, k)
 
     def packing(self) -> Packing:
-        """The answer so far."""
+        """Return the current packing."""
         return packing_of(self.gangs.tolist(), (self._held[a:b] for a, b in pairwise(self._first)))
 
     def fill(self, goals: Sequence[Goal]) -> Filler:
-        """Admit all that fits, by the urgency that ``goals`` give."""
+        """Admit every gang that fits, in the order of urgency that ``goals`` give."""
         sizes = [sum(self._size[t] * k for t, k in gang.pods) + 1e-12 for gang in self.problem.gangs]
 
         def urgency(g: int) -> tuple[float, ...]:
@@ -74,19 +74,19 @@ class Filler:
         for g in sorted(range(len(sizes)), key=urgency):
             if (queue := self.problem.gangs[g].queue) != NO_QUEUE:
                 lines.setdefault((queue, self.problem.application(g).namespace), []).append(g)
-        # Extra members, and pods that need company, may have come too early the first time.
+        # A second pass places optional pods, and pods whose affinity targets came later.
         for _ in range(2 if self.question.counted or any(gang.extra for gang in self.problem.gangs) else 1):
             heap = sorted((urgency(line[0]), line[0], 0, line) for line in lines.values())
             while heap and self._go_on():
                 known, g, i, line = heapq.heappop(heap)
-                # urgency only wanes, so a head whose own has not is still the most urgent
+                # Urgency only decreases, so a head with unchanged urgency is still the most urgent.
                 i += known == urgency(g) and not self._admit(g)
                 if i < len(line):
                     heapq.heappush(heap, (urgency(line[i]), line[i], i, line))
         return self
 
     def aim(self, gangs: Sequence[int], nodes: Sequence[int], pods: Mapping[tuple[int, int], int]) -> Filler:
-        """Come near a solution of the relaxation: its ``gangs``, on its ``nodes[c]``, with its ``pods[t, c]``."""
+        """Approximate a solution of the relaxation: its ``gangs``, ``nodes[c]`` and ``pods[t, c]``."""
         for first, count in zip(self._first, nodes, strict=False):
             self._opening[first : first + count] = 1e-9
         for (t, c), count in pods.items():
@@ -94,7 +94,7 @@ class Filler:
         return self.admit(gangs)
 
     def admit(self, gangs: Sequence[int], cost: OverNodes | None = None) -> Filler:
-        """So many gangs of each class, as far as they fit; with ``cost``, each pod where that grows least (FGD)."""
+        """Admit up to ``gangs[g]`` of each class. With ``cost``, each pod goes where the cost grows least (FGD)."""
         self._cost = cost
         for g in sorted((g for g, n in enumerate(gangs) if n), key=self._hardest):
             while self.gangs[g] < gangs[g] and self._go_on() and self._admit(g):
@@ -102,7 +102,7 @@ class Filler:
         return self
 
     def follow(self, placement: Placement) -> Filler:
-        """Come near a placement that may break rules on neighbours: its gangs, in the places of pods of equal size."""
+        """Approximate a placement that may violate inter-pod rules, reusing its places for pods of equal size."""
         cluster = self.question.cluster
         types = sorted({name for node in cluster.nodes for name in node.capacity})
         slot = {name: s for s, name in enumerate(name for node in self.problem.nodes for name in node.members)}
@@ -126,7 +126,7 @@ class Filler:
         return self
 
     def _hardest(self, g: int) -> tuple[float, ...]:
-        """Large pods first; of equal ones, those with rules or few nodes, in large gangs."""
+        """Sort large pods first, then those with rules or few nodes, then large gangs."""
         gang = self.problem.gangs[g]
         size = max((self._size[t] for t, _ in gang.pods), default=0)
         nodes = min((len(self._slots(t)).bit_length() for t, _ in gang.pods), default=0)
@@ -134,7 +134,7 @@ class Filler:
         return bool(gang.extra), -size, gang.missed, free, nodes, -sum(k for _, k in gang.pods)
 
     def _admit(self, g: int) -> bool:
-        """One more gang of class ``g``, or no change."""
+        """Admit one more gang of class ``g``, or change nothing."""
         gang, rows, rules = self.problem.gangs[g], self.question.rows[g], self.question.rules
         if self.gangs[g] >= gang.count or any(self._room[i] < n for i, n in rows):
             return False
@@ -156,7 +156,7 @@ class Filler:
         return True
 
     def _place(self, t: int, most: int, slots: Numbers | None = None) -> int:
-        """Up to ``most`` pods of class ``t`` on one node; how many."""
+        """Place up to ``most`` pods of class ``t`` on one node, and return their number."""
         request = self.question.requests[t]
         slots = self._slots(t) if slots is None else slots
         if self._reserved:
@@ -167,7 +167,7 @@ class Filler:
         if not len(slots):
             return 0
         opening = (self._pods[slots] == 0) * self._opening[slots] / self.question.fits[self._class[slots], t]
-        # places that are kept are taken where there are most, which leaves the most nodes to those who keep apart
+        # Use the node with most reserved places first, which leaves more nodes for anti-affinity.
         left = -self._reserved[t][slots] if self._reserved else self._scale @ self._free[:, slots]
         if self._cost is not None:
             opening = np.array([self._grows(self._cost, s, t) for s in slots.tolist()])
@@ -195,7 +195,7 @@ class Filler:
         return (self._aimed[t][self._class[slots]] <= 0).astype(np.int64) if t in self._aimed else slots * 0
 
     def _make_room(self, t: int) -> bool:
-        """Place one pod where, by an estimate, the fewest running pods have to leave."""
+        """Place one pod on a node where few running pods have to move."""
         requests, slots = self.question.requests, self._slots(t)
         if not self.question.moving or self._reserved or (self._free.sum(axis=1) < requests[t]).any():
             return False

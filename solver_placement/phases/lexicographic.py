@@ -1,7 +1,7 @@
-"""Phases one after the other, each with the values of those before it kept, and each with a bound of its own.
+"""Lexicographic optimisation: each phase keeps the values of the earlier ones and has its own bound.
 
-A small question is one exact model for each phase. A large one gets its bound from the relaxation or from column
-generation, packings from these and the greedy, and then better ones by solving one window after another.
+A small problem uses one exact model for each phase. A large one takes its bounds from the relaxation or column
+generation, and improves a greedy packing by solving one window at a time.
 """
 
 # float: shares of the time only
@@ -27,16 +27,16 @@ from solver_placement.phases.filling import Filler
 from solver_placement.phases.reweighted import reweighted
 
 FEW_CELLS, MAX_CELLS = 600, 20_000
-"""Counts of pod classes on nodes up to which ``auto`` takes the exact model at once, and after the search."""
+"""The node-model sizes up to which ``auto`` solves exactly at once, and after the search."""
 
 FEW_PATTERNS, MAX_PATTERNS = 2_000, 20_000
-"""Patterns that are listed where the model by node would do, and where it would not."""
+"""The most patterns to list if the node model is an alternative, and if it is not."""
 
 WINDOW = 16
-"""Nodes in a window, at first."""
+"""The initial number of nodes in a window."""
 
 MAX_IN_VAIN = 150
-"""Windows in a row without gain after which a phase leaves its time to the next."""
+"""A phase ends after this many consecutive windows without improvement."""
 
 TOO_MANY_PATTERNS = "method patterns: the nodes have too many patterns to list; use method nodes or auto"
 
@@ -49,7 +49,7 @@ class Lexicographic:
         phases = [[first_gangs(question)]] if question.first else []
         phases += [list(PHASES[name](question)) for name in names]
         self.goals = [goal for each in phases for goal in each]
-        # an objective has twice the time of the next, and its phases share it
+        # Each objective gets twice the time of the next, split among its phases.
         self._time = [0.5**i / len(each) for i, each in enumerate(phases) for _ in each]
         self._bounds = [goal.sign * goal.limit for goal in self.goals]
         self._phase = 0
@@ -63,7 +63,7 @@ class Lexicographic:
         if method == "patterns" and self._patterns is None:
             raise ProblemTooLarge(TOO_MANY_PATTERNS)
         self.exact = self._patterns is not None or method == "nodes" or (method == "auto" and self._cells <= FEW_CELLS)
-        """Whether the whole question goes to CP-SAT at once."""
+        """Whether the whole problem goes to CP-SAT at once."""
         self._first_solved = False
         self.offer(Filler(question, question.base).fill(self.goals).packing())
         for placement in starts:
@@ -75,17 +75,17 @@ class Lexicographic:
         return self._scores[:1] == self._bounds[:1]
 
     def _score(self, packing: Packing) -> list[int]:
-        """The value of each phase, signed so that more is better, as bounds are here."""
+        """Return the value of each phase, signed so that more is better."""
         return [goal.sign * goal.value(packing) for goal in self.goals]
 
     def offer(self, packing: Packing) -> None:
-        """Take ``packing`` unless it is worse. No phase that is over may lose: later bounds rest on its value."""
+        """Keep ``packing`` unless it is worse. A finished phase must not get worse, because later bounds assume it."""
         scores = self._score(packing)
         if scores >= self._scores and all(scores[i] >= self._scores[i] for i in range(self._phase)):
             self.best, self._scores = packing, scores
 
     def start_from(self, placement: Placement, bound: int) -> None:
-        """The first phase is admission, and this is its answer where no pod moves or looks at its neighbours."""
+        """Start from an admission result that ignores moves and inter-pod rules, with its ``bound``."""
         question = self.question
         if not question.moving:
             self._bounds[0] = min(self._bounds[0], bound)
@@ -96,14 +96,14 @@ class Lexicographic:
         self._first_solved = not question.rules and not question.moving and len(self.goals) > 1
 
     def solve(self, effort: Effort) -> tuple[Placement, tuple[Phase, ...]]:
-        """The best placement found; a bound is one on packings that are as good as it in the phases before."""
+        """Return the best placement found, and the value and bound of each phase."""
         for phase in range(int(self._first_solved), len(self.goals)):
             self._phase = phase
             self._improve(effort.until(effort.left() * self._time[self._phase] / sum(self._time[self._phase :])))
         first = self.first_is_proven and any(goal.name == "admission" for goal in self.goals[:1])
         weighty = all(app.weight for app in self.question.cluster.applications)
         placement = self.question.invert(self.best, left_out(first and weighty))
-        # a gang that was allowed anywhere may have come to lie in one domain
+        # A gang without a chosen domain may have ended up in one.
         self._scores = self._score(self.question.pack(placement))
         for goal, score, bound in zip(self.goals, self._scores, self._bounds, strict=True):
             if score > bound:
@@ -114,7 +114,7 @@ class Lexicographic:
         )
 
     def _open(self, effort: Effort) -> bool:
-        """Whether the phase goes on; who watches is told where it stands."""
+        """Report progress, and return whether the phase continues."""
         goal, score, bound = self.goals[self._phase], self._scores[self._phase], self._bounds[self._phase]
         effort.watch.phase = goal.name
         effort.watch.tell(goal.sign * score, goal.sign * bound)
@@ -122,7 +122,7 @@ class Lexicographic:
 
     def _improve(self, effort: Effort) -> None:
         goal = self.goals[self._phase]
-        # by node, a phase that needs patterns is only bounded
+        # The node model only bounds a phase that needs patterns.
         inexact = self._patterns is None and self._needs_patterns()
         if self._open(effort) and goal.sign > 0:
             self.offer(self._filler(self.best, effort).fill(self.goals[self._phase :]).packing())
@@ -158,7 +158,7 @@ class Lexicographic:
             self._bounds[self._phase] = min(self._bounds[self._phase], bound)
 
     def _run(self, layout: Layout, effort: Effort) -> Run:
-        """The best score of this phase in ``layout``, of which ``best`` is a solution."""
+        """Optimise the current phase in ``layout``, starting from ``best``."""
         model, goal, score = layout.model, self.goals[self._phase], self._scores[self._phase]
         for earlier, kept in zip(self.goals[: self._phase], self._scores, strict=False):
             model.add(earlier.sign * earlier.express(layout) >= kept)
@@ -197,19 +197,19 @@ class Lexicographic:
             self.offer(filler.fill(self.goals).packing())
 
     def _search(self, effort: Effort) -> None:
-        """Windows grow while they are solved in vain, and shrink where they cannot be solved."""
-        question, chance = self.question, random.Random(effort.seed + self._phase)
+        """Solve windows, growing them after a proof and shrinking them otherwise."""
+        question, rng = self.question, random.Random(effort.seed + self._phase)
         nodes = sum(node.count for node in question.problem.nodes)
-        size, in_vain = WINDOW, 0
+        size, stalled = WINDOW, 0
         for _ in itertools.islice(itertools.count(), effort.steps):
-            if in_vain >= min(MAX_IN_VAIN, 2 * nodes) or not self._open(effort):
+            if stalled >= min(MAX_IN_VAIN, 2 * nodes) or not self._open(effort):
                 return
-            window = windows.choose(question, self.best, self.goals[self._phase], size, chance)
+            window = windows.choose(question, self.best, self.goals[self._phase], size, rng)
             if self._needs_patterns():
-                layout: Exact = ByPattern(question, window, windows.near_patterns(question, window, chance))
+                layout: Exact = ByPattern(question, window, windows.near_patterns(question, window, rng))
             else:
                 layout = ByNode(question, window)
             before = self._scores[self._phase]
             solved = self._run(layout, replace(effort, workers=1, patience=0.1)).outcome is Outcome.OPTIMAL
-            in_vain = in_vain + 1 if self._scores[self._phase] == before else 0
+            stalled = stalled + 1 if self._scores[self._phase] == before else 0
             size = min(size + 1, 200) if solved else max(size - 2, 4)

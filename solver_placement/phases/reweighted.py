@@ -1,7 +1,7 @@
-"""Column generation for a phase that, like all before it, is a sum over gangs: as the most weight, with other weights.
+"""Solve a phase by column generation if it and all earlier phases are sums over gangs.
 
-The earlier phases count ``DEARER`` times as much as the next. Whatever the factors, a bound on the weighted sum less
-what the earlier phases are known to have is a bound on this one (Lagrangian relaxation of "keep their values").
+The phases are merged into one weight, each counting ``DEARER`` times the next. For any factors, a bound on that sum
+minus the earlier phases' values bounds this phase (Lagrangian relaxation of the constraints that keep those values).
 """
 
 from __future__ import annotations
@@ -20,9 +20,9 @@ DEARER = 64
 
 
 def reweighted(question: Question, goals: Sequence[Goal], best: Packing, effort: Effort) -> tuple[Packing, int] | None:
-    """A packing, and a bound on the last of ``goals`` where the others are as good as in ``best``.
+    """Return a packing, and a bound on the last of ``goals`` given the values of the others in ``best``.
 
-    None where it cannot be put so: other objectives, rules on neighbours, moves, extra members that count.
+    Return None for other objectives, inter-pod rules, moves, or optional pods that count.
     """
     problem, sums = question.problem, [goal for goal in goals if isinstance(goal, OverGangs)]
     if len(sums) < len(goals) or question.rules or question.moving or any(gang.opens for gang in problem.gangs):

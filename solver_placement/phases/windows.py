@@ -1,4 +1,4 @@
-"""Which part of a packing the search opens next, and which patterns its nodes may choose from."""
+"""Choose the next window of the neighbourhood search, and the patterns for its nodes."""
 
 # float: fullness only orders nodes
 from __future__ import annotations
@@ -19,18 +19,18 @@ from solver_placement.formulations.patterns import all_patterns
 from solver_placement.objectives.goals import Goal, Moves, OverNodes
 
 NEWCOMERS = 12
-"""Gang classes with gangs to gain that a window takes in, though none of their pods is on its nodes."""
+"""The most improvable gang classes to add to a window that holds none of their pods."""
 
 MAX_GANGS = 300
 MAX_NEAR = 120
-"""Patterns near its own that one node may choose from."""
+"""The most neighbouring patterns for one node."""
 
 MAX_KINDS = 200
-"""Pod classes of a node class whose patterns are listed."""
+"""The most pod classes for which a node class's patterns are listed."""
 
 
 def choose(question: Question, packing: Packing, goal: Goal, size: int, chance: random.Random) -> Window:
-    """About ``size`` nodes: those where ``goal`` has something to gain, some with much room, and some at random."""
+    """Choose about ``size`` nodes: some where ``goal`` can improve, some with much room, and some at random."""
     problem = question.problem
     held = {(c, i): pattern for c, patterns in enumerate(packing.nodes) for i, pattern in enumerate(patterns)}
     empty = [(c, i) for c, n in enumerate(problem.nodes) for i in range(len(packing.nodes[c]), n.count)[:size]]
@@ -64,14 +64,14 @@ def choose(question: Question, packing: Packing, goal: Goal, size: int, chance: 
     pods |= {t for g in newcomers for t, _ in problem.gangs[g].pods}
     near = [g for g, gang in enumerate(problem.gangs) if any(t in pods for t, _ in gang.pods)]
     gangs = {*newcomers, *chance.sample(near, min(len(near), MAX_GANGS))}
-    # a gang can take another way only if it can leave the one that it has
+    # A gang can switch ways only if its current way is in the window.
     families = {problem.gangs[g].family for g in gangs}
     gangs |= {g for g, gang in enumerate(problem.gangs) if packing.gangs[g] and gang.family in families}
     return Window(packing, nodes, sorted(gangs), sorted(pods))
 
 
 def _to_gain(question: Question, packing: Packing) -> list[int]:
-    """Classes of which a gang waits, or is admitted in a way that misses more of its preferred topology."""
+    """Return the gang classes that could admit a waiting gang, or give an admitted one a better topology."""
     admitted, worst = Counter[int](), Counter[int]()
     for gang, n in zip(question.problem.gangs, packing.gangs, strict=True):
         if n and not gang.extra:
@@ -86,7 +86,7 @@ def _to_gain(question: Question, packing: Packing) -> list[int]:
 
 
 def near_patterns(question: Question, window: Window, chance: random.Random) -> dict[int, list[Pattern]]:
-    """What the window's nodes hold, with one pod less, one more, or both."""
+    """Return the window's current patterns with one pod removed, added or exchanged."""
     found: dict[int, list[Pattern]] = {}
     for c in window.nodes:
         node = question.problem.nodes[c]
@@ -106,9 +106,9 @@ def _addable(question: Question, c: int, held: Counter[int], window: Window) -> 
 
 
 def listed_patterns(question: Question, most: int) -> dict[int, list[Pattern]] | None:
-    """Patterns that make ``ByPattern`` exact, None where they are more than ``most``.
+    """Return the patterns that make ``ByPattern`` exact, or None if there are more than ``most``.
 
-    The maximal ones where a surplus of pods does no harm, else all.
+    Maximal patterns suffice if surplus pods can be trimmed. Otherwise all patterns are listed.
     """
     problem = question.problem
     if (np.count_nonzero(question.fits, axis=1) > MAX_KINDS).any():

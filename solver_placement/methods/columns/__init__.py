@@ -1,5 +1,5 @@
-"""Column generation over patterns of whole nodes.
+"""Column generation over node patterns.
 
-``master`` is the linear program, ``pricing`` and ``knapsack`` find its columns, ``dive`` turns
-its solution into a packing, and ``admissions`` lowers its bound by making gangs whole.
+``master`` is the linear program, ``pricing`` and ``knapsack`` find its columns, ``dive`` rounds its solution to a
+packing, and ``admissions`` tightens its bound with integer gang counts.
 """

@@ -1,9 +1,8 @@
-"""A bound below the linear one: gangs are whole, and only patterns may be fractional (Benders decomposition).
+"""Tighten the linear bound with integer gang counts and fractional patterns (Benders decomposition).
 
-CP-SAT chooses how many gangs of each class to admit. Of the nodes it knows only cuts: at any proven prices, the
-admitted pods are worth no more than all nodes. The linear master then tries to hold that choice. Where it cannot, its
-prices are the next cut; where it can, its solution is the best start there is for a dive. Cuts are rounded to the safe
-side and CP-SAT computes on integers, so the bound is exact.
+CP-SAT chooses the gang counts, subject to cuts: at proven prices, the admitted pods are worth no more than all nodes.
+The linear master then tries to place that choice. If it fails, its prices give the next cut. Otherwise its solution
+starts a dive. Cuts are rounded conservatively and CP-SAT uses integers, so the bound is exact.
 """
 
 # float: prices, rounded to the safe side before they become a cut
@@ -23,7 +22,7 @@ from solver_placement.methods.prices import SCALE, Prices, lagrangian
 
 
 class Admissions:
-    """The cuts found so far for ``master``, which is of the first phase and the whole cluster."""
+    """The cuts for ``master``, which must be the first-phase master of the whole cluster."""
 
     def __init__(self, master: Master) -> None:
         self.master = master
@@ -31,7 +30,7 @@ class Admissions:
         self._cuts = [self._row(asked, free) for asked, free in zip(arrays.requests.T, arrays.free.T, strict=True)]
 
     def _row(self, pods: Ints, nodes: Ints) -> tuple[list[int], int]:
-        """What each gang class takes and what there is, where no node of class c holds more than ``nodes[c]``."""
+        """Return a cut's coefficient for each gang class and its limit, given values of ``pods`` and ``nodes``."""
         arrays, each = self.master.arrays, pods.tolist()
         return [sum(k * each[t] for t, k in gang.pods) for gang in arrays.problem.gangs], int(nodes @ arrays.nodes)
 
@@ -42,7 +41,7 @@ class Admissions:
         return self._row((proven.pods * scale).astype(np.int64), np.ceil(proven.nodes * scale).astype(np.int64))
 
     def choose(self, reached: int, bound: int, effort: Effort) -> tuple[int, Run]:
-        """A new bound, given a weight ``reached`` and a ``bound``; and the run, whose first values are the gangs."""
+        """Return a new bound above the weight ``reached``, and the run, whose first values are the gang counts."""
         problem, proven = self.master.arrays.problem, self.master.proven
         assert proven is not None
         model = cp_model.CpModel()
@@ -54,7 +53,7 @@ class Admissions:
             if gain and (off := slack // abs(gain)) < gang.count:
                 model.add(count >= gang.count - off if gain > 0 else count <= off)
         for takes, most in (*self._cuts, self._cut(proven)):
-            # a row that could overflow CP-SAT's integers is left out, which only weakens the bound
+            # Omitting a row that could overflow CP-SAT's integers only weakens the bound.
             if most < sum(n * gang.count for n, gang in zip(takes, problem.gangs, strict=True)) < 2**61:
                 model.add(LinearExpr.weighted_sum(gangs, takes) <= most)
         model.add_linear_constraint(weight_of(problem, gangs), reached + 1, bound)
@@ -65,7 +64,7 @@ class Admissions:
         return bound if found.bound is None else min(bound, found.bound), found
 
     def hold(self, chosen: Run, effort: Effort) -> Floats | None:
-        """A linear solution with the ``chosen`` gangs; None, and one more cut, where none was found."""
+        """Return a linear solution with the ``chosen`` gangs. If there is none, add a cut and return None."""
         master, weight = self.master, chosen.objective - 1e-4
         before, proven = (master.lower[: master.first], master.upper[: master.first]), master.proven
         gangs = np.array(chosen.values, np.float64)[master.gangs]

@@ -1,8 +1,7 @@
-"""Diving: an integer solution from the linear master, by rounding a few variables at a time and pricing again.
+"""Diving: round a few variables of the linear master at a time, and price again.
 
-Gangs of several pods are rounded first, the largest first, then patterns, then single pods, which fill what is left.
-New patterns are generated for the nodes and pods that remain. A rounding that puts the target out of reach is taken
-back and another one tried, a limited number of times.
+Gangs of several pods are rounded first, largest first, then patterns, then single pods. A rounding that makes the
+target unreachable is undone, a limited number of times.
 """
 
 # float: a linear program whose solution is only rounded; every packing is checked on integers
@@ -19,21 +18,21 @@ from solver_placement.methods.arrays import Floats
 from solver_placement.methods.columns.master import BUDGETS, Master
 
 WHOLE = 1e-5
-"""A value this near to an integer is one."""
+"""The integrality tolerance."""
 
 TRIES = 4
 """Roundings tried in one step before the target is lowered."""
 
 PRICINGS = 12
-"""Rounds of pricing that may bring the target back in reach."""
+"""Pricing rounds allowed to reach the target again."""
 
 
 def dive(
     master: Master, least: float, chance: np.random.Generator, effort: Effort, gangs_only: bool = False
 ) -> Floats | None:
-    """Integer values of the variables of ``master`` that score ``least`` or more; None where none were found.
+    """Return integer values for ``master`` that score at least ``least``, or None if none were found.
 
-    With ``gangs_only``, patterns and single pods may stay fractional. The master's bounds are left as they were.
+    With ``gangs_only``, patterns and single pods may stay fractional. The master's bounds are restored afterwards.
     """
     before = master.lower, master.upper
     members = master.arrays.needs.priced(np.ones(len(master.arrays.requests)))[master.gangs]
@@ -43,7 +42,7 @@ def dive(
             values, tried, target = master.program.primal(), [], math.floor(master.value + WHOLE)
             fixed = master.lower[master.first :]
             if values[len(members) : master.first].sum() > WHOLE and fixed.sum() > released:
-                # The patterns fixed since do not hold the gangs that were chosen: choose them again.
+                # The fixed patterns cannot hold the chosen gangs, so choose the gangs again.
                 released = fixed.sum()
                 master.restrict(np.r_[before[0][: master.first], fixed], before[1])
                 continue
@@ -63,7 +62,7 @@ def dive(
 
 
 def _reach(master: Master, target: int, effort: Effort) -> float:
-    """The linear optimum, with new patterns as long as it is below ``target``."""
+    """Return the linear optimum, adding patterns while it is below ``target``."""
     for left in range(PRICINGS, -1, -1):
         if not master.solve(effort):
             return -math.inf
@@ -77,7 +76,7 @@ def _reach(master: Master, target: int, effort: Effort) -> float:
 def _roundings(
     master: Master, values: Floats, members: Floats, chance: np.random.Generator, gangs_only: bool
 ) -> Iterator[tuple[Floats, Floats]]:
-    """Lower and upper bounds to go on with, the most promising first; none where ``values`` are whole."""
+    """Yield candidate variable bounds, most promising first, or nothing if ``values`` are integral."""
     lower, upper, whole = master.lower.copy(), master.upper.copy(), np.floor(values + WHOLE)
     parts = values - whole
     gangs = np.flatnonzero(parts[: len(members)] > WHOLE)
@@ -88,7 +87,7 @@ def _roundings(
         g = gangs[(members[gangs] + chance.random(len(gangs))).argmax()]
         large = np.flatnonzero(members * 3 > members[g] * 2)
         if members[g] > 1 and chance.random() < 0.5:
-            # One at a time, the fraction only moves on to the next gang like it: try to settle all of its size.
+            # Rounding one gang only moves the fraction to a similar gang, so round all of its size.
             raised, lowered = lower.copy(), upper.copy()
             raised[large] = lowered[large] = whole[large] + (parts[large] > chance.uniform(0.4, 1))
             yield raised, lowered

@@ -1,8 +1,8 @@
-"""The pricing problem: a bounded knapsack with several rows, by branch and bound on its linear relaxation.
+"""The pricing problem: a bounded multidimensional knapsack, solved by branch and bound.
 
-What fits is decided on integers. The simplex method only proposes multipliers for the rows: a subtree is cut off by the
-Lagrangian bound at those multipliers, which holds for any that are not negative, widened by ``MARGIN`` for rounding.
-A subtree that the budget leaves open counts with its bound, so the bound returned holds for any budget.
+Feasibility is decided on integers. The simplex method only proposes row multipliers. A subtree is pruned by the
+Lagrangian bound, which is valid for any nonnegative multipliers, widened by ``MARGIN``. Unexplored subtrees count with
+their bounds, so the result is valid for any budget.
 """
 
 # float: prices and multipliers; what fits is decided on integers
@@ -14,16 +14,16 @@ from solver_placement.methods.arrays import Floats, Ints
 from solver_placement.methods.compiled import compiled
 
 MARGIN = 1e-9
-"""Relative widening of a bound. A sum of a million doubles is off by less."""
+"""Relative widening of a bound. It exceeds the error in a sum of a million doubles."""
 
 DEEPEST = 96
-"""Levels of the tree; what lies deeper is left open."""
+"""The maximum tree depth. Deeper subtrees stay unexplored."""
 
 MAX_WORK = 50_000_000
-"""Of one call, about half a second: the clock and Ctrl-C are only looked at between calls."""
+"""The limit for one call, about half a second. The clock and Ctrl-C are checked only between calls."""
 
 THOROUGH = 100
-"""From this budget on, subtrees that can only sharpen the bound are searched too."""
+"""From this budget on, subtrees that can only tighten the bound are searched too."""
 
 
 @compiled("void(i8[:,::1], f8[::1], i8[::1], i8[::1], i8, i8[::1], f8[:,::1], i8[::1], i8[::1], f8[::1], f8[::1])")
@@ -106,7 +106,7 @@ def _simplex(
 
 @compiled("i8(i8[:,::1], i8, i8, i8[::1])")
 def _room(sizes: Ints, i: int, most: int, free: Ints) -> int:
-    """How many of item ``i`` fit, up to ``most``."""
+    """Return how many of item ``i`` fit, up to ``most``."""
     for r in range(len(free)):
         if sizes[i, r] > free[r]:
             return 0
@@ -117,7 +117,7 @@ def _room(sizes: Ints, i: int, most: int, free: Ints) -> int:
 
 @compiled("i8(i8[:,::1], f8[::1], i8[::1], i8[::1], i8[::1], i8[::1])")
 def _undominated(sizes: Ints, price: Floats, limit: Ints, free: Ints, items: Ints, most: Ints) -> int:
-    """List the items worth taking: not those that a smaller, dearer one replaces of which the node cannot run out."""
+    """List the useful items. An item is dominated by a smaller, more valuable one that cannot run out."""
     useful = np.empty(len(price), np.int64)
     for i in range(len(price)):
         useful[i] = _room(sizes, i, limit[i], free) if price[i] > 0 else 0
@@ -174,14 +174,14 @@ def knapsack(
     budget: int,
     found: Ints,
 ) -> tuple[float, int, int]:
-    """Fillings worth more than ``floor``: the best of each top-level branch, so that they differ.
+    """Find fillings worth more than ``floor``: the best of each top-level branch, so that they differ.
 
-    ``sizes`` is items x rows, ``limit`` the most of each item, ``budget`` the tree nodes for one branch. Fillings go
-    to the rows of ``found`` (any x items) until it is full. Returns an upper bound on the worth of any filling (at
-    least ``floor``), how many were found, and the work done in tableau cells.
+    ``sizes`` is items x rows, ``limit`` bounds each item, and ``budget`` is the tree nodes for one branch. Fillings are
+    written to the rows of ``found`` until it is full. Returns an upper bound on any filling's value (at least
+    ``floor``), the number found, and the work in tableau cells.
 
-    Item i also takes ``shares[i, 0]`` of each of ``shares[i, 1]`` devices, which have ``devices`` free. Fillings that
-    best fit cannot arrange on them are not returned, but count for the bound.
+    Item i also takes ``shares[i, 0]`` of each of ``shares[i, 1]`` devices, whose free amounts are ``devices``. Fillings
+    that best fit cannot arrange on the devices are not returned, but count for the bound.
     """
     total, m = sizes.shape
     items, most = np.empty((DEEPEST, total), np.int64), np.empty((DEEPEST, total), np.int64)
@@ -257,7 +257,7 @@ def knapsack(
             for level in range(d + 1):
                 found[filled, path[level, 0]] += path[level, 1]
         solve = top > best
-        # The first descent is free: however small the budget, a branch ends in a full node.
+        # The first descent is free, so every branch yields a full node on any budget.
         spent += spent > 0 or not solve
         d += solve
     return bound * (1 + MARGIN), filled, work

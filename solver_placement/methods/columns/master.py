@@ -1,8 +1,7 @@
-"""The linear master: how many gangs of each class are admitted, and how many nodes hold each known pattern.
+"""The linear master: admitted gangs by class, and nodes by known pattern.
 
-Its prices say which new patterns would pay (Gilmore and Gomory 1961). They swing widely from one solution to the next,
-so patterns are sought between them and the best prices so far (Wentges 1997). A master may be of a part of the cluster
-only, the other nodes keeping their pods.
+Its prices identify useful new patterns (Gilmore and Gomory 1961). They oscillate, so pricing uses a point between them
+and the best prices so far (Wentges 1997). A master can cover a part of the cluster, with the other nodes fixed.
 """
 
 # float: the linear master only guides; bounds are computed, and packings checked, on integers
@@ -22,7 +21,7 @@ from solver_placement.methods.linear import Program
 from solver_placement.methods.prices import Prices
 
 BUDGETS = (4, 40, 600, 20_000)
-"""Tree nodes for a branch of a knapsack. The next is tried when one finds nothing and proves nothing."""
+"""Tree nodes for each knapsack branch. The next budget is used when one makes no progress."""
 
 EPSILON = 1e-6
 
@@ -30,9 +29,9 @@ EPSILON = 1e-6
 class Master:
     """Maximises the score (see ``prices``) on the nodes that are not ``kept``.
 
-    Gang classes that none of these nodes can hold stay as in ``admitted``. The variables are the other gang classes
-    (``gangs``), a penalised shortfall for each pod class so that there is always a solution, and from ``first`` on the
-    ``columns``. ``lower`` and ``upper`` are their bounds. ``proven`` are the prices of the best bound so far.
+    Gang classes that these nodes cannot hold stay as in ``admitted``. The variables are the other classes (``gangs``),
+    a penalised shortfall for each pod class that keeps the program feasible, and from index ``first`` the ``columns``.
+    ``lower`` and ``upper`` are their bounds. ``proven`` holds the prices of the best bound so far.
     """
 
     def __init__(
@@ -46,7 +45,7 @@ class Master:
         free = needs.priced(arrays.fits[self._classes].sum(axis=0, dtype=np.float64)) > 0
         self._settled = np.where(free, 0, admitted or 0)
         self._room = arrays.limits - uses.times(self._settled)
-        # What the settled gangs leave of the limits rules out most ways of gangs that are whole elsewhere.
+        # The fixed gangs use up limits, which excludes most ways of gangs that are placed elsewhere.
         most, takes = arrays.gangs.copy(), (uses.value > 0) & ~np.isin(uses.row, uses.row[uses.value < 0])
         if kept:
             np.minimum.at(most, uses.column[takes], self._room[uses.row[takes]] // uses.value[takes])
@@ -67,13 +66,13 @@ class Master:
         self._wanted = self._lacking()
 
     def _lacking(self) -> Ints:
-        """The most pods of each class that the gangs can need here under their present bounds."""
+        """Return the most pods of each class that the gangs can need here under their current bounds."""
         gangs = np.zeros_like(self.arrays.gangs)
         gangs[self.gangs] = self.upper[: len(self.gangs)]
         return (self.arrays.needs.times(gangs) - self._stock).clip(0)
 
     def _program(self, free: np.ndarray) -> Program:
-        """Rows: pod classes, node classes, limits, the weight demanded."""
+        """Build the program. Its rows are pod classes, node classes, limits and the required weight."""
         arrays, pods = self.arrays, len(self._pods)
         lacking = max((self.at_least or 0) - self._weight, 0) / arrays.weight_unit
         limits = np.r_[self._stock[self._pods], self.nodes[self._classes], self._room / arrays.limit_units, -lacking]
@@ -99,7 +98,7 @@ class Master:
         return self.program.value * self._unit + self._offset
 
     def add(self, columns: Iterable[Column]) -> int:
-        """Add those of ``columns`` that are new and have a node here; how many they were."""
+        """Add the new ``columns`` whose node class is available, and return their number."""
         new = [each for each in dict.fromkeys(columns) if self.nodes[each[0]] and each not in self._known]
         if n := len(new):
             held = self.arrays.patterns(new)
@@ -116,7 +115,7 @@ class Master:
         return n
 
     def restrict(self, lower: Floats, upper: Floats) -> None:
-        """Set the bounds of the first variables; the later ones are free."""
+        """Set the bounds of the first variables, and free the rest."""
         lower = np.append(lower, np.zeros(len(self.lower) - len(lower)))
         upper = np.append(upper, np.full(len(self.upper) - len(upper), np.inf))
         changed = np.flatnonzero((lower != self.lower) | (upper != self.upper))
@@ -124,14 +123,14 @@ class Master:
         self.lower, self.upper = lower, upper
 
     def solve(self, effort: Effort) -> bool:
-        """Solve over the known columns; whether there is an optimum."""
+        """Solve over the known columns, and return whether an optimum was found."""
         before = self.program.work
         solved = self.program.solve(effort)
         self.pricing.work += self.program.work - before
         return solved
 
     def solve_whole(self, least: float, effort: Effort) -> Floats | None:
-        """Integer values over the known columns that score ``least`` or more, if found soon. Uses the master up."""
+        """Briefly search for integer values that score at least ``least``. The master is unusable afterwards."""
         before, upper = self.program.work, self.upper.copy()
         upper[len(self.gangs) : self.first] = 0
         self.restrict(self.lower, upper)
@@ -140,7 +139,7 @@ class Master:
         return self.program.primal().round() if found else None
 
     def prices(self) -> Prices:
-        """Those of the last solution."""
+        """Return the prices of the last solution."""
         arrays, dual = self.arrays, self.program.dual() * self._unit
         pods, nodes = np.zeros(len(arrays.requests)), np.zeros(len(arrays.nodes))
         a, b = len(self._pods), len(self._pods) + len(self._classes)
@@ -149,7 +148,7 @@ class Master:
         return Prices(pods, dual[b:-1] / arrays.limit_units, weight, nodes + self._cost)
 
     def estimate(self, proven: Prices) -> float:
-        """The Lagrangian bound in floats, under the present bounds on gangs."""
+        """Return the Lagrangian bound in floating point, under the current bounds on gangs."""
         gains, n = proven.gains(self.arrays)[self.gangs], len(self.gangs)
         total = np.maximum(gains * self.lower[:n], gains * self.upper[:n]).sum() + self._offset
         total += proven.pods @ self._stock + proven.limits @ self._room
@@ -157,9 +156,9 @@ class Master:
         return float(total - proven.weight * max((self.at_least or 0) - self._weight, 0))
 
     def price(self, at: Prices, budget: int, effort: Effort, residual: bool = False) -> tuple[Prices | None, int]:
-        """Add patterns that pay ``at`` some prices. Returns these made proven (None without the time), and how many.
+        """Add patterns that are profitable ``at`` these prices. Return the proven prices and the number added.
 
-        ``residual`` looks only at the nodes and pods that the present bounds leave; that proves nothing.
+        The prices are None if the time runs out, or with ``residual``, which prices only the unfixed nodes and pods.
         """
         nodes, wanted = self.nodes.copy(), self._wanted
         if residual:
@@ -177,12 +176,12 @@ class Master:
         return None if residual else replace(at, nodes=worths), self.add(found)
 
     def seed(self, prices: Prices, effort: Effort) -> None:
-        """Start from proven ``prices``, with the patterns that are best at them."""
+        """Start from proven ``prices`` and their best patterns."""
         self.proven = prices
         self.price(replace(prices, nodes=np.zeros_like(prices.nodes)), BUDGETS[0], effort)
 
     def generate(self, effort: Effort, enough: Callable[[float, float], bool], budgets: int = len(BUDGETS)) -> bool:
-        """Generate columns until none pays or ``enough(value, bound)``; whether there is a solution in the end."""
+        """Generate columns until none is profitable or ``enough(value, bound)``. Return whether a solution exists."""
         bound = math.inf if self.proven is None else self.estimate(self.proven)
         level, share = 0, 0.3
         while self.solve(effort):
@@ -194,7 +193,7 @@ class Master:
                 proven, added = self.price(at, BUDGETS[level], effort)
                 if proven is None:
                     return False
-                if sharper := (estimate := self.estimate(proven)) < bound - EPSILON:
+                if is_tighter := (estimate := self.estimate(proven)) < bound - EPSILON:
                     self.proven, bound = proven, estimate
                 if added:
                     share = max(0.3, share * 0.9)
@@ -202,13 +201,13 @@ class Master:
                     share = min(1.0, share * 2)
                 elif level + 1 < budgets:
                     level, share = level + 1, 0.6
-                elif not sharper:
+                elif not is_tighter:
                     return True
             self._forget(prices)
         return False
 
     def _forget(self, prices: Prices) -> None:
-        """Drop the columns that are farthest from paying, once there are many: each one slows every pivot."""
+        """Drop the least profitable columns once there are many, because each one slows every pivot."""
         keep = 3 * (len(self._pods) + len(self._classes)) + 500
         if len(self.columns) > 2 * keep:
             losses = self.losses(prices, self.columns)
@@ -220,20 +219,20 @@ class Master:
             self._known = set(self.columns)
 
     def losses(self, prices: Prices, columns: Sequence[Column]) -> Floats:
-        """How much less each of ``columns`` is worth than its node."""
+        """Return the reduced cost of each of ``columns``."""
         return prices.nodes[[c for c, _ in columns]] - self.arrays.patterns(columns).priced(prices.pods)
 
     def used(self, values: Floats) -> list[Column]:
-        """One column for each whole node in ``values`` of the variables."""
+        """Return one column for each whole node in ``values``."""
         counts = (values[self.first :] + 10 * EPSILON).astype(np.int64)
         return [self.columns[i] for i in np.repeat(np.arange(len(counts)), counts).tolist()]
 
     def admitted(self, values: Floats) -> Ints:
-        """The whole gangs of every class in ``values`` of the variables."""
+        """Return the gang counts in ``values``, rounded down."""
         gangs: Ints = self._settled.copy()
         gangs[self.gangs] = values[: len(self.gangs)] + 10 * EPSILON
         return gangs
 
     def packing(self, values: Floats) -> Packing:
-        """The packing of the whole cluster that ``values``, rounded down, stand for."""
+        """Return the packing of the whole cluster for ``values``, rounded down."""
         return self.arrays.packing(self.admitted(values), [*self.kept, *self.used(values)])

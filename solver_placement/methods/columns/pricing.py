@@ -1,4 +1,4 @@
-"""Pricing: the patterns that pay at given prices, by one knapsack for each node class."""
+"""Find patterns with positive reduced profit, by one knapsack for each node class."""
 
 # float: prices; what fits is decided on integers
 from __future__ import annotations
@@ -12,7 +12,7 @@ from solver_placement.methods.columns.knapsack import knapsack
 
 
 class Pricing:
-    """The knapsacks of one problem. ``work`` counts what the whole search has done, in units of some 10 ns."""
+    """The knapsacks of one problem. ``work`` counts the whole search's effort, in units of about 10 ns."""
 
     def __init__(self, arrays: Arrays) -> None:
         self.arrays = arrays
@@ -22,7 +22,7 @@ class Pricing:
     def best(
         self, c: int, prices: Floats, wanted: Ints, floor: float, budget: int, most: int
     ) -> tuple[float, list[Pattern]]:
-        """A bound on the worth of a node of class ``c``, and up to ``most`` patterns worth more than ``floor``.
+        """Return a bound on the value of a node of class ``c``, and up to ``most`` patterns worth more than ``floor``.
 
         No pattern has more than ``wanted[t]`` pods of class t. ``budget`` is as in ``knapsack``.
         """
@@ -39,14 +39,14 @@ class Pricing:
             patterns.append(tuple(zip(pods[at].tolist(), row[at].tolist(), strict=True)))
         problem = self.arrays.problem
         if any(problem.nodes[c].devices):
-            # The knapsack knows the devices of one resource only: what cannot be arranged is cut until it can.
+            # The knapsack models the devices of one resource only, so trim patterns to fit the others.
             patterns = [cut_to_fit(problem, problem.nodes[c], pattern) for pattern in patterns]
             patterns = [pattern for pattern in patterns if sum(k * prices[t] for t, k in pattern) > floor]
             self.work += 10_000 * count
         return bound, patterns
 
     def _knapsack(self, c: int) -> tuple[Ints, ...]:
-        """The pod classes that fit, the most of each, and the first four arguments of ``knapsack``."""
+        """Return the pod classes that fit, their limits, and the first four arguments of ``knapsack``."""
         arrays = self.arrays
         pods = np.flatnonzero(arrays.fits[c])
         rows, limits = list(arrays.requests[pods].T), arrays.free[c].tolist()
@@ -58,7 +58,7 @@ class Pricing:
         return pods, fits, np.ascontiguousarray(sizes[binding].T), capacity[binding], *self._devices(c, pods)
 
     def _devices(self, c: int, pods: Ints) -> tuple[Ints, Ints]:
-        """Shares and free devices of the first resource that is handed out by device."""
+        """Return the shares and free devices of the first resource that is allocated by device."""
         for r, devices in enumerate(self.arrays.problem.nodes[c].devices):
             if devices is not None:
                 free, asked = np.array(devices.free(), np.int64), self.arrays.requests[pods, r]
