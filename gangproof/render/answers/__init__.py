@@ -1,6 +1,7 @@
 """The JSON of each command.
 
-A writer's return type is a TypedDict, which mypy checks and `schemas` turns into the published JSON Schema.
+A writer is a `View` of the result type, or a function that returns a TypedDict. `schemas` turns both into the published
+JSON Schemas.
 """
 
 from __future__ import annotations
@@ -9,28 +10,28 @@ import pkgutil
 from collections.abc import Callable
 from typing import Any, Final
 
-from gangproof.render.answers.plain import plain
+from gangproof.render.answers.views import plain
 
 WRITERS: Final = {
     # By result type: the schema, and the writer in this package. Names keep the other commands' engines unloaded.
     "gangproof.api.check.Checked": ("check", "specs:check_answer"),
-    "gangproof.api.compare.ComparisonReport": ("compare", "solver:compare_answer"),
-    "gangproof.api.conform.Conformed": ("conform", "specs:conform_answer"),
+    "gangproof.api.compare.ComparisonReport": ("compare", "solver:COMPARE"),
+    "gangproof.api.conform.Conformed": ("conform", "conform:CONFORM"),
     "gangproof.api.explain.Explained": ("explain", "specs:explain_answer"),
     "gangproof.api.mutants.MutantReport": ("mutants", "specs:mutants_answer"),
-    "gangproof.api.pending.PendingReport": ("explain-pending", "solver:pending_answer"),
-    "gangproof.api.place.Placed": ("place", "solver:place_answer"),
+    "gangproof.api.pending.PendingReport": ("explain-pending", "solver:PENDING"),
+    "gangproof.api.place.Placed": ("place", "solver:PLACE"),
     "gangproof.api.prove.Proved": ("prove", "specs:prove_answer"),
     "gangproof.api.replay.Replay": ("replay", "specs:replay_answer"),
-    "gangproof.api.review.Reviewed": ("review", "review:review_answer"),
-    "gangproof.api.scenario.ScenarioReport": ("scenario", "schedulers:scenario_answer"),
+    "gangproof.api.review.Reviewed": ("review", "review:REVIEW"),
+    "gangproof.api.scenario.ScenarioReport": ("scenario", "scenario:SCENARIOS"),
     "gangproof.api.schedule.Autoscaled": ("schedule_ray", "ray:ray_answer"),
-    "gangproof.api.schedule.Scheduled": ("schedule", "schedulers:schedule_answer"),
-    "gangproof.api.simulate.Simulated": ("simulate_cluster", "simulation:simulation_answer"),
+    "gangproof.api.schedule.Scheduled": ("schedule", "schedule:SCHEDULE"),
+    "gangproof.api.simulate.Simulated": ("simulate_cluster", "simulation:SIMULATION"),
     "gangproof.api.slice.Refinement": ("slice", "specs:slice_answer"),
-    "gangproof.api.specs.Catalogue": ("list", "specs:list_answer"),
-    "gangproof.linting.Linted": ("lint", "lint:lint_answer"),
-    "gangproof.sweeps.run.Sweep": ("sweep", "sweep:sweep_answer"),
+    "gangproof.api.specs.Catalogue": ("list", "specs:CATALOGUE"),
+    "gangproof.linting.Linted": ("lint", "lint:LINT"),
+    "gangproof.sweeps.run.Sweep": ("sweep", "sweep:SWEEP"),
     "model.prove.certificate.check.Checked": ("verify-certificate", "specs:certificate_answer"),
     "model.simulation.Simulation": ("simulate", "specs:walks_answer"),
 }

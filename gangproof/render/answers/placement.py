@@ -1,12 +1,14 @@
 """The JSON that all answers about a placement share."""
 
-# No postponed annotations: on Python 3.14, msgspec cannot resolve those that another module inherits.
+from __future__ import annotations
+
 from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
 from typing import Any, TypedDict
 
-from reference.cluster import Assignment, Caveat, Cluster, Placement, Reason, Resources
-from reference.cluster.placement import Eviction, FlavorAssignment
-from reference.cluster.progress import BelowMinimum, below_minimum, partly_placed
+from gangproof.render.answers.views import At, View, each
+from reference.cluster import Caveat, Cluster, Placement, Reason
+from reference.cluster.progress import BelowMinimum, PartlyPlaced, below_minimum, partly_placed
 
 
 class PendingJson(TypedDict):
@@ -24,68 +26,43 @@ def pending_json(gang: str, reason: str) -> PendingJson:
     return {"gang": gang, "reason": str(why), "code": why.code.value, "details": why.details}
 
 
-class PlacementJson(TypedDict):
-    """The placed pods, the admitted and pending gangs, and the evictions."""
-
-    placements: Sequence[Assignment]
-    admitted_gangs: int
-    admitted: Sequence[str]
-    pending: list[PendingJson]
-    partial: Sequence[Assignment]
-    evictions: Sequence[Eviction]
-    flavors: Sequence[FlavorAssignment]
-    released: Sequence[str]
+def reasons_json(reasons: Mapping[str, str]) -> list[PendingJson]:
+    """Write the reasons of pending gangs."""
+    return [pending_json(*item) for item in reasons.items()]
 
 
-def placement_json(placement: Placement) -> PlacementJson:
-    """Write a placement."""
-    return {
-        "placements": placement.assignments,
-        "admitted_gangs": len(placement.admitted),
-        "admitted": placement.admitted,
-        "pending": [pending_json(*each) for each in placement.pending.items()],
-        "partial": placement.partial,
-        "evictions": placement.evictions,
-        "flavors": placement.flavors,
-        "released": placement.released,
-    }
+def _count(items: Sequence[object]) -> int:
+    return len(items)
 
 
-class PartlyPlacedJson(TypedDict):
-    """A gang that holds resources in the snapshot, but is below its minimum."""
-
-    gang: str
-    state: str
-    bound: int
-    placeholders: int
-    minimum: int
-    holds: Resources
-    lacks: Resources
+PLACEMENT = View(
+    "Placement",
+    "",
+    "admitted partial evictions flavors released",
+    admitted_gangs=At("admitted", _count),
+    placements="assignments",
+    pending=At("pending", reasons_json),
+)
 
 
-class SnapshotJson(TypedDict):
-    """The incomplete gangs and the caveats of a snapshot."""
+@dataclass(frozen=True)
+class SnapshotSummary:
+    """The incomplete gangs and the caveats, which every answer about a snapshot includes."""
 
-    partly_placed: list[PartlyPlacedJson]
+    partly_placed: Sequence[PartlyPlaced]
     below_minimum: Sequence[BelowMinimum]
     caveats: Sequence[Caveat]
 
 
-def snapshot_json(cluster: Cluster, placement: Placement, caveats: Sequence[Caveat]) -> SnapshotJson:
-    """Write what every answer about a snapshot includes."""
-    return {
-        "partly_placed": [
-            {
-                "gang": each.status.name,
-                "state": each.status.state.value,
-                "bound": each.bound,
-                "placeholders": each.placeholders,
-                "minimum": each.status.minimum,
-                "holds": each.holds,
-                "lacks": each.lacks,
-            }
-            for each in partly_placed(cluster)
-        ],
-        "below_minimum": below_minimum(cluster, placement),
-        "caveats": caveats,
-    }
+def summarise(cluster: Cluster, placement: Placement, caveats: Sequence[Caveat]) -> SnapshotSummary:
+    """Return the source of `SNAPSHOT`."""
+    return SnapshotSummary(partly_placed(cluster), below_minimum(cluster, placement), caveats)
+
+
+_PARTLY_PLACED = View(
+    "PartlyPlaced",
+    "A gang that holds resources in the snapshot, but is below its minimum.",
+    "status.state status.minimum bound placeholders holds lacks",
+    gang="status.name",
+)
+SNAPSHOT = View("Snapshot", "", ..., partly_placed=each("partly_placed", _PARTLY_PLACED))

@@ -1,17 +1,23 @@
-"""Generates ``gangproof/schemas`` from the types of the answers: ``python -m gangproof.render.answers.schemas``."""
+"""Generates ``gangproof/schemas`` from the result types: ``python -m gangproof.render.answers.schemas``."""
 
 from __future__ import annotations
 
+import inspect
 import json
+import pkgutil
 import re
+import sys
 from collections.abc import Iterator
 from fractions import Fraction
+from functools import cache, reduce
 from pathlib import Path
-from typing import Any, Final
+from types import NoneType, SimpleNamespace
+from typing import Any, Final, NotRequired, TypedDict, Union, get_args, get_type_hints
 
 import msgspec
 
 from gangproof.render.answers import WRITERS, writer
+from gangproof.render.answers.views import At, View, Writer
 from reference.cluster import Resources
 
 FOLDER: Final = Path(__file__).parents[2] / "schemas"
@@ -22,16 +28,68 @@ _CUSTOM: Final[dict[type, dict[str, Any]]] = {
 
 
 def schemas() -> Iterator[tuple[Path, str]]:
-    """Yield the path and the text of each schema. Only ``itf.json``, which describes another tool's format, is not."""
-    for name, location in (*WRITERS.values(), ("trace", "specs:trace_answer")):
-        write = writer(location)
-        schema = msgspec.json.schema(
-            write.__globals__[write.__annotations__["return"]], schema_hook=_CUSTOM.__getitem__
-        )
+    """Yield the path and the text of each schema but ``itf.json``, which describes another tool's format."""
+    for result, (name, location) in (*WRITERS.items(), ("model.trace.Trace", ("trace", "specs:trace_answer"))):
+        written = _written_type(writer(location), pkgutil.resolve_name(result))
+        schema = msgspec.json.schema(written, schema_hook=_CUSTOM.__getitem__)
         definitions = {key: _tidy(each) for key, each in schema["$defs"].items()}
         root = definitions.pop(schema["$ref"].rpartition("/")[2])
         head = {"$schema": "https://json-schema.org/draft/2020-12/schema", "title": f"gangproof {name}"}
         yield FOLDER / f"{name}.json", _text({**head, **root, "$defs": dict(sorted(definitions.items()))}) + "\n"
+
+
+@cache
+def _written_type(write: Writer, source: Any) -> Any:
+    """Return the type of what ``write`` makes of a ``source``."""
+    if isinstance(write, View):
+        return _typed_dict(write, source)
+    if not isinstance(write, At):
+        return _annotation(write, "return")
+    if isinstance(write.path, str):
+        source = reduce(_attribute_type, filter(None, write.path.split(".")), source)
+    else:
+        source = _written_type(write.path, source)
+    if write.writer is None:
+        return source
+    source, is_optional = _without_none(source)
+    written = _written_type(write.writer, get_args(source)[0] if write.is_list else source)
+    written = list[written] if write.is_list else written  # type: ignore[valid-type]
+    return written | None if is_optional else written
+
+
+def _typed_dict(view: View, source: type) -> type:
+    keys: dict[str, Any] = {}
+    for key, at in view.entries(source):
+        if key is not None:
+            keys[key] = _written_type(at, source)
+            continue
+        merged, is_optional = _without_none(_written_type(at, source))
+        for name, hint in get_type_hints(merged).items():
+            keys[name] = NotRequired[hint] if is_optional or name in merged.__optional_keys__ else hint
+    made: type = TypedDict(view.name, keys)  # type: ignore[misc]
+    made.__doc__ = view.description
+    return made
+
+
+def _without_none(hint: Any) -> tuple[Any, bool]:
+    if NoneType not in get_args(hint):
+        return hint, False
+    return Union[tuple(each for each in get_args(hint) if each is not NoneType)], True  # noqa: UP007
+
+
+def _attribute_type(source: type, name: str) -> Any:
+    for owner in source.__mro__:
+        if name in inspect.get_annotations(owner):
+            return _annotation(owner, name)
+        if (found := vars(owner).get(name)) is not None:
+            return _annotation(getattr(found, "fget", None) or found.func, "return")  # a property, or a cached one
+    raise AttributeError(f"{source.__name__} has no attribute {name!r}")
+
+
+def _annotation(owner: Any, name: str) -> Any:
+    """Evaluate one annotation. The others may use names that only a type checker imports."""
+    one = SimpleNamespace(__annotations__={name: inspect.get_annotations(owner)[name]})
+    return get_type_hints(one, vars(sys.modules[owner.__module__]))[name]
 
 
 def _tidy(definition: dict[str, Any]) -> dict[str, Any]:

@@ -5,14 +5,13 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import TYPE_CHECKING, Any, Literal, TypedDict
 
+from gangproof.render.answers.views import View, each
 from model.json_types import (
     CertificateJson,
-    DivergenceJson,
     EnablingJson,
     ProofJson,
     RefinementJson,
     SpecJson,
-    StateJson,
     StepJson,
     TrialJson,
     VerdictJson,
@@ -23,20 +22,19 @@ from specs._support.parameters import Parameter, shown
 
 if TYPE_CHECKING:
     from gangproof.api.check import Checked
-    from gangproof.api.conform import Conformed
     from gangproof.api.explain import Explained
     from gangproof.api.mutants import MutantReport
     from gangproof.api.prove import Proved
     from gangproof.api.replay import Replay
     from gangproof.api.slice import Refinement
-    from gangproof.api.specs import Catalogue
     from model.explain.reach import Reached
     from model.prove.certificate import check as certificate
     from model.simulation import Simulation
     from model.trace import Trace
 
 
-def _steps(trace: Trace | None) -> list[StepJson]:
+def steps_json(trace: Trace | None) -> list[StepJson]:
+    """Write the steps of a trace, if there is one."""
     return [] if trace is None else trace.to_json()
 
 
@@ -192,7 +190,7 @@ def _reached(condition: str, reached: Reached) -> ReachedJson:
         "how": reached.how,
         "states": reached.states,
         "trace_note": reached.note,
-        "trace": _steps(reached.trace),
+        "trace": steps_json(reached.trace),
     }
 
 
@@ -215,55 +213,7 @@ def replay_answer(result: Replay) -> ReplayAnswer:
         "steps": result.steps,
         "first_wrong_step": result.step,
         "problem": result.problem,
-        "trace": _steps(result.trace),
-    }
-
-
-class LogViolationJson(TypedDict):
-    """A property that every run that explains the log has violated by this record."""
-
-    property: str
-    where: str
-    record: str
-
-
-class ConformAnswer(SpecJson):
-    """Whether a log is a run of the spec.
-
-    run explains the first matched records. After them the spec may be in candidates states, and states lists some.
-    """
-
-    verdict: Literal["conforms", "diverges", "unknown", "vacuous"]
-    matched: int
-    records: int
-    candidates: int
-    most_candidates: int
-    names: Mapping[str, str]
-    first_divergence: DivergenceJson | None
-    broken: list[LogViolationJson]
-    states: Sequence[StateJson]
-    run: list[StepJson]
-    budget: str | None
-    not_checked: Sequence[str]
-
-
-def conform_answer(result: Conformed) -> ConformAnswer:
-    """Write the answer of ``conform``."""
-    return {
-        "spec": result.spec,
-        "parameters": result.parameters,
-        "verdict": result.ending.value,
-        "matched": result.matched,
-        "records": result.records,
-        "candidates": result.candidates,
-        "most_candidates": result.most,
-        "names": result.names,
-        "first_divergence": None if result.divergence is None else result.divergence.to_json(),
-        "broken": [{"property": each.property, "where": each.where, "record": each.record} for each in result.broken],
-        "states": result.samples,
-        "run": _steps(result.run),
-        "budget": result.budget,
-        "not_checked": result.not_checked,
+        "trace": steps_json(result.trace),
     }
 
 
@@ -275,7 +225,7 @@ class MutantsAnswer(TypedDict):
 
 def mutants_answer(result: MutantReport) -> MutantsAnswer:
     """Write the answer of ``mutants``."""
-    return {"mutants": [each.to_json(trace=result.selected is not None) for each in result.trials]}
+    return {"mutants": [trial.to_json(trace=result.selected is not None) for trial in result.trials]}
 
 
 class _ByEdition(TypedDict, total=False):
@@ -290,42 +240,14 @@ class ParameterJson(_ByEdition):
     default: Any
 
 
-class SpecInfoJson(TypedDict):
-    """A bundled spec."""
-
-    name: str
-    doc: str
-    parameters: list[ParameterJson]
-    actions: Sequence[str]
-    properties: Sequence[str]
-    mutants: Sequence[str]
-
-
-class ListAnswer(TypedDict):
-    """The bundled specs."""
-
-    specs: list[SpecInfoJson]
-
-
-def list_answer(result: Catalogue) -> ListAnswer:
-    """Write the answer of ``list``."""
-    return {
-        "specs": [
-            {
-                "name": each.name,
-                "doc": each.doc,
-                "parameters": list(map(_parameter, each.parameters)),
-                "actions": each.actions,
-                "properties": each.properties,
-                "mutants": each.mutants,
-            }
-            for each in result.specs
-        ]
-    }
-
-
 def _parameter(parameter: Parameter) -> ParameterJson:
     entry: ParameterJson = {"name": parameter.name, "kind": parameter.kind, "default": shown(parameter.default)}
     if parameter.by_edition:
         entry["by_edition"] = {edition: shown(value) for edition, value in parameter.by_edition.items()}
     return entry
+
+
+_SPEC = View(
+    "Spec", "A bundled spec.", "name doc actions properties mutants", parameters=each("parameters", _parameter)
+)
+CATALOGUE = View("ListAnswer", "The bundled specs.", specs=each("specs", _SPEC))

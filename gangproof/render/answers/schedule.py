@@ -1,0 +1,25 @@
+"""The JSON of ``schedule``."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from gangproof.render.answers.placement import PLACEMENT, SNAPSHOT, SnapshotSummary, summarise
+from gangproof.render.answers.views import At, View
+
+if TYPE_CHECKING:
+    from gangproof.api.schedule import Scheduled
+
+
+def _snapshot(result: Scheduled) -> SnapshotSummary:
+    return summarise(result.snapshot, result.placement, result.caveats)
+
+
+SCHEDULE = View(
+    "ScheduleAnswer",
+    "The placement of a reference scheduler. refusals are the validator's objections to it.",
+    "policy",
+    At("placement", PLACEMENT),
+    At(_snapshot, SNAPSHOT),
+    "usage refusals seconds warnings",
+)
