@@ -37,7 +37,8 @@ class Limits:
 def workers(threads: int | None) -> int:
     """``threads``, or one for each processor that this process may use. ValueError below 1."""
     if threads is None:
-        return len(os.sched_getaffinity(0))
+        # macOS has no affinity.
+        return len(os.sched_getaffinity(0)) if hasattr(os, "sched_getaffinity") else os.cpu_count() or 1
     if threads < 1:
         raise ValueError(f"threads must be at least 1, got {threads}")
     return threads

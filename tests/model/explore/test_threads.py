@@ -74,3 +74,8 @@ def test_no_threads(threads: int) -> None:
     program = pack(gang())
     with pytest.raises(ValueError, match=said):
         Search(program, Native(program), Limits(), threads=threads)
+
+
+def test_a_system_without_processor_affinity(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.delattr(os, "sched_getaffinity", raising=False)
+    assert explore(gang()).coverage.complete
