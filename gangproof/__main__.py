@@ -11,6 +11,8 @@ def main() -> None:
     """Run the command line in a process of its own. Other callers use `gangproof.cli`."""
     status: list[int] = []
     atexit.register(_exit_without_teardown, status)  # registered first, so it runs last
+    # Nothing here uses BLAS threads, and they would spin on the other cores after numpy is imported.
+    os.environ.setdefault("OPENBLAS_NUM_THREADS", "1")
     gc.disable()
     from gangproof import cli
 

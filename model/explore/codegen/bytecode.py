@@ -14,7 +14,7 @@ from model.explore.codegen.translate import signed
 from model.explore.kernels import opcodes as op
 from model.explore.layout import Layout
 from model.explore.packing import PackedProgram
-from model.lowering.ground import Node
+from model.lowering.ground import Node, equality
 from model.lowering.lower import Instance
 
 # The kinds of registers, as their sizes in bytes.
@@ -84,6 +84,16 @@ def conditions_code(layout: Layout, bits: Sequence[Node], counted: Sequence[tupl
         word = code.compute(op.SET_BIT, _WIDE, (word, None, code.positive(code.value(condition))), signed(1 << bit))
     code.effect(op.STORE, (word,))
     return code.finish()
+
+
+def _always_moves(instance: Instance) -> bool:
+    """Whether some write is certain to change its cell."""
+    known = {node.value: value for node, value in filter(None, map(equality, instance.conjuncts)) if node.op == "cell"}
+    for write in instance.writes:
+        new, old = (write.value, known.get(write.cell)) if write.delta is None else (write.delta, 0)
+        if old is not None and not new.low <= old <= new.high:
+            return True
+    return False
 
 
 def _kind(*nodes: Node) -> int:
@@ -286,7 +296,7 @@ class _Assembler:
         for value, field in patches:
             opcode = op.WIDE_PATCH if self._kinds[value >> 1] == _WIDE else op.PATCH
             self.effect(opcode, (value,), field.word, field.shift)
-        self.effect(op.ROUTE, (), instance.number)
+        self.effect(op.ROUTE, (), instance.number, not _always_moves(instance))
 
     def finish(self) -> Bytecode:
         """Assign registers, backwards: one is free before the instruction that writes it."""

@@ -21,7 +21,7 @@ from model.explore.kernels import opcodes as op
 from model.explore.packing import PackedProgram
 from model.lowering.ground import Node
 
-SHARDS: Final = 4
+SHARDS: Final = 4  # the most that `interpreter.route` can count
 _ALIGNMENT: Final = 128
 _COMPILING: Final = threading.Lock()
 

@@ -14,6 +14,7 @@ from __future__ import annotations
 import ast
 import functools
 import itertools
+import string
 from collections.abc import Callable, Mapping, Sequence
 from pathlib import Path
 from typing import Any, Final
@@ -56,7 +57,7 @@ def translate(entries: Sequence[Kernel], constants: Mapping[str, int]) -> str:
         parameters = ", ".join(f"i64 %{name}" for name in names)
         head = f"define {linkage}i64 @{function.__name__}({parameters}) {inlining} nounwind"
         texts.append(f"{head} {{\n{body if isinstance(body, str) else body()}\n}}")
-    return "\n\n".join(texts)
+    return string.Template("\n\n".join(texts)).substitute(constants)
 
 
 @functools.cache

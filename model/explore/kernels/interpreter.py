@@ -13,10 +13,11 @@ from model.explore.kernels.primitives import (
     WORDS,
     bit_count,
     call,
+    copy_state,
     inline,
     lowest_bit,
-    prefetch,
     unrolled,
+    update_state,
 )
 from model.explore.kernels.table import hash_of, same, shard_of
 from model.explore.layout import INSTANCE_BITS
@@ -67,9 +68,9 @@ def records(block: I64, program: I64, workspace: int, given: I64, count: int) ->
         lanes = min(op.LANES, count - first)
         for j in range(lanes):
             chosen[j] = 0
-            for k in unrolled(WORDS):
-                successors[j * WORDS + k] = given[(first + j) * WORDS + k]
-        route(block, program, workspace, lanes, 0, given, 0)
+            copy_state(given + (first + j) * WORDS, successors + j * WORDS)
+        canonicalise(program, workspace, lanes)
+        route(block, workspace, lanes, 0)
 
 
 def run_tile(block: I64, program: I64, workspace: int, first: int, lanes: int, row: int, room: int) -> int:
@@ -110,8 +111,10 @@ def run_tile(block: I64, program: I64, workspace: int, first: int, lanes: int, r
             case op.WIDE_PATCH:
                 wide_patch(I64(workspace + a), workspace, b, at[4], count)
             case op.ROUTE:
-                origin = row << INSTANCE_BITS | a
-                if count and not route(block, program, workspace, count, origin, states, block[c.MOVES_ONLY]):
+                canonicalise(program, workspace, count)
+                if block[c.MOVES_ONLY] and b | program[op.CANON]:
+                    count = drop_idle(states, workspace, count)
+                if count and not route(block, workspace, count, row << INSTANCE_BITS | a):
                     return -lanes
             case op.COUNT:
                 I64(block[c.FIRED])[b] += count_lanes(workspace, a, a)
@@ -172,8 +175,7 @@ def start_successors(states: I64, constants: I64, workspace: int, count: int) ->
     """Copy the chosen states, with the part of the update that is the same for all of them."""
     for j in range(count):
         state = states + U32(workspace + op.CHOSEN)[j] * WORDS
-        for k in unrolled(WORDS):
-            I64(workspace + op.SUCCESSORS)[j * WORDS + k] = (state[k] & constants[k]) + constants[WORDS + k]
+        update_state(state, constants, constants + WORDS, I64(workspace + op.SUCCESSORS) + j * WORDS)
 
 
 def patch(values: I8, workspace: int, word: int, shift: int, count: int) -> None:
@@ -190,27 +192,43 @@ def wide_patch(values: I64, workspace: int, word: int, shift: int, count: int) -
         target[j * WORDS] += values[U32(workspace + op.CHOSEN)[j]] << shift
 
 
-def route(block: I64, program: I64, workspace: int, count: int, origin: int, states: I64, moves_only: int) -> int:
-    """Append the successors to the buffers of their shards. Returns 0 if one of them is full."""
-    successors = I64(workspace + op.SUCCESSORS)
-    if program[op.CANON]:
-        call(program[op.CANON], successors, count)
-    size = block[c.BYTES]
+def drop_idle(states: I64, workspace: int, count: int) -> int:
+    """Remove the successors that equal their source, and return the number of the others."""
+    successors, chosen, kept = I64(workspace + op.SUCCESSORS), U32(workspace + op.CHOSEN), 0
+    for j in range(count):
+        state, lane = successors + j * WORDS, chosen[j]
+        moves = 1 - same(state, states + lane * WORDS)
+        copy_state(state, successors + kept * WORDS)
+        chosen[kept] = lane
+        kept += moves
+    return kept
+
+
+def route(block: I64, workspace: int, count: int, origin: int) -> int:
+    """Append the successors to the buffers of their shards. Returns 0 if one overflows into its margin."""
+    successors, chosen, cursors = I64(workspace + op.SUCCESSORS), U32(workspace + op.CHOSEN), block + c.CURSORS
+    # 16 bits for each shard count its new records. Updating the cursors in memory would stall the processor.
+    counts = 0
     for j in range(count):
         state = successors + j * WORDS
         hashed = hash_of(state)
-        shard = block + shard_of(hashed)
-        to = I64(shard[c.CURSORS])
-        if to - shard[c.BUFFERS] == size:
-            return 0
-        lane = U32(workspace + op.CHOSEN)[j]
-        shard[c.CURSORS] = to + (0 if moves_only & same(state, states + lane * WORDS) else WORDS + 1)
-        for k in unrolled(WORDS):
-            to[k] = state[k]
-        to[WORDS] = (hashed >> 32 << 32) + origin + (lane << INSTANCE_BITS)
-        # Another thread may have read what was here before.
-        prefetch(to + 64)
-    return 1
+        shard = shard_of(hashed)
+        to = I64(cursors[shard]) + (counts >> 16 * shard & 0xFFFF) * (WORDS + 1)
+        counts += 1 << 16 * shard
+        copy_state(state, to)
+        to[WORDS] = (hashed >> 32 << 32) + origin + (chosen[j] << INSTANCE_BITS)
+    fits = 1
+    for shard in unrolled(SHARDS):
+        cursors[shard] = I64(cursors[shard]) + (counts >> 16 * shard & 0xFFFF) * (WORDS + 1)
+        fits &= cursors[shard] - block[c.BUFFERS + shard] <= block[c.BYTES]
+    return fits
+
+
+@inline
+def canonicalise(program: I64, workspace: int, count: int) -> None:
+    """With symmetry reduction, replace each successor by the state that stands for it."""
+    if program[op.CANON] and count:
+        call(program[op.CANON], workspace + op.SUCCESSORS, count)
 
 
 def log_event(block: I64, logged: int, event: int, state: int, instance: int) -> None:

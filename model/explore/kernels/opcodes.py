@@ -44,7 +44,7 @@ STEP: Final = (
 )
 PATCH: Final = 29  # add narrow a, shifted left by c, to word b of these successors
 WIDE_PATCH: Final = 30
-ROUTE: Final = 31  # write these successors to the buffers, as records of instance a
+ROUTE: Final = 31  # write these successors to the buffers, as records of instance a; b: some may equal their source
 COUNT: Final = 32  # add the number of states of mask a to counter b
 QUIET: Final = 33  # stop if word a of the events seen has every bit set: nobody asks for events
 EVENT: Final = 34  # event c occurs where masks a and b are set, in a step of instance d or, if that is -1, in the state

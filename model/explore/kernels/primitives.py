@@ -73,7 +73,10 @@ def inline(function: F) -> F:
 
 
 def llvm(body: str | Callable[[], str]) -> Callable[[F], F]:
-    """Give a function its body as LLVM text. Parameters are ``i64 %name``, and it returns an ``i64``."""
+    """Give a function its body as LLVM text. Parameters are ``i64 %name``, and it returns an ``i64``.
+
+    ``$WORDS`` stands for the number of words of a state.
+    """
 
     def decorate(function: F) -> F:
         function.__dict__["llvm"] = body
@@ -96,6 +99,40 @@ def prefetch(address: int) -> None:
 @llvm("%p = inttoptr i64 %address to ptr\ncall void @llvm.prefetch.p0(ptr %p, i32 0, i32 2, i32 1)\nret i64 0")
 def prefetch_far(address: int) -> None:
     """The same from main memory into the second-level cache, which can have more loads in flight than the first."""
+
+
+@inline
+@llvm("""%source = inttoptr i64 %line to ptr
+%target = inttoptr i64 %to to ptr
+%v = load <8 x i64>, ptr %source, align 64
+store <8 x i64> %v, ptr %target, align 64, !nontemporal !{i32 1}
+ret i64 0""")
+def stream_line(line: int, to: int) -> None:
+    """Copy an aligned cache line with a non-temporal store. The next atomic operation makes it visible."""
+
+
+def _load_state(name: str) -> str:
+    return f"%{name}.p = inttoptr i64 %{name} to ptr\n%{name}.v = load <$WORDS x i64>, ptr %{name}.p, align 8"
+
+
+_STORE_STATE = "%to.p = inttoptr i64 %to to ptr\nstore <$WORDS x i64> %state.v, ptr %to.p, align 8\nret i64 0"
+
+
+@inline
+@llvm(f"{_load_state('state')}\n{_STORE_STATE}")
+def copy_state(state: int, to: int) -> None:
+    """Copy a packed state."""
+
+
+@inline
+@llvm(f"""{_load_state("old")}
+{_load_state("keep")}
+{_load_state("add")}
+%kept = and <$WORDS x i64> %old.v, %keep.v
+%state.v = add <$WORDS x i64> %kept, %add.v
+{_STORE_STATE}""")
+def update_state(old: int, keep: int, add: int, to: int) -> None:
+    """Write ``(old & keep) + add``, word by word."""
 
 
 @inline

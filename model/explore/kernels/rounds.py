@@ -7,7 +7,18 @@ from typing import Final
 from model.explore.kernels import context as c
 from model.explore.kernels.edges import record_count, record_edges
 from model.explore.kernels.interpreter import expand
-from model.explore.kernels.primitives import I64, SHARDS, U8, U32, WORDS, atomic_increment, atomic_load, call, inline
+from model.explore.kernels.primitives import (
+    I64,
+    SHARDS,
+    U8,
+    U32,
+    WORDS,
+    atomic_increment,
+    atomic_load,
+    call,
+    inline,
+    stream_line,
+)
 from model.explore.kernels.table import insert
 
 # About a hundred microseconds, longer than threads usually wait for each other. Then they sleep: a thread that only
@@ -54,6 +65,10 @@ def run(blocks: I64, low: int, high: int, shared: I64, threads: int, me: int, wo
             block = I64(blocks[shard])
             first = block[c.NEXT]
             block[c.NEXT] = expand(block, I64(shared[c.PROGRAM]), workspace, first, min(block[c.END], first + c.ROWS))
+            for target in range(SHARDS):
+                if (target < low) | (target >= high):
+                    start = block[c.BUFFERS + target]
+                    publish(start, block[c.CURSORS + target] - start, block[c.COPIES + target])
         arrivals += threads
         if not barrier(shared, arrivals):
             return 2
@@ -61,10 +76,31 @@ def run(blocks: I64, low: int, high: int, shared: I64, threads: int, me: int, wo
             touch_edges(blocks, low, high)
         for shard in range(low, high):
             for source in range(SHARDS):
-                block = I64(blocks[source])
-                if record_count(block, shard):
-                    given, numbers = I64(block[c.BUFFERS + shard]), U32(block[c.NUMBERS + shard])
-                    insert(I64(blocks[shard]), given, record_count(block, shard), numbers)
+                receive(I64(blocks[shard]), I64(blocks[source]), shard, (source >= low) & (source < high))
+
+
+@inline
+def receive(block: I64, source: I64, shard: int, same_thread: int) -> None:
+    """Insert the records that ``source`` has for ``shard``, and give it their numbers if it records edges."""
+    count, numbers = record_count(source, shard), source[c.NUMBERS + shard]
+    if not count:
+        return
+    if same_thread:
+        insert(block, I64(source[c.BUFFERS + shard]), count, U32(numbers))
+        return
+    insert(block, I64(source[c.COPIES + shard]), count, U32(block[c.SCRATCH]))
+    if source[c.TARGETS]:
+        publish(block[c.SCRATCH], 4 * count, numbers)
+
+
+def publish(start: int, size: int, to: int) -> None:
+    """Copy whole cache lines for another thread to read.
+
+    An ordinary store to a line that another core has read must first take it back. Between cores that share no cache,
+    that is twenty times slower than a non-temporal store.
+    """
+    for offset in range(0, size, 64):
+        stream_line(start + offset, to + offset)
 
 
 def touch_states(blocks: I64, low: int, high: int) -> None:

@@ -18,10 +18,10 @@ from model.explore.kernels.primitives import (
     SHARDS,
     U32,
     WORDS,
+    copy_state,
     inline,
     llvm,
     lowest_bit,
-    prefetch,
     prefetch_far,
     unrolled,
 )
@@ -136,18 +136,32 @@ def probe(table: U32, bits: int, states: I64, record: I64) -> int:
         bucket = U32(next_bucket(table, bits, bucket))
 
 
-def guess_all(block: I64, given: I64, count: int, guesses: U32) -> None:
-    """The first two stages of the pipeline: write a `guess` for each record."""
-    table, bits, states = U32(block[c.TABLE]), block[c.BITS], I64(block[c.STATES])
-    hashes = given + WORDS
-    for j in range(min(count, AHEAD)):
+@inline
+def start_pipeline(block: I64, given: I64, count: int, guesses: U32) -> None:
+    """Prefetch the buckets of the first two groups of records, and guess for the first group."""
+    table, bits, states, hashes = U32(block[c.TABLE]), block[c.BITS], I64(block[c.STATES]), given + WORDS
+    for j in range(min(count, 2 * AHEAD)):
         prefetch_far(bucket_of(table, bits, hashes[j * (WORDS + 1)]))
-    for j in range(count):
-        ahead = hashes + min(j + AHEAD, count - 1) * (WORDS + 1)
+    for j in range(min(count, AHEAD)):
+        guesses[j] = guess(table, bits, states, hashes[j * (WORDS + 1)])
+
+
+def wrong_guesses(block: I64, given: I64, count: int, guesses: U32, first: int) -> int:
+    """Advance the pipeline by a group. Returns a bit for each record from ``first`` whose guess is wrong.
+
+    Nothing here branches on a record, as that could not be predicted.
+    """
+    table, bits, states, hashes = U32(block[c.TABLE]), block[c.BITS], I64(block[c.STATES]), given + WORDS
+    wrong, last = 0, count - 1
+    for j in range(first, min(first + AHEAD, count)):
+        ahead = hashes + min(j + 2 * AHEAD, last) * (WORDS + 1)
         prefetch_far(bucket_of(table, bits, ahead[0]))
         # Another thread may have written the records.
         prefetch_far(ahead + 2 * AHEAD * (WORDS + 1))
-        guesses[j] = guess(table, bits, states, hashes[j * (WORDS + 1)])
+        following = min(j + AHEAD, last)
+        guesses[following] = guess(table, bits, states, hashes[following * (WORDS + 1)])
+        wrong |= 1 - same(states + guesses[j] * WORDS, given + j * (WORDS + 1)) << j - first
+    return wrong if block[c.COUNT] else -1 >> 64 - min(AHEAD, count - first)
 
 
 def insert(block: I64, given: I64, count: int, numbers: U32) -> None:
@@ -155,42 +169,37 @@ def insert(block: I64, given: I64, count: int, numbers: U32) -> None:
 
     States beyond LIMIT are dropped.
     """
-    guess_all(block, given, count, numbers)
-    table, bits, states, unknown = U32(block[c.TABLE]), block[c.BITS], I64(block[c.STATES]), U32(block[c.UNKNOWN])
-    size, limit, wrong = block[c.COUNT], block[c.LIMIT], 0
-    # Collect the records whose guess is wrong without a branch, which could not be predicted.
-    for first in range(0, count, 64):
-        misses = 0
-        for j in range(first, min(first + 64, count)):
-            misses |= 1 - ((size != 0) & same(states + numbers[j] * WORDS, given + j * (WORDS + 1))) << j - first
-        while misses:
-            unknown[wrong] = first + lowest_bit(misses)
-            prefetch(bucket_of(table, bits, given[unknown[wrong] * (WORDS + 1) + WORDS]))
-            misses &= misses - 1
-            wrong += 1
-    for j in range(wrong):
-        record = given + unknown[j] * (WORDS + 1)
-        found = probe(table, bits, states, record)
-        if found < 0:
-            if size >= limit:
-                block[c.DROPPED] += 1
-                continue
-            for k in unrolled(WORDS):
-                states[size * WORDS + k] = record[k]
-            U32(-found)[0] = tag_of(bits, record[WORDS]) | size + 1
-            found, size = size, size + 1
-        numbers[unknown[j]] = found
-    block[c.COUNT] = size
+    start_pipeline(block, given, count, numbers)
+    table, bits, states = U32(block[c.TABLE]), block[c.BITS], I64(block[c.STATES])
+    size, limit = block[c.COUNT], block[c.LIMIT]
+    for first in range(0, count, AHEAD):
+        wrong = wrong_guesses(block, given, count, numbers, first)
+        while wrong:
+            j = first + lowest_bit(wrong)
+            wrong &= wrong - 1
+            record = given + j * (WORDS + 1)
+            found = probe(table, bits, states, record)
+            if found < 0:
+                if size >= limit:
+                    block[c.DROPPED] += 1
+                    continue
+                copy_state(record, states + size * WORDS)
+                U32(-found)[0] = tag_of(bits, record[WORDS]) | size + 1
+                found, size = size, size + 1
+            numbers[j] = found
+        block[c.COUNT] = size
 
 
 def find(block: I64, given: I64, count: int, numbers: U32) -> None:
     """Write the ``numbers`` of the records' states: -1 for those that are not in the table."""
-    guess_all(block, given, count, numbers)
-    table, bits, states, size = U32(block[c.TABLE]), block[c.BITS], I64(block[c.STATES]), block[c.COUNT]
-    for j in range(count):
-        record = given + j * (WORDS + 1)
-        if not (size != 0) & same(states + numbers[j] * WORDS, record):
-            numbers[j] = max(probe(table, bits, states, record), -1)
+    start_pipeline(block, given, count, numbers)
+    table, bits, states = U32(block[c.TABLE]), block[c.BITS], I64(block[c.STATES])
+    for first in range(0, count, AHEAD):
+        wrong = wrong_guesses(block, given, count, numbers, first)
+        while wrong:
+            j = first + lowest_bit(wrong)
+            wrong &= wrong - 1
+            numbers[j] = max(probe(table, bits, states, given + j * (WORDS + 1)), -1)
 
 
 def rehash(block: I64) -> None:

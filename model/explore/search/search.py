@@ -32,6 +32,9 @@ from model.explore.search.spill import Spill
 _CHUNK = 1 << 14
 _ALONE = 1 << 11
 _ROOM = 1 << 10
+# After a level of this size, buffers grow to so many words: threads meet less often, and a round still fits the cache.
+_LARGE_LEVEL = 1 << 17
+_BUFFER_WORDS = 3 << 12
 # More than one round can fill.
 _FIRST_BITS = 13
 _LEVELS = 1 << 10
@@ -265,9 +268,11 @@ class Search:
         try:
             if not self.resumed:
                 self._find_initial()
+            self._enlarge_buffers(max(np.diff([sum(row) for row in self.starts]), default=0))
             while self.budget is None and self.expanded != self.counts:
                 if self.expanded == self.starts[-1]:
                     self.starts.append(self.counts)
+                    self._enlarge_buffers(self.count - sum(self.expanded))
                 self._advance(helpers)
             if self.budget is None and self.growth.dropped:
                 self.budget = self.growth.words
@@ -296,6 +301,15 @@ class Search:
         self._check_time(True)
         if self.growth.dropped:
             self._lost = -1
+
+    def _enlarge_buffers(self, level: int) -> None:
+        """Their size affects the order of states, so it depends only on the largest ``level`` so far."""
+        first = self.shards[0].block
+        room = _BUFFER_WORDS // first.record_words
+        if level >= _LARGE_LEVEL and room > first.words[c.ROOM] and not self.growth.final:
+            for shard in self.shards:
+                shard.block.allocate_buffers(room)
+            self.growth.grow()
 
     def _advance(self, helpers: ThreadPoolExecutor | None) -> None:
         """Expand some states of the level; grow if there is need."""

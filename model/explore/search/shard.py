@@ -1,11 +1,9 @@
-"""One shard of the state space: its states in the order found, its hash table, and the block compiled code works
-with."""
+"""One shard of the state space: its states in the order found, its hash table, and its block for the kernels."""
 
 from __future__ import annotations
 
 import array
 import bisect
-import functools
 import math
 from collections.abc import Callable, Iterable, Iterator
 from typing import Any, Final
@@ -14,6 +12,7 @@ import numpy as np
 from numpy.typing import NDArray
 
 from model.explore.kernels import context as c
+from model.explore.kernels.opcodes import LANES
 from model.explore.layout import INSTANCE_BITS, INSTANCES
 from model.explore.packing import PackedProgram
 from model.explore.search.memory import LARGE, Array, reserve
@@ -33,30 +32,33 @@ class Block:
     def __init__(self, program: PackedProgram, shards: int, room: int) -> None:
         self.shards: Final = shards
         self.record_words: Final = program.layout.words + 1
-        # Whatever is expanded last still finds room for all its successors.
-        records = room + max(1, len(program.instances))
+        self._instances: Final = max(1, len(program.instances))
         self.words = _zeros((c.SIZE,), np.int64)
-        self.buffers = _zeros((shards, records, self.record_words), np.uint64)
-        self.numbers = _zeros((shards, -(-records // 32) * 32), np.uint32)
-        self.unknown = _zeros((records,), np.uint32)
         self.seen = _zeros((len(program.events) // 64 + 1,), np.uint64)
         self.fired = _zeros((program.actions,), np.int64)
         self.log = _zeros((len(program.events) + 1, c.LOG_WORDS), np.int64)
-        for slot, used in ((c.UNKNOWN, self.unknown), (c.SEEN, self.seen), (c.FIRED, self.fired), (c.LOG, self.log)):
+        for slot, used in ((c.SEEN, self.seen), (c.FIRED, self.fired), (c.LOG, self.log)):
             self.words[slot] = used.ctypes.data
-        self.words[c.ROOM] = room
-        self.words[c.MOST] = shards * records
-        self.words[c.BYTES] = self.buffers[0].nbytes
-        for s in range(shards):
-            self.words[c.BUFFERS + s] = self.buffers[s].ctypes.data
-            self.words[c.NUMBERS + s] = self.numbers[s].ctypes.data
         self.address: Final = int(self.words.ctypes.data)
+        self.allocate_buffers(room)
 
-    @functools.cached_property
-    def nbytes(self) -> int:
-        """Memory of all its arrays, the buffers only as far as they are usually filled."""
-        used = self.shards * self.record_words * 8 * int(self.words[c.ROOM])
-        return used + sum(a.nbytes for a in (self.words, self.numbers, self.unknown, self.seen, self.fired, self.log))
+    def allocate_buffers(self, room: int) -> None:
+        """Replace the buffers by empty ones for ``room`` records, plus all successors of one state."""
+        shards, records = self.shards, room + self._instances
+        # An overflow is noticed only after a step of a whole tile. Whole cache lines are copied between threads.
+        padded = -(-(records + LANES) // 32) * 32
+        self.buffers = _zeros((shards, padded, self.record_words), np.uint64)
+        self.numbers = _zeros((shards, padded), np.uint32)
+        self._copies = _zeros(self.buffers.shape, np.uint64)
+        self._scratch = _zeros((padded,), np.uint32)
+        self.words[c.ROOM], self.words[c.MOST] = room, shards * records
+        self.words[c.BYTES], self.words[c.SCRATCH] = 8 * records * self.record_words, self._scratch.ctypes.data
+        for slot, rows in ((c.BUFFERS, self.buffers), (c.NUMBERS, self.numbers), (c.COPIES, self._copies)):
+            self.words[slot : slot + shards] = rows.ctypes.data + rows.strides[0] * np.arange(shards)
+        self.rewind()
+        # Memory of the arrays as far as they are usually filled.
+        self.nbytes = shards * self.record_words * 8 * room + (shards + 1) * 4 * records
+        self.nbytes += sum(each.nbytes for each in (self.words, self.seen, self.fired, self.log))
 
     def ignore_events(self) -> None:
         """Count all events as seen, so that none is evaluated or logged."""

@@ -100,6 +100,20 @@ def test_another_number_of_threads(tmp_path: Path, before: int, then: int) -> No
     assert_same(Exploration(gang(**parameters), threads=then, resume=path), Exploration(gang(**parameters)))
 
 
+@pytest.mark.parametrize(("calls", "before", "then"), [(2, 1, 2), (14, 2, 1), (24, 4, 3)])
+def test_buffers_grow_at_the_same_level_in_every_run(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, calls: int, before: int, then: int
+) -> None:
+    machine, path = gang(apps=5, size=2, nodes=2, capacity=4, quota=8), tmp_path / "run.checkpoint"
+    small_buffers = Exploration(machine)
+    monkeypatch.setattr(search, "_LARGE_LEVEL", 20_000)
+    whole = Exploration(machine, threads=1)
+    assert whole.search.shards[0].most > small_buffers.search.shards[0].most
+    assert (whole.search.counts, whole.search.fired) == (small_buffers.search.counts, small_buffers.search.fired)
+    assert not interrupted(machine, path, calls, before).verdict.coverage.complete
+    assert_same(Exploration(machine, threads=then, resume=path), whole)
+
+
 @pytest.mark.usefixtures("level_by_level")
 @pytest.mark.parametrize(
     ("name", "given"), [("gang", ()), ("yunikorn", ()), pytest.param("autoscaled_gang", (), marks=pytest.mark.slow)]
