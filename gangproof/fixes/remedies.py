@@ -161,6 +161,7 @@ def _volcano(scope: Scope) -> Iterator[Remedy]:
         if queue.is_leaf and (own := index.find("scheduling.volcano.sh", "Queue", queue.name.rpartition(".")[2])):
             write = partial(assign, own.field, ("spec", "weight"))
             yield list(number(f"the weight of queue {queue.name}", queue.weight, queue.weight * _MAX_WEIGHT, write))
+    yield list(_open_queues(scope))
     yield list(_guarantees(scope, "spec", "guarantee", "resource"))
     bare = (each for each in scope.source.collection.scheduler_configs if "tiers" in each.mapping())
     conf = next(bare, None) or next(
@@ -186,6 +187,15 @@ def _volcano(scope: Scope) -> Iterator[Remedy]:
     yield from ([one_of([from_stock(*step) for step in steps])] for steps in _volcano_switches(stock_conf))
 
 
+def _open_queues(scope: Scope) -> Iterator[Setting]:
+    """The state of a queue is in its status, which only Volcano's controller writes."""
+    for name in (queue.name.rpartition(".")[2] for queue in scope.queues):
+        own = scope.source.collection.index.find("scheduling.volcano.sh", "Queue", name)
+        if own and text_at(own.status, "state") not in ("", "Open"):
+            text = f"open queue {name} with `vcctl queue operate --action open --name {name}`"
+            yield switch(text, Edit(own.status, "state", "Open"), recreates=True)
+
+
 def _volcano_switches(conf: Field) -> Iterator[list[tuple[str, Edit]]]:
     """Yield each change of the scheduler's configuration as a list of steps, the smallest first."""
 
@@ -202,6 +212,9 @@ def _volcano_switches(conf: Field) -> Iterator[list[tuple[str, Edit]]]:
         yield [("set predicateErrorCacheEnable of allocate to false", Edit(conf, "configurations", arguments))]
     if "proportion" in plugins and "capacity" not in plugins:
         yield [("replace the proportion plugin with capacity", Edit(plugins["proportion"], "name", "capacity"))]
+    for action in ("allocate", "backfill"):
+        if action not in actions:
+            yield [(f"add the {action} action", with_actions([*actions, action]))]
     for action in ("reclaim", "preempt", "enqueue"):
         if action in actions:
             yield [(f"remove the {action} action", with_actions(a for a in actions if a != action))]

@@ -25,7 +25,7 @@ class Change:
     edits: tuple[Edit, ...] = ()
     additions: tuple[Addition, ...] = ()
     recreates: bool = False
-    """Whether the edited object must be created again for the change to take effect."""
+    """Whether a patch of the live object has no effect, usually because it must be created again."""
 
 
 @dataclass(frozen=True, slots=True)

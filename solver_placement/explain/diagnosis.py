@@ -143,13 +143,14 @@ class _Round:
 class _Forecast:
     def __init__(self, cluster: Cluster, run: PolicyRun, options: Mapping[str, object] | None, deadline: float) -> None:
         self._cluster, self._first, self._options, self._deadline = cluster, run, options, deadline
-        self._holds, self._spark = cluster.on_hold(), jobs_without_executors(cluster)
+        self._holds = cluster.on_hold()
+        self._spark = [job for job in jobs_without_executors(cluster) if job.executors]
         bound, gangs = _bound_pods(cluster), cluster.gangs()
         self._elastic = {
             name
             for name, gang in gangs.items()
             if gang.state is GangState.PARTLY_PLACED and bound[name] + gang.succeeded >= gang.minimum
-        }
+        }.difference(*(job.executors for job in self._spark))
         """Gangs that have their minimum. They finish even if their other pods never start."""
         self._gated = frozenset(
             name

@@ -21,7 +21,7 @@ from solver_placement.verification.rules import Rules, YuniKornRules
 _REFUSALS: Final = frozenset({ReasonCode.MISSING_QUEUE, ReasonCode.QUEUE_CLOSED, ReasonCode.REJECTED})
 _DELIBERATE: Final = frozenset({ReasonCode.GATED, ReasonCode.SUSPENDED})
 _NEED_ALL_PODS: Final = frozenset(
-    {"JAXJob", "MPIJob", "MXJob", "PaddleJob", "PyTorchJob", "TFJob", "TrainJob", "XGBoostJob"}
+    {"JAXJob", "MPIJob", "MXJob", "PaddleJob", "PyTorchJob", "RayJob", "TFJob", "TrainJob", "XGBoostJob"}
 )
 # Caveat subjects. Others, such as a volume claim or a scoring plugin, rarely change a verdict.
 _EVICTING: Final = frozenset(
@@ -30,13 +30,21 @@ _EVICTING: Final = frozenset(
 _FILTERING: Final = frozenset(
     {
         "extenders",
-        "plugin extender",
         "spec.affinity",
         "spec.resourceClaims",
         "spec.scheduling.resourceClaims",
         TASK_GROUPS,
     }
 )
+# Any other plugin that is not modelled may refuse a pod. These only score, sort or choose victims.
+_HARMLESS_PLUGINS: Final = frozenset(
+    {
+        "cdp", "predicates", "rescheduling", "sla", "task-topology", "LoadVariationRiskBalancing",
+        "LowRiskOverCommitment", "NodeResourcesAllocatable", "Peaks", "PodState", "PreemptionToleration", "QOSSort",
+        "SySched", "TargetLoadPacking", "TopologicalSort",
+    }
+)  # fmt: skip
+_SHARED_DEVICES: Final = ("volcano.sh/", "huawei.com/")
 _UNENFORCED: Final = frozenset({"unenforced maximum"})
 _NODE_LOSS: Final = ("node.kubernetes.io/not-ready", "node.kubernetes.io/unreachable")
 _DEPENDS_ON: Final = "spec.tasks.dependsOn"
@@ -78,7 +86,7 @@ def _against_holding(
     subjects = {Question.BELOW_MINIMUM: _EVICTING, Question.QUOTA: _UNENFORCED}.get(question, frozenset())
     gangs_can_stall = isinstance(rules, YuniKornRules) or not rules.is_atomic
     if now.waiting and (question is Question.NEVER_STARTS or (question is not Question.QUOTA and gangs_can_stall)):
-        subjects |= _FILTERING
+        subjects |= _FILTERING | {each.subject for each in caveats if _may_refuse(each.subject, now)}
     yield from (each.text for each in caveats if each.subject in subjects and each.gang in ("", *now.waiting))
     late = [each.gang for each in caveats if each.subject == _DEPENDS_ON and each.gang in now.left]
     if question is Question.NEVER_STARTS:
@@ -103,6 +111,17 @@ def _against_holding(
             yield f"{listed(held, 'is', 'are')} on hold with a part of the minimum bound, and may never release it"
         if len(names := _may_stall(now, late)) > (question is Question.DEADLOCK):
             yield f"{listed(names, 'has', 'have')} tasks with dependsOn, which may find no room after the others start"
+
+
+def _may_refuse(subject: str, now: Inventory) -> bool:
+    """Return whether the caveat is about a plugin that may keep a waiting gang from starting."""
+    kind, _, name = subject.partition(" ")
+    if kind != "plugin" or name in _HARMLESS_PLUGINS:
+        return False
+    if name == "deviceshare":
+        requests = (group.min_resource for app in now.waiting.values() for group in app.task_groups)
+        return any(resource.startswith(_SHARED_DEVICES) for each in requests for resource in each)
+    return name != "resourcequota" or not all(now.gangs[gang].holds_quota for gang in now.waiting)
 
 
 def _contradictions(question: Question, now: Inventory, caveats: Sequence[Caveat], policy: Policy) -> Iterator[str]:

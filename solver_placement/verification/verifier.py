@@ -16,7 +16,7 @@ from solver_placement.explain.edits import leaves, without_foreign
 from solver_placement.verification import safety
 from solver_placement.verification.assumptions import qualified
 from solver_placement.verification.budget import Budget, Exhausted
-from solver_placement.verification.drivers import stuck_drivers
+from solver_placement.verification.drivers import Drivers
 from solver_placement.verification.inventory import Inventory
 from solver_placement.verification.placeholders.analysis import Placeholders
 from solver_placement.verification.progress import Progress
@@ -80,8 +80,8 @@ class _Verifier:
     def _analyses(self, question: Question, runs: Runs) -> Iterator[Callable[[], Result]]:
         if question is Question.BELOW_MINIMUM:
             yield lambda: safety.below_minimum(self._rules, runs, self._evicts_between_requests)
-        if question in (Question.DEADLOCK, Question.NEVER_STARTS) and (drivers := self._drivers(question)):
-            yield lambda: drivers
+        if self._drivers.concern(question):
+            yield lambda: self._drivers.answer(question, self._budget())
         if question is Question.QUOTA:
             yield lambda: safety.quota(self._rules, runs)
         elif isinstance(self._rules, YuniKornRules):
@@ -93,12 +93,9 @@ class _Verifier:
             if self._now.uncreated:
                 yield Progress(self._rules, runs).never_admitted
 
-    def _drivers(self, question: Question) -> Result | None:
-        try:
-            found = stuck_drivers(self._now.cluster, self._policy, self._budget(), 1 + (question is Question.DEADLOCK))
-        except Exhausted as error:
-            return Result(question, Verdict.UNKNOWN, str(error))
-        return Result.violated(question, found) if found else None
+    @cached_property
+    def _drivers(self) -> Drivers:
+        return Drivers(self._now, self._policy)
 
     def _evicts_between_requests(self) -> bool:
         return isinstance(self._rules, YuniKornRules) and self._placeholders.may_preempt(self._budget())

@@ -50,6 +50,30 @@ def spark(name: str) -> list[dict]:
     return [one("driver", nodeName="n1"), one("executor")]
 
 
+def spark_group(name: str, *roles: str, **driver: str) -> list[dict]:
+    """A Volcano PodGroup as Spark creates it. The driver alone is the minimum."""
+    group, *pods = volcano_group(name, 1, len(roles))
+    for each, role in zip(pods, roles, strict=True):
+        each["metadata"]["labels"] = {"spark-app-selector": name, "spark-role": role}
+    pods[0]["spec"] |= driver
+    return [group, *pods]
+
+
+def spark_application(name: str, driver_cores: int = 1, **more: str) -> dict:
+    own = {"driver": {"cores": driver_cores}, "executor": {"cores": 1, "instances": 2}}
+    return obj("sparkoperator.k8s.io/v1beta2", "SparkApplication", name, spec=own | more)
+
+
+def spark_node(cpu: int) -> dict:
+    return obj("v1", "Node", "n1", status={"allocatable": {"cpu": str(cpu), "memory": "64Gi", "pods": "99"}})
+
+
+def with_plugin(name: str) -> dict:
+    conf = volcano_conf("enqueue, allocate")
+    conf["data"]["volcano-scheduler.conf"] += f"- plugins: [{{name: {name}}}]\n"
+    return conf
+
+
 def changed(group: list[dict], *specs: dict) -> list[dict]:
     return [group[0], *({**each, "spec": each["spec"] | more} for each, more in zip(group[1:], specs, strict=True))]
 
@@ -78,6 +102,37 @@ CASES = {
     ),
     "Spark drivers fill the queue": ([node(9), yunikorn_conf(a=2), spark("x"), spark("y")], "VHHV", ["stuck"] * 2),
     "one executor fits": ([node(9), yunikorn_conf(a=3), spark("x"), spark("y")], "HHHH", ["wait"]),
+    "Spark drivers fill the node under Volcano": (
+        [node(2), queue("a"), *(spark_group(n, "driver", "executor", nodeName="n1") for n in "xy")],
+        "VHHV",
+        ["stuck"] * 2,
+    ),
+    "one executor fits under Volcano": (
+        [node(3), queue("a"), *(spark_group(n, "driver", "executor", nodeName="n1") for n in "xy")],
+        "HHHH",
+        ["wait"],
+    ),
+    "waiting drivers may fill the node": ([node(2), queue("a"), *(spark_group(n, "driver") for n in "xy")], "UHHH", []),
+    "SparkApplications without gangs": ([spark_node(3), *map(spark_application, "xyz")], "VHHV", ["wait"] * 2),
+    "their drivers leave room": ([spark_node(4), *map(spark_application, "xyz")], "HHHH", ["wait"] * 2),
+    "only the two large drivers deadlock": (
+        [spark_node(6), spark_application("x", 3), spark_application("y"), spark_application("z", 3)],
+        "VHHV",
+        ["wait"] * 2,
+    ),
+    "Volcano admits drivers without enqueue": (
+        [spark_node(3), volcano_conf("allocate"), *(spark_application(n, batchScheduler="volcano") for n in "xyz")],
+        "VHHV",
+        [],
+    ),
+    "enqueue reserves room for executors": (
+        [spark_node(3), *(spark_application(n, batchScheduler="volcano") for n in "xyz")],
+        "HHHH",
+        ["wait"] * 2,
+    ),
+    "an unmodelled plugin may refuse": ([*VOLCANO, with_plugin("nodegroup"), volcano_job("g", 2)], "HHHU", []),
+    "an unmodelled plugin only scores": ([*VOLCANO, with_plugin("task-topology"), volcano_job("g", 2)], "HHHH", []),
+    "no pod shares a device": ([*VOLCANO, with_plugin("deviceshare"), volcano_job("g", 2)], "HHHH", []),
     "late tasks find no room": ([*VOLCANO, late_job("g"), late_job("h")], "UHHU", []),
     "two gangs have some pods": ([node(9), pod_group("g", 3, 2), pod_group("h", 3, 2)], "UHHU", ["external"] * 2),
     "a node may recover": ([{**node(4), "spec": {"taints": [PRESSURE]}}, pod_group("g", 2, 2)], "HHHV", ["external"]),
@@ -186,6 +241,19 @@ def test_reclaim_on_a_full_cluster_needs_enqueue_removed(tmp_path: Path) -> None
         written(tmp_path / "cluster.json", [*VOLCANO, queue("b"), HOG, volcano_job("g", 2)])
     ).problems
     assert [fix.loses for fix in problem.fixes if "reclaim" in fix.changes[0]] == [("default/hog",)]
+
+
+def test_a_closed_queue_is_opened_by_hand(tmp_path: Path) -> None:
+    objects = [node(4), queue("a", "Closed"), volcano_group("g", 2, 2)]
+    (problem,) = find_fixes(written(tmp_path / "cluster.json", objects), quick=True).problems
+    assert (problem.fixes[0].gains, problem.fixes[0].patches) == (("default/g",), ())
+    assert "--action open --name a" in problem.fixes[0].manual[0]
+
+
+def test_pods_without_requests_get_the_backfill_action(tmp_path: Path) -> None:
+    objects = [*VOLCANO, volcano_conf("enqueue, allocate"), volcano_job("g", 2, containers=[{"name": "c"}])]
+    (problem,) = find_fixes(written(tmp_path / "cluster.json", objects), quick=True).problems
+    assert 'actions: \\"enqueue, allocate, backfill' in problem.fixes[0].diff
 
 
 def test_both_sides_of_a_deadlock_are_stuck_although_one_starts_after_the_timeout() -> None:
