@@ -6,6 +6,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
 
+from gangproof._aliases import ignores_released_argument
 from gangproof.fixes import Fixes, find_fixes
 from gangproof.review.advisories import Advisory, advisories
 from gangproof.review.checks import Check
@@ -92,6 +93,7 @@ def review(
     return build(subject, policy, budget, options=options, objectives=objectives)
 
 
+@ignores_released_argument("known", 3)
 def build(
     subject: Subject,
     policy: str | None = None,

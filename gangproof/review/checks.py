@@ -72,6 +72,11 @@ class Check:
         dropped = tuple(dict.fromkeys(each.text for each in self.result.caveats))
         return _Abstraction((), dropped, f"gangproof review --system {self.system} INPUT")
 
+    @property
+    def unreached(self) -> list[str]:
+        """Deprecated: always empty, because a check is never vacuous."""
+        return []
+
     def claim(self, name: str) -> str:
         """Return the statement of the property ``name``, or "" if this check is about another."""
         return self.result.question.claim if name == self.result.question.value else ""

@@ -89,9 +89,9 @@ class Recording:
     left_early: Location | None = None
     unentered: dict[int, tuple[object, Location]] = field(default_factory=dict)
     late_reads: dict[int, tuple[Expr, SpecError]] = field(default_factory=dict)
+    pending: dict[object, Pending] = field(default_factory=dict)
     unwritten: dict[int, tuple[Expr, SpecError]] = field(default_factory=dict)
     """Results of ``+=`` that no write has consumed."""
-    pending: dict[object, Pending] = field(default_factory=dict)
     machine: Machine | None = None
 
     def note_read(self, read: Expr, variable: VariableBase) -> None:

@@ -18,13 +18,13 @@ Form = tuple[frozenset[str], int]
 
 
 def queue_rows(
-    cluster: Cluster, accounts: Accounts, gangs: Sequence[GangClass], asks: Sequence[Resources]
+    cluster: Cluster, gangs: Sequence[GangClass], asks: Sequence[Resources], accounts: Accounts | None = None
 ) -> tuple[Limit, ...]:
     """Return the queue rows that can bind. ``asks[g]`` is the request of a gang of class g.
 
     A limit that running pods already exceed allows nothing more. Raises ProblemTooLarge.
     """
-    usage = accounts.usage
+    usage = (accounts or Accounts(cluster)).usage
     rows: list[Limit] = []
     for queue in cluster.queues:
         names = frozenset(each.name for each in queue.walk())

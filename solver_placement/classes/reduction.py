@@ -75,7 +75,7 @@ def reduce_cluster(cluster: Cluster, detail: Detail = PLAIN) -> Problem:
         asks.append(Resources({name: unit * n for name, unit, n in amounts}))
     by_name = {a.name: a for a in cluster.applications}
     indicators, personal = account_rows(accounts, by_name, gangs + extras, asks)
-    limits = (*_one_way_each(gangs), *joining, *queue_rows(cluster, accounts, gangs + extras, asks), *personal)
+    limits = (*_one_way_each(gangs), *joining, *queue_rows(cluster, gangs + extras, asks, accounts), *personal)
     limits += tuple(quota.rows(gangs + extras, [key[-1] for key in classes]))
     gangs += extras + indicators
     pieces = {name: parts for family in families for name, parts in family.pieces.items()}

@@ -1,28 +1,263 @@
-"""Moved names stay importable from their released paths."""
+"""Programs written for an earlier release keep working."""
 
+import json
+import pkgutil
+import re
+import subprocess
+import sys
+import tomllib
+from fractions import Fraction
 from importlib import import_module
 
+import click
+import numpy as np
 import pytest
+from sources import ROOT
 
-from gangproof._aliases import MOVED, RENAMED, new_spelling
+import gangproof
+from gangproof._aliases import REMOVED, ignores_released_argument, table
+from reference.cluster import Cluster, InterPodConstraints, Node, Operator, Requirement, Resources
+from reference.parsing.document import value_field
+from reference.placement_metrics import measure
+from reference.schedulers.kubernetes import Options, PodSpec
+from reference.schedulers.kubernetes.api import Pod
+from reference.schedulers.kubernetes.snapshot import Cache, Snapshot
 
-
-@pytest.mark.parametrize("old", MOVED)
-def test_a_moved_name_is_the_same_object(old):
-    for new, names in MOVED[old].items():
-        for name in names:
-            assert getattr(import_module(old), name) is getattr(import_module(new), new_spelling(name))
-    assert not hasattr(import_module(old), "never_existed")
-
-
-@pytest.mark.parametrize(("old", "new"), RENAMED.items())
-def test_a_renamed_module_is_the_same_object(old, new):
-    assert import_module(old) is import_module(new)
+SPARK = str(ROOT / "examples/spark-gangs")
 
 
-def test_a_respelled_name_is_the_same_object():
+@pytest.mark.parametrize("old", table())
+def test_every_alias_resolves(old):
+    for name, target in table()[old].items():
+        if target.startswith(REMOVED):
+            replacement = target.removeprefix(REMOVED)
+            pkgutil.resolve_name(replacement)
+            with pytest.raises(ImportError, match=re.escape(replacement)):
+                getattr(import_module(old), name)
+        elif name:
+            assert getattr(import_module(old), name) is pkgutil.resolve_name(
+                target if ":" in target else f"{target}:{name}"
+            )
+            assert not hasattr(import_module(old), "never_existed")
+        elif len(table()[old]) == 1:
+            assert import_module(old) is import_module(target)
+        else:
+            assert all(hasattr(import_module(old), each) for each in import_module(old).__all__)
+
+
+def test_respelled_names():
     from model.export.graph import MAX_NODES, MOST_NODES
-    from reference.cluster import InterPodConstraints, Neighbours
+    from reference.cluster import Neighbours
     from reference.schedulers.volcano import KNOWS, SUPPORTED_FEATURES
 
     assert (MOST_NODES, Neighbours, KNOWS) == (MAX_NODES, InterPodConstraints, SUPPORTED_FEATURES)
+
+
+def test_an_unknown_module_is_not_found():
+    with pytest.raises(ModuleNotFoundError):
+        import_module("gangproof.text.never_existed")
+
+
+def test_the_table_is_shipped():
+    project = tomllib.loads((ROOT / "pyproject.toml").read_text())
+    assert "names.txt" in project["tool"]["setuptools"]["package-data"]["*"]
+
+
+def test_the_table_is_read_on_the_first_miss_and_a_users_package_is_left_alone(tmp_path):
+    (tmp_path / "model").mkdir()
+    (tmp_path / "model/__init__.py").touch()
+    (tmp_path / "model/proof_limits.py").write_text("MAX_X = 1")
+    script = """
+import gangproof, model.proof_limits as own
+assert own.MAX_X == 1 and not hasattr(own, "MOST_X")
+assert gangproof._aliases.table.cache_info().currsize == 0
+from gangproof.interrupts import *
+assert not Interrupts().asked
+"""
+    subprocess.run([sys.executable, "-c", script], cwd=tmp_path, check=True)
+
+
+def test_a_released_argument_is_ignored_by_position_or_name():
+    @ignores_released_argument("old", 1)
+    def function(a, b, *, c=0):
+        return a, b, c
+
+    assert function(1, 2) == function(1, 9, 2) == function(1, 9, b=2) == function(1, old=9, b=2) == (1, 2, 0)
+    assert function(1, 2, c=3) == (1, 2, 3)
+
+
+def test_catalogue_and_argument_checks(tmp_path, monkeypatch):
+    from gangproof.catalogue import catalogue
+    from gangproof.commands.review_ import check_writable
+    from gangproof.mistakes import USER_MISTAKES
+    from gangproof.names import known_policy, known_property
+    from gangproof.sizes import bytes_of
+    from gangproof.sweeps.points import Options, digest_of, digests_of
+
+    monkeypatch.setattr("gangproof.api.specs.SHIPPED", ["gang"])
+    assert [each.to_json() for each in catalogue()] == gangproof.to_json(gangproof.list_specs())["specs"]
+    machine = gangproof.machine("gang")
+    assert digest_of(machine, Options()) in digests_of(machine, Options())
+    known_policy("ray", "ray")
+    known_property(machine, machine.properties[0].name)
+    check_writable(tmp_path / "page.html")
+    for call in (
+        lambda: known_policy("x"),
+        lambda: known_property(machine, "x"),
+        lambda: check_writable(tmp_path),
+        lambda: bytes_of(text="x"),
+    ):
+        with pytest.raises(click.BadParameter):
+            call()
+    with pytest.raises(USER_MISTAKES):
+        gangproof.machine("no_such_spec")
+
+
+def test_inputs_and_the_json_of_a_placement(capsys):
+    from gangproof.answers import fraction_json, placement_json, refusals_json
+    from gangproof.inputs import cluster_input, known_to, read_cluster, read_for_policies, solver
+    from gangproof.namespace_usage import usage, usage_json
+    from gangproof.output import print_json
+    from gangproof.text.metrics import metrics_json
+    from reference.cluster import Assignment, Placement
+    from reference.validate import validate
+
+    assert [each.name for each in click.command()(cluster_input(lambda: None)).params] == ["paths", "gang_seed"]
+    cluster, _, policies = read_for_policies((SPARK,), 1, (), solver())
+    assert cluster == read_cluster((SPARK,), 1, known_to(*policies) | solver())[0]
+    result = gangproof.schedule(cluster, *policies)
+    expected = gangproof.to_json(result)
+    print_json(placement_json(result.placement) | {"usage": usage_json(usage(cluster, result.placement))})
+    assert json.loads(capsys.readouterr().out).items() <= expected.items()
+    wrong = validate(cluster, Placement((Assignment("nobody", "group", "nowhere", 1),), ()))
+    assert {key for each in refusals_json(wrong) for key in each} == {"rule", "where", "message"}
+    assert fraction_json(Fraction(1, 3)) == 0.333333
+    metrics = measure(cluster, result.placement)
+    assert metrics_json(metrics)["admission"] == fraction_json(metrics.admission)
+
+
+def test_simulation_of_a_cluster(tmp_path, capsys):
+    from gangproof.cluster_simulation import metrics_json, print_text, run_trace
+    from reference.simulation import Settings
+
+    nodes, trace = tmp_path / "nodes.csv", tmp_path / "jobs.csv"
+    nodes.write_text("sn,cpu_milli,memory_mib,gpu,model\nn1,8000,1024,2,A\n")
+    trace.write_text("name,arrival_ms,duration_ms,cpu\na,0,1000,1000\n")
+    same = {"policy": "first-fit", "trace": str(trace)}
+    rest = {"order": "fifo", "strict": False, "seed": 0, "settings_path": None, "steps_per_second": 10, "log": None}
+    assert run_trace([str(nodes)], **same, **rest, as_json=True) == 0
+    result = gangproof.simulate_cluster(nodes, **same)
+    metrics = metrics_json(result.run.metrics)
+    assert (metrics["finished"], "policy" in metrics) == (1, False)
+    assert metrics.items() <= json.loads(capsys.readouterr().out).items()
+    print_text(result.cluster, None, Settings(), result.run, 0.0)
+    assert "1 of 1 gangs" in capsys.readouterr().out
+
+
+def test_ray_decision(capsys):
+    from gangproof.ray_decision import decide
+
+    decide((str(ROOT / "examples/raycluster/cluster.yaml"), str(ROOT / "examples/raycluster/demand.json")), True)
+    assert json.loads(capsys.readouterr().out)["policy"] == "ray"
+
+
+def test_text_of_specs():
+    from types import SimpleNamespace
+
+    from gangproof.text.any_size import slice_json
+    from gangproof.text.explain import explanation_text
+
+    machine = gangproof.machine("gang")
+    found = gangproof.explain(machine, action="submit(app1)")
+    assert "submit" in explanation_text(machine, None, None, found.enabling, "at the start")
+    family = SimpleNamespace(full=machine, slice_=SimpleNamespace(removed={"x": "unused"}))
+    assert slice_json(family, None).items() >= {"of": "gang", "is_slice": None, "removed": {"x": "unused"}}.items()
+
+
+def test_tables_and_native_rules():
+    from reference.manifests import native_neighbours as native
+    from reference.manifests.tables import header, rows
+
+    for text, columns in (("A,b\n1,2\n", ["a", "b"]), ("A,b,c,Other\n1,2,3,4\n", ["a", "b", "c", "Other"])):
+        assert header("f.csv", text, ("a", "b", "c")) == columns
+        assert [row.value for row in rows("f.csv", text, columns)] == [dict(zip(columns, "1234", strict=False))]
+    rule, rules = Requirement("app", Operator.EXISTS, ()), InterPodConstraints((("app", "a"),))
+    assert native.neighbours_json(rules).items() >= {"labels": {"app": "a"}, "affinity": [], "spread": []}.items()
+    assert native.read_native_neighbours(value_field(native.neighbours_json(rules))) == rules
+    assert native.read_native_requirement(value_field(native.requirement_json(rule))) == rule
+
+
+def test_strong_components():
+    from model.explore.liveness.components import strong_components
+
+    # A cycle 0 <-> 1, a cycle 1 <-> 2 across labels, and node 3, which is left out.
+    component, count = strong_components(
+        np.array([0, 1, 3, 5, 6]), np.array([1, 0, 2, 1, 3, 2]), np.array([0, 0, 1, -1])
+    )
+    assert (count, component[3]) == (2, -1)
+    assert component[0] == component[1] != component[2]
+
+
+def test_presolve():
+    from reference.cluster import Application, Queue, QueueTree, TaskGroup
+    from solver_placement.classes.hopeless import find_hopeless
+
+    gang = Application("a", "root.default", (TaskGroup("g", 1, Resources(vcore=1)),))
+    assert list(
+        find_hopeless(Cluster((), QueueTree(Queue("root", children=(Queue("root.default"),))), (gang,)), [])
+    ) == ["a"]
+
+
+def test_filters_and_scores_of_kubernetes():
+    from reference.schedulers.kubernetes import (
+        PodAffinity,
+        PodAffinityTerm,
+        TopologySpreadConstraint,
+        WhenUnsatisfiable,
+    )
+    from reference.schedulers.kubernetes.affinity import AffinityFilter, affinity_scores
+    from reference.schedulers.kubernetes.algorithm import bin_packing_score
+    from reference.schedulers.kubernetes.api import selects
+    from reference.schedulers.kubernetes.findnode import Filters, feasible_nodes, find_node, total_scores
+    from reference.schedulers.kubernetes.scores import preferred_affinity
+    from reference.schedulers.kubernetes.spread import SpreadFilter, allows, spread_scores
+
+    cache, snapshot, labels, selector = Cache(), Snapshot(), {"app": "a"}, (Requirement("app", Operator.IN, ("a",)),)
+    for zone in "ab":
+        cache.put_node(Node(zone, Resources(vcore=4000, memory=4000), labels={"zone": zone}))
+    snapshot.update(cache)
+    size, infos = Resources(vcore=1000, memory=1000), snapshot.infos
+    near = PodAffinity(required=(PodAffinityTerm(selector=selector, topology_key="zone"),))
+    snapshot.assume(Pod("first", PodSpec(size, labels=labels, pod_affinity=near)), "a")
+
+    def spreading(when):
+        rule = TopologySpreadConstraint(max_skew=1, topology_key="zone", when_unsatisfiable=when, selector=selector)
+        return PodSpec(size, labels=labels, topology_spread_constraints=(rule,))
+
+    def passing(rules):
+        return [info.node.name for info in infos if rules.why_not(info) is None]
+
+    apart, pod = spreading(WhenUnsatisfiable.DO_NOT_SCHEDULE), Pod("p", PodSpec(size, pod_anti_affinity=near))
+    assert passing(AffinityFilter(pod.spec, infos)) == passing(SpreadFilter(apart, infos)) == ["b"]
+    assert passing(AffinityFilter(apart, infos)) == passing(SpreadFilter(pod.spec, infos)) == ["a", "b"]
+    assert passing(Filters(snapshot, pod, infos)) == ["b"]
+    assert feasible_nodes(snapshot, pod, "", infos) == [find_node(snapshot, pod, "", infos, Options())] == infos[1:]
+    assert total_scores(snapshot, pod, infos, infos, Options()) == total_scores(snapshot, pod, infos, Options())
+    assert affinity_scores(apart, infos, infos) == [100, 0]
+    assert spread_scores(spreading(WhenUnsatisfiable.SCHEDULE_ANYWAY), infos, infos) == [0, 100]
+    assert (selects(selector, labels), selects(selector, {}), allows(apart, infos[0].node)) == (True, False, True)
+    assert (preferred_affinity(apart, infos[0].node), bin_packing_score(infos, [pod])) == (0, 25)
+
+
+def test_resource_scores_and_the_order_of_tasks():
+    from types import SimpleNamespace as Bag
+
+    from reference.schedulers.kubernetes import ScoringStrategy
+    from reference.schedulers.kubernetes.scores import fit_score
+    from reference.schedulers.volcano.actions.victims import tasks_on
+    from reference.schedulers.volcano.plugins.nodeorder import balanced, least_allocated
+
+    assert fit_score(ScoringStrategy.MOST_ALLOCATED, [(1, 4), (3, 4), (1, 0)]) == 50
+    assert (least_allocated(-1, 4, 2, 4), balanced(4, 4, 0, 4)) == (25, 50)
+    tasks = {name: Bag(job=Bag(number=job), number=0, name=name) for name, job in (("a", 2), ("b", 1))}
+    assert [task.name for task in tasks_on(Bag(tasks=tasks))] == ["b", "a"]

@@ -16,6 +16,7 @@ from typing import Final
 import numpy as np
 from numpy.typing import NDArray
 
+from gangproof._aliases import ignores_released_argument
 from model.coverage import Blocked, Conjunct
 from model.explore.codegen.native import Native
 from model.language import Action, Expr
@@ -51,6 +52,7 @@ class _Instance:
 class Blockers:
     """Explains never-fired actions over a set of ``count`` states. ``most_cases``: how many to look at for each."""
 
+    @ignores_released_argument("program", 2)
     def __init__(
         self,
         semantics: Semantics,

@@ -32,6 +32,7 @@ from typing import Any, BinaryIO, Final
 import numpy as np
 from numpy.typing import NDArray
 
+from gangproof._aliases import ignores_released_argument
 from model.errors import FileError
 from model.explore.kernels import context as c
 from model.explore.packing import PackedProgram
@@ -171,6 +172,7 @@ def _header(search: Search) -> dict[str, Any]:
     }
 
 
+@ignores_released_argument("native", 1)
 def identity(program: PackedProgram) -> dict[str, Any]:
     """What a search must have in common with a checkpoint: the spec, its parameters, and their compiled form."""
     machine = program.machine
@@ -184,6 +186,7 @@ def identity(program: PackedProgram) -> dict[str, Any]:
     }
 
 
+@ignores_released_argument("native", 1)
 def short_digest(program: PackedProgram) -> str:
     """Eight letters that tell searches with different `identity` apart."""
     return hashlib.sha256(json.dumps(identity(program), sort_keys=True).encode()).hexdigest()[:8]

@@ -12,6 +12,7 @@ import enum
 from collections.abc import Sequence
 from dataclasses import dataclass, field
 
+from gangproof._aliases import ignores_released_argument
 from reference.cluster import Reason, ReasonCode
 from reference.framework.scores import MAX_SCORE
 from reference.schedulers.kubernetes.api import Pod
@@ -83,6 +84,7 @@ def placement_feasible(least: int, remaining: int, scheduled: int) -> Code:
 class Algorithm:
     """One root's cycle on one snapshot."""
 
+    @ignores_released_argument("root", 4)
     def __init__(self, snapshot: Snapshot, index: Index, options: Options) -> None:
         self.snapshot = snapshot
         self.index = index

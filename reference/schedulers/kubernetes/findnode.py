@@ -8,6 +8,7 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Sequence
 
+from gangproof._aliases import ignores_released_argument
 from reference.cluster import Reason, ReasonCode
 from reference.framework.node_state import short_of
 from reference.framework.scores import (
@@ -45,6 +46,12 @@ class Filters:
         spec, node = self.pod.spec, info.node
         return info.has_room(spec) and node.admits(spec.constraints) and not (self.around and self.around.why_not(node))
 
+    def why_not(self, info: NodeInfo) -> str | None:
+        """Return the first filter that rejects the node, or None."""
+        lacking = short_of(self.pod.spec.demand, info.free)
+        rule = info.node.why_not(self.pod.spec.constraints) or (lacking and f"insufficient {lacking}")
+        return rule or (self.around.why_not(info.node) if self.around else None)
+
     def accept_with_nominated(self, info: NodeInfo) -> bool:
         """Return whether it also passes with the pods that are nominated for it."""
         snapshot = self.snapshot
@@ -57,6 +64,7 @@ class Filters:
         return passes
 
 
+@ignores_released_argument("nodes", 2)
 def total_scores(snapshot: Snapshot, pod: Pod, feasible: Placement, options: Options) -> list[int]:
     """Return the weighted sum of all score plugins for each feasible node."""
     spec, profile, around = pod.spec, options.profile, snapshot.around
@@ -77,6 +85,7 @@ def total_scores(snapshot: Snapshot, pod: Pod, feasible: Placement, options: Opt
     return [sum(weight * scores[i] for weight, scores in weighted) for i in range(len(feasible))]
 
 
+@ignores_released_argument("root", 2)
 def find_node(snapshot: Snapshot, pod: Pod, nodes: Placement, options: Options) -> NodeInfo | None:
     """Return the pod's nominated node if that passes, or else the feasible node with the highest score."""
     filters = Filters(snapshot, pod)

@@ -72,9 +72,9 @@ class RayFiles:
 
     cluster: RayNodes | None = None
     request: Field | None = None
+    notices: Notices = field(default_factory=Notices)
     embedded: Field | None = None
     """The cluster spec of a RayJob or RayService. It is used if there is no other cluster."""
-    notices: Notices = field(default_factory=Notices)
 
     @property
     def warnings(self) -> tuple[InputWarning, ...]:

@@ -13,6 +13,7 @@ from __future__ import annotations
 
 import re
 
+from gangproof._aliases import ignores_released_argument
 from reference.cluster import MEMORY, VCORE, Application, Cluster, Resources, TaskGroup, TopologyConstraint
 from reference.errors import InputWarning
 from reference.manifests.openb import Table, read_timed_pods
@@ -46,6 +47,7 @@ def read_openb(table: Table, cluster: Cluster) -> tuple[Workload, tuple[InputWar
     return Workload(jobs), (InputWarning(text, table.file),) if never else ()
 
 
+@ignores_released_argument("file", 0)
 def is_table(text: str) -> bool:
     """Return whether ``text`` has the header of gangproof's own CSV trace."""
     return set(NEEDED) <= set(tables.header(text, NEEDED).columns)

@@ -48,10 +48,10 @@ class Change:
     source: str | None
     target: str
     instance: str
-    node_type: str
     adopted: bool
     text: str
     console: bool
+    node_type: str = ""
 
 
 @dataclass(slots=True)
@@ -167,7 +167,7 @@ def _told(lines: Iterable[str], name: str) -> Iterator[Change | int]:
         adopted = "allocated unmanaged" in text
         target = found["new"] or found["target"]
         yield Change(
-            number, at, found["source"], target, found["id"], found["type"], adopted, found[0], _CONSOLE in text
+            number, at, found["source"], target, found["id"], adopted, found[0], _CONSOLE in text, found["type"]
         )
 
 

@@ -1,0 +1,128 @@
+"""Keeps programs that were written for an earlier release working.
+
+``names.txt`` says where each old module and name is today, and is read only when an import or attribute lookup misses.
+The modules of this package are adapters that give current code its released signature. The product does not use them.
+"""
+
+from __future__ import annotations
+
+import functools
+import sys
+from collections.abc import Callable, Sequence
+from importlib import import_module
+from importlib.machinery import ModuleSpec, PathFinder, SourceFileLoader
+from pathlib import Path
+from types import ModuleType
+from typing import Any, Final, TypeVar, cast
+
+F = TypeVar("F", bound=Callable[..., Any])
+
+REMOVED: Final = "removed, use "
+_HERE: Final = Path(__file__).parent
+_PACKAGES: Final = {
+    name: str(_HERE.parents[1] / name) for name in ("gangproof", "model", "reference", "solver_placement", "specs")
+}
+_SPELLINGS: Final = {"KNOWS": "SUPPORTED_FEATURES", "Neighbours": "InterPodConstraints"}
+
+
+@functools.cache
+def table() -> dict[str, dict[str, str]]:
+    """Return the target of each name of each old module. The name "" stands for the whole module."""
+    found: dict[str, dict[str, str]] = {}
+    for line in (_HERE / "names.txt").read_text(encoding="utf-8").splitlines():
+        if line and not line.startswith("#"):
+            old, target = line.split(" -> ")
+            module, _, names = old.partition(":")
+            found.setdefault(module, {}).update(dict.fromkeys(names.split(","), target))
+    return found
+
+
+def _import(old: str, target: str) -> ModuleType:
+    if target.startswith(REMOVED):  # not an AttributeError, whose text `from ... import` discards
+        raise ImportError(f"{old} was removed with the implementation it belonged to; see {target[len(REMOVED) :]}")
+    return import_module(target.partition(":")[0])
+
+
+def _missing(module: ModuleType, name: str) -> object:
+    """Resolve a name that one of our modules does not define."""
+    if not name.startswith("__"):
+        current = f"MAX_{name[5:]}" if name.startswith("MOST_") else _SPELLINGS.get(name, name)
+        moved = table().get(module.__name__, {})
+        if target := moved.get(name, moved.get("")):
+            home = _import(f"{module.__name__}.{name}", target)
+            new = target.partition(":")[2] if ":" in target else name
+            return getattr(home, new) if new else home
+        if current in vars(module):
+            return vars(module)[current]
+    raise AttributeError(f"module {module.__name__!r} has no attribute {name!r}")
+
+
+def _with_aliases(module: ModuleType) -> ModuleType:
+    vars(module).setdefault("__getattr__", functools.partial(_missing, module))
+    return module
+
+
+class _Loader(SourceFileLoader):
+    def create_module(self, spec: ModuleSpec) -> ModuleType:
+        return _with_aliases(ModuleType(spec.name))
+
+
+class _OldLoader(_Loader):
+    """Stands in for a module whose file is gone."""
+
+    def exec_module(self, module: ModuleType) -> None:
+        moved = table().get(self.name, {})
+        names = [name for name, target in moved.items() if name and not target.startswith(REMOVED)]
+        if "" in moved:
+            home = _import(self.name, moved[""])
+            if len(moved) == 1:  # the same object, so that patching an attribute of either patches both
+                sys.modules[self.name] = home
+            names += getattr(home, "__all__", [name for name in vars(home) if not name.startswith("_")])
+        vars(module)["__all__"] = names
+
+
+class _Finder:
+    @staticmethod
+    def find_spec(name: str, path: Sequence[str] | None, target: ModuleType | None = None) -> ModuleSpec | None:
+        # A user's project may have its own package `model` or `specs`, or add modules to ours. Those are left alone.
+        ours = _PACKAGES.get(name.partition(".")[0])
+        if ours is None or path is None:
+            return None
+        spec = PathFinder.find_spec(name, path)
+        if spec is not None and spec.origin is not None:
+            if not (spec.origin.startswith(ours) and isinstance(spec.loader, SourceFileLoader)):
+                return None
+            spec.loader = _Loader(name, spec.origin)
+            return spec
+        is_package = any(old.startswith(f"{name}.") for old in table())
+        if is_package or name in table():
+            return ModuleSpec(name, _OldLoader(name, ""), is_package=is_package)
+        return None
+
+
+def install() -> None:
+    """Make the old modules and names importable."""
+    if _Finder not in sys.meta_path:
+        sys.meta_path.insert(0, _Finder)
+
+
+def ignores_released_argument(name: str, position: int) -> Callable[[F], F]:
+    """Let a function accept an argument that it has stopped needing. ``position`` counts from 0 and includes ``self``.
+
+    A positional one is recognised by the call having more arguments than the function has positional parameters.
+    """
+
+    def decorate(function: F) -> F:
+        parameters = function.__code__.co_varnames[: function.__code__.co_argcount]
+
+        @functools.wraps(function)
+        def call(*arguments: object, **keywords: object) -> object:
+            if name in keywords:
+                del keywords[name]
+            elif len(arguments) + len(keywords.keys() & parameters) > len(parameters):
+                arguments = arguments[:position] + arguments[position + 1 :]
+            return function(*arguments, **keywords)
+
+        return cast(F, call)
+
+    return decorate
