@@ -1,12 +1,11 @@
-"""What a placement comes to: the metrics of the field, each with its exact definition, as integers and fractions.
+"""Placement metrics, as exact integers and fractions.
 
-- admission: gangs placed whole / gangs submitted; weighted: their weights / all weights;
-- allocation ratio of a type: what running and placed pods hold / what nodes have for pods;
-- fragmentation (FGD, ATC 2023): the GPU that is idle and that a pod drawn from the workload could not use, in
-  thousandths; see ``reference.simulation.fragmentation``, whose definitions these are. A share of GPU is of all that is
-  idle;
-- dominant share of a queue: the largest over types of what its pods hold / what all nodes have; Jain's index of them;
-- cost: the prices of the node types of all nodes that hold a pod.
+- admission: admitted gangs / submitted gangs, also weighted by the gangs' weights.
+- allocation ratio: the requests of running and placed pods / the allocatable amount, by resource.
+- fragmentation (FGD, ATC 2023): the idle GPU that a pod drawn from the workload could not use. See
+  ``reference.simulation.fragmentation``.
+- dominant share: a queue's largest share of any resource of the cluster. Jain's index compares these shares.
+- cost: the total price of the nodes that run a pod.
 """
 
 from __future__ import annotations
@@ -25,9 +24,9 @@ from reference.simulation.metrics import dominant_share, jain
 class PlacementMetrics:
     """The metrics of one placement, running pods included.
 
-    ``allocation`` is by type, for those that some node has; ``dominant_shares`` by leaf queue, for those that have or
-    ask for pods. ``fragmentation`` and ``idle_gpu`` are thousandths of a GPU, None where no node has any;
-    ``weighted_admission`` is None where no gang weighs anything, ``jain`` where nobody has anything.
+    ``allocation`` covers the resources that some node has, and ``dominant_shares`` the leaf queues with running or
+    waiting pods. ``fragmentation`` and ``idle_gpu`` are in thousandths of a GPU, and None without GPUs.
+    ``weighted_admission`` is None if all weights are 0, and ``jain`` if all shares are.
     """
 
     admission: Fraction
@@ -56,7 +55,7 @@ def idle_resources(cluster: Cluster, placement: Placement) -> Resources:
 
 
 def measure(cluster: Cluster, placement: Placement) -> PlacementMetrics:
-    """The metrics of ``placement``, which is good for ``cluster``, after its moves."""
+    """Return the metrics of a valid ``placement``, after its moves."""
     if target := {move.pod: move.target for move in placement.moves}:
         cluster = replace(cluster, running=tuple(replace(p, node=target.get(p.name, p.node)) for p in cluster.running))
     apps = {app.name: app for app in cluster.applications}
@@ -91,14 +90,14 @@ def measure(cluster: Cluster, placement: Placement) -> PlacementMetrics:
 
 
 def _without_pods(amounts: Resources) -> Resources:
-    """Few nodes limit pods, and those that do not say so have any number: no share."""
+    """Drop ``pods``: most nodes do not limit them, so they have no share."""
     return Resources({name: amount for name, amount in amounts.items() if name != PODS})
 
 
 def _fragmentation(
     cluster: Cluster, placement: Placement, held: Mapping[str, list[Resources]]
 ) -> tuple[Fraction | None, int | None]:
-    """The expected fragmentation, and what is idle at all; pods are put on devices as ``Devices`` does it."""
+    """Return the expected fragmentation and the total idle GPU."""
     gpu = gpu_resource(cluster.nodes)
     if gpu is None:
         return None, None
@@ -119,7 +118,7 @@ def _fragmentation(
 
 
 def _devices(node: Node, gpu: str, asked: Counter[int]) -> list[int]:
-    """What each device has free: pods of whole devices first, then parts, the largest first."""
+    """Return the free part of each device, assigning the largest requests first."""
     devices = Devices(node.available.amount(gpu))
     for amount in sorted(asked.elements(), reverse=True):
         devices.take(min(amount, sum(devices.free)))

@@ -1,10 +1,9 @@
-"""Scenarios as data: what a scheduler's own tests say, read from JSON and held against its reference.
+"""Scenario files: upstream tests restated as JSON, and run against the reference schedulers.
 
-A file is an object ``{"system": ..., "edition": ..., "upstream": ..., "scenarios": [...]}``, or a list alone, which is
-a list of scenarios of YuniKorn's core. A scenario has an ``id``, optionally ``upstream`` (the test it restates), and
-``steps``, each with an ``op``; whatever else it has is its system's. A system takes part by a module
-``reference.schedulers.<system>.scenario`` with a function ``run(scenario) -> differences``. One that can never fail
-is refused: at least one step is ``expect``, or says what has to come of it (``files.OUTCOMES``).
+A file is ``{"system": ..., "edition": ..., "upstream": ..., "scenarios": [...]}``, or a bare list of YuniKorn
+scenarios. A scenario has an ``id``, an optional ``upstream`` (the test that it restates) and ``steps``, each with an
+``op``. The function ``reference.schedulers.<system>.scenario.run`` reads the rest and returns the differences. A
+scenario that cannot fail is rejected: it needs an ``expect`` step, or a step with one of ``files.OUTCOMES``.
 """
 
 from reference.scenarios.files import Scenario, load

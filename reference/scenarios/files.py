@@ -1,4 +1,4 @@
-"""Reads a file of scenarios and checks what all systems have in common."""
+"""Reads a scenario file and validates the fields that all systems share."""
 
 from __future__ import annotations
 
@@ -11,15 +11,15 @@ from reference.parsing.document import Field, json_field, only_keys
 from reference.parsing.files import read_text
 
 YUNIKORN: Final = "yunikorn"
-"""The system of a file that is a list alone."""
+"""The system of a file that is a bare list."""
 
 OUTCOMES: Final = frozenset({"want", "accepted", "released", "confirmed", "sizes", "marked", "refused"})
-"""Members by which a step that is no ``expect`` says what has to come of it."""
+"""The keys with which a step other than ``expect`` states its expected result."""
 
 
 @dataclass(frozen=True, slots=True)
 class Scenario:
-    """One scenario of a file: ``id``, where its facts come from, and the whole of it as its system reads it."""
+    """One scenario. ``upstream`` names its source, and ``field`` holds all of its JSON."""
 
     system: str
     id: str
@@ -29,16 +29,13 @@ class Scenario:
 
     @property
     def content(self) -> Mapping[str, object]:
-        """The scenario's own members, with the file's ``edition`` where it has none."""
+        """The scenario's JSON, with its effective ``edition``."""
         own = self.field.mapping()
         return own if self.edition is None else {**own, "edition": self.edition}
 
 
 def load(path: Path | str, systems: tuple[str, ...]) -> list[Scenario]:
-    """The scenarios of one file, in its order, for the ``systems`` that there are.
-
-    Raises ManifestError (an InputError) with file, line, path, what was found and what was expected.
-    """
+    """Return the scenarios of a file in order. Raises ManifestError for a bad file, or a system not in ``systems``."""
     file = Path(path)
     root = json_field(read_text(file), str(path))
     system, edition, listed = YUNIKORN, None, root

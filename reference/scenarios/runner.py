@@ -1,4 +1,4 @@
-"""Runs scenarios against the reference schedulers that can read them."""
+"""Runs scenarios against the reference schedulers."""
 
 from __future__ import annotations
 
@@ -19,28 +19,25 @@ Run = Callable[[Mapping[str, object]], tuple[str, ...]]
 
 @dataclass(frozen=True, slots=True)
 class Outcome:
-    """What a scenario comes to: each difference between what it expects and what the reference does, in one line."""
+    """The result of a scenario: one line for each expectation that the scheduler did not meet."""
 
     scenario: Scenario
     differences: tuple[str, ...]
 
     @property
     def passed(self) -> bool:
-        """Whether the reference does all that the scenario expects."""
+        """Whether every expectation was met."""
         return not self.differences
 
 
 def systems() -> tuple[str, ...]:
-    """The reference schedulers that run scenarios, sorted."""
+    """Return the sorted names of the schedulers that can run scenarios."""
     packages = (m.name for m in pkgutil.iter_modules(reference.schedulers.__path__) if m.ispkg)
     return tuple(sorted(name for name in packages if importlib.util.find_spec(_module(name)) is not None))
 
 
 def run(scenario: Scenario) -> Outcome:
-    """The scenario against its system's reference.
-
-    Raises InputError with file, line and path where the scenario is not one that the system can read.
-    """
+    """Run a scenario. Raises InputError with file, line and path if it is malformed."""
     run_it: Run = importlib.import_module(_module(scenario.system)).run
     try:
         return Outcome(scenario, run_it(scenario.content))
@@ -53,7 +50,7 @@ def _module(system: str) -> str:
 
 
 def _placed(error: InputError, scenario: Field) -> InputError:
-    """The same mistake with its place in the file; ``where`` is a path below the scenario."""
+    """Add the file position to an error whose ``where`` is relative to the scenario."""
     path = (*scenario.path, *steps_of(error.where))
     at = scenario.document.position(path) or scenario.document.position(scenario.path)
     where = Field(scenario.document, path, None).where

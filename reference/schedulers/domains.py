@@ -1,4 +1,4 @@
-"""Topology constraints as schedulers can say them: one set of labels for the pods that have to be together."""
+"""Expresses topology constraints as one node label that a set of pods must share."""
 
 from __future__ import annotations
 
@@ -10,16 +10,16 @@ from dataclasses import replace
 from reference.cluster import Node, TaskGroup, TopologyConstraint
 
 Keys = tuple[str, ...]
-"""Node labels; () for no constraint."""
+"""Node label keys. Empty means no constraint."""
 
 
 def together(constraints: Iterable[TopologyConstraint]) -> Keys:
-    """The labels on which pods have to agree that keep every required one of ``constraints``: those of all of them."""
+    """Return the label keys of all required ``constraints``."""
     return tuple(dict.fromkeys(key for each in constraints if each.required for key in each.keys))
 
 
 def room_by_domain(nodes: Iterable[Node], group: TaskGroup, keys: Keys) -> Counter[tuple[str, ...]]:
-    """How many pods of ``group`` each domain holds when nothing runs there; a domain is the values of ``keys``."""
+    """Return how many pods of ``group`` fit in each empty domain. A domain is a tuple of values of ``keys``."""
     held: Counter[tuple[str, ...]] = Counter()
     for node in nodes:
         if all(key in node.labels for key in keys) and node.admits(group.constraints):
@@ -30,12 +30,12 @@ def room_by_domain(nodes: Iterable[Node], group: TaskGroup, keys: Keys) -> Count
 
 
 def label_of(keys: Keys) -> str:
-    """One label that says what ``keys`` say together; "" for none."""
+    """Return the name of the synthetic label that combines ``keys``, or "" for none."""
     return keys[0] if len(keys) == 1 else "+".join(keys)
 
 
 def labelled(node: Node, wanted: Iterable[Keys]) -> Node:
-    """``node`` with ``label_of`` each of ``wanted``, where it has all of the labels."""
+    """Return ``node`` with the synthetic label of each key set in ``wanted`` that it has in full."""
     more = {
         label_of(keys): json.dumps([node.labels[key] for key in keys])
         for keys in wanted

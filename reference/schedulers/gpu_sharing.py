@@ -1,20 +1,16 @@
-"""Heuristics that see the devices of a node: FGD ("Beware of Fragmentation", ATC 2023) and those it is compared with.
+"""GPU-sharing heuristics: FGD ("Beware of Fragmentation", ATC 2023) and its baselines.
 
-A pod takes whole GPUs, and at most one part of a GPU, from single devices; so it is placed more strictly than an
-amount of GPU for a whole node would have it. Of the devices that can give a part, the one with the least room gives it,
-but for FGD, which looks at each, and random.
+A pod takes whole GPUs and at most one fraction, which must come from a single device. That is the fullest device with
+room, except that FGD scores each device and random takes any. Of the nodes with room, a rule minimises:
 
-Rules, of all nodes with room the one with the least of:
+- fgd: the growth of the node's fragmentation (``reference.simulation.fragmentation``).
+- best-fit: the mean of the CPU and GPU left over, as shares of the largest node.
+- dot-product: the mean over CPU and GPU of request x free amount, both as shares of the largest node. FGD's paper
+  minimises this, while the bin-packing heuristic of the same name maximises it.
+- random: nothing. It takes any node, by a seed.
 
-- fgd: what the fragmentation of the node grows by (``reference.simulation.fragmentation``: the GPU that the pods of the
-  workload cannot use there, weighted by how many pods are such);
-- best-fit: what is left of the node, as the mean over CPU and GPU of shares of the largest node;
-- dot-product: the mean over both of (the pod's share of the largest node) x (the free share of the largest node), the
-  least as in FGD's paper; as a heuristic of bin packing (``first-fit`` and its like) dot-product takes the most;
-- random: any, and any of its devices, by a seed.
-
-As in FGD's simulator, all are whole percent, fgd through the logistic function of GPUs; the many ties that this makes
-are part of the published figures. Ties go to the first node. Nodes that look alike are judged once.
+As in FGD's simulator, scores are whole percentages, and fgd's goes through the logistic function. The published figures
+depend on the resulting ties, which go to the first node. Identical nodes are scored once.
 """
 
 from __future__ import annotations
@@ -50,7 +46,7 @@ MILLION = 1_000_000
 
 
 class GpuRule(enum.Enum):
-    """Which of the nodes with room takes a pod."""
+    """The rule that chooses among the nodes with room."""
 
     FGD = "fgd"
     BEST_FIT = "gpu-best-fit"
@@ -60,7 +56,7 @@ class GpuRule(enum.Enum):
 
 @dataclass(frozen=True, slots=True)
 class Ask:
-    """What a pod takes: of every type but GPU, and thousandths of GPU."""
+    """A pod's request. ``gpu`` is in thousandths, and ``others`` follows the order of ``Fleet.types``."""
 
     others: tuple[int, ...]
     gpu: int
@@ -68,7 +64,7 @@ class Ask:
 
 
 class Look(NamedTuple):
-    """Nodes that look alike: their kind (by number), what is free of each type but GPU, each device's free part."""
+    """The state that identical nodes share: an index into ``Fleet.kinds``, free resources, and free GPU by device."""
 
     kind: int
     free: tuple[int, ...]
@@ -76,7 +72,7 @@ class Look(NamedTuple):
 
 
 class Fleet:
-    """All nodes of a cluster beside its running pods, and where a pod goes by a rule."""
+    """The free resources of all nodes, grouped by identical state."""
 
     def __init__(self, cluster: Cluster, classes: Iterable[PodClass], rule: GpuRule, seed: int = 0) -> None:
         self.rule, self.chance = rule, random.Random(seed)
@@ -112,11 +108,11 @@ class Fleet:
         self._fragmented: dict[Look, int] = {}
 
     def ask(self, request: Resources, constraints: Constraints) -> Ask:
-        """A request as amounts in the order of ``types``."""
+        """Convert a request to an ``Ask``."""
         return Ask(tuple(request.amount(t) for t in self.types), request.amount(self.gpu), constraints)
 
     def place(self, ask: Ask) -> tuple[int, Look] | None:
-        """The node that takes a pod, its room taken, and what it looked like before; None where none has room."""
+        """Place a pod. Return its node and that node's previous state, or None if no node has room."""
         found = self._any(ask) if self.rule is GpuRule.RANDOM else self._best(ask)
         if found is None:
             return None
@@ -139,7 +135,7 @@ class Fleet:
                 yield look, choice
 
     def _any(self, ask: Ask) -> tuple[int, Look] | None:
-        """Any node with room, and any of its devices."""
+        """Choose a random node with room, and a random device of it."""
         looks = [look for look, _ in self._with_room(ask)]
         if not looks:
             return None
@@ -147,7 +143,7 @@ class Fleet:
         return self.chance.choice(self.members[look]), self.chance.choice(list(self._options(look, ask)))
 
     def move(self, node: int, look: Look) -> None:
-        """``node`` looks like this now."""
+        """Set the state of ``node``."""
         before = self.look_of[node]
         members = self.members[before]
         members.remove(node)
@@ -163,7 +159,7 @@ class Fleet:
         heapq.heappush(self.members.setdefault(look, []), node)
 
     def _choose(self, look: Look, ask: Ask) -> tuple[int, Look] | None:
-        """The score of ``ask`` on a node of this look, and what it looks like then; None where there is no room."""
+        """Return the best score of ``ask`` and the resulting state, or None if it does not fit."""
         options = self._options(look, ask) if self._fits(look, ask) else ()
         return min(((self._score(look, after, ask), after) for after in options), default=None)
 
@@ -176,7 +172,7 @@ class Fleet:
         return self._admits[key]
 
     def _options(self, look: Look, ask: Ask) -> Iterator[Look]:
-        """What the node may look like with the pod: one for each device that can give the part."""
+        """Yield the resulting state for each device that the rule may take the fraction from."""
         whole, part = divmod(ask.gpu, DEVICE)
         full = sum(free == DEVICE for free in look.devices)
         if full < whole:
@@ -204,7 +200,7 @@ class Fleet:
                 return 0
 
     def _shares(self, look: Look, ask: Ask) -> Iterator[tuple[int, int]]:
-        """For CPU and GPU: what the pod asks and what is free, in millionths of the largest node."""
+        """Yield the request and the free amount of CPU and of GPU, in millionths of the largest node."""
         for name, want, have, most in zip(self.types, ask.others, look.free, self.largest, strict=True):
             if name == VCORE and most:
                 yield want * MILLION // most, have * MILLION // most
@@ -212,7 +208,7 @@ class Fleet:
             yield ask.gpu * MILLION // self.most_gpu, sum(look.devices) * MILLION // self.most_gpu
 
     def fragmented(self, look: Look) -> int:
-        """The sum over the classes of the workload of count x F_n(m), for one node of this look."""
+        """Return the sum of count x F_n(m) over the pod classes, for one node in this state."""
         known = self._fragmented.get(look)
         if known is None:
             idle = sum(look.devices)
@@ -229,22 +225,22 @@ class Fleet:
         return known
 
     def fragmentation(self) -> int:
-        """The sum of ``fragmented`` over all nodes; divided by the number of pods, FGD's expected fragmentation."""
+        """Return FGD's expected fragmentation of all nodes, multiplied by the number of pods."""
         return sum(self.fragmented(look) * len(members) for look, members in self.members.items())
 
 
 def _logistic(part: int, whole: int) -> int:
-    """The logistic function of ``part / whole`` in percent, rounded up: steps of about 0.04 around 0."""
+    """Return the logistic function of ``part / whole`` in percent, rounded up. Near 0, a step is about 0.04."""
     return math.ceil(50 + 50 * math.tanh(part / (2 * whole)))  # float: a score, as upstream has it; decides no capacity
 
 
 def _percent(part: int, whole: int) -> int:
-    """Rounded up: a score is 100 less this, rounded down."""
+    """Round up, because upstream rounds its score of 100 minus this down."""
     return -(-100 * part // whole)
 
 
 def place_gangs(cluster: Cluster, rule: GpuRule, seed: int = 0) -> Placement:
-    """The gangs of ``cluster`` in the order of submission, each whole or not at all, pods by ``rule``."""
+    """Place each gang whole or not at all, in submission order."""
     fleet = Fleet(cluster, pod_classes(g for app in cluster.applications for g in app.task_groups), rule, seed)
     queues = Queues(cluster)
     cells: Counter[tuple[str, str, str]] = Counter()

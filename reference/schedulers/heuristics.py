@@ -1,7 +1,4 @@
-"""The heuristics of bin packing as policies for whole clusters: every gang there from the start, one after the other.
-
-Rules for nodes and orders of gangs are those of ``reference.simulation.schedulers.heuristic``, which does the work.
-"""
+"""Bin-packing heuristics as policies for a snapshot. ``reference.simulation.schedulers.heuristic`` implements them."""
 
 from __future__ import annotations
 
@@ -19,7 +16,7 @@ from reference.simulation.schedulers.room import NodeRule
 
 
 def place(cluster: Cluster, rule: NodeRule, order: Order = Order.FIFO) -> Placement:
-    """The placement of ``cluster``'s gangs by one rule for nodes and one order of gangs; ties go by submission."""
+    """Place the gangs of ``cluster`` in the given ``order``. Ties go to the earlier submission."""
     scheduler = HeuristicScheduler(cluster, rule, order)
     for node in cluster.nodes:
         scheduler.add_node(node, 0)
@@ -48,7 +45,7 @@ HEURISTICS: Final[Mapping[str, Callable[[Cluster], Placement]]] = MappingProxyTy
         for order in Order
     }
 )
-"""By name: ``first-fit`` takes gangs as submitted, ``first-fit-by-size`` and ``first-fit-by-density`` do not."""
+"""The heuristics by name. A name without ``-by-size`` or ``-by-density`` takes gangs in submission order."""
 
 
 def policy(name: str) -> Policy:

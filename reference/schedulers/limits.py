@@ -1,4 +1,4 @@
-"""How large a cluster the reference schedulers take."""
+"""The size limit of the reference schedulers."""
 
 from __future__ import annotations
 
@@ -6,11 +6,11 @@ from reference.cluster import Cluster
 from reference.errors import InputError
 
 MAX_PODS = 2_000_000
-"""Each pod is an object of its own in a reference scheduler; memory lasts for these."""
+"""A reference scheduler keeps an object for each pod, so this bounds its memory."""
 
 
 def refuse_too_many_pods(cluster: Cluster) -> None:
-    """Raises InputError for more than ``MAX_PODS`` pods in all gangs."""
+    """Raise InputError if the gangs have more than ``MAX_PODS`` pods in total."""
     pods = sum(group.most for app in cluster.applications for group in app.task_groups)
     if pods > MAX_PODS:
         expected = f"at most {MAX_PODS:,} for a reference scheduler"

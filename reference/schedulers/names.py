@@ -1,20 +1,20 @@
-"""Names for what a gang becomes in a scheduler that has one flat space of names: unique, whatever users' names hold."""
+"""Collision-free names for groups and pods, for schedulers that have a single namespace."""
 
 from __future__ import annotations
 
 
 def part(name: str) -> str:
-    """``name`` without a bar, written as in a JSON pointer."""
+    """Escape the bars in ``name``, in the style of a JSON pointer."""
     return name.replace("~", "~0").replace("|", "~1")
 
 
 def group_name(app: str, group: str) -> str:
-    """A task group's; the last bar is ours."""
+    """Return the name of a task group. The last bar is the separator."""
     return f"{app}|{part(group)}"
 
 
 def pod_name(app: str, group: str, number: int) -> str:
-    """That of one pod of a task group; the last two bars are ours."""
+    """Return the name of a pod. The last two bars are the separators."""
     return f"{group_name(app, group)}|{number}"
 
 

@@ -1,4 +1,4 @@
-"""Reruns a scheduler when an admitted pod's affinity or spread relied on a gang that was later given up."""
+"""Reruns a scheduler when an admitted pod's affinity or spread relied on a gang that later lost its nodes."""
 
 from __future__ import annotations
 
@@ -11,14 +11,15 @@ from reference.framework.neighbourhood import company, selects
 from reference.schedulers.result import ScheduleResult
 
 Run = Callable[[Cluster], tuple[ScheduleResult, Mapping[str, str]]]
-"""One run over a cluster, and the gangs that had pods on nodes which the placement does not have, each with why."""
+"""Schedules a cluster. Also returns, with their reasons, the gangs that held nodes and lost them."""
 
 
 def with_lasting_company(cluster: Cluster, run: Run) -> ScheduleResult:
-    """``run``, and again without the gangs that were given up after an admitted pod may have relied on them.
+    """Call ``run`` repeatedly, leaving out the gangs that lost their nodes after an admitted pod may have relied on
+    them.
 
-    A real cluster leaves a pod where it is when its company goes. A placement has no history, and the judge would
-    refuse it. The gangs that are left out keep the reason of the run in which they were given up.
+    A real cluster leaves a pod in place when its affinity target goes. A placement has no history, so the validator
+    would reject it. A gang that is left out keeps the reason from the run in which it lost its nodes.
     """
     reasons: dict[str, str] = {}
     while True:

@@ -1,4 +1,4 @@
-"""What every reference scheduler answers."""
+"""The result type of the reference schedulers."""
 
 from __future__ import annotations
 
@@ -9,14 +9,14 @@ from reference.cluster import Caveat, Placement
 
 
 class LogEntry(Protocol):
-    """One thing that a scheduler did; each scheduler has its own type, and ``str`` tells it in one line."""
+    """One step of a scheduler. Each has its own type, and ``str`` gives one line."""
 
     def __str__(self) -> str: ...
 
 
 @dataclass(frozen=True, slots=True)
 class ScheduleResult:
-    """A placement for the whole cluster, and how the scheduler ``policy`` came to it, in order."""
+    """The placement of ``policy``, and its steps in order."""
 
     policy: str
     placement: Placement

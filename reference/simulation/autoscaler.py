@@ -1,9 +1,7 @@
-"""Nodes that are launched for gangs that wait, and terminated once they are idle.
+"""Launches nodes for pending gangs, and terminates idle ones.
 
-An ``Autoscaler`` answers one question at a time: what to launch and terminate, given what waits and what there is. The
-``Fleet`` keeps what becomes of the answers on the virtual clock: a node that is asked for is there after its type's
-launch time; the autoscaler looks at multiples of its interval, when something has changed or a node may have become
-idle for long enough.
+An ``Autoscaler`` makes stateless decisions, and the ``Fleet`` applies them on the virtual clock. A node arrives after
+its type's launch time. The autoscaler runs at multiples of its interval, but only after a change or an idle timeout.
 """
 
 from __future__ import annotations
@@ -21,7 +19,7 @@ from reference.simulation.settings import AutoscalerSettings, NodeTypeSettings
 
 @dataclass(frozen=True, slots=True)
 class Waiting:
-    """A gang that is not whole, and by task group how many members hold no room yet."""
+    """A pending gang, and by task group the number of members without a node."""
 
     application: Application
     missing: Mapping[str, int]
@@ -29,10 +27,7 @@ class Waiting:
 
 @dataclass(frozen=True, slots=True)
 class NodeView:
-    """A node that is there, or was asked for (``launching``). ``node_type`` is empty for one of the cluster's own.
-
-    ``idle_ms``: for so long it had no pods; 0 while it has some.
-    """
+    """An existing or ``launching`` node. ``node_type`` is empty for the cluster's own, and ``idle_ms`` 0 if in use."""
 
     node: Node
     node_type: str
@@ -50,25 +45,25 @@ class Answer:
 
 
 class Autoscaler(Protocol):
-    """Decides from what it is told alone; keeps no state between questions."""
+    """A stateless autoscaling policy."""
 
     def nodes(self) -> Iterable[Node]:
-        """One node of each type that it may launch."""
+        """Return one node of each type that it may launch."""
         ...
 
     def decide(self, waiting: Sequence[Waiting], nodes: Sequence[NodeView]) -> Answer:
-        """What to launch and terminate now; gangs in order of arrival, nodes in order of their coming."""
+        """Return what to launch and terminate. Gangs and nodes are in order of arrival."""
         ...
 
 
 def node_of(kind: NodeTypeSettings, name: str) -> Node:
-    """A node of this type."""
+    """Return a node of this type."""
     return Node(name, kind.resources, dict(kind.labels))
 
 
 @dataclass(frozen=True, slots=True)
 class Decision:
-    """Nodes to launch as (node, type, time when it is there), and nodes to terminate."""
+    """Nodes to launch as (node, type, arrival time), and nodes to terminate."""
 
     launch: tuple[tuple[Node, str, int], ...]
     terminate: tuple[str, ...]
@@ -89,34 +84,33 @@ class Fleet:
         self._tick: int | None = None
 
     def launched(self, name: str) -> bool:
-        """Whether the autoscaler launched the node of that name."""
+        """Return whether the autoscaler launched this node."""
         return name in self._types
 
     def type_of(self, name: str) -> str:
-        """The type of a launched node."""
         return self._types[name]
 
     def arrives(self, name: str) -> bool:
-        """A node comes: whether it is one that was asked for; it is launching no more."""
+        """Record that a node has arrived, and return whether it was being launched."""
         return self._launching.pop(name, None) is not None
 
     def forget(self, name: str) -> None:
-        """A node is gone."""
+        """Record that a node is gone."""
         self._types.pop(name, None)
         self._touched.pop(name, None)
         self._changed = True
 
     def touch(self, node: str, now: int) -> None:
-        """A pod came or went on ``node``, or the node came."""
+        """Record that ``node`` has arrived, or that its pods have changed."""
         self._touched[node] = now
         self._changed = True
 
     def submitted(self) -> None:
-        """A gang came."""
+        """Record that a gang was submitted."""
         self._changed = True
 
     def next_look(self, now: int, held: Mapping[str, int]) -> int | None:
-        """When the autoscaler looks next, unless it is known already; ``held`` counts the pods of each node."""
+        """Return when the autoscaler runs next, or None if never or already scheduled. ``held`` has pods by node."""
         times = [now + 1] if self._changed else []
         idle = [self._touched[name] for name in self._types if name in self._touched and not held.get(name, 0)]
         times += [max(since + self._settings.idle_timeout_ms + 1, now + 1) for since in idle]
@@ -132,7 +126,7 @@ class Fleet:
     def decide(
         self, now: int, jobs: Iterable[TrackedJob], nodes: Mapping[str, Node], held: Mapping[str, int], meter: Meter
     ) -> Decision:
-        """Ask, and note what is launching. ``jobs`` are those that wait."""
+        """Run the autoscaler for the pending ``jobs``, and record its launches."""
         self._changed = False
         waiting = [Waiting(job.application, missing) for job in jobs if any((missing := job.missing()).values())]
         views = [

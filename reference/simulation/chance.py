@@ -1,7 +1,7 @@
-"""Random times without a float: exponential gaps by von Neumann's comparison of uniform integers.
+"""Reproducible random streams, and exponential times without floats.
 
-Every stream has a name, and is seeded by the run's seed and that name. So what one stream draws (the failures of one
-gang, say) does not hang on how often another was asked, and two policies meet the same arrivals and the same weather.
+Each stream is seeded by the run's seed and its own name. Streams are therefore independent of how often others are
+used, and all policies see identical arrivals and failures.
 """
 
 from __future__ import annotations
@@ -12,16 +12,15 @@ _BITS = 64
 
 
 def stream(seed: int, *name: object) -> random.Random:
-    """The stream of that name: the same on every machine (Python seeds by SHA-512 of the text)."""
+    """Return the stream with this name. Python seeds it by SHA-512, so it is the same on every machine."""
     return random.Random("/".join(map(str, (seed, *name))))
 
 
 def exponential_ms(draw: random.Random, mean_ms: int) -> int:
-    """A whole number of milliseconds, at least 1, exponentially distributed around ``mean_ms`` (at least 1).
+    """Draw an exponentially distributed time with mean ``mean_ms``, in whole milliseconds and at least 1.
 
-    Von Neumann, "Various techniques used in connection with random digits" (1951): let u1 > u2 > ... > un be the
-    longest falling run of uniform draws; u1 is kept where n is odd, else one is added and it starts again. What is
-    kept, plus how often it started again, has the exponential distribution with mean 1.
+    Von Neumann, "Various techniques used in connection with random digits" (1951): take the longest falling run u1 >
+    ... > un of uniform draws, and accept u1 if n is odd. u1 plus the number of rejections is exponential with mean 1.
     """
     whole = 0
     while True:

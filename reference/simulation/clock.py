@@ -1,8 +1,7 @@
-"""The virtual clock: what is to happen, in one total order.
+"""The event queue of the virtual clock. Times are whole milliseconds from the start of the trace.
 
-Time is whole milliseconds from the start of the trace. At one instant what gives room comes before what takes it, in
-the order of ``Rank``; what has one rank happens in the order in which it was put into the queue. Nothing else decides,
-so the same input gives the same run.
+Events at one instant are ordered by ``Rank``, so that room is freed before it is taken, and then by insertion. The same
+input therefore gives the same run.
 """
 
 from __future__ import annotations
@@ -17,7 +16,7 @@ MS_PER_HOUR = 3_600_000
 
 
 class Rank(enum.IntEnum):
-    """What happens first at one instant."""
+    """The order of events at one instant."""
 
     NODE_COMES = 0
     GROUP_ENDS = 1
@@ -29,10 +28,9 @@ class Rank(enum.IntEnum):
 
 @dataclass(frozen=True, slots=True)
 class Happening:
-    """Something at ``time`` (ms). ``subject`` is what it concerns: a job's name, a node's name or the node itself.
+    """An event at ``time``. ``subject`` is the name of a job or node.
 
-    ``background`` happenings go on for ever by themselves (nodes break and come back, the autoscaler looks): they do
-    not keep a run going in which nothing else is left to happen.
+    ``background`` events, such as node failures and autoscaler runs, recur forever and do not keep a run alive.
     """
 
     time: int
@@ -43,25 +41,24 @@ class Happening:
 
 
 class EventQueue:
-    """Happenings in order of (time, rank, arrival in the queue)."""
+    """Events ordered by time, rank and insertion."""
 
     def __init__(self) -> None:
         self._heap: list[tuple[int, Rank, int, Happening]] = []
         self._numbers = itertools.count()
         self.foreground = 0
-        """How many happenings in the queue are not background."""
+        """The number of queued events that are not background."""
 
     def put(self, happening: Happening) -> None:
-        """``happening`` is to come."""
         heapq.heappush(self._heap, (happening.time, happening.rank, next(self._numbers), happening))
         self.foreground += not happening.background
 
     def next_time(self) -> int | None:
-        """When the next one is, None where none is left."""
+        """Return the time of the next event, or None."""
         return self._heap[0][0] if self._heap else None
 
     def take(self, now: int) -> Happening | None:
-        """The next one that is due at ``now``, None where none is."""
+        """Pop the next event that is due at ``now``, or return None."""
         if not self._heap or self._heap[0][0] > now:
             return None
         happening = heapq.heappop(self._heap)[3]

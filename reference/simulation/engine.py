@@ -1,8 +1,7 @@
-"""One run: a cluster, a workload and a scheduler on a virtual clock.
+"""Runs a workload on a cluster and a scheduler, on a virtual clock.
 
-At each instant everything that is due happens, in the order of ``clock.Rank``; then the scheduler cycles until it
-changes nothing more. Scheduling itself takes no time. A gang's work begins when its last member is bound; a pod that
-fails, or is lost with its node, takes its gang down with it, which is then submitted again.
+At each instant all due events are applied, and the scheduler cycles until nothing changes. Scheduling takes no time. A
+gang's work starts when its minimum is bound. If a pod fails or is lost with its node, the gang is resubmitted.
 """
 
 from __future__ import annotations
@@ -30,7 +29,7 @@ _MAX_CYCLES = 1_000_000
 
 @dataclass(frozen=True, slots=True)
 class Run:
-    """What came of it: the metrics, every job in file order, and the log."""
+    """The result of a run: the metrics, the jobs in file order, and the log."""
 
     policy: str
     metrics: Metrics
@@ -45,11 +44,10 @@ def simulate(
     settings: Settings | None = None,
     autoscaler: Autoscaler | None = None,
 ) -> Run:
-    """Run ``workload`` on ``cluster`` until every job has ended or nothing more can happen.
+    """Run ``workload`` until every job has ended or nothing more can happen. ``scheduler`` must be new.
 
-    The cluster's own applications are not submitted; its running pods hold their room all along. ``scheduler`` is new,
-    and knows neither nodes nor gangs yet. Raises InputError for a workload that does not fit the cluster
-    or has rules that the scheduler does not know, and SchedulerError for a scheduler that breaks the protocol.
+    The cluster's own applications are not submitted, and its running pods never end. Raises InputError for an invalid
+    workload or an unsupported rule, and SchedulerError if the scheduler breaks the protocol.
     """
     _refuse_features(cluster, workload, scheduler)
     for problem in workload.problems(cluster):
@@ -61,8 +59,8 @@ def simulate(
 
 
 def _refuse_features(cluster: Cluster, workload: Workload, scheduler: OnlineScheduler) -> None:
-    """Raises InputError for rules that the scheduler does not know, which names the first job that has some."""
-    # whatever the scheduler knows, a run cannot tell when a gang of composite groups is whole
+    """Raise InputError for the first rule that the scheduler does not support."""
+    # The engine cannot tell when a gang of composite groups is complete.
     known = scheduler.knows - {Feature.COMPOSITE} if isinstance(scheduler, KnowsFeatures) else frozenset()
     who = f"the simulation of {scheduler.name}"
     refuse(replace(cluster, applications=()), known, who)
@@ -73,7 +71,7 @@ def _refuse_features(cluster: Cluster, workload: Workload, scheduler: OnlineSche
 
 
 class _Simulation(Gangs):
-    """The clock, and nodes that come and go."""
+    """The main loop, and the events of nodes."""
 
     def __init__(
         self,
@@ -110,7 +108,7 @@ class _Simulation(Gangs):
         return Run(self.scheduler.name, metrics, jobs, tuple(self.log.entries))
 
     def _next_time(self) -> int | None:
-        """The next instant at which anything happens; None where nothing will, or only what goes on for ever."""
+        """Return the next event time, or None if only background events remain and the patience has run out."""
         timer, event = self.scheduler.next_timer(), self.queue.next_time()
         times = [time for time in (timer, event) if time is not None]
         if not times:
@@ -143,7 +141,7 @@ class _Simulation(Gangs):
                 self._autoscale()
 
     def _cycle(self) -> None:
-        """The scheduler works until it changes nothing more."""
+        """Run the scheduler until it changes nothing."""
         for _ in range(_MAX_CYCLES):
             changes = self.scheduler.cycle(self.now)
             if not changes:
@@ -158,7 +156,7 @@ class _Simulation(Gangs):
     # --- nodes ---
 
     def _add_node(self, node: Node, node_type: str) -> None:
-        """The node is there; one that the cluster began with has its running pods on it, also when it comes again."""
+        """Add a node. One of the initial cluster comes with its running pods, even after a removal."""
         own, free = self.own.get(node.name, (None, node.available))
         capacity = free if own is node else node.available
         self.nodes[node.name] = node
@@ -173,7 +171,7 @@ class _Simulation(Gangs):
             self.queue.put(Happening(breaks, Rank.NODE_GOES, node.name, node, background=True))
 
     def _remove_node(self, name: str, cause: str) -> None:
-        """The node goes; what ran on it is lost."""
+        """Remove a node and lose its pods."""
         self._say("remove_node", node=name, cause=cause)
         self.scheduler.remove_node(name, self.now)
         self._take_all(self.scheduler.cycle(self.now))
@@ -185,7 +183,7 @@ class _Simulation(Gangs):
             self.fleet.forget(name)
 
     def _break_node(self, name: str, node: object) -> None:
-        """A node breaks at a time that was drawn when it came; one that went by itself before does not."""
+        """Fail a node, unless it has been removed since this failure was drawn."""
         if self.nodes.get(name) is not node or not isinstance(node, Node):
             return
         launched = self.fleet is not None and self.fleet.launched(name)
@@ -195,7 +193,7 @@ class _Simulation(Gangs):
             self.queue.put(Happening(back, Rank.NODE_COMES, name, node, background=True))
 
     def _node_comes(self, name: str, node: object) -> None:
-        """A node is repaired, or one that the autoscaler asked for is there."""
+        """Add a repaired or launched node."""
         assert isinstance(node, Node)
         if self.fleet and self.fleet.arrives(name):
             self._add_node(node, self.fleet.type_of(name))

@@ -1,4 +1,4 @@
-"""Failures by chance: when a pod of a gang fails, when a node breaks. All times come from named streams of the seed."""
+"""Random failures of pods and nodes, drawn from named streams of the seed."""
 
 from __future__ import annotations
 
@@ -10,16 +10,16 @@ from reference.simulation.settings import Settings
 
 
 class Faults:
-    """Poisson failures of pods and nodes; never where the settings give no mean time between them."""
+    """Poisson failures. There are none if the settings give no mean time between failures."""
 
     def __init__(self, settings: Settings) -> None:
         self._settings = settings
         self._nodes: dict[str, random.Random] = {}
 
     def first_failure(self, job: TrackedJob, now: int) -> tuple[int, int] | None:
-        """When the first of the pods that start now fails, and which; None where all of them end before.
+        """Return the time and number of the first starting pod to fail, or None if all finish first.
 
-        Each pod draws its own time; the draws depend on job and attempt only, so they are the same under any policy.
+        The draws depend only on the job and attempt, so they are the same under every policy.
         """
         mean = self._settings.pod_mtbf_ms
         if mean is None:
@@ -35,7 +35,7 @@ class Faults:
         return min(found, default=None)
 
     def late_failure(self, job: TrackedJob, group: str, now: int) -> int | None:
-        """When the pod fails that has just joined a running ``group``; None where the group ends before."""
+        """Return when a pod that has just joined a running ``group`` fails, or None if the group ends first."""
         mean = self._settings.pod_mtbf_ms
         if mean is None:
             return None
@@ -44,7 +44,7 @@ class Faults:
         return time if time < job.ends[group] else None
 
     def node_breaks(self, node: str, now: int) -> int | None:
-        """When a node that is there from now on breaks; None for never."""
+        """Return when a node that arrives now fails, or None."""
         mean = self._settings.node_mtbf_ms
         if mean is None:
             return None

@@ -1,17 +1,12 @@
-"""GPU fragmentation as FGD measures it ("Beware of Fragmentation", ATC 2023), and the devices that it needs.
+"""GPU fragmentation as FGD defines it ("Beware of Fragmentation", ATC 2023).
 
-For a node n and a class m of pods, F_n(m) is the idle GPU that pods of class m cannot use:
+For a node n and a pod class m, F_n(m) is the idle GPU that m cannot use. That is all idle GPU if m cannot run on n or
+requests no GPU, and otherwise the idle part of the devices with less free than m needs of one device. A cluster's
+fragmentation is the sum of p_m F_n(m), where p_m is the share of m in the workload. Here p_m is a pod count, so sums
+are integers until they are divided by the number of pods.
 
-- where m cannot run on n, or asks for no GPU: all that is idle on n;
-- else what is idle on those devices of n that have less free than m needs of one device.
-
-The fragmentation of a cluster is the sum over nodes and classes of p_m F_n(m), p_m being the share of class m among the
-pods of the workload. Here p_m is a count of pods, so that everything is an integer: the sum is divided by the number of
-all pods when it is shown.
-
-Clusters here know one amount of GPU per node. ``Devices`` puts it on devices of 1000 thousandths: whole GPUs on devices
-that are empty, a part on the device with the least room that has enough. Where a scheduler has added up parts of
-several devices for one pod, the pod is spread over the emptiest ones.
+Clusters have one GPU amount per node, and ``Devices`` assigns it to devices: whole GPUs to empty ones, and a fraction
+to the fullest with room. A pod that fits on no single device is spread over the emptiest ones.
 """
 
 from __future__ import annotations
@@ -27,20 +22,20 @@ DEVICE = 1000
 
 
 def gpu_resource(nodes: Iterable[Node]) -> str | None:
-    """The resource that counts GPUs: ``gpu`` or the first name that ends in ``/gpu``; None where no node has any."""
+    """Return the GPU resource of the nodes (``gpu``, or a name that ends in ``/gpu``), or None."""
     names = {name for node in nodes for name, amount in node.capacity.items() if amount > 0}
     return min((name for name in names if name == "gpu" or name.endswith("/gpu")), default=None)
 
 
 class Devices:
-    """The GPUs of one node: how many thousandths each has free."""
+    """The free thousandths of each GPU of one node."""
 
     def __init__(self, thousandths: int) -> None:
         whole, part = divmod(max(thousandths, 0), DEVICE)
         self.free = [DEVICE] * whole + ([part] if part else [])
 
     def take(self, amount: int) -> tuple[tuple[int, int], ...]:
-        """Put a pod of ``amount`` thousandths on devices; which, and how much of each, for ``give``."""
+        """Assign ``amount`` thousandths, and return the (device, amount) pairs for ``give``."""
         taken: list[tuple[int, int]] = []
         whole, part = divmod(amount, DEVICE)
         for device, free in enumerate(self.free):
@@ -61,14 +56,14 @@ class Devices:
         return tuple(taken)
 
     def give(self, taken: Sequence[tuple[int, int]]) -> None:
-        """A pod has left what ``take`` gave it."""
+        """Undo ``take``."""
         for device, amount in taken:
             self.free[device] += amount
 
 
 @dataclass(frozen=True, slots=True)
 class PodClass:
-    """Pods that ask for the same; ``count`` of them are in the workload."""
+    """``count`` pods of the workload with equal requests and constraints."""
 
     request: Resources
     constraints: Constraints
@@ -76,7 +71,7 @@ class PodClass:
 
 
 def pod_classes(groups: Iterable[TaskGroup]) -> tuple[PodClass, ...]:
-    """The classes of the members of ``groups``, in order of first appearance."""
+    """Return the classes of the members of ``groups``, in order of first appearance."""
     counts: Counter[tuple[Resources, Constraints]] = Counter()
     for group in groups:
         counts[group.pod_resource, group.constraints] += group.min_member
@@ -84,7 +79,7 @@ def pod_classes(groups: Iterable[TaskGroup]) -> tuple[PodClass, ...]:
 
 
 def node_fragmentation(node: Node, free: Mapping[str, int], devices: Sequence[int], pod: PodClass, gpu: str) -> int:
-    """F_n(m) in thousandths of a GPU. ``free`` is what the node has left, ``devices`` each GPU's free thousandths."""
+    """Return F_n(m) in thousandths of a GPU, from the node's ``free`` resources and free ``devices``."""
     asked = pod.request.amount(gpu)
     others = node.counted(Resources({name: amount for name, amount in pod.request.items() if name != gpu}))
     if asked == 0 or not node.admits(pod.constraints) or not others.fits_in(Resources(free)):
@@ -93,8 +88,7 @@ def node_fragmentation(node: Node, free: Mapping[str, int], devices: Sequence[in
 
 
 def unusable(asked: int, devices: Sequence[int]) -> int:
-    """What is idle on ``devices`` and of no use to a pod that asks for so many thousandths of a GPU: all where it does
-    not fit, else what is on devices with less than it needs of one."""
+    """Return the idle GPU that a request of ``asked`` thousandths cannot use. If it does not fit, that is all."""
     whole, part = divmod(asked, DEVICE)
     if sum(free == DEVICE for free in devices) < whole:
         return sum(devices)
@@ -105,7 +99,7 @@ def unusable(asked: int, devices: Sequence[int]) -> int:
 
 
 class Fragmentation:
-    """The sum over nodes and classes of count x F_n(m), kept up to date node by node; divide by ``pods``."""
+    """The incremental sum of count x F_n(m) over nodes and classes. Divide it by ``pods``."""
 
     def __init__(self, classes: Sequence[PodClass], gpu: str) -> None:
         self.classes = classes
@@ -119,7 +113,7 @@ class Fragmentation:
         self._kinds: dict[tuple[object, ...], int] = {}
 
     def update(self, node: Node, free: Mapping[str, int], devices: Sequence[int]) -> None:
-        """``node`` has this left now. What was computed once for nodes that look alike is remembered."""
+        """Set the free resources of ``node``. Results are cached for identical nodes."""
         devices = sorted(devices)
         look = (self._kind(node), tuple(devices), tuple(free.items()))
         value = self._known.get(look)
@@ -129,11 +123,10 @@ class Fragmentation:
         self._of[node.name] = value
 
     def remove(self, node: str) -> None:
-        """``node`` is gone, with what was idle on it."""
         self.sum -= self._of.pop(node, 0)
 
     def _weighted(self, node: Node, free: Mapping[str, int], devices: Sequence[int]) -> int:
-        """The sum over classes of count x ``node_fragmentation``; what classes have in common is computed once."""
+        """Return the sum of count x ``node_fragmentation`` over the classes, sharing the common work."""
         idle = sum(devices)
         by_ask: dict[int, int] = {}
         total = 0
@@ -148,7 +141,7 @@ class Fragmentation:
         return total
 
     def _classes_on(self, node: Node) -> list[tuple[PodClass, bool, list[tuple[str, int]]]]:
-        """Each class, whether its pods may run on nodes such as ``node``, and what they need there beside GPUs."""
+        """Return each class, whether ``node`` admits it, and its requests other than GPUs."""
         kind = self._kind(node)
         found = self._on_kind.get(kind)
         if found is None:
@@ -163,7 +156,7 @@ class Fragmentation:
         return found
 
     def _kind(self, node: Node) -> int:
-        """Nodes with one kind are alike but for names."""
+        """Return a number that is equal for nodes that differ only in name."""
         number = self._kind_of.get(node.name)
         if number is None or number[0] is not node:
             look = (node.capacity, tuple(sorted(node.labels.items())), node.taints, node.schedulable)

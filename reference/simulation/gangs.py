@@ -1,4 +1,4 @@
-"""What becomes of gangs in a run: changes that the scheduler makes, starts, ends and failures."""
+"""The life cycle of gangs in a run: bindings, starts, ends and failures."""
 
 from __future__ import annotations
 
@@ -32,7 +32,7 @@ from reference.simulation.workload import Job, PodFailure, Workload
 
 @dataclass(frozen=True, slots=True)
 class OfAttempt:
-    """What a happening concerns: a task group or a pod of one attempt of a gang."""
+    """The task group or pod of an event, within one attempt of a gang."""
 
     attempt: int
     group: str = ""
@@ -40,8 +40,10 @@ class OfAttempt:
 
 
 class Gangs:
-    """The state of a run, and every change of a gang. ``held`` counts the pods of each node, ``left`` the jobs that are
-    not over, ``progress`` is the last time at which anything happened to a job."""
+    """The state of a run, and the changes of its gangs.
+
+    ``held`` counts pods by node, and ``left`` the unfinished jobs. ``progress`` is when a job last changed.
+    """
 
     def __init__(
         self,
@@ -72,10 +74,10 @@ class Gangs:
         self.faults = Faults(settings)
         self.fleet = Fleet(autoscaler, settings.autoscaler) if autoscaler and settings.autoscaler else None
 
-    # --- what the scheduler does ---
+    # --- the scheduler's changes ---
 
     def _take_all(self, changes: Sequence[Change]) -> None:
-        """``changes`` in order; what concerns a gang that has been withdrawn in their course is void."""
+        """Apply ``changes`` in order, skipping those of a gang that an earlier one has withdrawn."""
         lives = {c.application: self.jobs[c.application].life for c in changes if not isinstance(c, Said)}
         for change in changes:
             if isinstance(change, Said) or self.jobs[change.application].life == lives[change.application]:
@@ -157,7 +159,7 @@ class Gangs:
         self.scheduler.submit(job.application, self.now)
 
     def _start(self, job: TrackedJob) -> None:
-        """The gang's minimum is bound: all of its pods work from now on."""
+        """Start the work of a gang whose minimum is bound."""
         job.state = JobState.RUNNING
         job.started = self.now if job.started is None else job.started
         self._say("start", application=job.name, attempt=job.attempt)
@@ -175,7 +177,7 @@ class Gangs:
             self.queue.put(Happening(time, Rank.POD_FAILS, job.name, OfAttempt(job.attempt, pod=number)))
 
     def _join(self, job: TrackedJob, pod: Pod) -> None:
-        """A pod beyond the minimum works from now until its task group ends."""
+        """Start a pod beyond the minimum. It works until its task group ends."""
         self.meter.run(pod.resources, 1, self.now)
         time = self.faults.late_failure(job, pod.task_group, self.now)
         if time is not None:
@@ -210,7 +212,7 @@ class Gangs:
             self._gang_fails(job, "a pod failed")
 
     def _gang_fails(self, job: TrackedJob, reason: str) -> None:
-        """What is left of the attempt is stopped; the gang comes again if it may."""
+        """Stop the attempt's other pods, and resubmit the gang if it has attempts left."""
         for pod in list(job.pods.values()):
             self._drop(job, pod)
             self._say("stop_pod", application=job.name, pod=pod.number)
@@ -229,7 +231,7 @@ class Gangs:
         self.left -= 1
 
     def _drop(self, job: TrackedJob, pod: Pod) -> None:
-        """``pod`` holds nothing any more."""
+        """Free the resources of ``pod``."""
         del job.pods[pod.number]
         self.held[pod.node] -= 1
         self.meter.release(pod.number, job.application.queue, pod.node, pod.resources, self.now)
@@ -246,7 +248,7 @@ class Gangs:
 
 
 def _described(job: Job) -> dict[str, Any]:
-    """What the log says of a gang when it is submitted."""
+    """Return the fields of a gang's ``submit`` entry in the log."""
     application = job.application
     groups = zip(application.task_groups, job.durations, strict=True)
     return {

@@ -1,4 +1,4 @@
-"""What a run knows of each job: its pods, how far the gang is, how it ended."""
+"""The state of each job in a run."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from reference.simulation.workload import Job
 
 
 class JobState(enum.Enum):
-    """Where a job is. A gang that lost a pod and is submitted again is PENDING again."""
+    """The state of a job. A resubmitted gang is PENDING again."""
 
     COMING = "coming"
     PENDING = "pending"
@@ -23,7 +23,7 @@ class JobState(enum.Enum):
 
     @property
     def is_over(self) -> bool:
-        """Whether nothing more becomes of it."""
+        """Whether the state is final."""
         return self not in (JobState.COMING, JobState.PENDING, JobState.RUNNING)
 
 
@@ -40,8 +40,10 @@ class Pod:
 
 @dataclass(slots=True, eq=False)
 class TrackedJob:
-    """A job in a run. ``pods`` are those that hold room now, ``bound`` counts real pods of the attempt by task group,
-    ended ones too; ``attempt`` counts from 1, 0 before it came."""
+    """A job in a run. ``attempt`` counts from 1, and is 0 before the job arrives.
+
+    ``pods`` are those on nodes now. ``bound`` counts the attempt's real pods by task group, including ended ones.
+    """
 
     job: Job
     state: JobState = JobState.COMING
@@ -50,7 +52,7 @@ class TrackedJob:
     bound: Counter[str] = field(default_factory=Counter)
     open_groups: set[str] = field(default_factory=set)
     ends: dict[str, int] = field(default_factory=dict)
-    """When the work of each task group is done (ms), in the attempt that started last."""
+    """When each task group's work ends, in the latest attempt that started."""
     started: int | None = None
     ended: int | None = None
     reason: str = ""
@@ -67,7 +69,7 @@ class TrackedJob:
 
     @property
     def life(self) -> tuple[int, bool]:
-        """Changes when an attempt ends."""
+        """A value that changes when an attempt ends."""
         return self.attempt, self.state.is_over
 
     @property
@@ -77,12 +79,12 @@ class TrackedJob:
         return groups and self.bound.total() >= (self.application.min_members or 0)
 
     def missing(self) -> dict[str, int]:
-        """Members by task group that hold no room yet, placeholders counted as members."""
+        """Return by task group the members without a node. Placeholders count as members."""
         held = Counter(pod.task_group for pod in self.pods.values() if pod.placeholder)
         groups = self.application.task_groups
         have = self.bound + held
         wanted = {group.name: max(group.min_member, have[group.name]) for group in groups}
-        for group in groups:  # a minimum of the whole gang is made up from the first groups
+        for group in groups:  # the first groups make up the gang's total minimum
             short = max((self.application.min_members or 0) - sum(wanted.values()), 0)
             wanted[group.name] = min(wanted[group.name] + short, group.most)
         return {name: max(count - have[name], 0) for name, count in wanted.items()}

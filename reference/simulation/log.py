@@ -1,9 +1,7 @@
-"""The log of a run, as JSON lines: everything that happened, enough to compute every metric again.
+"""The log of a run as JSON lines, from which every metric can be recomputed (``docs/simulation.md``).
 
-``docs/simulation.md`` documents it. The first line is a head (format, policy, seed, unit of time); each other line
-is one ``Entry``. Entries ``by`` the simulation tell of nodes, gangs and pods in words that all schedulers share;
-entries by a scheduler are its own events, named as in its reference and, through ``specs/<system>/binding.py``, in its
-spec.
+The first line is a header, and each other line an ``Entry``. Entries by the simulation are the same for all schedulers.
+A scheduler's entries use its own event names, which ``specs/<system>/binding.py`` maps to its spec.
 """
 
 from __future__ import annotations
@@ -19,7 +17,7 @@ SIMULATION = "simulation"
 
 @dataclass(frozen=True, slots=True)
 class Entry:
-    """Line ``number`` (from 1) of a log: at ``time`` (ms), ``by`` whom, what, with the event's own fields."""
+    """One line of a log. ``number`` counts from 1, ``time`` is in milliseconds, and ``by`` is the source."""
 
     number: int
     time: int
@@ -28,7 +26,7 @@ class Entry:
     fields: Mapping[str, Any]
 
     def to_json(self) -> dict[str, Any]:
-        """The line as a mapping; the event's own fields come last."""
+        """Return the line as a mapping, with the event's own fields last."""
         return {"number": self.number, "time": self.time, "by": self.by, "event": self.event, **self.fields}
 
 
@@ -39,12 +37,11 @@ class Log:
         self.entries: list[Entry] = []
 
     def add(self, time: int, by: str, event: str, fields: Mapping[str, Any]) -> None:
-        """One more entry."""
         self.entries.append(Entry(len(self.entries) + 1, time, by, event, fields))
 
 
 def lines(head: Mapping[str, Any], entries: Iterable[Entry]) -> Iterator[str]:
-    """The lines of a log file, without line ends."""
+    """Yield the lines of a log file, without line ends."""
     yield json.dumps({"gangproof": FORMAT, "time_unit": "ms", **head}, ensure_ascii=False)
     for entry in entries:
         yield json.dumps(entry.to_json(), ensure_ascii=False)

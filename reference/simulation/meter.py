@@ -1,6 +1,6 @@
-"""Integrals over time of what nodes have and pods hold: the time-weighted half of the metrics.
+"""The time integrals of capacity and usage, for the time-weighted metrics.
 
-Every integral is kept at its last change only, so an event costs what it changes and not what there is.
+An integral is updated only when its value changes, so the cost of an event does not grow with the cluster.
 """
 
 from __future__ import annotations
@@ -16,7 +16,7 @@ from reference.simulation.settings import ONE, Settings
 
 
 class Integral:
-    """The integral over time, from ``start`` on, of a whole number that changes."""
+    """The integral over time of an integer, from ``start`` on."""
 
     __slots__ = ("_area", "_since", "value")
 
@@ -26,14 +26,14 @@ class Integral:
         self._since = start
 
     def add(self, change: int, now: int) -> None:
-        """The number is larger by ``change`` from ``now`` on; before the start that costs no area."""
+        """Add ``change`` to the value at ``now``. Time before the start does not count."""
         if now > self._since:
             self._area += self.value * (now - self._since)
             self._since = now
         self.value += change
 
     def until(self, end: int) -> int:
-        """The area up to ``end``, which no change is later than."""
+        """Return the area up to ``end``, which must not precede the last change."""
         return self._area + self.value * max(end - self._since, 0)
 
 
@@ -56,7 +56,7 @@ class _Amounts:
 
 
 class _NodeBooks:
-    """What one node has left now, and on which devices its pods are."""
+    """The free resources of one node, and the devices of its pods."""
 
     def __init__(self, node: Node, capacity: Resources, node_type: str, gpu: str | None) -> None:
         self.node = node
@@ -68,7 +68,7 @@ class _NodeBooks:
 
 
 class Meter:
-    """Nodes and pods as they come and go. ``now`` never goes back."""
+    """Measures nodes and pods as they come and go. ``now`` never decreases."""
 
     def __init__(self, start: int, nodes: Iterable[Node], classes: tuple[PodClass, ...], settings: Settings) -> None:
         self._start = start
@@ -84,21 +84,21 @@ class Meter:
         self._of_node: dict[tuple[bool, Resources], ItemsView[str, int]] = {}
 
     def add_node(self, node: Node, capacity: Resources, node_type: str, now: int) -> None:
-        """``node`` is there with room for ``capacity``, and costs what its type does."""
+        """Add a node with ``capacity`` free, priced by its type."""
         self._nodes[node.name] = _NodeBooks(node, capacity, node_type, self._gpu)
         self._capacity.add(capacity, 1, now)
         self._hours.add({node_type: 1}, 1, now)
         self._touched[node.name] = None
 
     def remove_node(self, name: str, now: int) -> None:
-        """The node is gone; its pods are released before."""
+        """Remove a node, whose pods must have been released."""
         books = self._nodes.pop(name)
         self._capacity.add(books.capacity, -1, now)
         self._hours.add({books.node_type: 1}, -1, now)
         self._touched[name] = None
 
     def allocate(self, pod: int, queue: str, node: str, resources: Resources, now: int) -> None:
-        """A pod holds ``resources`` of ``node``. ValueError where it has not so much: the scheduler is at fault."""
+        """Add a pod to ``node``. Raises ValueError if it does not fit."""
         books = self._nodes[node]
         for name, amount in self._counted(books, resources):
             if amount:
@@ -112,7 +112,7 @@ class Meter:
         self._touched[node] = None
 
     def release(self, pod: int, queue: str, node: str, resources: Resources, now: int) -> None:
-        """The pod holds nothing any more."""
+        """Remove a pod from ``node``."""
         books = self._nodes[node]
         for name, amount in self._counted(books, resources):
             if amount:
@@ -123,15 +123,15 @@ class Meter:
         self._touched[node] = None
 
     def run(self, resources: Resources, sign: int, now: int) -> None:
-        """A member of a gang that runs begins (1) or ceases (-1) to work with ``resources``."""
+        """Record that a member of a running gang starts (1) or stops (-1) working."""
         self._running.add(resources, sign, now)
 
     def free(self, node: str) -> Mapping[str, int]:
-        """What ``node`` has left now."""
+        """Return the free resources of ``node``."""
         return self._nodes[node].free
 
     def settle(self, now: int) -> None:
-        """All that happens at ``now`` has happened: fragmentation is that of the nodes as they are."""
+        """Update the fragmentation, after all events at ``now``."""
         fragmentation = self._fragmentation
         if fragmentation is None:
             return
@@ -147,7 +147,7 @@ class Meter:
             self._fragmented.add(fragmentation.sum - before, now)
 
     def _counted(self, books: _NodeBooks, resources: Resources) -> ItemsView[str, int]:
-        """The part of ``resources`` that the node has to have; few different ones are asked for, so all are kept."""
+        """Return ``Node.counted``, cached because there are few distinct requests."""
         key = PODS in books.node.capacity, resources
         found = self._of_node.get(key)
         if found is None:
@@ -161,10 +161,10 @@ class Meter:
             held = self._queues[queue] = _Amounts(self._start)
         held.add(resources, sign, now)
 
-    # --- what it comes to, at the end ---
+    # --- results ---
 
     def utilisation(self, end: int) -> tuple[dict[str, Fraction], dict[str, Fraction]]:
-        """By type, what running gangs and what all pods held, as shares of the capacity."""
+        """Return by resource the shares of the capacity that running gangs held, and that all pods held."""
         capacity = {name: area for name, area in self._capacity.until(end).items() if area > 0}
         running, allocated = self._running.until(end), self._allocated.until(end)
         return (
@@ -173,21 +173,21 @@ class Meter:
         )
 
     def queue_share(self, queue: str, end: int) -> Fraction:
-        """The dominant share of ``queue`` in the window."""
+        """Return the dominant share of ``queue`` over the window."""
         held = self._queues.get(queue)
         return dominant_share(held.until(end), self._capacity.until(end)) if held else Fraction(0)
 
     def node_hours(self, end: int) -> dict[str, Fraction]:
-        """Hours by node type."""
+        """Return the node-hours by node type."""
         return {name: Fraction(area, MS_PER_HOUR) for name, area in self._hours.until(end).items()}
 
     def cost(self, end: int) -> Fraction:
-        """Node-hours by the price of their type."""
+        """Return the total price of the node-hours."""
         hours = self.node_hours(end)
         return sum((each * Fraction(self._settings.price(name), ONE) for name, each in hours.items()), Fraction(0))
 
     def fragmented(self, end: int) -> Fragmented | None:
-        """FGD's measure over the window; None without GPUs."""
+        """Return FGD's measure over the window, or None without GPUs."""
         fragmentation, gpu = self._fragmentation, self._gpu
         if fragmentation is None or gpu is None:
             return None

@@ -1,10 +1,7 @@
-"""The metrics of a run, each with its exact definition. All are integers or fractions; nothing is rounded.
+"""The metrics of a run, as exact integers and fractions. Times are whole milliseconds.
 
-Times are whole milliseconds. Percentiles are by nearest rank: the p-th is the smallest value such that at least p % of
-all values are no larger. The window of all time-weighted metrics goes from the arrival of the first job to the end of
-the run: the instant at which the last job ended or was given up, or, where jobs are left waiting, the last at which
-anything happened. What the cluster's own running pods hold is not capacity here: a node's capacity is what it has left
-beside them.
+Time-weighted metrics cover the window from the first arrival until the last job ends, or until the last event if jobs
+are left waiting. Capacity excludes the cluster's own running pods.
 """
 
 from __future__ import annotations
@@ -18,8 +15,10 @@ PERCENTILES = (50, 90, 95, 99)
 
 @dataclass(frozen=True, slots=True)
 class Times:
-    """A distribution of times in ms: how many there are, their mean, median (the mean of the middle two where the
-    number is even), percentiles 50, 90, 95 and 99 by nearest rank, and the largest."""
+    """A distribution of times in milliseconds. Percentiles are by nearest rank.
+
+    The median of an even number of values is the mean of the middle two.
+    """
 
     count: int
     mean: Fraction
@@ -29,7 +28,7 @@ class Times:
 
     @staticmethod
     def of(values: Sequence[int]) -> Times | None:
-        """The distribution of ``values``, None where there are none."""
+        """Return the distribution of ``values``, or None if there are none."""
         if not values:
             return None
         ordered = sorted(values)
@@ -41,22 +40,21 @@ class Times:
 
 
 def nearest_rank(ordered: Sequence[int], percent: int) -> int:
-    """The smallest of ``ordered`` (ascending, not empty) such that at least ``percent`` % are no larger."""
+    """Return the smallest of the sorted, non-empty values that at least ``percent`` % do not exceed."""
     return ordered[max(-(-percent * len(ordered) // 100), 1) - 1]
 
 
 def jain(shares: Sequence[Fraction]) -> Fraction | None:
-    """Jain's fairness index, (sum x)^2 / (n sum x^2): 1 where all have the same, 1/n where one has all.
+    """Return Jain's fairness index, (sum x)^2 / (n sum x^2), or None if all shares are 0.
 
-    None where there is nobody, or nobody has anything.
+    It ranges from 1/n (one has everything) to 1 (equal shares).
     """
     squares = sum((x * x for x in shares), Fraction(0))
     return Fraction(sum(shares, Fraction(0)) ** 2, len(shares) * squares) if squares else None
 
 
 def dominant_share(used: Mapping[str, int], capacity: Mapping[str, int]) -> Fraction:
-    """The largest over resource types of used / capacity (dominant resource fairness); types without any capacity do
-    not count."""
+    """Return the largest used / capacity over the resources that have any capacity."""
     return max(
         (Fraction(used.get(name, 0), whole) for name, whole in capacity.items() if whole > 0), default=Fraction(0)
     )
@@ -64,10 +62,9 @@ def dominant_share(used: Mapping[str, int], capacity: Mapping[str, int]) -> Frac
 
 @dataclass(frozen=True, slots=True)
 class QueueMetrics:
-    """One leaf queue that jobs were submitted to.
+    """The metrics of a leaf queue that received jobs.
 
-    ``dominant_share`` is the largest over types of the integral over the window of what the queue's pods (placeholders
-    too) held, divided by the integral of the capacity: the dominant share of an average instant.
+    ``dominant_share`` compares the time integrals of its usage, placeholders included, and of the capacity.
     """
 
     name: str
@@ -79,10 +76,10 @@ class QueueMetrics:
 
 @dataclass(frozen=True, slots=True)
 class Fragmented:
-    """FGD's fragmentation of GPUs over the window (``fragmentation.py``).
+    """FGD's GPU fragmentation over the window (``fragmentation.py``).
 
-    ``mean`` is the time-weighted mean of the sum over nodes n and classes m of p_m F_n(m), in thousandths of a GPU;
-    ``of_idle`` is its integral divided by that of the idle GPU (None where none was idle).
+    ``mean`` is the time-weighted mean in thousandths of a GPU. ``of_idle`` is its share of the idle GPU, or None if
+    none was idle.
     """
 
     mean: Fraction
@@ -91,22 +88,18 @@ class Fragmented:
 
 @dataclass(frozen=True, slots=True)
 class Metrics:
-    """What a run comes to.
+    """The metrics of a run. A field is None if it has nothing to measure.
 
-    ``submitted`` are all jobs that arrived; ``admitted`` those that started: at some instant all members of the gang
-    ran. ``finished`` ended by themselves, ``failed`` lost pods once too often, ``rejected`` and ``killed`` were closed
-    by the scheduler, ``waiting`` are the rest. ``restarts`` counts attempts after the first.
-
-    ``admission_rate`` is admitted / submitted; ``weighted_admission_rate`` the sum of the weights of those admitted /
-    that of all (None where the sum is 0). ``wait`` is first start - arrival of admitted jobs, ``completion`` finish -
-    arrival of finished ones, ``makespan`` the last finish - the first arrival (None where none finished).
-
-    Per resource type, over the window: ``utilisation`` is the integral of what members of running gangs held / that of
-    the capacity of the nodes that were there; ``allocation`` the same of all pods, with placeholders and members of
-    gangs that are not whole. ``cost`` is the sum over nodes of the time that they were there x the price of their type
-    (in units, not millionths); ``node_hours`` the same by type without a price.
-
-    ``fragmentation`` is None where no node has a GPU. ``jain`` is Jain's index of the queues' dominant shares.
+    - ``submitted`` jobs arrived, and ``admitted`` ones started. ``failed`` ones ran out of attempts, ``rejected`` and
+      ``killed`` ones were closed by the scheduler, and ``waiting`` ones have not ended. ``restarts`` counts the
+      attempts after the first.
+    - ``admission_rate`` is admitted / submitted, and ``weighted_admission_rate`` the same by weight.
+    - ``wait`` runs from arrival to the first start, ``completion`` from arrival to the finish, and ``makespan`` from
+      the first arrival to the last finish.
+    - ``utilisation`` is the share of the capacity that running gangs held. ``allocation`` also counts placeholders and
+      partial gangs.
+    - ``node_hours`` is by node type, and ``cost`` is their total price in currency units.
+    - ``jain`` is Jain's index of the queues' dominant shares.
     """
 
     submitted: int

@@ -1,12 +1,11 @@
-"""Ray's autoscaler in a simulation: what waits and what there is, put as a question to its ResourceDemandScheduler.
+"""Runs Ray's ResourceDemandScheduler as the autoscaler of a simulation.
 
-A gang that waits is a placement group of its missing members, with strategy PACK. Amounts are counted exactly, in
-ten-thousandths of Ray's units (CPU, GPU, bytes of memory). Nodes that are being launched are instances in REQUESTED;
-the cluster's own nodes are of a type that has as many as there are, at least and at most. Ray knows no limit on pods,
-and no taints.
+A pending gang is a PACK placement group of its missing members. Amounts are exact ten-thousandths of Ray's units.
+Launching nodes are REQUESTED instances, and the cluster's own nodes form a type of fixed size. Ray has no pod limits or
+taints.
 """
 
-# float: Ray takes the idle time out in seconds; it decides no capacity
+# float: Ray takes the idle timeout in seconds; it decides no capacity
 
 from __future__ import annotations
 
@@ -20,7 +19,7 @@ from reference.simulation.autoscaler import Answer, NodeView, Waiting, node_of
 from reference.simulation.settings import AutoscalerSettings
 
 OWN = "nodes of the cluster"
-"""The type of nodes that are not the autoscaler's."""
+"""The node type of the nodes that the autoscaler did not launch."""
 
 
 class RayAutoscaler:
@@ -34,11 +33,9 @@ class RayAutoscaler:
         }
 
     def nodes(self) -> list[Node]:
-        """One node of each type."""
         return [node_of(kind, kind.name) for kind in self._settings.node_types]
 
     def decide(self, waiting: Sequence[Waiting], nodes: Sequence[NodeView]) -> Answer:
-        """One decision of the scheduler."""
         own = sum(not view.node_type for view in nodes)
         request = ray.SchedulingRequest(
             node_types={**self._types, OWN: ray.NodeTypeConfig(OWN, {}, own, own)},
@@ -77,7 +74,7 @@ def _gang(waiting: Waiting) -> ray.GangResourceRequest:
 
 
 def _amounts(resources: Mapping[str, int]) -> dict[str, float]:
-    """Base units as ten-thousandths of Ray's units, by Ray's names; whole numbers all of them."""
+    """Convert base units to Ray's resource names and whole ten-thousandths of its units."""
     return dict(sorted(_amount(name, amount) for name, amount in resources.items() if name != PODS))
 
 
@@ -90,7 +87,7 @@ def _amount(name: str, amount: int) -> tuple[str, int]:
 
 
 def label_selectors(constraints: Constraints) -> tuple[LabelSelector, ...]:
-    """``constraints`` as label selectors, one for each term of the affinity. InputError for what Ray cannot say."""
+    """Return one label selector for each affinity term. Raises InputError for an operator that Ray lacks."""
     operators = {Operator.IN: ray.Operator.IN, Operator.NOT_IN: ray.Operator.NOT_IN}
     base = [ray.LabelConstraint(key, ray.Operator.IN, (value,)) for key, value in constraints.node_selector]
     selectors = []

@@ -1,11 +1,9 @@
-"""What a simulation asks of a scheduler: a protocol small enough that an engine is adapted in a page.
+"""The protocol between a simulation and a scheduler.
 
-The simulation tells what happened (``add_node``, ``submit``, ``pod_ended``, ...), then asks ``cycle`` what the
-scheduler makes of it, again and again until it makes nothing more of it. Changes come in the order in which they
-happened, each once. Pods are known by numbers that the scheduler gives, unique in a run.
+The simulation reports events (``add_node``, ``submit``, ``pod_ended``, ...), then calls ``cycle`` until it returns no
+changes. Each change is returned once, in order. The scheduler numbers the pods, uniquely in a run.
 
-Room is accounted for on both sides: the scheduler decides by its own books, the simulation keeps others for its
-metrics and log, and tests hold every instant of the log against ``reference.validate``.
+Scheduler and simulation account for resources separately, and tests validate every instant of the log.
 """
 
 from __future__ import annotations
@@ -21,7 +19,7 @@ from reference.cluster.features import Feature
 
 @dataclass(frozen=True, slots=True)
 class Bound:
-    """A pod now runs on a node. A ``placeholder`` holds room for a member of the gang and does no work."""
+    """A pod was bound to a node. A ``placeholder`` reserves room for a member, and does no work."""
 
     application: str
     task_group: str
@@ -32,8 +30,7 @@ class Bound:
 
 @dataclass(frozen=True, slots=True)
 class Released:
-    """The scheduler let a pod go, or lost it with its node: a gang that loses a pod so has failed, but for a
-    placeholder."""
+    """A pod was released or lost with its node. Unless it is a placeholder, its gang fails."""
 
     application: str
     pod: int
@@ -44,14 +41,14 @@ class Ending(enum.Enum):
     """How the scheduler closes a gang that has not run."""
 
     REJECTED = "reject"
-    """It was never taken in."""
+    """It was never accepted."""
     KILLED = "kill"
-    """It was taken in and given up, by a placeholder timeout for example."""
+    """It was accepted and then given up, for example after a placeholder timeout."""
 
 
 @dataclass(frozen=True, slots=True)
 class Closed:
-    """The scheduler is done with a gang; its pods are released before."""
+    """The scheduler has closed a gang, after releasing its pods."""
 
     application: str
     ending: Ending
@@ -60,7 +57,7 @@ class Closed:
 
 @dataclass(frozen=True, slots=True)
 class Said:
-    """One event in the scheduler's own words, for the log: names are those of the actions that its spec is bound to."""
+    """One of the scheduler's own events, for the log. It is named after the bound action of the spec."""
 
     event: str
     fields: Mapping[str, object] = field(default_factory=dict)
@@ -74,56 +71,56 @@ class OnlineScheduler(Protocol):
 
     @property
     def name(self) -> str:
-        """The policy's name; also who speaks in ``Said``."""
+        """The policy's name, which is also the source of its log entries."""
         ...
 
     def add_node(self, node: Node, now: int) -> None:
-        """``node`` takes pods from now on; one of its name may have been there before."""
+        """Add a node. It may have the name of a removed one."""
         ...
 
     def remove_node(self, node: str, now: int) -> None:
-        """``node`` is gone with its pods: the next cycle reports each of them ``Released``."""
+        """Remove a node. The next cycle reports each of its pods as ``Released``."""
         ...
 
     def submit(self, application: Application, now: int) -> None:
-        """A gang comes; a name comes again only after it ended, was closed or withdrawn."""
+        """Add a gang. A name is reused only after its gang has ended, or was closed or withdrawn."""
         ...
 
     def withdraw(self, application: str, now: int) -> None:
-        """The gang is taken back whatever it has: its pods are gone, and are not reported."""
+        """Delete a gang and its pods, without reporting them."""
         ...
 
     def pod_ended(self, application: str, pod: int, now: int) -> None:
-        """A pod, no placeholder, has ended by itself; it is not reported."""
+        """Remove a real pod that has finished, without reporting it."""
         ...
 
     def cycle(self, now: int) -> Sequence[Change]:
-        """What changes now; empty when nothing more does."""
+        """Return the next changes, or none if the state is stable."""
         ...
 
     def next_timer(self) -> int | None:
-        """The time (ms) at which ``cycle`` has something to do even if nothing happens before; None where none."""
+        """Return when ``cycle`` next has work without any other event, or None."""
         ...
 
 
 @runtime_checkable
 class KnowsFeatures(Protocol):
-    """What a scheduler has in addition if it takes more than plain gangs."""
+    """Implemented by a scheduler that supports more than plain gangs."""
 
     @property
     def knows(self) -> frozenset[Feature]:
-        """What it reads of cluster and jobs; a run with any other rule is refused."""
+        """The supported features. A run with any other rule is refused."""
         ...
 
 
 @runtime_checkable
 class HearsGroupEnds(Protocol):
-    """What a scheduler has in addition if it takes task groups larger than their minimum."""
+    """Implemented by a scheduler that supports task groups larger than their minimum."""
 
     def group_ended(self, application: str, task_group: str, now: int) -> None:
-        """The group's work is done, and ``pod_ended`` was told of its bound pods: those that still wait are deleted."""
+        """Delete the pending pods of a finished group. ``pod_ended`` was called for its bound ones."""
         ...
 
 
 class SchedulerError(RuntimeError):
-    """A scheduler that breaks the protocol: a fault of its code, not of any input."""
+    """A scheduler has broken the protocol. This is a bug, not an input error."""

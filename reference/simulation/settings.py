@@ -1,4 +1,4 @@
-"""What a run assumes of the world beside cluster and trace: failures, nodes that break, prices, an autoscaler."""
+"""The settings of a simulation: failures, prices and the autoscaler."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ ONE = 1_000_000
 
 @dataclass(frozen=True, slots=True)
 class NodeTypeSettings:
-    """Nodes that an autoscaler may launch: what each has (base units), how many there may be."""
+    """A node type that an autoscaler may launch: its resources in base units, and the bounds on its count."""
 
     name: str
     resources: Resources
@@ -27,7 +27,7 @@ class NodeTypeSettings:
 
 @dataclass(frozen=True, slots=True)
 class AutoscalerSettings:
-    """An autoscaler that looks every ``interval_ms`` and terminates what was idle for ``idle_timeout_ms``."""
+    """An autoscaler that runs every ``interval_ms``, and terminates nodes after ``idle_timeout_ms``."""
 
     node_types: tuple[NodeTypeSettings, ...]
     interval_ms: int = 5_000
@@ -36,16 +36,14 @@ class AutoscalerSettings:
 
 @dataclass(frozen=True, slots=True)
 class Settings:
-    """Choices that hold for a whole run; all times in milliseconds.
+    """The settings of a run. Times are in milliseconds.
 
-    ``pod_mtbf_ms`` and ``node_mtbf_ms`` are the mean times between failures of one pod that runs and of one node,
-    exponentially distributed, None for no failures. A node of the cluster is back after ``node_repair_ms``; one that
-    an autoscaler launched is not. A gang that loses a pod comes again, with all of its work, until it had
-    ``attempts``.
+    ``pod_mtbf_ms`` and ``node_mtbf_ms`` are the mean times between failures of one pod or node, or None for no
+    failures. A failed node returns after ``node_repair_ms``, unless an autoscaler launched it. A gang that loses a pod
+    restarts its work, for at most ``attempts`` attempts.
 
-    ``prices`` are millionths per node-hour by node type: the node's label ``type_label``, or the type that an
-    autoscaler launched; a type that is not listed costs 1. ``patience_ms``: when for so long nothing happened but nodes
-    that come and go, what waits is taken to wait for ever and the run ends.
+    ``prices`` are millionths per node-hour, by the label ``type_label`` or the launched type, with a default price of
+    1. The run ends when no job has changed for ``patience_ms`` and only background events remain.
     """
 
     seed: int = 0
@@ -59,9 +57,9 @@ class Settings:
     autoscaler: AutoscalerSettings | None = None
 
     def node_type(self, node: Node) -> str:
-        """The type that ``node`` is charged as; ``node`` for one without the label."""
+        """Return the type that ``node`` is priced as: its label, or else ``node``."""
         return node.labels.get(self.type_label, "node")
 
     def price(self, node_type: str) -> int:
-        """Millionths for an hour of one node of that type."""
+        """Return the hourly price of a node type, in millionths."""
         return self.prices.get(node_type, ONE)

@@ -20,7 +20,7 @@ _LONGEST = INT64_MAX // 10**6
 
 @dataclass(frozen=True, slots=True)
 class SettingsFile:
-    """What a file says: of the world, of generated workloads, of YuniKorn's shim."""
+    """The contents of a settings file. ``release_ms`` is for YuniKorn's shim."""
 
     settings: Settings
     generator: GeneratorSettings
@@ -28,7 +28,7 @@ class SettingsFile:
 
 
 def read_settings(path: Path | str | None, seed: int) -> SettingsFile:
-    """The settings in a file, the defaults without one. Raises InputError with file and field."""
+    """Read a settings file, or return the defaults for None. Raises InputError."""
     if path is None:
         return SettingsFile(Settings(seed), GeneratorSettings())
     root = json_field(read_text(Path(path)), str(path))
@@ -100,7 +100,7 @@ def _prices(field: Field) -> Mapping[str, int]:
 
 
 def _price(field: Field) -> int:
-    """A price per node-hour, in millionths: exact, from a number with at most six decimals."""
+    """Read a price per node-hour, in exact millionths."""
     value = field.value
     expected = "a price per node-hour: a number, 0 or more, with at most six decimals"
     if (type(value) is not int and not isinstance(value, Decimal)) or not 0 <= value <= 10**9:

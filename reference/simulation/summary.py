@@ -1,4 +1,4 @@
-"""From the jobs and the meter of a run to its metrics."""
+"""Computes the metrics of a run from its jobs and meter."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from reference.simulation.metrics import Metrics, QueueMetrics, Times, jain
 
 
 def summarise(jobs: Sequence[TrackedJob], meter: Meter, window: tuple[int, int]) -> Metrics:
-    """Every metric of ``jobs`` in ``window`` (ms)."""
+    """Return the metrics of ``jobs`` in ``window``."""
     came = [job for job in jobs if job.state is not JobState.COMING]
     admitted = [job for job in came if job.started is not None]
     states = Counter(job.state for job in came)

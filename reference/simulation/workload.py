@@ -1,4 +1,4 @@
-"""What a simulation is asked: jobs with their times, and what becomes of nodes and pods on the way."""
+"""The input of a simulation: timed jobs, node changes and pod failures."""
 
 from __future__ import annotations
 
@@ -11,10 +11,10 @@ from reference.cluster import Application, Cluster, Node
 
 @dataclass(frozen=True, slots=True)
 class Job:
-    """A gang that comes at ``arrival`` (ms) and has work for ``durations`` (ms, at least 1, one for each task group).
+    """A gang that arrives at ``arrival``, with a duration of at least 1 ms for each task group.
 
-    Work begins for all pods at once, when the last member of the gang runs: that is what a gang is for. A pod ends
-    when its task group's duration has passed. Pods beyond a group's minimum may join later, and end with the others.
+    All pods start working when the gang's minimum is bound, and end with their task group. Pods beyond the minimum may
+    join later.
     """
 
     application: Application
@@ -29,7 +29,7 @@ class Job:
 
 @dataclass(frozen=True, slots=True)
 class NodeChange:
-    """At ``time`` (ms) the node ``name`` goes, or comes where ``node`` is given."""
+    """Adds ``node`` at ``time``, or removes the node ``name`` if that is None."""
 
     time: int
     name: str
@@ -38,7 +38,7 @@ class NodeChange:
 
 @dataclass(frozen=True, slots=True)
 class PodFailure:
-    """At ``time`` (ms) a pod of this task group fails, the first in order of allocation; nothing where none runs."""
+    """Fails the first allocated pod of a task group at ``time``, if the job is running."""
 
     time: int
     job: str
@@ -47,8 +47,7 @@ class PodFailure:
 
 @dataclass(frozen=True, slots=True)
 class Problem:
-    """What does not hold of the ``number``-th of ``part`` (jobs, nodes or pod_failures): ``path`` is the field, as the
-    native trace has it."""
+    """An error in entry ``number`` of ``part`` (jobs, nodes or pod_failures), at ``path`` in the JSON trace."""
 
     part: str
     number: int
@@ -59,7 +58,7 @@ class Problem:
 
     @property
     def where(self) -> str:
-        """The field below the trace."""
+        """The path of the field within the trace."""
         return f"{self.part}[{self.number}].{'.'.join(self.path)}"
 
     def __str__(self) -> str:
@@ -68,14 +67,14 @@ class Problem:
 
 @dataclass(frozen=True, slots=True)
 class Workload:
-    """Jobs in file order, with changes of nodes and failures of pods that the trace itself tells."""
+    """The jobs in file order, and the trace's node changes and pod failures."""
 
     jobs: tuple[Job, ...]
     node_changes: tuple[NodeChange, ...] = ()
     pod_failures: tuple[PodFailure, ...] = ()
 
     def problems(self, cluster: Cluster) -> list[Problem]:
-        """What does not hold of this workload on ``cluster``; empty where it can be simulated."""
+        """Return the errors that keep this workload from running on ``cluster``."""
         leaves = {queue.name for queue in cluster.queues.leaves()}
         groups: dict[str, set[str]] = {}
         found: list[Problem] = []
@@ -105,7 +104,7 @@ class Workload:
 
 
 def _job_problems(job: Job, leaves: Collection[str], again: bool) -> Iterator[tuple[tuple[str, ...], str]]:
-    """The field that is wrong, and what is."""
+    """Yield the path and description of each error."""
     app = job.application
     if again:
         yield ("application", "name"), f"two jobs are named {job.name!r}"

@@ -1,9 +1,8 @@
-"""Hypothesis strategies for clusters: small, always valid, often too full.
+"""Hypothesis strategies for small, valid and often overfull clusters, for testing schedulers and the solver.
 
-``clusters()`` is made for properties of schedulers and of the solver. About half of what it draws cannot hold every
-gang, a fair share has labels, taints, selectors or maxima on more than one level, and it shrinks towards one node, one
-gang of one pod, one queue without limits. Amounts are tiny integers in base units (a node of ``vcore`` 3 has three
-thousandths of a core): schedulers compare amounts, so small numbers find what large ones would.
+About half of the clusters cannot hold every gang, and many have labels, taints, selectors or nested maxima. They shrink
+towards one node, one pod and one unlimited queue. Amounts are tiny integers in base units, which is enough because
+schedulers only compare them.
 
     from hypothesis import given
     from reference.strategies import clusters
@@ -44,7 +43,7 @@ from reference.cluster import (
 )
 
 GPU = "nvidia.com/gpu"
-"""The third resource type, which some nodes lack altogether."""
+"""The third resource, which some nodes lack."""
 
 _ZONES = ("a", "b")
 _TAINT = Taint("dedicated", "gang", TaintEffect.NO_SCHEDULE)
@@ -53,20 +52,20 @@ DEFAULT_POLICIES = (SortPolicy.FIFO, SortPolicy.STATE_AWARE)
 """Policies that accept gangs; pass ``(FIFO, STATE_AWARE, FAIR)`` to draw leaves that reject them too."""
 
 
-@functools.cache  # Hypothesis examines every new strategy object: making one per draw would double the time
+@functools.cache  # Hypothesis validates each new strategy object, which would double the time of a draw
 def _upto(low: int, high: int) -> st.SearchStrategy[int]:
     return st.integers(low, high)
 
 
 @functools.cache
 def _one_of(*choices: str) -> st.SearchStrategy[str]:
-    """One of ``choices`` by weight of repetition; shrinks to the first, the plainest."""
+    """Draw one of ``choices``, weighted by repetition. It shrinks to the first."""
     return st.sampled_from(choices)
 
 
 @functools.cache
 def resources(names: tuple[str, ...] = (VCORE, MEMORY), *, low: int = 0, high: int = 4) -> st.SearchStrategy[Resources]:
-    """An amount in ``low..high`` for each of ``names``."""
+    """Draw an amount in ``low..high`` for each of ``names``."""
     return st.fixed_dictionaries({name: st.integers(low, high) for name in names}).map(Resources)
 
 
@@ -88,7 +87,7 @@ _CONSTRAINTS = (
 
 
 def constraints() -> st.SearchStrategy[Constraints]:
-    """Mostly none; else a selector, tolerations or required affinity over the labels and taints of ``nodes``."""
+    """Draw constraints on the labels and taints of ``nodes``. Most draws have none."""
     return st.sampled_from(_CONSTRAINTS)
 
 
@@ -100,7 +99,7 @@ _NODE_KINDS = _one_of(
 
 @st.composite
 def nodes(draw: st.DrawFn, name: str = "n0", *, high: int = 12) -> Node:
-    """A node of up to ``high`` of each type; sometimes with GPUs, a ``pods`` limit, labels, taints, or cordoned."""
+    """Draw a node with up to ``high`` of each resource, and sometimes GPUs, a pod limit, labels, taints or a cordon."""
     capacity = draw(resources(low=2, high=high))
     match draw(_NODE_KINDS):
         case "gpu":
@@ -127,7 +126,7 @@ _MAXIMA = st.sampled_from((16, 14, 12, 10, 9, 8, 7, 6, 5, 4, 2, 0))
 
 
 def _queue(draw: st.DrawFn, name: str, policy: SortPolicy, *children: Queue) -> Queue:
-    """A queue under one kind of limit."""
+    """Draw a queue with one kind of limit."""
     kind = draw(_LIMITS)
     maximum: dict[str, int] = {}
     guaranteed: dict[str, int] = {}
@@ -152,7 +151,7 @@ def _policies(choices: tuple[SortPolicy, ...]) -> st.SearchStrategy[SortPolicy]:
 
 @st.composite
 def queue_trees(draw: st.DrawFn, *, policies: Sequence[SortPolicy] = DEFAULT_POLICIES) -> QueueTree:
-    """One leaf, two leaves, or two leaves under a parent queue beside a third; maxima at any level, the root too."""
+    """Draw one leaf, two leaves, or two nested leaves beside a third, with limits at any level."""
     names = draw(_one_of("one leaf", "two leaves", "two levels"))
     choices = _policies(tuple(policies))
 
@@ -171,7 +170,7 @@ def queue_trees(draw: st.DrawFn, *, policies: Sequence[SortPolicy] = DEFAULT_POL
 
 @st.composite
 def task_groups(draw: st.DrawFn, name: str = "g0", *, max_members: int = 3, high: int = 2) -> TaskGroup:
-    """Up to ``max_members`` pods of up to ``high`` of each type; rarely with a GPU each."""
+    """Draw up to ``max_members`` pods with up to ``high`` of each resource, and rarely a GPU."""
     members = draw(_upto(1, max_members))
     request = {VCORE: draw(_upto(1, high)), MEMORY: draw(_upto(0, high))}
     if draw(_one_of(*["plain"] * 9, "gpu")) == "gpu":
@@ -189,7 +188,7 @@ def applications(
     max_groups: int = 2,
     max_members: int = 3,
 ) -> Application:
-    """A gang of one or more task groups, named ``g0..``."""
+    """Draw a gang with task groups ``g0``, ``g1`` and so on."""
     groups = draw(_groups(max_groups, max_members))
     named = tuple(
         TaskGroup(f"g{i}", group.min_member, group.min_resource, group.constraints) for i, group in enumerate(groups)
@@ -216,12 +215,11 @@ def clusters(
     policies: Sequence[SortPolicy] = DEFAULT_POLICIES,
     running: bool = True,
 ) -> Cluster:
-    """A whole scheduling question; ``Cluster.problems()`` is empty.
+    """Draw a valid cluster, with nodes ``n0..`` and applications ``a0..`` in submission order.
 
-    Nodes are ``n0..``, applications ``a0..`` in submission order, task groups ``g0..`` within each. ``running=False``
-    draws no running pods.
+    ``running=False`` draws no running pods.
     """
-    # only the name depends on the place in a list, so deleting a node or an application shrinks well
+    # Only the name depends on the position in a list, so shrinking can delete any node or application.
     named_nodes = tuple(replace(node, name=f"n{i}") for i, node in enumerate(draw(_several_nodes(max_nodes))))
     tree = draw(queue_trees(policies=policies))
     leaves = [queue.name for queue in tree.leaves()]

@@ -1,7 +1,7 @@
-"""Hypothesis strategies for clusters that state more than plain gangs: ``rich_clusters(features)``.
+"""Hypothesis strategies for clusters with features beyond plain gangs.
 
-They are ``reference.strategies.clusters`` with the features put on: groups larger than their minimum, minima of whole
-gangs, composites, topology over zones and racks, queues with weights and reserved amounts, node types, GPUs by device.
+``rich_clusters`` adds the given features to ``clusters``: elastic groups, total minima, composites, topology, queue
+weights and reservations, node types, and GPUs by device.
 
     from reference.cluster.features import Feature
     from reference.strategies.rich import rich_clusters
@@ -81,7 +81,7 @@ _LIMITED = st.sampled_from(
 
 @st.composite
 def rich_clusters(draw: st.DrawFn, features: frozenset[Feature], *, max_nodes: int = 4, max_apps: int = 3) -> Cluster:
-    """A whole scheduling question that uses some of ``features`` and no other; ``Cluster.problems()`` is empty."""
+    """Draw a valid cluster that uses some of ``features`` and no others."""
     made = draw(clusters(max_nodes=max_nodes, max_apps=max_apps))
     near = features & {Feature.TOPOLOGY, Feature.PREFERRED_TOPOLOGY}
     minds = features & {Feature.POD_AFFINITY, Feature.SPREAD}
@@ -110,7 +110,7 @@ def rich_clusters(draw: st.DrawFn, features: frozenset[Feature], *, max_nodes: i
 
 
 def _by_device(draw: st.DrawFn, made: Cluster, nodes: tuple[Node, ...]) -> tuple[Cluster, tuple[Node, ...]]:
-    """GPUs of a thousand on most nodes, and pods that share one or take one or two."""
+    """Add GPU devices to most nodes, and fractional or whole GPU requests to pods."""
 
     def asks(amounts: Resources, amount: int) -> Resources:
         return Resources({**{n: a for n, a in amounts.items() if n != GPU}, **({GPU: amount} if amount else {})})
@@ -184,7 +184,7 @@ def _with_topology(draw: st.DrawFn, group: TaskGroup, features: frozenset[Featur
 
 
 def _neighbours(draw: st.DrawFn, features: frozenset[Feature]) -> InterPodConstraints:
-    """Labels, and about one demand in two."""
+    """Draw labels, and for about half of the pods a rule between pods."""
     if not features & {Feature.POD_AFFINITY, Feature.SPREAD}:
         return ALONE
     labels, kind, key, selector = draw(_POD_LABELS), draw(_UP_TO_NINE), draw(_POD_KEYS), draw(_SELECTORS)

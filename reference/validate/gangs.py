@@ -7,18 +7,18 @@ from collections.abc import Iterator, Mapping, Sequence
 from reference.cluster import Application, CompositeGroup, Node, TaskGroup, TopologyConstraint
 
 Fault = tuple[str, str]
-"""Where, and what was found and expected."""
+"""A location and a message."""
 
 
 def no_pod(app: Application, placed: Mapping[str, int]) -> Iterator[Fault]:
-    """The groups of a gang that is not admitted and yet has pods."""
+    """Yield a fault for each group with pods in a gang that is not admitted."""
     for group in app.task_groups:
         if found := placed[group.name]:
             yield _partial(app, group.name, f"{found} of {_wanted(group)} pods", "not admitted", "0")
 
 
 def whole_gang(app: Application, placed: Mapping[str, int]) -> Iterator[Fault]:
-    """What an admitted gang with ``placed`` pods of each group lacks, or has too many of."""
+    """Yield the faults of an admitted gang with ``placed`` pods of each group."""
     inside = {child for composite in app.composites for child in composite.children}
     for group in app.task_groups:
         found = placed[group.name]
@@ -26,7 +26,7 @@ def whole_gang(app: Application, placed: Mapping[str, int]) -> Iterator[Fault]:
         if not least <= found <= most and not (found == 0 and group.name in inside):
             yield _partial(app, group.name, f"{found} of {_wanted(group)} pods", "admitted", _wanted(group))
     whole = {group.name for group in app.task_groups if placed[group.name] >= group.min_member}
-    # children before parents: a composite is known to be whole or not when its own parent asks
+    # Visit children before their parents.
     waiting = {each.name: each for each in app.composites}
     while ready := [each for each in waiting.values() if not waiting.keys() & set(each.children)]:
         for each in ready:
@@ -52,7 +52,7 @@ def _wanted(group: TaskGroup) -> str:
 
 
 def groups_below(app: Application, composite: CompositeGroup) -> list[str]:
-    """The task groups in a composite, at any depth."""
+    """Return the task groups of a composite, at any depth."""
     inner = {each.name: each for each in app.composites}
     found: list[str] = []
     waiting = list(composite.children)
@@ -66,7 +66,7 @@ def groups_below(app: Application, composite: CompositeGroup) -> list[str]:
 
 
 def apart(constraint: TopologyConstraint, used: Sequence[Node]) -> str | None:
-    """Why the nodes ``used`` are not in one domain, or None."""
+    """Return why the nodes ``used`` are not in one domain, or None."""
     key = ", ".join(constraint.keys)
     first: tuple[str, tuple[str, ...]] | None = None
     for node in used:
@@ -84,7 +84,7 @@ def apart(constraint: TopologyConstraint, used: Sequence[Node]) -> str | None:
 
 
 def shares_fit(shares: Sequence[int], devices: int, size: int) -> bool:
-    """Whether ``shares`` fit on so many devices of ``size``: every way is tried, device by device (Korf 2002)."""
+    """Return whether ``shares`` fit on ``devices`` devices of ``size``, by bin completion (Korf 2002)."""
     ways = [iter([tuple(sorted(shares, reverse=True))])]
     seen: set[tuple[tuple[int, ...], int]] = set()
     while ways:
@@ -100,9 +100,9 @@ def shares_fit(shares: Sequence[int], devices: int, size: int) -> bool:
 
 
 def _completions(shares: tuple[int, ...], first: int, free: int, slack: int) -> Iterator[tuple[int, ...]]:
-    """What remains of ``shares``, largest first, after each way to fill ``free`` with those from ``first`` on.
+    """Yield the shares that remain after each way to fill ``free`` with those from index ``first`` on.
 
-    A way leaves no room for another share, and at most ``slack`` unused.
+    ``shares`` is sorted largest first. A filling leaves room for no other share, and wastes at most ``slack``.
     """
     if free <= slack and (not shares or shares[-1] > free):
         yield shares

@@ -1,4 +1,4 @@
-"""The judge's own matching of labels, taints and affinity."""
+"""The validator's independent matching of labels, taints and node affinity."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from reference.cluster import Constraints, Node, Operator, Requirement, TaintEff
 
 
 def why_not(node: Node, constraints: Constraints) -> str | None:
-    """What forbids a pod with ``constraints`` on ``node``, or None."""
+    """Return why a pod with ``constraints`` may not run on ``node``, or None."""
     if not node.schedulable and not _tolerated(
         "node.kubernetes.io/unschedulable", "", TaintEffect.NO_SCHEDULE, constraints
     ):
@@ -23,7 +23,7 @@ def why_not(node: Node, constraints: Constraints) -> str | None:
 
 
 def off_by_labels(node: Node, constraints: Constraints) -> str | None:
-    """What nodeSelector or required node affinity forbid, or None."""
+    """Return why the nodeSelector or required node affinity rejects ``node``, or None."""
     wrong = [f"{key}={value}" for key, value in constraints.node_selector if node.labels.get(key) != value]
     if wrong:
         return f"the node lacks label {', '.join(wrong)} of the nodeSelector"
@@ -33,7 +33,7 @@ def off_by_labels(node: Node, constraints: Constraints) -> str | None:
 
 
 def matches(requirement: Requirement, labels: Mapping[str, str]) -> bool:
-    """Whether labels, of a node or a pod, meet one requirement."""
+    """Return whether the labels of a node or pod meet one requirement."""
     return _holds(labels.get(requirement.key), requirement.operator, requirement.values)
 
 
@@ -44,7 +44,7 @@ def _term(labels: Mapping[str, str], requirements: Iterable[Requirement]) -> boo
 
 
 def _holds(label: str | None, operator: Operator, values: tuple[str, ...]) -> bool:
-    """One requirement against the node's label, None where the node has none."""
+    """Evaluate one requirement. ``label`` is None if it is missing."""
     if operator is Operator.EXISTS:
         return label is not None
     if operator is Operator.DOES_NOT_EXIST:
@@ -62,7 +62,7 @@ def _holds(label: str | None, operator: Operator, values: tuple[str, ...]) -> bo
 
 
 def _number(text: str) -> int | None:
-    """A whole number of 64 bits in plain digits, else None; Python would also read ``1_000``, Kubernetes does not."""
+    """Parse a 64-bit integer, or return None. Unlike Python, Kubernetes rejects ``1_000``."""
     digits = text[1:] if text[:1] in ("+", "-") else text
     if not digits or not set(digits) <= set("0123456789") or len(digits.lstrip("0")) > 19:
         return None
@@ -71,7 +71,7 @@ def _number(text: str) -> int | None:
 
 
 def _tolerated(key: str, value: str, effect: TaintEffect, constraints: Constraints) -> bool:
-    """Whether one of the pod's tolerations covers the taint."""
+    """Return whether one of the pod's tolerations covers the taint."""
     for toleration in constraints.tolerations:
         covers_effect = toleration.effect in (None, effect)
         covers_key = toleration.exists if toleration.key == "" else toleration.key == key

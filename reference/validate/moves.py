@@ -1,4 +1,4 @@
-"""The judge's view of moves: a pod that moves is evicted, and is then placed on its new node like any other pod."""
+"""Validates moves by treating each as an eviction followed by a placement."""
 
 from __future__ import annotations
 
@@ -9,9 +9,9 @@ from reference.validate.gangs import Fault
 
 
 def as_placed(cluster: Cluster, placement: Placement) -> tuple[Cluster, Placement, list[Fault]]:
-    """The question and the answer with each moved pod as a gang of one, and the moves that cannot be made at all.
+    """Return the cluster and placement with each moved pod as a gang of one, and the impossible moves.
 
-    It is for the rules on nodes and neighbours only: to its queue a pod that moves is the same as before.
+    Use them only for the rules on nodes and between pods. A move does not change a queue's usage.
     """
     staying = {pod.name: pod for pod in cluster.running}
     nodes = {node.name for node in cluster.nodes}

@@ -1,7 +1,7 @@
-"""The judge's rules on pods that look at other pods: affinity, anti-affinity, topology spread.
+"""Validates the rules between pods: affinity, anti-affinity, topology spread and host ports.
 
-A placement does not say in which order its pods came, and Kubernetes asks each pod only when it comes. So what is held
-against a placement is what no order can bring about.
+Kubernetes checks a pod only when it is scheduled, and a placement has no order. A violation is therefore reported only
+if no order of the pods could avoid it.
 """
 
 from __future__ import annotations
@@ -23,12 +23,12 @@ from reference.cluster import (
 from reference.validate.matching import matches, off_by_labels
 
 Broken = tuple[bool, str, str]
-"""Whether it is a spread, the place, and the message."""
+"""Whether the rule is a spread constraint, the location, and the message."""
 
 
 @dataclass(frozen=True, slots=True)
 class Pods:
-    """``count`` pods that are alike on one node. ``where`` names those that are placed, "" are those that run."""
+    """``count`` identical pods on one node. ``where`` locates new pods, and is empty for running ones."""
 
     where: str
     node: Node
@@ -38,17 +38,17 @@ class Pods:
     is_terminating: bool = False
 
     def selected(self, selector: Sequence[Requirement]) -> bool:
-        """Whether ``selector`` selects them."""
+        """Return whether ``selector`` matches them."""
         labels = dict(self.neighbours.labels)
         return all(matches(requirement, labels) for requirement in selector)
 
 
 Select = Callable[[Sequence[Requirement]], list[Pods]]
-"""All pods, placed or running, that a selector selects."""
+"""Returns the new and running pods that a selector matches."""
 
 
 def neighbours_broken(cluster: Cluster, placed: Sequence[Pods]) -> Iterator[Broken]:
-    """What ``placed`` breaks beside the pods that run."""
+    """Yield the rules that ``placed`` violates, given the running pods."""
     node_of = {node.name: node for node in cluster.nodes}
     # Unless a new pod has rules of its own, only the anti-affinity of bound pods matters.
     looks = any(each.neighbours.affinity or each.neighbours.anti_affinity or each.neighbours.spread for each in placed)
@@ -108,8 +108,10 @@ def _too_near(everyone: Sequence[Pods]) -> Iterator[Broken]:
 
 
 def _too_far(placed: Sequence[Pods], select: Select) -> Iterator[Broken]:
-    """Of those with the same terms, the first in a domain needs a pod that was there: one that runs, or has other
-    terms. Only one of them can have been the first of all that are selected, and have needed nobody."""
+    """Check affinity. Of the pods with equal terms, the first in a domain needs a match that runs or has other terms.
+
+    Only one of them can use the exception for the first pod that matches its own selector.
+    """
     by_terms: dict[tuple[PodAffinityTerm, ...], list[Pods]] = {}
     for mine in placed:
         terms = mine.neighbours.affinity
@@ -136,7 +138,7 @@ def _domains(pods: Pods, keys: Sequence[str]) -> set[tuple[str, str]]:
 
 
 def _uneven(cluster: Cluster, placed: Sequence[Pods], select: Select) -> Iterator[Broken]:
-    """When the last pod with a constraint came to a domain, the pods that ran were there, and all like it."""
+    """Check spread. The last pod with a constraint in a domain saw the running pods and all pods like itself."""
     known: dict[object, tuple[Counter[str], int]] = {}
     for mine in placed:
         spread = mine.neighbours.spread
@@ -156,7 +158,7 @@ def _uneven(cluster: Cluster, placed: Sequence[Pods], select: Select) -> Iterato
 def _counted(
     cluster: Cluster, mine: Pods, constraint: SpreadConstraint, selected: Sequence[Pods]
 ) -> tuple[Counter[str], int]:
-    """Selected pods that run or are like ``mine``, by domain; and the fewest selected pods in any domain."""
+    """Count by domain the selected pods that run or are like ``mine``, and return the global minimum too."""
     keys = [each.topology_key for each in mine.neighbours.spread]
     eligible = {
         node.name: node.labels[constraint.topology_key]

@@ -1,11 +1,9 @@
 """Checks that a placement keeps every hard rule of its cluster.
 
-It shares no logic with a scheduler or the solver. From ``reference.cluster`` it takes only data: it adds up amounts,
-walks the queues and matches labels, taints and affinity itself, so that a fault in a helper that scheduler and solver
-both use does not hide here too. The rules are those of the Kubernetes filters NodeResourcesFit, NodeUnschedulable,
-TaintToleration, NodeAffinity, InterPodAffinity and PodTopologySpread, and of YuniKorn's queues (maximum and
-maxapplications at every level); those of elastic and composite gangs, topology domains, reserved amounts and limits of
-users are in the docstrings of ``reference.cluster``.
+The rules are the Kubernetes filters NodeResourcesFit, NodeUnschedulable, TaintToleration, NodeAffinity, NodePorts,
+InterPodAffinity and PodTopologySpread, and the maximum and maxapplications of every queue level. ``reference.cluster``
+documents those of elastic and composite gangs, topology, reserved amounts and user limits. Sums, queue walks and label
+matching are deliberately implemented again here.
 
 A limit that running pods already exceed is a violation only if the placement adds to it. Guarantees, weights,
 priorities and preferences are not hard rules.
@@ -42,7 +40,7 @@ from reference.validate.users import excess, limits_broken
 
 
 class Rule(enum.Enum):
-    """What a placement can do wrong."""
+    """The kinds of violations."""
 
     UNKNOWN_NAME = "unknown name"
     COUNT = "count below 1"
@@ -67,7 +65,7 @@ class Rule(enum.Enum):
 
 @dataclass(frozen=True, slots=True)
 class Violation:
-    """One broken rule: ``where`` names the gang, node or queue; ``message`` says what was found and what is right."""
+    """One violated rule. ``where`` names the gang, node or queue."""
 
     rule: Rule
     where: str
@@ -78,10 +76,9 @@ class Violation:
 
 
 def validate(cluster: Cluster, placement: Placement) -> list[Violation]:
-    """Every rule that ``placement`` breaks in ``cluster``, in a fixed order; empty for a good placement.
+    """Return every rule that ``placement`` violates, in a fixed order.
 
-    ``cluster`` must itself be good (``Cluster.problems``). Assignments with unknown names are reported once and then
-    left out of every other sum.
+    ``cluster`` must be valid (``Cluster.problems``). Assignments with unknown names are reported once and then ignored.
     """
     before, cluster = cluster, after_evictions(cluster, placement)
     checks = _Validator(cluster, placement)
@@ -108,7 +105,7 @@ def validate(cluster: Cluster, placement: Placement) -> list[Violation]:
 
 
 class _Validator:
-    """The lookups that the rules share; a rule is a generator of violations."""
+    """The rules, each a generator of violations, and their shared lookups."""
 
     def __init__(self, cluster: Cluster, placement: Placement) -> None:
         self.cluster = cluster
@@ -130,7 +127,7 @@ class _Validator:
             self.running_on.setdefault(pod.node, []).append(pod)
 
     def form(self) -> Iterator[Violation]:
-        """Counts, order, and every entry only once."""
+        """Counts are positive, and lists are sorted and free of duplicates."""
         assignments = self.placement.assignments
         for a in (*assignments, *self.placement.partial):
             if a.count < 1:
@@ -154,7 +151,7 @@ class _Validator:
                     break
 
     def names(self) -> Iterator[Violation]:
-        """Every name is one of the cluster's."""
+        """Every name exists in the cluster."""
         held = self.cluster.on_hold()
         for a in (*self.placement.assignments, *self.placement.partial):
             if a.application not in self.apps:
@@ -171,7 +168,7 @@ class _Validator:
                     yield Violation(Rule.UNKNOWN_NAME, what, f"no application is named {name!r}")
 
     def gangs(self) -> Iterator[Violation]:
-        """All or nothing: of an admitted gang every group that has to be whole is, any other gang has no pod."""
+        """An admitted gang has its minimum, and any other gang has no assignment."""
         placed: Counter[tuple[str, str]] = Counter()
         for a in self.placement.assignments:
             placed[a.application, a.task_group] += a.count if a.node in self.node_of else 0
@@ -189,7 +186,7 @@ class _Validator:
             yield from (Violation(Rule.PARTIAL_GANG, where, message) for where, message in faults)
 
     def topology(self) -> Iterator[Violation]:
-        """Pods that have to be in one domain are: their nodes have its labels, and agree on them."""
+        """The pods of each required topology constraint are in one domain."""
         nodes: dict[tuple[str, str], set[str]] = {}
         for a in self.known:
             nodes.setdefault((a.application, a.task_group), set()).add(a.node)
@@ -229,7 +226,7 @@ class _Validator:
                 yield Violation(Rule.NODE_CONSTRAINT, _cell(a), reason)
 
     def neighbours(self, before: Cluster | None) -> Iterator[Violation]:
-        """Pods stand where they have to beside others, and where others let them."""
+        """Affinity, anti-affinity, spread and host ports hold."""
         groups = ((a, self.groups[a.application, a.task_group]) for a in self.known)
         placed = [Pods(_cell(a), self.node_of[a.node], a.count, g.neighbours, g.constraints) for a, g in groups]
         # A pod may have been bound while the victims were still there.
@@ -240,7 +237,7 @@ class _Validator:
         yield from (Violation(Rule.HOST_PORT, *fault) for fault in ports_taken(self.cluster, placed))
 
     def _arranged(self, node: Node, name: str) -> bool:
-        """Whether what all pods on ``node`` have of ``name`` fits on its devices."""
+        """Return whether the requests for ``name`` on ``node`` fit on its devices."""
         asked = [pod.resources.get(name, 0) for pod in self.running_on.get(node.name, ())]
         for a in self.placed_on.get(node.name, ()):
             asked += [_pod(self.groups[a.application, a.task_group]).get(name, 0)] * a.count
@@ -249,7 +246,7 @@ class _Validator:
         return shares_fit([a for a in asked if 0 < a < 1000], devices, 1000)
 
     def queues(self, counted: set[str]) -> Iterator[Violation]:
-        """No queue, at any level, is over its maximum or more gangs run there than maxapplications."""
+        """No queue exceeds its maximum or maxapplications."""
         placed: dict[str, dict[str, int]] = {}
         for a in self.known:
             _add(placed.setdefault(a.application, {}), _pod(self.groups[a.application, a.task_group]), a.count)
@@ -284,7 +281,7 @@ class _Validator:
                 )
 
     def reserved(self) -> Iterator[Violation]:
-        """What a queue has reserved is left to it: below no maximum do others use it up."""
+        """No queue uses what another has reserved below a shared maximum."""
         if not any(queue.reserved for queue in _walk(self.cluster.queues.root)):
             return
         before: dict[str, dict[str, int]] = {}
@@ -307,14 +304,14 @@ class _Validator:
                     yield Violation(Rule.QUEUE_RESERVED, each.name, message)
 
     def users(self, counted: set[str]) -> Iterator[Violation]:
-        """No user and no group has more in a queue than its limit there."""
+        """No user or group exceeds its limit in a queue."""
         pods = ((a, _pod(self.groups[a.application, a.task_group])) for a in self.known)
         placed = ((self.apps[a.application], {name: n * a.count for name, n in pod.items()}) for a, pod in pods)
         for where, message in limits_broken(_walk(self.cluster.queues.root), self.cluster.running, placed, counted):
             yield Violation(Rule.USER_LIMIT, where, message)
 
     def pending(self) -> Iterator[Violation]:
-        """``pending`` names every gang that is not admitted, no other, each with a reason of one line."""
+        """``pending`` has exactly the gangs that are not admitted, each with a one-line reason."""
         admitted = set(self.placement.admitted)
         for name in sorted(self.apps):
             if name in admitted and name in self.placement.pending:
@@ -331,7 +328,7 @@ def _cell(a: Assignment) -> str:
 
 
 def _taken(queue: Queue, use: Mapping[str, Mapping[str, int]], kept: bool) -> dict[str, int]:
-    """What the queues below ``queue`` take of it: what they use or, where ``kept`` counts, have reserved, if more."""
+    """Return the usage of the subtree. With ``kept``, each child counts at least its reserved amount."""
     sums = dict(use.get(queue.name, {}))
     for child in queue.children:
         below = _taken(child, use, kept)
@@ -342,7 +339,7 @@ def _taken(queue: Queue, use: Mapping[str, Mapping[str, int]], kept: bool) -> di
 
 
 def _pod(group: TaskGroup) -> dict[str, int]:
-    """What one member takes: its request and one of ``pods``."""
+    """Return a member's request, with one of ``pods``."""
     amounts = dict(group.min_resource)
     amounts[PODS] = amounts.get(PODS, 0) + 1
     return amounts
@@ -360,5 +357,5 @@ def _walk(queue: Queue) -> Iterator[Queue]:
 
 
 def _below(app: Application, queue: Queue) -> bool:
-    """Whether ``app`` runs in ``queue`` or in a queue under it."""
+    """Return whether ``app`` runs in the subtree of ``queue``."""
     return app.queue == queue.name or any(_below(app, child) for child in queue.children)

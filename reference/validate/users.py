@@ -12,7 +12,7 @@ from reference.schedulers.amounts import resource_name, show
 
 @dataclass(slots=True)
 class _Account:
-    """What counts against one limit for one user or group."""
+    """The usage of one user or group under one limit."""
 
     held: Counter[str] = field(default_factory=Counter)
     placed: Counter[str] = field(default_factory=Counter)
@@ -32,8 +32,10 @@ def limits_broken(
     placed: Iterable[tuple[Application, Mapping[str, int]]],
     counted: Iterable[str] = (),
 ) -> Iterator[tuple[str, str]]:
-    """Where and how a limit is exceeded by ``placed``: gangs with amounts that they are given, a gang any number of
-    times. What ``running`` pods exceed alone is no fault of the placement."""
+    """Yield the limits that the ``placed`` amounts exceed. A gang may occur several times.
+
+    A limit that the ``running`` pods exceed on their own is not reported unless the placement adds to it.
+    """
     limited = sorted((queue for queue in queues if queue.limits), key=lambda queue: -len(queue.name))
     if not limited:
         return
@@ -57,7 +59,7 @@ def limits_broken(
 
 
 def _binding(limited: Sequence[Queue], leaf: str, user: User) -> Iterator[tuple[str, Limit]]:
-    """The limits on pods of ``user`` in ``leaf``, each with whose it is and where; ``limited`` is deepest first."""
+    """Yield the limits on ``user`` in ``leaf``, each with a description. ``limited`` is sorted deepest first."""
     group = None
     for queue in limited:
         if leaf != queue.name and not leaf.startswith(queue.name + "."):

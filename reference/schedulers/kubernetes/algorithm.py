@@ -1,9 +1,8 @@
-"""The PodGroup scheduling algorithm: where the pending pods of a root go, tried on the snapshot.
+"""The PodGroup scheduling algorithm, which tries the pending pods of a root on the snapshot.
 
-A PodGroup is judged pod by pod, PlacementFeasible being asked after each. With a topology key there is one candidate
-placement for each value of that label; each is tried and taken back, and the best is taken. A CompositePodGroup does
-the same with its children in the place of pods: in a fixed order, each within the candidate that is tried, and nothing
-that was found for one is given up for the next.
+A PodGroup is placed pod by pod, with PlacementFeasible called after each. With a topology key, each value of that label
+is a candidate placement: all are tried and rolled back, and the best is kept. A CompositePodGroup does the same with
+its children, in a fixed order and without backtracking between them.
 """
 
 from __future__ import annotations
@@ -40,10 +39,10 @@ Assignment = tuple[Pod, str]
 
 @dataclass(frozen=True, slots=True)
 class Result:
-    """What was found for a group: pods in the order in which they were placed, and the PodGroups that are feasible.
+    """The assignments of a group in placement order, and its feasible PodGroups.
 
-    ``steps`` are the decisions on single pods, in order: the node, or empty where none was found; told for the
-    placement that was taken, or for the last one that was tried.
+    ``steps`` has each pod that was tried with its node, or "" if it found none. It describes the chosen placement, or
+    else the last one tried.
     """
 
     code: Code
@@ -55,8 +54,11 @@ class Result:
 
 @dataclass(frozen=True, slots=True)
 class Tried:
-    """What the algorithm did with a group that has a topology key, in order: it tried a ``domain`` (``code`` is None),
-    it was done with that, or it has chosen one (``is_choice``; the domain is empty where none is feasible)."""
+    """A step of the search over topology domains.
+
+    ``code`` is None when the algorithm enters ``domain``, and the result when it leaves. ``is_choice`` marks the final
+    choice, whose ``domain`` is empty if none is feasible.
+    """
 
     group: str
     domain: str
@@ -66,7 +68,7 @@ class Tried:
 
 @dataclass(slots=True)
 class Candidate:
-    """A placement that was tried: its name, its nodes, what was found in it."""
+    """A feasible topology domain and the result in it."""
 
     name: str
     nodes: Sequence[NodeInfo]
@@ -75,7 +77,7 @@ class Candidate:
 
 
 def placement_feasible(least: int, remaining: int, scheduled: int) -> Code:
-    """GangScheduling's PlacementFeasible, of the pods of a PodGroup or of the children of a CompositePodGroup."""
+    """Run GangScheduling's PlacementFeasible on a PodGroup's pods or a CompositePodGroup's children."""
     if remaining + scheduled < least:
         return Code.UNSCHEDULABLE
     return Code.WAIT if scheduled < least else Code.SUCCESS
@@ -92,10 +94,7 @@ class Algorithm:
         self.tried: list[Tried] = []
 
     def run(self, tree: Group) -> Result:
-        """The decision for the whole root; the snapshot is as before.
-
-        A root of which nothing new is placed is unschedulable, whatever it had before.
-        """
+        """Place the whole root, then restore the snapshot. A root with no newly placed pod is unschedulable."""
         mark = self.snapshot.mark()
         result = self.place(tree, None)
         self.snapshot.rollback(mark)
@@ -107,7 +106,7 @@ class Algorithm:
     # ---- placements
 
     def place(self, group: Group, parent: Sequence[NodeInfo] | None) -> Result:
-        """Tries every candidate within ``parent`` (None: all nodes) and leaves the best assumed in the snapshot."""
+        """Try every domain within ``parent`` (None: all nodes), and leave the best assumed in the snapshot."""
         if not group.topology_key:
             return self._simulate(group, parent)
         domains, problem = self._domains(group, self.snapshot.infos if parent is None else parent)
@@ -142,8 +141,7 @@ class Algorithm:
         return best.result
 
     def _domains(self, group: Group, nodes: Sequence[NodeInfo]) -> tuple[list[tuple[str, list[NodeInfo]]], str]:
-        """TopologyPlacement: nodes by the value of the label; where pods are scheduled, only those of their domain.
-        And what is wrong with those pods, if anything."""
+        """Run TopologyPlacement. Return the domains, and an error if the scheduled pods share none."""
         key = group.topology_key
         fixed: set[str] = set()
         for leaf in group.leaves():
@@ -162,8 +160,7 @@ class Algorithm:
         return sorted(found.items()), ""
 
     def _score(self, group: Group, candidates: Sequence[Candidate]) -> None:
-        """PodGroupPodsCount, relative to the most pods of any candidate, and PlacementBinPacking: how full the nodes of
-        the placement would be, all taken together."""
+        """Score the candidates with PodGroupPodsCount and PlacementBinPacking."""
         weights = self.options.weights
         scheduled = sum(len(self.snapshot.scheduled_of(leaf.name)) for leaf in group.leaves())
         counts = [scheduled + len(candidate.result.assignments) for candidate in candidates]
@@ -177,7 +174,7 @@ class Algorithm:
     # ---- one placement
 
     def _simulate(self, group: Group, nodes: Sequence[NodeInfo] | None) -> Result:
-        """The group on ``nodes``; what was found stays assumed, nothing where it is not feasible."""
+        """Place the group on ``nodes``. The pods stay assumed only if it is feasible."""
         mark = self.snapshot.mark()
         result = self._children(group, nodes) if group.is_composite else self._pods(group, nodes)
         if result.code is not Code.SUCCESS:
@@ -185,7 +182,7 @@ class Algorithm:
         return result
 
     def _pods(self, group: Group, nodes: Sequence[NodeInfo] | None) -> Result:
-        """The default algorithm: the pods of a PodGroup one by one, those beyond minCount too."""
+        """Place the pods of a PodGroup one by one, including those beyond minCount."""
         remaining, scheduled = len(group.pods), len(self.snapshot.scheduled_of(group.name))
         placed: list[Assignment] = []
         steps: list[tuple[Pod, str]] = []
@@ -210,15 +207,14 @@ class Algorithm:
                 few = _too_few(group.least, remaining, scheduled)
                 reason = reworded(missing, f"{few}; {missing}" if pod.pod_group else missing) if missing else few
                 return Result(Code.UNSCHEDULABLE, reason=reason, steps=tuple(steps))
-        if not group.pods:  # nothing is pending, so nothing was asked: what is scheduled decides
+        if not group.pods:  # only the scheduled pods count
             status = placement_feasible(group.least, 0, scheduled)
         if status is not Code.SUCCESS:
             return Result(Code.UNSCHEDULABLE, reason=_too_few(group.least, 0, scheduled), steps=tuple(steps))
         return Result(Code.SUCCESS, tuple(placed), frozenset((group.name,)), missing, tuple(steps))
 
     def _children(self, group: Group, nodes: Sequence[NodeInfo] | None) -> Result:
-        """The children of a CompositePodGroup, each within ``nodes``; one that fails is rolled back, and the group with
-        it once too few are left."""
+        """Place each child within ``nodes``. The composite fails as soon as too few children are left."""
         remaining, feasible = len(group.children), 0
         assignments: list[Assignment] = []
         names: set[str] = set()
@@ -245,7 +241,7 @@ class Algorithm:
         return Result(Code.SUCCESS, tuple(assignments), frozenset(names), missing or leftover, tuple(steps))
 
     def find(self, pod: Pod, nodes: Sequence[NodeInfo] | None) -> NodeInfo | None:
-        """The node for one pod: by the index where it answers, else by the plain rule."""
+        """Find a node for one pod, through the index if possible."""
         if nodes is None and self.options.indexed and self.index.answers(pod):
             return self.index.find(pod)
         everywhere = self.snapshot.infos if nodes is None else nodes

@@ -1,7 +1,7 @@
-"""What the API server tells the scheduler: pods, PodGroups, CompositePodGroups (``scheduling.k8s.io``, 1.37).
+"""The API objects that the scheduler reads: pods, PodGroups and CompositePodGroups (``scheduling.k8s.io``, 1.37).
 
-Names are those of the API in snake case. One namespace is assumed; a pod is one container. Nodes, taints, tolerations,
-node selectors and required node affinity are those of ``reference.cluster``.
+Field names follow the API in snake case. There is one namespace, and a pod has one container. Nodes, taints,
+tolerations, node selectors and required node affinity come from ``reference.cluster``.
 """
 
 from __future__ import annotations
@@ -17,12 +17,12 @@ from reference.framework.node_state import non_zero
 
 DEFAULT_SCHEDULER = "default-scheduler"
 MAX_LEVELS = 4
-"""Levels that a hierarchy of groups may have (``WorkloadMaxTreeDepth``)."""
+"""The maximum depth of a hierarchy of groups (``WorkloadMaxTreeDepth``)."""
 
 
 @dataclass(frozen=True, slots=True)
 class WeightedPodAffinityTerm:
-    """A wish of weight 1 to 100."""
+    """A preferred term, with a weight from 1 to 100."""
 
     weight: int
     term: PodAffinityTerm
@@ -30,7 +30,7 @@ class WeightedPodAffinityTerm:
 
 @dataclass(frozen=True, slots=True)
 class PodAffinity:
-    """``required`` terms all hold, ``preferred`` ones score. The same type serves ``podAntiAffinity``."""
+    """``podAffinity`` or ``podAntiAffinity``. Required terms filter, and preferred terms score."""
 
     required: tuple[PodAffinityTerm, ...] = ()
     preferred: tuple[WeightedPodAffinityTerm, ...] = ()
@@ -44,14 +44,14 @@ NO_AFFINITY = PodAffinity()
 
 @dataclass(frozen=True, slots=True)
 class PreferredSchedulingTerm:
-    """Preferred node affinity: a wish of weight 1 to 100 for nodes on which all ``requirements`` hold."""
+    """A preferred node affinity term, with a weight from 1 to 100."""
 
     weight: int
     requirements: tuple[Requirement, ...]
 
 
 class WhenUnsatisfiable(enum.Enum):
-    """What a topology spread constraint does to a node that would break it."""
+    """Whether a spread constraint filters nodes or only scores them."""
 
     DO_NOT_SCHEDULE = "DoNotSchedule"
     SCHEDULE_ANYWAY = "ScheduleAnyway"
@@ -59,8 +59,7 @@ class WhenUnsatisfiable(enum.Enum):
 
 @dataclass(frozen=True, slots=True)
 class TopologySpreadConstraint:
-    """Pods that ``selector`` selects differ by at most ``max_skew`` between domains; fewer than ``min_domains`` domains
-    count as if one were empty."""
+    """Limits the skew of the selected pods. With fewer than ``min_domains`` domains, the global minimum is 0."""
 
     max_skew: int
     topology_key: str
@@ -77,7 +76,7 @@ class PreemptionPolicy(enum.Enum):
 
 
 class DisruptionMode(enum.Enum):
-    """What of a group is preempted: single pods, or all of them together."""
+    """Whether the pods of a group are preempted singly or all together."""
 
     SINGLE = "single"
     ALL = "all"
@@ -85,7 +84,7 @@ class DisruptionMode(enum.Enum):
 
 @dataclass(frozen=True)
 class PodSpec:
-    """What decides where a pod may run and who comes first. ``request`` does not list ``pods``."""
+    """The fields of a pod that affect scheduling. ``request`` excludes ``pods``."""
 
     request: Resources
     constraints: Constraints = ANYWHERE
@@ -143,28 +142,28 @@ class PodSpec:
 
     @cached_property
     def has_affinity(self) -> bool:
-        """Whether it says something about other pods that holds for pods that come later, too."""
+        """Whether it has affinity or anti-affinity terms, which also affect later pods."""
         return bool(self.pod_affinity or self.pod_anti_affinity)
 
     @cached_property
     def minds_others(self) -> bool:
-        """Whether where it goes depends on which pods are where, beyond what they take."""
+        """Whether other pods affect its node beyond the resources that they use."""
         return self.has_affinity or bool(self.topology_spread_constraints or self.host_ports)
 
     @cached_property
     def amounts(self) -> tuple[tuple[str, int], ...]:
-        """What it takes of a node: its request above 0, and one of ``pods``."""
+        """The positive requests, and one of ``pods``."""
         return (*((name, n) for name, n in self.request.items() if n > 0 and name != PODS), (PODS, 1))
 
     @cached_property
     def non_zero(self) -> tuple[int, int]:
-        """CPU and memory as the scores count them: a request that is not named is not nothing."""
+        """CPU and memory for scoring, with defaults for missing requests."""
         return non_zero(self.request)
 
 
 @dataclass(frozen=True, slots=True)
 class Pod:
-    """A pod by name; ``pod_group`` is ``spec.schedulingGroup.podGroupName``, empty for a pod on its own."""
+    """A pod. ``pod_group`` is ``spec.schedulingGroup.podGroupName``, or empty for a standalone pod."""
 
     name: str
     spec: PodSpec
@@ -173,10 +172,10 @@ class Pod:
 
 @dataclass(frozen=True, slots=True)
 class PodGroup:
-    """A leaf group. ``min_count`` is that of policy ``gang``; None is policy ``basic``.
+    """A leaf group. ``min_count`` is None for the ``basic`` policy.
 
-    ``topology_key``: the one key of ``schedulingConstraints.topology``, empty for none. ``parent``:
-    ``parentCompositePodGroupName``.
+    ``topology_key`` is the key of ``schedulingConstraints.topology``, and ``parent`` is
+    ``parentCompositePodGroupName``. Both are empty if unset.
     """
 
     name: str
@@ -191,13 +190,13 @@ class PodGroup:
 
     @property
     def least(self) -> int:
-        """Pods that must have a node for the group to be feasible; a basic group needs one."""
+        """The number of scheduled pods that makes the group feasible."""
         return 1 if self.min_count is None else self.min_count
 
 
 @dataclass(frozen=True, slots=True)
 class CompositePodGroup:
-    """A group of groups. ``min_group_count`` is that of policy ``gang``; None is policy ``basic``."""
+    """A group of groups. ``min_group_count`` is None for the ``basic`` policy."""
 
     name: str
     min_group_count: int | None = None
@@ -211,12 +210,12 @@ class CompositePodGroup:
 
     @property
     def least(self) -> int:
-        """Children that must be feasible for it to be."""
+        """The number of feasible children that makes the group feasible."""
         return 1 if self.min_group_count is None else self.min_group_count
 
 
 class Reason(enum.Enum):
-    """Why PodGroupInitiallyScheduled is what it is."""
+    """The reason of the PodGroupInitiallyScheduled condition."""
 
     SCHEDULED = "Scheduled"
     UNSCHEDULABLE = "Unschedulable"
@@ -225,11 +224,11 @@ class Reason(enum.Enum):
 
 @dataclass(frozen=True, slots=True)
 class Condition:
-    """``PodGroupInitiallyScheduled``: True with reason Scheduled, else False."""
+    """The PodGroupInitiallyScheduled condition."""
 
     reason: Reason
 
     @property
     def status(self) -> bool:
-        """Whether the group was scheduled once."""
+        """Whether the group has ever been scheduled."""
         return self.reason is Reason.SCHEDULED

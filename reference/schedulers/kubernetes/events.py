@@ -1,4 +1,4 @@
-"""What the scheduler is told, and what it tells of each event."""
+"""The scheduler's events and the records that it returns for them."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from reference.schedulers.kubernetes.api import Pod
 
 
 class EventName(enum.Enum):
-    """One for each method of the scheduler."""
+    """The scheduler method that produced a record."""
 
     ADD_NODE = "add_node"
     UPDATE_NODE = "update_node"
@@ -28,16 +28,16 @@ class EventName(enum.Enum):
 
 
 class Outcome(enum.Enum):
-    """What came of an event."""
+    """The result of an event."""
 
     DONE = "done"
     REFUSED = "refused"
-    """It cannot happen; nothing has changed."""
+    """The event is impossible in this state, and changed nothing."""
     POPPED = "popped"
     SCHEDULED = "Scheduled"
     UNSCHEDULABLE = "Unschedulable"
     PREEMPTING = "Preempting"
-    """Unschedulable, and victims were asked to leave: pods are nominated."""
+    """Unschedulable for now. Victims were evicted and pods nominated."""
     SCHEDULER_ERROR = "SchedulerError"
     HIERARCHY_CHANGED = "HierarchyChanged"
     """The cycle stopped, and the root is queued again."""
@@ -45,12 +45,11 @@ class Outcome(enum.Enum):
 
 @dataclass(frozen=True, slots=True)
 class Record:
-    """One event.
+    """The record of one event.
 
-    ``name`` is the node, group or pod that it is about, of a cycle the root. ``assumed``: pods that go on to binding.
-    ``evicted``: pods that were asked to leave. ``nominated``: pods and the nodes that are kept for them. ``activated``:
-    roots that came to activeQ. ``steps``: the pods of a cycle in the order in which they were judged, each with the
-    node that was found for it, or empty. ``tried``: what it did with topology domains, in order.
+    ``name`` is the node, group or pod, or the root of a cycle. ``assumed`` pods go on to binding, and ``activated``
+    roots entered activeQ. ``steps`` has each pod that a cycle tried with its node, or "" if it found none. ``tried`` is
+    the search over topology domains.
     """
 
     event: EventName

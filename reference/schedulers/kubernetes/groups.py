@@ -1,6 +1,6 @@
-"""The hierarchy of groups that the scheduler has seen, and which of it is ready to be scheduled.
+"""The hierarchy of groups that the scheduler has seen, and its readiness for scheduling.
 
-What is scheduled as one is a root: a CompositePodGroup or a PodGroup without a parent, or a pod without a group.
+The unit of scheduling is a root: a CompositePodGroup or PodGroup without a parent, or a pod without a group.
 """
 
 from __future__ import annotations
@@ -23,18 +23,20 @@ from reference.schedulers.kubernetes.options import Edition
 
 
 class Phase(enum.Enum):
-    """What has become of a pod that the scheduler has seen."""
+    """The scheduling state of a pod."""
 
     PENDING = "pending"
     ASSUMED = "assumed"
-    """It was decided on; its binding is under way."""
+    """It has a node, and its binding is in progress."""
     BOUND = "bound"
 
 
 @dataclass(slots=True)
 class TrackedPod:
-    """A pod and its state. ``first_seen`` orders pods of one priority (time, then number); ``started``: when it was
-    bound."""
+    """A pod and its state.
+
+    ``first_seen`` (time, sequence number) breaks priority ties. ``started`` is the bind time.
+    """
 
     pod: Pod
     first_seen: tuple[int, int]
@@ -45,8 +47,7 @@ class TrackedPod:
 
 @dataclass(slots=True)
 class Group:
-    """A group as a cycle sees it: its object, its children in the order in which they are judged, and for a PodGroup
-    the pods that are pending, in the order in which they are."""
+    """A group as one cycle sees it. Its children and pending pods are in the order in which they are tried."""
 
     name: str
     least: int
@@ -56,14 +57,14 @@ class Group:
     is_composite: bool = False
 
     def leaves(self) -> Iterator[Group]:
-        """The PodGroups below, or the group itself."""
+        """Yield the PodGroups of this subtree."""
         if not self.is_composite:
             yield self
         for child in self.children:
             yield from child.leaves()
 
     def walk(self) -> Iterator[Group]:
-        """The group and all below, parents first."""
+        """Yield the groups of this subtree, parents first."""
         yield self
         for child in self.children:
             yield from child.walk()
@@ -78,7 +79,7 @@ class UnitKind(enum.IntEnum):
 
 
 class Unit(NamedTuple):
-    """What is preempted as one: a pod, or all pods below a group with ``disruptionMode: all``."""
+    """A unit of preemption: a pod, or all pods below a group with ``disruptionMode: all``."""
 
     name: str
     kind: UnitKind
@@ -86,15 +87,15 @@ class Unit(NamedTuple):
 
 
 Shape = tuple[tuple[str, str], ...]
-"""A hierarchy's groups and their parents, sorted: what a cycle compares with what the queue had."""
+"""The sorted (group, parent) pairs of a hierarchy. A cycle uses it to detect changes since the root was queued."""
 
 
 @dataclass(slots=True)
 class Registry:
-    """The objects that were created, by name, and the pods of each group.
+    """The groups and pods by name.
 
-    ``nominated``: the nodes that are kept for pods; ``terminating``: pods that a preemption asked to leave; ``lowest``:
-    the lowest priority that any group or pod ever had.
+    ``nominated`` maps pods to nodes, ``terminating`` holds preempted pods, and ``lowest`` is the lowest priority of any
+    group or pod seen so far.
     """
 
     groups: dict[str, PodGroup] = field(default_factory=dict)
@@ -112,7 +113,6 @@ class Registry:
     # ---- objects
 
     def add_group(self, group: PodGroup | CompositePodGroup) -> None:
-        """The object of a group exists now."""
         if isinstance(group, PodGroup):
             self.groups[group.name] = group
         else:
@@ -122,14 +122,13 @@ class Registry:
         self._lower(group.priority)
 
     def remove_group(self, name: str) -> PodGroup | CompositePodGroup:
-        """The object is gone."""
+        """Remove a group and return it."""
         group = self.groups.pop(name, None) or self.composites.pop(name)
         if group.parent:
             del self.children[group.parent][name]
         return group
 
     def add_pod(self, tracked: TrackedPod) -> None:
-        """A pod is seen."""
         pod = tracked.pod
         self.pods[pod.name] = tracked
         if pod.pod_group:
@@ -137,7 +136,6 @@ class Registry:
         self._lower(pod.spec.priority)
 
     def remove_pod(self, name: str) -> TrackedPod:
-        """The pod is gone."""
         tracked = self.pods.pop(name)
         if tracked.pod.pod_group:
             del self.members[tracked.pod.pod_group][name]
@@ -146,7 +144,7 @@ class Registry:
         return tracked
 
     def set_unit(self, pod: str, unit: Unit) -> None:
-        """State what a bound pod of a snapshot is preempted with."""
+        """Set the preemption unit of a snapshot's bound pod."""
         self.units[pod] = unit
         self._lower(unit.priority)
 
@@ -154,7 +152,7 @@ class Registry:
         self.lowest = priority if self.lowest is None else min(self.lowest, priority)
 
     def would_contain_itself(self, group: PodGroup | CompositePodGroup) -> bool:
-        """Whether a group is to be below itself."""
+        """Return whether adding ``group`` would create a cycle."""
         above, seen = group.parent, {group.name}
         while above and above not in seen:
             seen.add(above)
@@ -164,7 +162,7 @@ class Registry:
     # ---- roots
 
     def root_of(self, group: str) -> str | None:
-        """The root above a PodGroup; None while an object on the way is missing, or the hierarchy is too deep."""
+        """Return the root above a PodGroup, or None if an ancestor is missing or the hierarchy is too deep."""
         if group not in self.groups:
             return None
         name, parent = group, self.groups[group].parent
@@ -197,11 +195,11 @@ class Registry:
         return Unit(name, kind, priority)
 
     def key_of(self, pod: Pod) -> str | None:
-        """The root that ``pod`` is scheduled with: its own name where it has no group."""
+        """Return the root that ``pod`` is scheduled with. A standalone pod is its own root."""
         return self.root_of(pod.pod_group) if pod.pod_group else pod.name
 
     def leaves_of(self, root: str) -> list[str]:
-        """The PodGroups below a root, in the order in which they are judged."""
+        """Return the PodGroups below a root, in the order in which they are tried."""
         if root in self.groups:
             return [root]
         return [leaf for child in self.children_of(root) for leaf in self.leaves_of(child)]
@@ -214,11 +212,11 @@ class Registry:
     # ---- readiness
 
     def seen(self, group: str) -> int:
-        """Pods of a PodGroup that were seen and not deleted."""
+        """Return the number of existing pods of a PodGroup."""
         return len(self.members.get(group, ()))
 
     def pending(self, root: str) -> list[TrackedPod]:
-        """Pods without a node, of all leaves, or the one pod."""
+        """Return the pods of a root that have no node."""
         if root in self.groups or root in self.composites:
             members = [p for leaf in self.leaves_of(root) for p in self.members.get(leaf, {}).values()]
         else:
@@ -226,7 +224,7 @@ class Registry:
         return [p for p in members if p.phase is Phase.PENDING]
 
     def is_ready(self, name: str, edition: Edition) -> bool:
-        """PreEnqueue: the gang's pods, or enough ready children, were seen; in the seed one pod of a PodGroup."""
+        """Run PreEnqueue: enough pods exist, or enough children are ready. The design needs one pod per PodGroup."""
         if name in self.composites:
             ready = sum(self.is_ready(child, edition) for child in self.children_of(name))
             return ready >= self.composites[name].least
@@ -236,14 +234,14 @@ class Registry:
         return name in self.pods
 
     def priority(self, root: str) -> int:
-        """The priority that the queue goes by."""
+        """Return the priority that orders a root in the queue."""
         found = self.groups.get(root) or self.composites.get(root)
         return found.priority if found else self.pods[root].pod.spec.priority
 
     # ---- what a cycle takes
 
     def tree(self, root: str) -> Group:
-        """The hierarchy as it is now, with its pending pods by priority and then by age (K3)."""
+        """Return the current hierarchy, with pending pods sorted by priority and then age (K3)."""
         if root in self.composites:
             composite = self.composites[root]
             children = tuple(self.tree(child) for child in self.children_of(root))
@@ -266,10 +264,10 @@ class Registry:
         return tuple(sorted([*below, *deeper]))
 
     def why_invalid(self, root: str, edition: Edition) -> str | None:
-        """What the pods of a root do not agree about, those that are scheduled included; None where they agree.
+        """Return what the pods of a root disagree on, scheduled pods included, or None.
 
-        The documentation asks for one schedulerName, and in a hierarchy for one priority; the code for both, and for
-        one preemption policy, in any group.
+        The documentation requires one schedulerName, and one priority within a hierarchy. The code requires both, and
+        one preemption policy, in every group.
         """
         if root not in self.groups and root not in self.composites:
             return None

@@ -1,12 +1,10 @@
-"""The best node for a pod without asking every node: what ``findnode.find_node`` answers, kept up to date.
+"""An incremental index that returns the same node as ``findnode.find_node`` without visiting every node.
 
-Pods with the same request, constraints and node preferences get the same answers; for each such kind the index keeps
-every node's score and asks a node again only after it has changed. Two parts of a score are relative to the other
-feasible nodes, those of taints and of preferred node affinity; nodes that are alike in both form a bucket, a heap in
-the order of the rest of the score. The best node is the best of the heads.
+Pods with equal requests, constraints and node preferences form a kind. For each kind the index caches every node's
+score until that node changes. The taint and node affinity scores are relative to the other feasible nodes, so nodes
+with equal raw values for both share a bucket: a heap ordered by the remaining score. The best node heads one bucket.
 
-It does not answer where other pods matter (affinity, spreading, host ports), nor for a part of the nodes; then the
-plain rule does.
+The index is not used for rules between pods or for a subset of the nodes.
 """
 
 from __future__ import annotations
@@ -21,12 +19,15 @@ from reference.schedulers.kubernetes.scores import balanced_score, node_fit_scor
 from reference.schedulers.kubernetes.snapshot import Snapshot
 
 Bucket = tuple[int, int]
-"""Taints that are not tolerated, and the weight of the preferences that match."""
+"""The number of untolerated taints, and the weight of the matching preferences."""
 
 
 class Kind:
-    """Scores of all nodes for pods of one kind. ``upto``: changes of the snapshot that it has seen; ``shape``: the
-    nodes that it knows; ``known``: scores of nodes as they were once, for nodes that become alike."""
+    """The scores of all nodes for one kind of pod.
+
+    ``upto`` counts the snapshot changes seen, ``shape`` identifies the node set, and ``known`` caches scores by
+    ``NodeState.key``.
+    """
 
     __slots__ = ("buckets", "heaps", "known", "scores", "shape", "spec", "upto")
 
@@ -49,7 +50,7 @@ class Kind:
                 self.look_at(info, options)
 
     def look_at(self, info: NodeInfo, options: Options) -> None:
-        """The node may have changed."""
+        """Update the score of a node."""
         rank, amounts = info.rank, info.key
         bucket = self.buckets[rank]
         if bucket is None:
@@ -67,7 +68,7 @@ class Kind:
                 heapq.heappush(heap, (-score, rank))
 
     def _score(self, info: NodeInfo, options: Options) -> int | None:
-        """What the node scores by its amounts alone, which are new; None where there is no room."""
+        """Compute and cache the resource scores of a node, or None if the pod does not fit."""
         score = None
         if info.has_room(self.spec):
             weights = options.weights
@@ -84,7 +85,7 @@ class Kind:
         return [(-score, rank) for rank, (own, score) in here if own == bucket and score is not None]
 
     def catch_up(self, snapshot: Snapshot, options: Options) -> bool:
-        """Looks at what changed. False where that is not known any more."""
+        """Apply the snapshot's recent changes. Return False if they are no longer available."""
         if self.shape != snapshot.shape or self.upto < snapshot.changes_dropped:
             return False
         new = snapshot.changes[self.upto - snapshot.changes_dropped :]
@@ -94,7 +95,7 @@ class Kind:
         return True
 
     def best(self, options: Options) -> int | None:
-        """The rank of the best node."""
+        """Return the rank of the best node."""
         heads: list[tuple[Bucket, int, int]] = []
         for bucket, heap in self.heaps.items():
             while heap and self.scores[heap[0][1]] != -heap[0][0]:
@@ -114,7 +115,7 @@ class Kind:
 
 
 class Index:
-    """The kinds of pods that were asked for lately."""
+    """The scores for the most recently added kinds of pods."""
 
     MAX_KINDS = 512
 
@@ -124,7 +125,7 @@ class Index:
         self.kinds: dict[object, Kind] = {}
 
     def answers(self, pod: Pod) -> bool:
-        """Whether the index may be asked."""
+        """Return whether the index supports ``pod``."""
         if pod.spec.minds_others or pod.name in self.snapshot.nominated_node:
             return False
         if any(each.pod.spec.has_affinity for here in self.snapshot.nominated.values() for each in here):
@@ -133,7 +134,7 @@ class Index:
         return not (around.anti_affinity.selecting(own) or around.affects_score(own))
 
     def find(self, pod: Pod) -> NodeInfo | None:
-        """The node that the plain rule finds among all nodes of the snapshot."""
+        """Return the best of all nodes of the snapshot."""
         snapshot = self.snapshot
         mark = snapshot.mark()
         # Nominated pods count for the filters but not for the scores, so they stay only where they fill the node.

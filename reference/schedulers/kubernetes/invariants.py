@@ -1,6 +1,6 @@
-"""What must hold in every state of the scheduler, and of every decision; recomputed from the pods that there are.
+"""Invariants of the scheduler's state and decisions, recomputed from its pods.
 
-A node may hold more than it has: pods come bound, and a node may come back smaller. So room is a matter of decisions.
+Capacity is checked only for decisions. A node can be overcommitted, because pods arrive bound and nodes shrink.
 """
 
 from __future__ import annotations
@@ -17,12 +17,12 @@ from reference.schedulers.kubernetes.snapshot import Cache
 
 
 def broken_invariants(scheduler: Scheduler) -> list[str]:
-    """Every invariant that does not hold, one line each, in a fixed order."""
+    """Return one line for each violated invariant, in a fixed order."""
     return [*_pods(scheduler), *_nodes(scheduler), *_groups(scheduler), *_nominated(scheduler), *_queue(scheduler)]
 
 
 def broken_by(scheduler: Scheduler, record: Record) -> list[str]:
-    """What a decision breaks that was just made: nodes without room for their pods, and partial gangs (K5, K7)."""
+    """Return the violations of the latest decision: overcommitted nodes and partial gangs (K5, K7)."""
     if record.outcome is not Outcome.SCHEDULED:
         return [f"{record.name}: {pod.name} is given {node} without a decision" for pod, node in record.assumed]
     return [*_overfull(scheduler, record), *_partial(scheduler, record)]
@@ -38,7 +38,7 @@ def _pods(scheduler: Scheduler) -> Iterator[str]:
 
 
 def _nodes(scheduler: Scheduler) -> Iterator[str]:
-    """What is counted on a node is what its pods ask for."""
+    """A node's usage equals the sum of its pods' requests."""
     cache = scheduler.cache
     on: dict[str, list[str]] = {}
     for pod, where in cache.node_of.items():
@@ -61,7 +61,7 @@ def _groups(scheduler: Scheduler) -> Iterator[str]:
 
 
 def _nominated(scheduler: Scheduler) -> Iterator[str]:
-    """Nodes are kept for pods that wait; who is asked to leave is on a node."""
+    """Nominated pods are pending, and terminating pods have a node."""
     registry = scheduler.registry
     for pod in sorted(registry.nominated):
         if pod not in registry.pods or registry.pods[pod].phase is not Phase.PENDING:
@@ -72,7 +72,7 @@ def _nominated(scheduler: Scheduler) -> Iterator[str]:
 
 
 def _queue(scheduler: Scheduler) -> Iterator[str]:
-    """At most the root whose cycle runs is popped; what waits and is ready is not forgotten."""
+    """Only the running cycle's root is popped, and every ready root with pending pods is queued."""
     registry, queue = scheduler.registry, scheduler.queue
     runs = scheduler.running.entry.name if scheduler.running else None
     for name, entry in queue.entries.items():
@@ -90,7 +90,7 @@ def _overfull(scheduler: Scheduler, record: Record) -> Iterator[str]:
     for name in sorted({node for _, node in record.assumed}):
         info = scheduler.cache.infos.get(name)
         if info is None:
-            continue  # it went while the cycle ran
+            continue  # deleted during the cycle
         asked = {what for pod, node in record.assumed if node == name for what, n in pod.spec.amounts if n > 0}
         for what in sorted(asked):
             most = info.allocatable.get(what, 0)

@@ -1,4 +1,4 @@
-"""What a user may choose about the Kubernetes reference."""
+"""The options of the Kubernetes reference scheduler."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from reference.errors import InputError
 
 
 class Edition(enum.Enum):
-    """Which text the scheduler follows where the two differ."""
+    """The source that the scheduler follows where documentation and code differ."""
 
     SEED = "seed"
     """The documentation page of the PodGroup scheduling cycle."""
@@ -27,7 +27,7 @@ class Edition(enum.Enum):
 
 
 class Plugin(enum.Enum):
-    """Score plugins, by the names of a KubeSchedulerConfiguration."""
+    """Score plugins, named as in a KubeSchedulerConfiguration."""
 
     TAINT_TOLERATION = "TaintToleration"
     NODE_AFFINITY = "NodeAffinity"
@@ -36,9 +36,9 @@ class Plugin(enum.Enum):
     NODE_RESOURCES_FIT = "NodeResourcesFit"
     BALANCED_ALLOCATION = "NodeResourcesBalancedAllocation"
     POD_GROUP_PODS_COUNT = "PodGroupPodsCount"
-    """Of placements: how many pods they take."""
+    """Scores a placement by its number of pods."""
     PLACEMENT_BIN_PACKING = "PlacementBinPacking"
-    """Of placements: how full their nodes would be."""
+    """Scores a placement by how full its nodes would be."""
 
 
 DEFAULT_WEIGHTS: Final[Mapping[Plugin, int]] = MappingProxyType(
@@ -58,15 +58,14 @@ DEFAULT_WEIGHTS: Final[Mapping[Plugin, int]] = MappingProxyType(
 
 @dataclass(frozen=True, slots=True)
 class Options:
-    """Choices that hold for a whole run.
+    """The options of a run. Every node is scored, as with ``percentageOfNodesToScore: 100``.
 
-    ``seed``: ties between nodes and between placements, which upstream breaks at random, go to the first name; with a
-    seed, to the first in an order of names that it shuffles. Every node is scored (``percentageOfNodesToScore`` 100);
-    by default kube-scheduler scores a part of a large cluster. ``backoff_initial`` and ``backoff_max``: seconds that a
-    group is held back, doubled with each attempt (``podInitialBackoffSeconds``, ``podMaxBackoffSeconds``).
-    ``unschedulable_timeout``: seconds after which one that waits for an event is tried again without. Whoever advances
-    the clock in another unit gives these three in that unit. ``indexed``: whether the index may answer for the plain
-    rule; the answer is the same.
+    - ``seed``: upstream breaks ties between nodes and placements at random. Here they go to the first name, in sorted
+      order or shuffled by this seed.
+    - ``backoff_initial``, ``backoff_max``: ``podInitialBackoffSeconds`` and ``podMaxBackoffSeconds``.
+    - ``unschedulable_timeout``: the time after which an unschedulable root is retried without an event. These three
+      times use the unit of the caller's clock, normally seconds.
+    - ``indexed``: whether to use the index. The result is the same.
     """
 
     edition: Edition = Edition.CURRENT
@@ -90,10 +89,9 @@ class Options:
 
     @classmethod
     def parse(cls, **given: object) -> Self:
-        """Options from keywords; enumerations may be given by value, weights by the names of plugins: as a mapping
-        ``weights``, or one by one as ``weights.PLUGIN``.
+        """Parse keyword options. Raises InputError for a bad one.
 
-        Raises InputError that names the option, what was found and what is expected.
+        Enumerations may be given by value. Weights are a mapping ``weights`` or single ``weights.PLUGIN`` keys.
         """
         return cls.of(Profile(), given)
 
@@ -137,7 +135,7 @@ def _one_of(kind: type[enum.Enum], value: object, where: str) -> enum.Enum:
 
 
 def _weights(value: object, where: str) -> Mapping[Plugin, int]:
-    """The weights of the plugins that are named; 0 disables one."""
+    """Parse weights by plugin name. A weight of 0 disables the plugin."""
     if not isinstance(value, Mapping):
         raise InputError(repr(value), "weights by plugin, such as weights.NodeResourcesFit=5", where=where)
     weights: dict[Plugin, int] = {}

@@ -1,7 +1,7 @@
-"""A gang as objects of the API: one PodGroup, or a tree of CompositePodGroups.
+"""Translates a gang into one PodGroup, or into a tree of CompositePodGroups.
 
-One PodGroup with minCount is all pods of a gang together; it says nothing of roles. So a gang whose task groups have a
-minimum, or a domain, of their own is a CompositePodGroup with a PodGroup for each of them.
+A PodGroup's minCount ignores roles. A gang whose task groups have their own minimum or topology therefore becomes a
+CompositePodGroup with one PodGroup for each.
 """
 
 from __future__ import annotations
@@ -39,8 +39,11 @@ Members = tuple[Member, ...]
 
 @dataclass(frozen=True, slots=True)
 class Plan:
-    """What is created for a gang, roots first. ``least``: the pods that have to start; ``extra``: those that may start
-    with them. ``later``: groups without a minimum, each of which is a root of its own, tried when the gang runs."""
+    """The objects of a gang, roots first.
+
+    ``least`` are the required pods and ``extra`` the optional ones. ``later`` are groups without a minimum: each is a
+    separate root, tried once the gang runs.
+    """
 
     root: str
     groups: tuple[PodGroup | CompositePodGroup, ...]
@@ -50,10 +53,10 @@ class Plan:
 
 
 def plan_of(app: Application) -> Plan:
-    """The objects of a gang.
+    """Return the objects of a gang.
 
-    A task group that may be empty and is in no composite waits for the rest of the gang; it has to wait for good where
-    the whole gang has a domain, which a root of its own would not know.
+    An optional task group outside any composite waits for the rest of the gang. If the gang has a topology constraint,
+    that group is never scheduled, because a separate root could not follow the constraint.
     """
     if is_pooled(app):
         pool = PodGroup(app.name, app.min_members, app.priority, label_of(together(app.topology)))
@@ -121,7 +124,7 @@ def plain_pods(app: Application) -> Plan:
 
 
 def keys_of(app: Application) -> Iterator[Keys]:
-    """The sets of labels that the gang's groups have to agree on, as ``plan_of`` takes them together."""
+    """Yield every set of topology keys that ``plan_of`` may combine into one label."""
     yield together(app.topology)
     for near in (*(g.topology for g in app.task_groups), *(c.topology for c in app.composites)):
         yield together(near)
@@ -195,7 +198,7 @@ def _min_count(composite: CompositeGroup, groups: Mapping[str, TaskGroup]) -> in
 
 
 def _members(app: Application, groups: Sequence[TaskGroup], pod_group: str) -> tuple[Members, Members]:
-    """The pods up to the minimum, and those beyond."""
+    """Return the required pods and the optional pods."""
     least: list[tuple[Pod, TaskGroup]] = []
     extra: list[tuple[Pod, TaskGroup]] = []
     for group in groups:

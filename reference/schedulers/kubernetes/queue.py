@@ -1,6 +1,6 @@
-"""The scheduling queue: activeQ, backoffQ, the unschedulable ones, and the gate before them, on a virtual clock.
+"""The scheduling queue on a virtual clock: PreEnqueue, activeQ, backoffQ and the unschedulable pool.
 
-What is queued is a root: a hierarchy of groups, one PodGroup, or one pod.
+Its entries are roots: a hierarchy of groups, one PodGroup, or one pod.
 """
 
 from __future__ import annotations
@@ -14,21 +14,24 @@ from reference.schedulers.kubernetes.options import Options
 
 
 class Place(enum.Enum):
-    """Where the queue has a root."""
+    """The part of the queue that holds a root."""
 
     GATED = "gated"
-    """PreEnqueue does not let it in, or nothing of it is pending."""
+    """PreEnqueue rejects it, or it has no pending pod."""
     ACTIVE = "active"
     BACKOFF = "backoff"
     UNSCHEDULABLE = "unschedulable"
     POPPED = "popped"
-    """Its cycle runs."""
+    """Its cycle is running."""
 
 
 @dataclass(slots=True)
 class Queued:
-    """A root in the queue. ``timestamp``: when it came into the queue, with a number for ties; ``attempts`` double the
-    backoff; ``until`` ends it; ``since``: when it became unschedulable; ``shape``: the hierarchy as it came in."""
+    """A root in the queue.
+
+    ``timestamp`` is the enqueue time with a sequence number, and ``shape`` the hierarchy at that time. Each of the
+    ``attempts`` doubles the backoff, which ends at ``until``. ``since`` is when it became unschedulable.
+    """
 
     name: str
     priority: int
@@ -45,7 +48,7 @@ class Queued:
 
 
 class SchedulingQueue:
-    """Where every root is; ``now`` is the clock in seconds."""
+    """The queued roots. ``now`` is the clock in seconds."""
 
     def __init__(self, options: Options) -> None:
         self.options = options
@@ -57,23 +60,22 @@ class SchedulingQueue:
         self._numbers = 0
 
     def number(self) -> int:
-        """The next number: what comes later gets a larger one."""
+        """Return the next sequence number."""
         self._numbers += 1
         return self._numbers
 
     def place(self, name: str) -> Place:
-        """Where a root is."""
         return self.entries[name].place if name in self.entries else Place.GATED
 
     def entry(self, name: str, priority: int) -> Queued:
-        """The entry of a root, a new one with the present time where there is none."""
+        """Return the entry of a root, creating it if necessary."""
         if name not in self.entries:
             self.entries[name] = Queued(name, priority, (self.now, self.number()))
         self.entries[name].priority = priority
         return self.entries[name]
 
     def activate(self, entry: Queued, shape: Shape) -> None:
-        """To activeQ, with the timestamp that it has."""
+        """Move an entry to activeQ, keeping its timestamp."""
         entry.shape = shape
         self._put(entry, Place.ACTIVE)
 
@@ -92,10 +94,10 @@ class SchedulingQueue:
                 heapq.heappush(self._due, (end, self.number(), entry))
 
     def pop(self) -> Queued | None:
-        """The first of activeQ; its attempt counts."""
+        """Pop the head of activeQ and count its attempt."""
         while self._active:
             order, _, entry = heapq.heappop(self._active)
-            # what was moved, or got another priority, is in the heap again
+            # Skip stale heap items: an entry that moved or changed priority was pushed again.
             if self.entries.get(entry.name) is entry and entry.place is Place.ACTIVE and entry.order() == order:
                 entry.place = Place.POPPED
                 entry.attempts += 1
@@ -103,12 +105,12 @@ class SchedulingQueue:
         return None
 
     def back_off(self, entry: Queued) -> None:
-        """To backoffQ as a newcomer, for longer with each attempt."""
+        """Move an entry to backoffQ with a new timestamp."""
         self._hold(entry)
         self._put(entry, Place.BACKOFF)
 
     def set_aside(self, entry: Queued) -> None:
-        """Among the unschedulable ones, until an event may help it; then the rest of its backoff is left."""
+        """Move an entry to the unschedulable pool. Its backoff runs meanwhile."""
         self._hold(entry)
         entry.since = self.now
         self._put(entry, Place.UNSCHEDULABLE)
@@ -119,12 +121,12 @@ class SchedulingQueue:
         entry.timestamp = (self.now, self.number())
 
     def drop(self, name: str) -> None:
-        """Nothing of the root is pending any more."""
+        """Remove a root that has no pending pod."""
         self.entries.pop(name, None)
         self._unschedulable.pop(name, None)
 
     def wake(self, name: str) -> bool:
-        """An event may help a root that is set aside: to activeQ, or backoffQ while it is still held back."""
+        """Move an unschedulable root to activeQ, or to backoffQ if its backoff has not ended."""
         entry = self._unschedulable.get(name)
         if entry is None:
             return False
@@ -132,12 +134,11 @@ class SchedulingQueue:
         return True
 
     def unschedulable(self) -> list[str]:
-        """Those that wait for an event."""
+        """Return the roots that wait for an event."""
         return sorted(self._unschedulable)
 
     def flush(self) -> list[str]:
-        """Those whose backoff is over go to activeQ, and those that have waited too long for an event are tried
-        again; who came to activeQ."""
+        """Move the roots whose backoff or unschedulable timeout has ended. Return those that entered activeQ."""
         moved: list[str] = []
         while self._due and self._due[0][0] <= self.now:
             _, _, entry = heapq.heappop(self._due)
@@ -146,7 +147,7 @@ class SchedulingQueue:
         return moved
 
     def flush_one(self, name: str) -> bool:
-        """The same for one root alone."""
+        """Flush one root, and return whether it entered activeQ."""
         return name in self.entries and self._flush(self.entries[name])
 
     def _flush(self, entry: Queued) -> bool:
@@ -159,11 +160,11 @@ class SchedulingQueue:
         return False
 
     def next_backoff(self) -> int | None:
-        """The time at which the next backoff ends, None where there is none."""
+        """Return when the next backoff ends, or None."""
         return min((e.until for e in self.entries.values() if e.place is Place.BACKOFF), default=None)
 
     def next_flush(self) -> int | None:
-        """The time at which ``flush`` may move something next, None where it never does."""
+        """Return when ``flush`` may next move a root, or None."""
         while self._due:
             time, _, entry = self._due[0]
             if self.entries.get(entry.name) is entry and entry.place in (Place.BACKOFF, Place.UNSCHEDULABLE):

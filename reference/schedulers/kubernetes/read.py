@@ -1,8 +1,8 @@
-"""Reads pods, groups and nodes of a scenario: the fields of the Kubernetes API, without its envelopes.
+"""Reads the pods, groups and nodes of a scenario. Unknown fields are errors.
 
-``{"name": "p1", "podGroup": "pg1", "requests": {"cpu": 1}, "priority": 100, "labels": {}, "nodeSelector": {},
-"tolerations": [], "affinity": {}, "topologySpreadConstraints": []}``: what is in ``spec`` of a pod stands beside its
-name. What is not known is an error with its place.
+Fields follow the Kubernetes API, without ``metadata`` and ``spec``: ``{"name": "p1", "podGroup": "pg1", "requests":
+{"cpu": 1}, "priority": 100, "labels": {}, "nodeSelector": {}, "tolerations": [], "affinity": {},
+"topologySpreadConstraints": []}``.
 """
 
 from __future__ import annotations
@@ -63,13 +63,13 @@ def _taint(field: Field) -> Taint:
 
 
 def read_group(field: Field) -> PodGroup:
-    """A PodGroup; without ``minCount`` its policy is basic."""
+    """Read a PodGroup. Without ``minCount`` its policy is basic."""
     only_keys(field, "op", "minCount", *_GROUP_KEYS)
     return PodGroup(min_count=field.optional("minCount", _count, None), **_common(field))
 
 
 def read_composite(field: Field) -> CompositePodGroup:
-    """A CompositePodGroup; without ``minGroupCount`` its policy is basic."""
+    """Read a CompositePodGroup. Without ``minGroupCount`` its policy is basic."""
     only_keys(field, "op", "minGroupCount", *_GROUP_KEYS)
     return CompositePodGroup(min_group_count=field.optional("minGroupCount", _count, None), **_common(field))
 
@@ -86,13 +86,13 @@ def _common(field: Field) -> dict[str, Any]:
 
 
 def read_pod(name: str, field: Field) -> Pod:
-    """The pod of that name with the members of ``field``, which has ``POD_KEYS``."""
+    """Read a pod from the ``POD_KEYS`` of ``field``."""
     affinity = field.get("affinity")
     nodes = affinity.get("nodeAffinity") if affinity else None
     preferred = nodes.list_of(_PREFERRED) if nodes else []
     spec = PodSpec(
         kubernetes_resources(field.get("requests")) if field.get("requests") else Resources(),
-        read_constraints(field, Notices()),  # which tells of what it cannot say, and that is read below
+        read_constraints(field, Notices()),  # the fields that it skips are read below
         tuple(_preference(each) for each in preferred),
         _pod_affinity(affinity.get("podAffinity") if affinity else None),
         _pod_affinity(affinity.get("podAntiAffinity") if affinity else None),

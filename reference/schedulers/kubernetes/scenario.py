@@ -1,4 +1,4 @@
-"""Runs one scenario: what Kubernetes' own tests say about PodGroups, as data. ::
+"""Runs a scenario that restates one of Kubernetes' PodGroup tests. ::
 
     {"id": "K1", "upstream": "which test says so", "edition": "current",
      "cluster": {"nodes": [{"name": "n1", "allocatable": {"cpu": 4}}], "options": {"seed": 1}},
@@ -9,15 +9,19 @@
                {"op": "expect", "scheduled": ["p1", "p2", "p3"], "conditions": {"pg1": "Scheduled"}}]}
 
 Operations: ``create_pod_group``, ``create_composite_pod_group``, ``update_pod_group``, ``delete_pod_group`` (name),
-``create_pods`` (all alike), ``delete_pods`` (names), ``add_node``, ``update_node`` (node), ``remove_node`` (name),
-``cycle`` (one), ``bind`` (names, fails), ``advance`` (seconds) and ``run``: cycles, each of which has its bindings
-succeed and its victims leave, and the clock goes on by up to ``seconds`` (60) while groups are held back.
+``create_pods`` (identical pods), ``delete_pods`` (names), ``add_node``, ``update_node`` (node), ``remove_node`` (name),
+``cycle``, ``bind`` (names, fails), ``advance`` (seconds) and ``run``. ``run`` repeats cycles, completes their bindings,
+deletes their victims, and waits up to ``seconds`` (60) for backoffs.
 
-``expect`` compares what it names. ``scheduled``: exactly these pods have a node; ``nodes``: those of some pods;
-``count``: how many of some groups have one; ``domains``: the one value of a label on the nodes of a group's pods;
-``queue``: where roots are; ``conditions``; ``evicted``: who was asked to leave so far; ``nominated``: pods and nodes;
-``outcome``: of the last event; ``refused``: whether it was. After every event, and in ``run`` after every cycle, the
-books have to add up (``invariants.py``), whatever is expected.
+``expect`` compares only the keys that it has:
+
+- ``scheduled``, ``evicted``: exactly these pods have a node, or were evicted so far.
+- ``nodes``, ``nominated``: the node by pod.
+- ``count``, ``domains``, ``conditions``: by group, its scheduled pods, the label values of its nodes, its condition.
+- ``queue``: the part of the queue by root.
+- ``outcome``, ``refused``: the result of the last event.
+
+The invariants (``invariants.py``) are checked after every event and cycle.
 """
 
 from __future__ import annotations
@@ -38,12 +42,11 @@ _OPERATIONS = (
     *("delete_pods", "add_node", "update_node", "remove_node", "cycle", "bind", "advance", "run", "expect"),
 )
 RUN_SECONDS = 60
-"""How long ``run`` waits for backoffs: less than it takes until those that wait for an event are tried without."""
+"""How long ``run`` waits for backoffs. It is shorter than the unschedulable timeout."""
 
 
 def run(scenario: Mapping[str, object]) -> tuple[str, ...]:
-    """The differences between what the scenario expects and what is found, one line each; none where it passes. Raises
-    InputError for a scenario that cannot be read."""
+    """Run a scenario and return one line for each difference. Raises InputError if it is malformed."""
     root = value_field(dict(scenario))
     only_keys(root, "id", "upstream", "note", "edition", "cluster", "steps")
     player = _Player(root)
@@ -66,7 +69,7 @@ def _name(step: Field) -> str:
 
 
 class _Player:
-    """A scheduler, the last record, and who was evicted so far."""
+    """Runs the steps of a scenario on a scheduler."""
 
     def __init__(self, root: Field) -> None:
         cluster = root.need("cluster", "the nodes")
@@ -82,16 +85,16 @@ class _Player:
         self.evicted: list[str] = []
         self.last: Record | None = None
         self.refusals: list[str] = []
-        """Differences, where the next step does not expect what was refused or its outcome."""
+        """Refused events. They are differences unless the next step expects ``refused`` or ``outcome``."""
         self.broken: list[str] = []
-        """What decisions of this step break."""
+        """The violations of this step's decisions."""
         self.named: set[str] = set()
-        """Groups and pods that there are or were: of no others anything may be expected."""
+        """The groups and pods created so far. Expectations may name only these."""
         for node in cluster.need("nodes", "a list of nodes").elements():
             self.scheduler.add_node(read_node(node))
 
     def do(self, step: Field) -> list[str]:
-        """One step; the differences that it shows."""
+        """Run one step and return its differences."""
         operation = step.need("op", "the operation of this step").name()
         told, self.refusals = self.refusals, []
         if operation == "expect":
@@ -101,7 +104,7 @@ class _Player:
         return [*told, *(f"{step.where} ({operation}): inconsistent scheduler state: {line}" for line in broken)]
 
     def happen(self, operation: str, step: Field) -> None:
-        """An event, or several alike."""
+        """Apply the events of one step."""
         scheduler = self.scheduler
         match operation:
             case "create_pod_group":
@@ -155,7 +158,7 @@ class _Player:
             self.refusals.append(f"{step.where}: refused: {record.reason or record.name}")
 
     def _cycle(self) -> bool:
-        """One cycle; whether there was one."""
+        """Run one cycle, and return False if activeQ is empty."""
         record = self.scheduler.cycle()
         if record is not None:
             self.last = record
@@ -175,7 +178,7 @@ class _Player:
                     scheduler.delete_pod(pod)
                 self.broken += broken_invariants(scheduler)
             next_ = scheduler.queue.next_flush()
-            if next_ is None or next_ > end or next_ == scheduler.queue.now:  # of no seconds: never waited for
+            if next_ is None or next_ > end or next_ == scheduler.queue.now:  # a backoff of 0 would loop forever
                 return
             scheduler.advance(next_ - scheduler.queue.now)
 
@@ -197,7 +200,7 @@ class _Player:
         return differences
 
     def _found(self, key: str, step: Field) -> object:
-        """What there is of ``key``, in the form in which the step expects it."""
+        """Return the actual value of ``key``, in the form of the expectation."""
         scheduler, registry = self.scheduler, self.scheduler.registry
         field = step.need(key, "an expectation")
         if key == "refused":
@@ -234,7 +237,7 @@ class _Player:
         return {group: self._domains(group, wanted) for group, wanted in field.members()}
 
     def _domains(self, group: str, wanted: Field) -> dict[str, str]:
-        """The values of the labels that are asked for, all of them where there are several."""
+        """Return the values of the ``wanted`` labels on the group's nodes, joined by commas."""
         scheduler = self.scheduler
         nodes = set(scheduler.cache.scheduled.get(group, {}).values()) & set(scheduler.cache.infos)
         labels = [scheduler.cache.infos[node].node.labels for node in nodes]

@@ -1,11 +1,10 @@
-"""The scheduler as an event machine: one method for each thing that can happen, on a virtual clock.
+"""kube-scheduler as a state machine with one method per event, on a virtual clock of whole seconds.
 
-Times are whole seconds; nothing reads the wall clock. A cycle decides for a whole root at once: what it decides on is
-assumed, and each binding succeeds or fails in an event of its own. ``cycle`` is ``pop`` and ``decide`` in one; between
-the two other events may come, which the cycle does not see (K4).
+A cycle decides for a whole root and assumes its pods. Each binding then succeeds or fails in a separate event.
+``cycle`` is ``pop`` followed by ``decide``, and does not see events between the two (K4).
 
-What cannot happen is refused, with the reason, and changes nothing: the API server would not have let it through, or
-kube-scheduler logs an error and goes on.
+An impossible event is refused and changes nothing. Upstream, the API server would reject it, or kube-scheduler would
+log an error and continue.
 """
 
 from __future__ import annotations
@@ -28,8 +27,7 @@ from reference.schedulers.kubernetes.victims import Candidates
 
 @dataclass(slots=True)
 class Cycle:
-    """A cycle that runs: its root, its pods as they were popped; ``event_seen``: something happened since that may
-    help it."""
+    """A running cycle, with the pods as they were popped. ``event_seen`` records a later event that may help it."""
 
     entry: Queued
     tree: Group
@@ -37,8 +35,10 @@ class Cycle:
 
 
 class Scheduler:
-    """kube-scheduler with the PodGroup scheduling cycle. ``conditions``: PodGroupInitiallyScheduled by PodGroup;
-    those of CompositePodGroups stay empty in 1.37 (K22)."""
+    """kube-scheduler with the PodGroup scheduling cycle.
+
+    ``conditions`` has PodGroupInitiallyScheduled by PodGroup. CompositePodGroups get no condition in 1.37 (K22).
+    """
 
     def __init__(self, options: Options | None = None) -> None:
         self.options = options or Options()
@@ -57,7 +57,7 @@ class Scheduler:
     # ---- nodes
 
     def add_node(self, node: Node) -> Record:
-        """A node is there."""
+        """Add a node, and wake the unschedulable roots."""
         if node.name in self.cache.infos:
             return _refused(EventName.ADD_NODE, node.name, "the node already exists")
         self.cache.put_node(node)
@@ -65,7 +65,7 @@ class Scheduler:
         return Record(EventName.ADD_NODE, node.name)
 
     def update_node(self, node: Node) -> Record:
-        """A node has other labels, taints or capacity, or is cordoned; pods on it stay."""
+        """Change a node's labels, taints, capacity or cordon. Its pods stay."""
         if node.name not in self.cache.infos:
             return _refused(EventName.UPDATE_NODE, node.name, "there is no such node")
         self.cache.put_node(node)
@@ -73,7 +73,7 @@ class Scheduler:
         return Record(EventName.UPDATE_NODE, node.name)
 
     def remove_node(self, name: str) -> Record:
-        """A node is gone. Its pods count as scheduled until they are deleted; nobody is nominated for it any more."""
+        """Remove a node and its nominations. Its pods count as scheduled until they are deleted."""
         if name not in self.cache.infos:
             return _refused(EventName.REMOVE_NODE, name, "there is no such node")
         self.cache.remove_node(name)
@@ -84,7 +84,7 @@ class Scheduler:
     # ---- objects
 
     def create_pod_group(self, group: PodGroup | CompositePodGroup) -> Record:
-        """The object of a PodGroup or CompositePodGroup is seen (K2)."""
+        """Add a PodGroup or CompositePodGroup (K2)."""
         registry = self.registry
         if group.name in registry.groups or group.name in registry.composites:
             return _refused(EventName.CREATE_POD_GROUP, group.name, "the group already exists")
@@ -99,7 +99,7 @@ class Scheduler:
         return Record(EventName.CREATE_POD_GROUP, group.name, activated=self._admit_above(group.name))
 
     def update_pod_group(self, group: PodGroup) -> Record:
-        """``minCount`` is another; it is all that may change."""
+        """Change ``minCount``, the only mutable field."""
         old = self.registry.groups.get(group.name)
         if old is None:
             return _refused(EventName.UPDATE_POD_GROUP, group.name, "there is no such PodGroup")
@@ -115,7 +115,7 @@ class Scheduler:
         return Record(EventName.UPDATE_POD_GROUP, group.name, activated=self._admit_above(group.name))
 
     def delete_pod_group(self, name: str) -> Record:
-        """The object is gone. Pods that have a node keep it; those that are pending wait for an object again."""
+        """Delete a group. Scheduled pods keep their nodes, and pending pods wait for a new group object."""
         registry = self.registry
         if name not in registry.groups and name not in registry.composites:
             return _refused(EventName.DELETE_POD_GROUP, name, "there is no such group")
@@ -128,7 +128,7 @@ class Scheduler:
         return Record(EventName.DELETE_POD_GROUP, name, activated=self._admit_above(group.parent))
 
     def create_pod(self, pod: Pod, node: str = "") -> Record:
-        """A pod is seen; one with a ``node`` runs there already (K2, K6)."""
+        """Add a pod. With a ``node`` it is already bound (K2, K6)."""
         if pod.name in self.registry.pods:
             return _refused(EventName.CREATE_POD, pod.name, "the pod already exists")
         if not pod.pod_group and (pod.name in self.registry.groups or pod.name in self.registry.composites):
@@ -146,7 +146,7 @@ class Scheduler:
         return Record(EventName.CREATE_POD, pod.name, activated=self._admit(root))
 
     def delete_pod(self, name: str) -> Record:
-        """A pod has ended, or was deleted or evicted: room is free."""
+        """Remove a pod that has finished, or was deleted or evicted."""
         if name not in self.registry.pods:
             return _refused(EventName.DELETE_POD, name, "there is no such pod")
         root = self.registry.key_of(self.registry.pods[name].pod)
@@ -165,7 +165,7 @@ class Scheduler:
     # ---- the scheduling cycle
 
     def cycle(self) -> Record | None:
-        """One scheduling cycle for the first root of activeQ, from pop to decision; None where activeQ is empty."""
+        """Run one whole cycle for the head of activeQ. Return None if activeQ is empty."""
         if self.running is None:
             popped = self.pop()
             if popped is None or popped.outcome is not Outcome.POPPED:
@@ -173,9 +173,9 @@ class Scheduler:
         return self.decide()
 
     def pop(self) -> Record | None:
-        """The first root is popped with all of its pending pods, checked, and the snapshot taken (K3, K4, K13, K15).
+        """Pop and validate the first root, and take the snapshot (K3, K4, K13, K15). Return None if there is none.
 
-        None where activeQ is empty. Pods that do not agree, or another hierarchy than was queued, end the cycle.
+        The cycle ends here if the pods disagree, or if the hierarchy has changed since it was queued.
         """
         if self.running is not None:
             return _refused(EventName.POP, self.running.entry.name, "a cycle is in progress")
@@ -198,8 +198,7 @@ class Scheduler:
         return Record(EventName.POP, root, Outcome.POPPED)
 
     def decide(self) -> Record:
-        """The algorithm on the snapshot of the cycle that runs, PodGroupPostFilter where it fails, and what follows for
-        the whole root at once (K5, K7, K8, K19)."""
+        """Run the algorithm, then PodGroupPostFilter if it fails, and apply the result (K5, K7, K8, K19)."""
         if self.running is None:
             return _refused(EventName.CYCLE, "", "no cycle is in progress")
         cycle, self.running = self.running, None
@@ -212,7 +211,6 @@ class Scheduler:
         return replace(self._decided(cycle, result), tried=tuple(algorithm.tried))
 
     def _decided(self, cycle: Cycle, result: Result) -> Record:
-        """What follows from the result."""
         root = cycle.entry.name
         if result.code is Code.ERROR:
             self._tell_tree(cycle.tree, Reason.SCHEDULER_ERROR)
@@ -256,22 +254,25 @@ class Scheduler:
         return post_filter(known, tree, busy, self.options)
 
     def _regroup(self, group: str) -> None:
-        """A group has changed, and with it the units of the bound pods below it."""
+        """Drop the cached preemption units if the changed group has bound pods."""
         if any(self.snapshot.scheduled_of(leaf) for leaf in self.registry.leaves_of(group)):
             self._candidates = None
 
     def _succeed(self, cycle: Cycle, result: Result) -> Record:
-        """All that was found is assumed at once. Pods that are left go back: by the documentation to activeQ with the
-        timestamp that they had, in the code they back off (one version read; it is not settled)."""
+        """Assume all placed pods, and requeue the others.
+
+        In the documentation they return to activeQ with their old timestamp. In the one version of the code that was
+        read, they back off.
+        """
         root = cycle.entry.name
         assumed: list[Assignment] = []
         lost: list[str] = []
         for pod, node in result.assignments:
             tracked = self.registry.pods.get(pod.name)
             if tracked is None or tracked.pod is not pod:
-                continue  # deleted while the cycle ran
+                continue  # deleted during the cycle
             if node not in self.cache.infos:
-                lost.append(pod.name)  # assuming it fails, and just that pod is rejected
+                lost.append(pod.name)  # Assume fails, which rejects only this pod
                 continue
             tracked.phase, tracked.node = Phase.ASSUMED, node
             self.cache.add(pod, node)
@@ -297,10 +298,10 @@ class Scheduler:
         )
 
     def _preempt(self, cycle: Cycle, result: Result, preemption: Preemption) -> Record:
-        """Victims are asked to leave and pods nominated; nothing binds, the root backs off (K8).
+        """Evict the victims, nominate the pods and back off. Nothing is bound (K8).
 
-        Nominations last until the root is scheduled or its pods are deleted: were they dropped by a cycle that comes
-        too early, others would take the room that is being made.
+        Nominations last until the root is scheduled or its pods are deleted. If an early cycle dropped them, other pods
+        would take the freed room.
         """
         self.registry.terminating |= set(preemption.victims)
         self._clear_nominations(cycle.tree)
@@ -322,7 +323,7 @@ class Scheduler:
     # ---- bindings
 
     def bind_succeeded(self, name: str) -> Record:
-        """PreBind and Bind of an assumed pod are done: it runs."""
+        """Complete PreBind and Bind of an assumed pod."""
         tracked = self.registry.pods.get(name)
         if tracked is None or tracked.phase is not Phase.ASSUMED:
             return _refused(EventName.BIND_SUCCEEDED, name, "no binding of that pod is under way")
@@ -332,7 +333,7 @@ class Scheduler:
         return Record(EventName.BIND_SUCCEEDED, name)
 
     def bind_failed(self, name: str) -> Record:
-        """PreBind or Bind of an assumed pod fails: just that pod is forgotten, and its root is queued again (K5)."""
+        """Fail PreBind or Bind of an assumed pod. Only that pod is forgotten, and its root is requeued (K5)."""
         tracked = self.registry.pods.get(name)
         if tracked is None or tracked.phase is not Phase.ASSUMED:
             return _refused(EventName.BIND_FAILED, name, "no binding of that pod is under way")
@@ -350,29 +351,31 @@ class Scheduler:
     # ---- time
 
     def advance(self, seconds: int) -> Record:
-        """The clock goes on; backoffs that are over end."""
+        """Advance the clock and flush the queue."""
         if seconds < 0:
             return _refused(EventName.ADVANCE, "", "the clock does not go back")
         self.queue.now += seconds
         return Record(EventName.ADVANCE, "", activated=tuple(self.queue.flush()))
 
     def backoff_expires(self, root: str) -> Record:
-        """What ``advance`` does for one root whose backoff is over."""
+        """Flush one root whose backoff has ended."""
         if not self.queue.flush_one(root):
             return _refused(EventName.ADVANCE, root, "its backoff is not over")
         return Record(EventName.ADVANCE, root, activated=(root,))
 
-    # ---- parts
+    # ---- helpers
 
     def _admit_above(self, name: str) -> tuple[str, ...]:
-        """PreEnqueue for the root above a group."""
+        """Run PreEnqueue for the root above a group."""
         leaves = self.registry.leaves_of(name) if name in self.registry.composites else [name]
         roots = {root for leaf in leaves if (root := self.registry.root_of(leaf)) is not None}
         return tuple(admitted for root in sorted(roots) for admitted in self._admit(root))
 
     def _admit(self, root: str) -> tuple[str, ...]:
-        """PreEnqueue: the root, if it may enter activeQ now. Asked again only of those that it keeps out: what was let
-        in once stays in the queue, and PlacementFeasible finds out if pods have gone."""
+        """Run PreEnqueue on a gated root, and return it if it enters activeQ.
+
+        A queued root is not checked again. PlacementFeasible detects pods that were deleted since.
+        """
         if self.queue.place(root) is not Place.GATED or not self.registry.is_ready(root, self.options.edition):
             return ()
         if not self.registry.pending(root):
@@ -382,18 +385,18 @@ class Scheduler:
         return (root,)
 
     def _drop_if_done(self, root: str) -> None:
-        """Takes a root out of the queue of which nothing is pending; a cycle that runs finds out at its end."""
+        """Dequeue a root without pending pods. A running cycle does this when it ends."""
         if self.queue.place(root) is not Place.POPPED and not self.registry.pending(root):
             self.queue.drop(root)
 
     def _note(self, root: str) -> None:
-        """Something came that may help ``root``."""
+        """Record an event that may help ``root``."""
         if self.running is not None and self.running.entry.name == root:
             self.running.event_seen = True
         self.queue.wake(root)
 
     def _wake_all(self, but: str | None = None) -> None:
-        """Room may be free. Roots leave the unschedulable ones; a cycle that runs takes note."""
+        """Record that room may be free, for the running cycle and all unschedulable roots."""
         if self.running is not None:
             self.running.event_seen = True
         for root in self.queue.unschedulable():
@@ -401,7 +404,7 @@ class Scheduler:
                 self.queue.wake(root)
 
     def _wake_those_that_mind(self) -> None:
-        """A pod runs somewhere now: that may help pods with affinity or spread constraints."""
+        """Wake the roots with rules between pods, which a newly bound pod may help."""
         for root in self.queue.unschedulable():
             if any(tracked.pod.spec.minds_others for tracked in self.registry.pending(root)):
                 self.queue.wake(root)
@@ -422,7 +425,7 @@ class Scheduler:
             self._tell(leaf.name, reason)
 
     def _tell(self, group: str, reason: Reason) -> None:
-        """PodGroupInitiallyScheduled, which never changes once it is True (K21)."""
+        """Set PodGroupInitiallyScheduled, unless it is already True (K21)."""
         known = self.conditions.get(group)
         if group in self.registry.groups and not (known and known.status):
             self.conditions[group] = Condition(reason)

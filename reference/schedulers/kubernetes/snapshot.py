@@ -1,7 +1,7 @@
-"""What the scheduler believes about the cluster, and the copy of it that one scheduling cycle works on.
+"""The scheduler's cache, and the snapshot of it that a cycle works on.
 
-As in kube-scheduler, the cache takes every event at once, and the snapshot is brought up to date when a cycle begins,
-only where something changed. What a cycle tries is written into a journal and taken back from its end.
+As in kube-scheduler, events update the cache at once, and a cycle starts by copying the changed nodes to the snapshot.
+A cycle records its trial placements in a journal, so that it can roll them back.
 """
 
 from __future__ import annotations
@@ -17,7 +17,7 @@ from reference.schedulers.kubernetes.nodeinfo import NodeInfo
 
 
 class Cache:
-    """Nodes, and the pods that have one: bound, or assumed while their binding is under way."""
+    """The nodes, and the bound and assumed pods."""
 
     def __init__(self) -> None:
         self.infos: dict[str, NodeInfo] = {}
@@ -29,7 +29,7 @@ class Cache:
         self.nodes_changed = False
 
     def put_node(self, node: Node) -> None:
-        """``node`` is new, or is now as given. Pods that ran on a node of that name count again."""
+        """Add or replace a node. Pods that are still on a node of that name count again."""
         info = NodeInfo(node)
         for name, where in self.node_of.items():
             if where == node.name:
@@ -38,12 +38,12 @@ class Cache:
         self.nodes_changed = True
 
     def remove_node(self, name: str) -> None:
-        """The node is gone; its pods stay scheduled until they are deleted, as upstream has it."""
+        """Remove a node. As upstream, its pods stay scheduled until they are deleted."""
         del self.infos[name]
         self.nodes_changed = True
 
     def add(self, pod: Pod, node: str) -> None:
-        """``pod`` has a node now."""
+        """Record ``pod`` as scheduled on ``node``."""
         self.pods[pod.name] = pod
         self.node_of[pod.name] = node
         if node in self.infos:
@@ -54,7 +54,7 @@ class Cache:
             self.changed_groups.add(pod.pod_group)
 
     def remove(self, name: str) -> str:
-        """The pod is deleted, or forgotten; the node that it had."""
+        """Remove a pod and return its node."""
         pod, node = self.pods.pop(name), self.node_of.pop(name)
         if node in self.infos:
             self.infos[node].remove(pod)
@@ -76,11 +76,10 @@ class Nominated:
 
 
 class Snapshot:
-    """Nodes in the order of their ranks, the scheduled pods of each group, who is nominated where, and whether pods
-    that a preemption asked to leave are still there (``leaving``).
+    """The nodes by rank, the scheduled pods by group, and the nominations.
 
-    ``changes`` lists ranks of nodes that changed, the oldest first, ``changes_dropped`` of them are not kept any more;
-    ``shape`` counts how often there were other nodes. Both are for the index.
+    ``leaving`` says that preempted pods are still terminating. The other fields serve the index: ``changes`` lists the
+    ranks of changed nodes without the oldest ``changes_dropped``, and ``shape`` counts changes of the node set.
     """
 
     MAX_CHANGES = 1 << 16
@@ -99,10 +98,10 @@ class Snapshot:
         self.changes_dropped = 0
         self._journal: list[tuple[bool, Pod, str]] = []
 
-    # ---- a cycle begins
+    # ---- start of a cycle
 
     def update(self, cache: Cache, leaving: bool = False) -> None:
-        """As the cache is now. A cycle must have taken back what it tried."""
+        """Catch up with the cache. The journal must be empty."""
         assert not self._journal, "a cycle left something behind"
         if cache.nodes_changed:
             self._take_nodes(cache)
@@ -120,8 +119,10 @@ class Snapshot:
             self.changes = []
 
     def nominate(self, nominated: Iterable[Nominated]) -> None:
-        """Who is nominated where. Upstream keeps that beside the snapshot, and Filter asks for what it is now: a
-        nomination that is given up while a cycle runs holds no room any more (K4)."""
+        """Set the nominations.
+
+        Upstream keeps them outside the snapshot, so one that is dropped during a cycle holds no room (K4).
+        """
         self.nominated, self.nominated_node = {}, {}
         for each in nominated:
             if not each.is_own:
@@ -154,19 +155,19 @@ class Snapshot:
         self.around.change(node, pod.spec.neighbours, count, pod.spec.is_terminating)
 
     def order_of(self, name: str) -> tuple[str, str]:
-        """Where names stand among each other when ties are broken."""
+        """Return the key that breaks ties between names."""
         if self.seed is None:
             return "", name
         return hashlib.sha256(f"{self.seed}:{name}".encode()).hexdigest(), name
 
-    # ---- what a cycle tries
+    # ---- trial placements
 
     def mark(self) -> int:
-        """A point to roll back to."""
+        """Return a position for ``rollback``."""
         return len(self._journal)
 
     def assume(self, pod: Pod, node: str) -> None:
-        """As if ``pod`` ran on ``node``."""
+        """Add ``pod`` to ``node`` until the next rollback."""
         self._put(pod, node)
         self._journal.append((True, pod, node))
 
@@ -177,12 +178,12 @@ class Snapshot:
                 self.assume(pod, node)
 
     def evict(self, pod: Pod, node: str) -> None:
-        """As if ``pod`` had left ``node``."""
+        """Remove ``pod`` from ``node`` until the next rollback."""
         self._drop(pod, node)
         self._journal.append((False, pod, node))
 
     def rollback(self, mark: int) -> None:
-        """All that was tried since ``mark`` is undone, the last first."""
+        """Undo all changes since ``mark``."""
         while len(self._journal) > mark:
             added, pod, node = self._journal.pop()
             if added:
@@ -206,14 +207,14 @@ class Snapshot:
         if pod.pod_group:
             del self.scheduled[pod.pod_group][pod.name]
 
-    # ---- questions
+    # ---- queries
 
     def scheduled_of(self, group: str) -> Mapping[str, str]:
-        """The nodes of the pods of ``group`` that have one."""
+        """Return the node of each scheduled pod of ``group``."""
         return self.scheduled.get(group, {})
 
     def state(self) -> tuple[object, ...]:
-        """All that a rollback has to bring back; equal for equal snapshots."""
+        """Return a comparable value of everything that a rollback must restore."""
         groups = tuple((g, tuple(sorted(pods.items()))) for g, pods in sorted(self.scheduled.items()) if pods)
         indexed = sorted((node.name, count) for node, count in self.around.selected(()))
         return tuple(info.state() for info in self.infos), groups, tuple(indexed)

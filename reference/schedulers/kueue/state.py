@@ -1,4 +1,4 @@
-"""Who holds which quota and which topology domains."""
+"""The quota and topology domains that each Workload holds."""
 
 from __future__ import annotations
 

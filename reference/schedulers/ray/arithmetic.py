@@ -1,12 +1,11 @@
-"""How amounts of resources are counted.
+"""The arithmetic of resource amounts.
 
-Ray's core counts in ten-thousandths, its autoscaler in doubles, which drift: of a node with 0.6 CPU, two requests of
-0.2 leave a little less than 0.2, and the third is refused. ``DOUBLES`` does as Ray does, bit for bit; ``EXACT``
-counts in whole ten-thousandths. On whole numbers, halves and quarters the two agree. Everything but reading and the
-score's value of a resource is written for both: it compares, adds and subtracts.
+Ray's core counts in ten-thousandths, but its autoscaler uses doubles. On a node with 0.6 CPU, two requests of 0.2 leave
+slightly less than 0.2, and a third is refused. ``DOUBLES`` matches Ray bit for bit, and ``EXACT`` counts whole
+ten-thousandths. They agree on integers, halves and quarters. Only parsing and scoring depend on the choice.
 """
 
-# float: Ray's autoscaler decides with doubles, and this says what it decides; EXACT has none before the score
+# float: Ray's autoscaler decides with doubles; EXACT uses floats only in scores
 
 from __future__ import annotations
 
@@ -15,25 +14,25 @@ from decimal import Decimal
 from typing import Final
 
 Amount = float
-"""A double, or, counted exactly, an int of ten-thousandths."""
+"""A double, or under ``EXACT`` an int of ten-thousandths."""
 
 
 @dataclass(frozen=True, slots=True)
 class Arithmetic:
-    """A way to count; ``unit`` is the amount that is one CPU, one GPU or one byte."""
+    """A representation of amounts. ``unit`` stands for one CPU, GPU or byte."""
 
     name: str
     unit: int
 
     def amount(self, value: int | Decimal) -> Amount | None:
-        """``value`` as it is counted here, None where it has a finer part than is counted."""
+        """Convert ``value``, or return None if it has too many decimals."""
         if self.unit == 1:
             return float(value)
         scaled = value * self.unit
         return int(scaled) if scaled == int(scaled) else None
 
     def shown(self, amount: Amount) -> float:
-        """The amount in its resource's own unit, for people and programs to read."""
+        """Convert an amount back to its resource's own unit."""
         return amount / self.unit
 
 

@@ -1,7 +1,7 @@
-"""One decision of the autoscaler as a `Cluster` and a `Placement`, so that the solver and the judge can work on it.
+"""Converts an autoscaler decision to a `Cluster` and a `Placement`, for the solver and the validator.
 
-A placement group is a gang, and every other request a gang of one. STRICT_PACK is one merged bundle, as in Ray;
-STRICT_SPREAD is a resource of its own, of which every node has one. Ray knows no prices: each launch costs 1.
+A placement group is a gang, and any other request is a gang of one. STRICT_PACK is one merged bundle, as in Ray.
+STRICT_SPREAD is a synthetic resource of which every node has one. Ray has no prices, so each launch costs 1.
 """
 
 from __future__ import annotations
@@ -25,7 +25,7 @@ from reference.schedulers.ray.request import IMPLICIT_PREFIX, Counted, ResourceR
 from reference.schedulers.ray.scheduler import merged_by_affinity, schedule
 
 APART: Final = "strict-spread:"
-"""How the name of a resource begins that only keeps the bundles of one group apart."""
+"""The prefix of the synthetic resources for STRICT_SPREAD."""
 MAX_REQUESTS: Final = 100_000
 _QUEUE: Final = "root.default"
 _NAMES: Final = {"CPU": (c.VCORE, 1000), "GPU": ("gpu", 1000), "memory": (c.MEMORY, 1)}
@@ -35,8 +35,11 @@ _INFEASIBLE: Final = "infeasible: Ray's packing finds no room, on existing nodes
 
 @dataclass(frozen=True, slots=True)
 class Decision:
-    """``question`` has the nodes that stay and the types that may be launched; it lacks ``max_num_nodes``.
-    ``placement`` is Ray's, for ``answered``: the question with the nodes that Ray launches."""
+    """Ray's decision in the cluster model.
+
+    ``question`` has the remaining nodes and the launchable types, but not ``max_num_nodes``. ``answered`` adds the
+    nodes that Ray launches, and ``placement`` is Ray's placement on it.
+    """
 
     reply: SchedulingReply
     question: c.Cluster
@@ -45,7 +48,7 @@ class Decision:
 
 
 def decide(request: SchedulingRequest) -> Decision:
-    """What Ray 2.60 decides. Raises InputError for more than ``MAX_REQUESTS`` single requests."""
+    """Return the decision of Ray 2.60. Raises InputError for more than ``MAX_REQUESTS`` single requests."""
     if (count := sum(n for _, n in request.requests)) > MAX_REQUESTS:
         raise InputError(f"{count:,} requests", f"at most {MAX_REQUESTS:,} for the solver", where="requests")
     reply = schedule(request)
@@ -95,7 +98,7 @@ def _demand(request: SchedulingRequest, reply: SchedulingReply) -> Iterator[_Gan
 
 
 def _placement(demand: Iterable[_Gang], spots: Mapping[ResourceRequest, deque[str]]) -> c.Placement:
-    """The reply does not say whose a bundle is; equal bundles are interchangeable, so they are dealt out."""
+    """Assign the placed bundles to gangs. The reply names no owners, but equal bundles are interchangeable."""
     cells = Counter[tuple[str, str, str]]()
     pending: dict[str, str] = {}
     for gang in demand:
@@ -109,7 +112,7 @@ def _placement(demand: Iterable[_Gang], spots: Mapping[ResourceRequest, deque[st
 
 
 def _question(request: SchedulingRequest, reply: SchedulingReply, demand: list[_Gang], units: _Units) -> c.Cluster:
-    # an idle node goes only because Ray put nothing on it: another placement may use it
+    # An idle node is terminated only because Ray put nothing on it, so another placement may use it.
     gone = {node.instance for node in reply.to_terminate if node.cause is not TerminationCause.IDLE}
     nodes = []
     for node in initial_nodes(request, Edition.CURRENT):
@@ -120,7 +123,7 @@ def _question(request: SchedulingRequest, reply: SchedulingReply, demand: list[_
             used = c.Resources({name: max(0, amount - free.amount(name)) for name, amount in whole.items()})
             kind = node.node_type if node.node_type in request.node_types else ""
             nodes.append(c.Node(node.instance, free + used, node.labels, occupied=used, node_type=kind))
-    # what min_workers and request_resources launch does not depend on the demand
+    # Launches for min_workers and request_resources do not depend on the demand.
     anyway = schedule(replace(request, requests=(), gangs=())).to_launch
     least = Counter(node.node_type for node in nodes) + (Counter(anyway) & Counter(reply.to_launch))
     types = tuple(
@@ -158,8 +161,11 @@ def _where(request: ResourceRequest) -> c.Constraints:
 
 
 class _Units:
-    """Ray's amounts as integers. A resource keeps the usual unit of `Resources` if all requests are whole in it; else
-    it is counted in ten-thousandths, as Ray's core does, under a name that says so."""
+    """Converts Ray's amounts to integers.
+
+    A resource keeps its usual unit if all requests are whole in it. Otherwise it is renamed and counted in
+    ten-thousandths, as in Ray's core.
+    """
 
     def __init__(self, request: SchedulingRequest, asks: list[ResourceRequest]) -> None:
         self._unit = request.arithmetic.unit
@@ -169,12 +175,12 @@ class _Units:
         self._fine = {name for name, amount in amounts if (self._exact(amount) * self._usual(name)[1]).denominator > 1}
 
     def ask(self, request: ResourceRequest) -> c.Resources:
-        """What one bundle takes."""
+        """Return the request of one bundle."""
         apart = {APART + request.anti_affinity: 1} if request.anti_affinity else {}
         return c.Resources(self._whole(dict(request.bundle)) | apart)
 
     def room(self, amounts: Mapping[str, Amount], labels: Mapping[str, str]) -> c.Resources:
-        """What a node with these labels offers."""
+        """Return the capacity of a node with these amounts and labels."""
         apart = {APART + label: int(labels.get(label) != "") for label in self._apart}
         return c.Resources(self._whole({**self._implicit, **amounts}) | apart)
 

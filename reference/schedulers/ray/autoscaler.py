@@ -1,6 +1,6 @@
-"""The autoscaler: reads the cloud and the GCS, runs a loop of the reconciler, and has subscribers carry it out.
+"""The autoscaler loop: read the cloud and the GCS, run the reconciler, and let subscribers act on its changes.
 
-Nothing reads a clock: ``loop`` is told the time. Ray loops every five seconds.
+The caller passes the time to ``loop``. Ray runs it every five seconds.
 """
 
 from __future__ import annotations
@@ -32,13 +32,12 @@ class Gcs(Drains, Protocol):
     """Ray's view of the cluster."""
 
     def cluster_state(self) -> ClusterState:
-        """Nodes, and what waits to run."""
+        """Return the nodes and the pending demand."""
 
 
 @dataclass(frozen=True, slots=True)
 class Loop:
-    """What one loop did: every change of an instance, in order. ``error`` says why it ended early; there is no reply
-    then."""
+    """The instance updates of one loop, in order. If it ended early, ``error`` says why and ``reply`` is None."""
 
     events: tuple[InstanceUpdateEvent, ...]
     reply: SchedulingReply | None
@@ -46,9 +45,9 @@ class Loop:
 
 
 class Autoscaler:
-    """The autoscaler of one cluster. ``installs`` puts Ray on instances, where the configuration asks for that.
+    """The autoscaler of one cluster. ``installs`` installs Ray on instances if the configuration asks for that.
 
-    ``stopper`` and ``installer`` are the subscribers whose errors the next loop reads.
+    The next loop reads the errors of the subscribers ``stopper`` and ``installer``.
     """
 
     def __init__(
@@ -67,16 +66,15 @@ class Autoscaler:
 
     @property
     def instances(self) -> tuple[ManagedInstance, ...]:
-        """All instances that there have been."""
+        """All instances, including terminated ones."""
         return self.manager.instances
 
     def notify(self, events: Sequence[InstanceUpdateEvent], now_ms: int) -> None:
-        """Keeps what happens, for the answer of ``loop``."""
+        """Collect the events for the result of ``loop``."""
         self._events += events
 
     def loop(self, config: AutoscalingConfig, now_ms: int) -> Loop:
-        """One loop. Whatever goes wrong ends it, and the next one starts anew; but errors that subscribers and the
-        cloud had reported are lost with it."""
+        """Run one loop. An error ends it early, and loses the errors that subscribers and the cloud had reported."""
         self._events = []
         stop_errors, self.stopper.errors = tuple(self.stopper.errors), []
         install_errors, self.installer.errors = tuple(self.installer.errors), []

@@ -1,13 +1,12 @@
-"""The index behind "the best node": what was found out about a node is kept until it may have changed.
+"""An incremental index of the best node.
 
-The rule is Ray's: try every node with all requests that are left, take the one of the highest score, of several the
-first in the list; again. Two observations make it fast and change nothing:
+Ray tries every node with all remaining requests, takes the first with the highest score, and repeats. Two facts give
+the same result faster:
 
-- Nodes that are alike take the same, so one try speaks for all of them.
-- Requests only get fewer. A node would still take what it took, as long as no fewer than that are left of each.
+- Identical nodes take the same requests, so only one is tried.
+- Requests only decrease. A node's result holds while enough of each request that it took remains.
 
-So each group of nodes alike is tried once, ranked in a heap, and tried again only when something that it took has
-become too few.
+Each group of identical nodes is therefore ranked in a heap, and retried only when a request that it took runs short.
 """
 
 from __future__ import annotations
@@ -21,7 +20,7 @@ from reference.schedulers.ray.node import Fill, Need, Rules, SchedulingNode, Sou
 from reference.schedulers.ray.request import InstanceStatus
 
 Ties = Callable[[str], tuple[float, ...]]
-"""What tells nodes of one score apart, by node type: larger is better."""
+"""The tie-breakers of a node type. Larger is better."""
 
 
 class Demand:
@@ -33,21 +32,23 @@ class Demand:
         self.waiting = [index for index, count in enumerate(counts) if count]
 
     def take(self, took: Sequence[tuple[int, int]]) -> None:
-        """These are placed."""
+        """Subtract placed requests."""
         for index, count in took:
             self.remaining[index] -= count
             if not self.remaining[index]:
                 self.waiting.remove(index)
 
     def fits_somewhere_in(self, node: SchedulingNode, source: Source) -> bool:
-        """Whether the node has the resources for any request, labels aside."""
+        """Return whether the node has the resources for any request, ignoring labels."""
         return any(self.needs[index].fits(node.available[source]) for index in self.waiting)
 
 
 @dataclass(slots=True, eq=False)
 class _Group:
-    """Nodes alike, by number. ``fill`` is what the first would take, None where that is not known (any more),
-    ``tried`` the node that it was found with, ``filled`` that node with it."""
+    """Identical nodes, with their numbers.
+
+    ``fill`` is what the first would take, or None if unknown. It was computed on ``tried``, and gives ``filled``.
+    """
 
     nodes: deque[tuple[int, SchedulingNode]] = field(default_factory=deque)
     fill: Fill | None = None
@@ -58,7 +59,7 @@ class _Group:
 
 
 class Candidates:
-    """Nodes that wait to be chosen, in the order of ``add``, for the requests of ``demand`` that are left."""
+    """The candidate nodes for the remaining ``demand``, in the order of ``add``."""
 
     def __init__(self, demand: Demand, source: Source, *, rules: Rules, alike_once: bool, ties: Ties) -> None:
         self._demand, self._source, self._ties = demand, source, ties
@@ -71,7 +72,7 @@ class Candidates:
         self._number = self._versions = 0
 
     def add(self, node: SchedulingNode) -> None:
-        """One more, at the end of the list; numbers count from 1."""
+        """Append a node. Nodes are numbered from 1."""
         self._number += 1
         key = self._key(node)
         group = self._groups.get(key)
@@ -84,8 +85,7 @@ class Candidates:
             self._rank(group)
 
     def take_best(self) -> tuple[int, SchedulingNode] | None:
-        """The best node, filled, and its number; it is no candidate any more, and what it took is taken off the
-        demand."""
+        """Remove the best node, subtract what it takes from the demand, and return its number and its filled state."""
         while self._ranked:
             _, number, version, group = heappop(self._ranked)
             if version != group.version or group.fill is None:
@@ -107,7 +107,7 @@ class Candidates:
         if self._alike_once and node.instance_status is not InstanceStatus.RAY_RUNNING:
             return node.looks[self._source]
         labels = self._labels.union(*(request.labels for request, _ in node.scheduled[self._source]))
-        # Other labels decide nothing, and a node has some of its own, its name say.
+        # Ignore other labels: they decide nothing, and some are unique to a node.
         told = frozenset((label, node.labels.get(label)) for label in labels)
         return told, node.holds[self._source]
 
@@ -115,7 +115,7 @@ class Candidates:
         return bool(node.twin) and not self._alike_once
 
     def _rank(self, group: _Group) -> None:
-        """Gives the group its place by its first node, trying it where what that would take is not known."""
+        """Rank the group by its first node, recomputing its fill if necessary."""
         self._versions += 1
         group.version = self._versions
         if not group.nodes or group.is_out:
@@ -124,13 +124,13 @@ class Candidates:
         if group.tried is not None and group.tried.scheduled[self._source] != node.scheduled[self._source]:
             group.fill = None
         if group in self._twins:
-            group.fill = None  # what is tried on these depends on how many are left, and on more than is taken
+            group.fill = None  # their fill also depends on how many twins and requests remain
         if group.fill is not None and any(self._demand.remaining[i] < count for i, count in group.fill.took):
             group.fill = None
         if group.fill is None:
             group.tried, group.filled = node, None
             group.fill = self._try(node, len(group.nodes))
-            if group.fill is None:  # nor later, as requests only get fewer
+            if group.fill is None:  # final, because requests only decrease
                 group.is_out = True
                 return
         rank = (*group.fill.score, *self._ties(node.node_type))
@@ -139,7 +139,7 @@ class Candidates:
             heappush(self._watched[index], (-count, number, group.version, group))
 
     def _try_again_where_too_few(self, took: Sequence[tuple[int, int]]) -> None:
-        """Groups that would take more of something than is left of it."""
+        """Rank again the groups whose fill needs more of a request than remains."""
         for index, _ in took:
             watched, left = self._watched[index], self._demand.remaining[index]
             while watched and -watched[0][0] > left:
@@ -150,8 +150,8 @@ class Candidates:
     def _try(self, node: SchedulingNode, places: int) -> Fill | None:
         if not self._is_one_of_twins(node):
             return self._try_once(node)
-        # Each place of the twins is tried on the one object, so on what the places before took too; and the one that
-        # is chosen leaves with all of that, though only what it took itself counts as placed.
+        # Twins are one object in Ray, so each try adds to the earlier ones. The chosen twin keeps all of that, although
+        # only its own requests count as placed.
         best: Fill | None = None
         last: Fill | None = None
         for _ in range(places):

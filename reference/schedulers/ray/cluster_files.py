@@ -1,17 +1,16 @@
-"""Node types from the files that describe a Ray cluster: KubeRay's RayCluster (ray.io/v1) and the launcher's YAML.
+"""Reads node types from KubeRay's RayCluster (ray.io/v1) and from the cluster launcher's YAML.
 
-``load_files`` takes one of them and, if there is one, the JSON of ``read`` without ``node_types``: what is to run.
-Where that lists no ``instances``, the head runs, and of a RayCluster's worker groups as many nodes as its ``replicas``
-say, all of them idle. What is taken, and what is assumed where a field is absent:
+``load_files`` combines one of these with an optional JSON request (``read``) that has no ``node_types``. If that lists
+no ``instances``, the head and each worker group's ``replicas`` are running and idle. The defaults:
 
-- RayCluster: ``minReplicas`` and ``maxReplicas`` times ``numOfHosts``; the sum of the maxima bounds all workers; idle
-  after 60 s. A group's resources are its ``resources``, else ``rayStartParams``, else the first container's limits (or
-  requests), cores rounded up. Of several kinds of GPU Ray takes the first above 0, limits before requests, in the
-  order in which the API server gives them: by name.
-- cluster YAML: ``max_workers`` is 2 in all, and for each type what it is in all; idle after 5 minutes.
+- RayCluster: the bounds are ``minReplicas`` and ``maxReplicas`` times ``numOfHosts``, and the maxima add up to the
+  cluster's. The idle timeout is 60 s. A group's resources are its ``resources``, else ``rayStartParams``, else the
+  first container's limits or requests, with cores rounded up. Of several GPU resources Ray takes the first positive
+  one: limits before requests, then by name, as the API server returns them.
+- Cluster YAML: ``max_workers`` is 2, and is also each type's default. The idle timeout is 5 minutes.
 """
 
-# float: Ray takes time outs as doubles; none of them decides capacity
+# float: Ray's timeouts are doubles, and decide no capacity
 
 from __future__ import annotations
 
@@ -37,7 +36,7 @@ from reference.schedulers.ray.request import Instance, NodeKind, NodeTypeConfig
 from reference.schedulers.ray.status_text import is_status, read_status
 
 HEAD: Final = "headgroup"
-"""How KubeRay names the type of the head."""
+"""KubeRay's name for the head's node type."""
 _MOST: Final = 1_000_000
 _FINEST: Final = 10_000
 _WORKERS: Final = 2
@@ -57,7 +56,7 @@ _EXPECTED: Final = "a RayCluster (kind), a cluster YAML (available_node_types) o
 
 @dataclass(frozen=True, slots=True)
 class RayNodes:
-    """What a cluster file says: node types in its order, and the nodes that are there."""
+    """The node types of a cluster file in file order, and its initial nodes."""
 
     node_types: dict[str, NodeTypeConfig]
     max_num_nodes: int
@@ -68,7 +67,7 @@ class RayNodes:
 
 @dataclass(slots=True)
 class RayFiles:
-    """The documents of some files: at most one cluster, at most one request."""
+    """The documents of the input: at most one cluster and one request."""
 
     cluster: RayNodes | None = None
     request: Field | None = None
@@ -78,7 +77,7 @@ class RayFiles:
 
     @property
     def warnings(self) -> tuple[InputWarning, ...]:
-        """What was not looked at or assumed."""
+        """The fields that were ignored, and the assumptions made."""
         return self.notices.result()
 
     @property
@@ -88,8 +87,7 @@ class RayFiles:
 
 
 def read_files(paths: Sequence[Path | str], arithmetic: Arithmetic = DOUBLES) -> RayFiles:
-    """Sorts the documents of ``paths``, files and directories. Raises ManifestError for what is neither a cluster nor a
-    request, and for a second of either."""
+    """Classify the documents in ``paths``. Raises ManifestError for a second cluster or request, or a bad one."""
     found = RayFiles()
     statuses = []
     for path, _ in find_files(paths):
@@ -206,7 +204,7 @@ class _Reader:
                 found[name] = self._quantity(stated)
         custom = params.get("resources") if params else None
         if custom is not None:
-            # a JSON object, often in quotes once more, for the shell
+            # A JSON object, often quoted a second time for the shell.
             text = custom.string("resources as JSON text")
             inner = embedded_json(custom)
             if isinstance(inner.value, str):
@@ -220,7 +218,7 @@ class _Reader:
         return {name: amount for name, amount in found.items() if amount}
 
     def _container(self, group: Field) -> dict[str, Amount]:
-        """What the first container may use."""
+        """Return the resources of the first container."""
         template = group.need("template", "a pod template")
         containers = template.need("spec", "the pods' spec").need("containers", "a list of containers")
         listed = containers.elements()

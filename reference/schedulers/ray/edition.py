@@ -1,4 +1,4 @@
-"""Which release of Ray is restated."""
+"""The supported Ray releases and their differences."""
 
 from __future__ import annotations
 
@@ -8,49 +8,47 @@ from reference.schedulers.ray.request import InstanceStatus
 
 
 class Edition(Enum):
-    """A release. 2.48 has no label selectors, no priorities, no availabilities and no time out of nodes that wait for
-    Ray and are not needed: it reads past them."""
+    """A Ray release. 2.48 ignores label selectors, priorities, availabilities and the idle timeout of pending nodes."""
 
     CURRENT = "2.60"
     SEED = "2.48"
 
     @property
     def has_labels(self) -> bool:
-        """Label selectors bind, static labels of nodes are known, and how well they match leads the score."""
+        """Label selectors and static node labels apply, and the label match leads the score."""
         return self is Edition.CURRENT
 
     @property
     def breaks_ties(self) -> bool:
-        """Nodes of one score are told apart by availability and priority of their type."""
+        """The availability and priority of a node's type break ties."""
         return self is Edition.CURRENT
 
     @property
     def sets_exhausted_aside(self) -> bool:
-        """Running nodes with room for no request are left out beforehand, and end up last in the list of nodes."""
+        """Running nodes with room for no request are skipped, and move to the end of the list."""
         return self is Edition.CURRENT
 
     @property
     def tries_alike_once(self) -> bool:
-        """Of nodes that do not run Ray yet and look alike, only the first is tried.
+        """Only the first of several identical pending nodes is tried.
 
-        Without this, nodes launched together for a minimum are one object under several places of the list, and each
-        place is tried on what the tries before it have left: see ``candidates.py``.
+        Otherwise nodes launched together for a minimum share one object, and each try changes it (``candidates.py``).
         """
         return self is Edition.CURRENT
 
     @property
     def idle_in_order(self) -> bool:
-        """Idle nodes are visited in the order of termination; before, in the order of the list."""
+        """Idle nodes are visited in termination order. 2.48 uses list order."""
         return self is Edition.CURRENT
 
     @property
     def times_pending_out(self) -> bool:
-        """Nodes that do not run Ray yet, and that nothing needs, are idle too, with a time out of their own."""
+        """Unneeded pending nodes count as idle, with a separate timeout."""
         return self is Edition.CURRENT
 
     @property
     def counts_launch_errors(self) -> bool:
-        """An error fails as many launches as it counts; before, all of its type and request."""
+        """An error fails only ``count`` launches. In 2.48 it fails all of its type and request."""
         return self is Edition.CURRENT
 
     @property
@@ -60,12 +58,12 @@ class Edition(Enum):
 
     @property
     def passes_over_lost_nodes(self) -> bool:
-        """An instance that runs a Ray node unknown to the GCS is left out of a decision; before, it ended the loop."""
+        """A running instance that the GCS does not know is skipped. In 2.48 it ends the loop."""
         return self is Edition.CURRENT
 
     @property
     def marks_allocation_timeouts(self) -> bool:
-        """Where Ray does not start, the instance becomes ALLOCATION_TIMEOUT, and its type less available."""
+        """An instance on which Ray does not start becomes ALLOCATION_TIMEOUT, and its type less available."""
         return self is Edition.CURRENT
 
     @property
@@ -75,21 +73,21 @@ class Edition(Enum):
 
     @property
     def spares_restarted(self) -> bool:
-        """Where Ray was restarted on a cloud instance, the old record ends without the cloud instance."""
+        """After Ray restarts on a cloud instance, the old record ends without terminating that instance."""
         return self is Edition.CURRENT
 
     @property
     def grows_from_one(self) -> bool:
-        """The upscaling speed counts from one running node where there is none."""
+        """The upscaling speed assumes at least one running node."""
         return self is Edition.CURRENT
 
     @property
     def cancels(self) -> frozenset[InstanceStatus]:
-        """States of which an instance that is not wanted any more simply ends."""
+        """The states from which an unwanted instance goes straight to TERMINATED."""
         return frozenset({InstanceStatus.QUEUED}) if self is Edition.CURRENT else frozenset()
 
     @property
     def terminates_at_once(self) -> frozenset[InstanceStatus]:
-        """States of which an instance that is not wanted any more is terminated, as there is no Ray to drain."""
+        """The states from which an unwanted instance is terminated without a drain."""
         allocated = frozenset({InstanceStatus.ALLOCATED})
         return allocated | {InstanceStatus.RAY_INSTALLING} if self is Edition.CURRENT else allocated

@@ -1,7 +1,6 @@
-"""A cloud and a GCS that do what they are told, faults included: for tests, scenarios and simulations.
+"""A fake cloud and GCS with fault injection, for tests, scenarios and simulations.
 
-Orders are only noted. Whoever plays the world carries them out, late, in another order, or not at all; ``carry_out``
-does it as a good world would.
+Requests are only recorded. The caller may apply them late, out of order or never. ``carry_out`` applies them all.
 """
 
 from __future__ import annotations
@@ -17,8 +16,11 @@ from reference.schedulers.ray.instance_manager.provider import CloudError, Cloud
 
 
 class FakeCloud:
-    """A cloud. ``instances`` and ``errors`` are what the next loop finds; ``launches`` (request, type, count) and
-    ``terminations`` are what was asked, oldest first. ``is_down``: every call fails."""
+    """A fake ``CloudProvider``.
+
+    The next loop reads ``instances`` and ``errors``. ``launches`` (request, type, count) and ``terminations`` record
+    the requests in order. Every call fails while ``is_down``.
+    """
 
     def __init__(self) -> None:
         self.instances: dict[str, CloudInstance] = {}
@@ -29,22 +31,18 @@ class FakeCloud:
         self._made = 0
 
     def non_terminated(self) -> Mapping[str, CloudInstance]:
-        """As ``CloudProvider``."""
         self._check()
         return dict(self.instances)
 
     def launch(self, shape: Mapping[str, int], request: str) -> None:
-        """As ``CloudProvider``."""
         self._check()
         self.launches += [(request, node_type, count) for node_type, count in shape.items()]
 
     def terminate(self, instances: Sequence[str]) -> None:
-        """As ``CloudProvider``."""
         self._check()
         self.terminations += instances
 
     def poll_errors(self) -> Sequence[CloudError]:
-        """As ``CloudProvider``."""
         self._check()
         errors, self.errors = self.errors, []
         return errors
@@ -54,7 +52,7 @@ class FakeCloud:
             raise CloudUnavailableError("the cloud does not answer")
 
     def start(self, node_type: str) -> CloudInstance:
-        """One more instance, that has booted, under a new name: c1, c2 and so on."""
+        """Start an instance with a new name: c1, c2 and so on."""
         self._made += 1
         while (name := f"c{self._made}") in self.instances:
             self._made += 1
@@ -63,8 +61,7 @@ class FakeCloud:
 
 
 class FakeGcs:
-    """A GCS. ``nodes`` is what it reports, ``cluster`` what waits to run; nodes in ``refuses`` do not drain when asked.
-    ``drained`` is who was asked, and whether as idle."""
+    """A fake ``Gcs``. Nodes in ``refuses`` reject drains, and ``drained`` records (node, only if idle) for each."""
 
     def __init__(self) -> None:
         self.nodes: dict[str, RayNode] = {}
@@ -73,33 +70,28 @@ class FakeGcs:
         self.drained: list[tuple[str, bool]] = []
 
     def cluster_state(self) -> ClusterState:
-        """As ``Gcs``."""
         return replace(self.cluster, nodes=tuple(self.nodes.values()))
 
     def drain(self, node_id: str, only_if_idle: bool) -> bool:
-        """As ``Gcs``."""
         self.drained.append((node_id, only_if_idle))
         return node_id in self.nodes and node_id not in self.refuses
 
 
 class FakeInstaller:
-    """Installs Ray. ``fails`` says how many attempts on a cloud instance fail from now on, ``attempts`` how many there
-    were."""
+    """A fake ``Installs``. By cloud instance, ``fails`` counts the failures to come and ``attempts`` past calls."""
 
     def __init__(self) -> None:
         self.fails: Counter[str] = Counter()
         self.attempts: Counter[str] = Counter()
 
     def install(self, instance: ManagedInstance) -> bool:
-        """As ``Installs``."""
         self.attempts[instance.cloud_instance] += 1
         self.fails[instance.cloud_instance] -= 1
         return self.fails[instance.cloud_instance] < 0
 
 
 def carry_out(cloud: FakeCloud, gcs: FakeGcs, resources: Mapping[str, Mapping[str, Amount]]) -> None:
-    """Does all that was asked: what drains is dead, what is to go is gone, what was launched runs Ray, with the
-    ``resources`` of its type, all of them free and idle for no time."""
+    """Apply all recorded drains, terminations and launches. A new node has the ``resources`` of its type, all free."""
     for name, _ in gcs.drained:
         if name in gcs.nodes and name not in gcs.refuses:
             gcs.nodes[name] = replace(gcs.nodes[name], status=RayNodeStatus.DEAD)

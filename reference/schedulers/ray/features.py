@@ -1,7 +1,6 @@
-"""What a problem is made of, feature by feature, and the same problem without it: so that random problems can be held
-to using every feature.
+"""Removes single features from a problem, to check that random problems exercise each of them.
 
-A feature counts where the answer is another one without it. ``make features-ray`` prints how often that is.
+A feature decides a problem if the answer changes without it. ``make features-ray`` prints how often each does.
 """
 
 from __future__ import annotations
@@ -19,11 +18,11 @@ from reference.schedulers.ray.scheduler import schedule
 
 Json = dict[str, Any]
 Without = Callable[[Json], None]
-"""Takes a feature out of a problem, in place."""
+"""Removes a feature from a problem, in place."""
 
 
 def without(problem: Json, feature: str) -> Json:
-    """A copy of the problem that lacks a feature."""
+    """Return a copy of the problem without ``feature``."""
     changed = copy.deepcopy(problem)
     FEATURES[feature](changed)
     return changed
@@ -38,7 +37,7 @@ def _drop(*keys: str) -> Without:
 
 
 def _of_types(**values: Any) -> Without:
-    """Sets these of every node type; None drops them."""
+    """Set these keys of every node type. None removes a key."""
 
     def take(problem: Json) -> None:
         for each in problem["node_types"].values():
@@ -64,7 +63,7 @@ def _put(each: Json, values: Mapping[str, Any]) -> None:
 
 
 def _strategy(name: str, plain: str) -> Without:
-    """Placement groups that insist only wish."""
+    """Replace a strict strategy with its soft form."""
 
     def take(problem: Json) -> None:
         for gang in problem.get("gangs", []):
@@ -92,7 +91,7 @@ def _idle_timeouts(problem: Json) -> None:
 
 
 def _waiting(problem: Json) -> None:
-    """Instances that do not run Ray yet."""
+    """Remove the instances that do not run Ray."""
     problem["instances"] = [i for i in problem.get("instances", []) if i.get("status", "RAY_RUNNING") == "RAY_RUNNING"]
 
 
@@ -102,7 +101,7 @@ def _implicit(problem: Json) -> None:
 
 
 def _config_check(problem: Json) -> None:
-    """Where a running node's type is gone, Ray cannot do without the check: its hash only."""
+    """Remove the hashes, and disable the check unless Ray needs it for a running node of an unknown type."""
     running = [i for i in problem.get("instances", []) if i.get("status", "RAY_RUNNING") == "RAY_RUNNING"]
     if all(each["type"] in problem["node_types"] for each in running):
         problem["disable_launch_config_check"] = True
@@ -139,7 +138,7 @@ FEATURES: Final[Mapping[str, Without]] = MappingProxyType(
 
 
 def deciding(problem: Json, among: Iterable[str] = FEATURES) -> list[str]:
-    """The features, ``among`` these, without which the decision of 2.60 is another one."""
+    """Return the features in ``among`` whose removal changes the decision of 2.60."""
     decided = _decision(problem)
     changed = ((name, without(problem, name)) for name in among)
     return [name for name, other in changed if other != problem and _decision(other) != decided]

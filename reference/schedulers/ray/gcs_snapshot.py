@@ -1,7 +1,7 @@
-"""Nodes and demand of a running Ray: the GCS's ClusterResourceState (autoscaler.proto) in protobuf's JSON.
+"""Reads the nodes and demand of a running Ray from the GCS's ClusterResourceState (autoscaler.proto) as JSON.
 
-Fields may have their own names or protobuf's camel case. What is at its default is absent, and numbers of 64 bits are
-text. The GCS does not know instances on which Ray has not started, so launches that are under way are not in it.
+Field names may be in snake or camel case. Default values are absent, and 64-bit integers are strings. The GCS does not
+know instances on which Ray has not started, so launches in progress are missing.
 """
 
 from __future__ import annotations
@@ -41,12 +41,12 @@ _MOST: Final = 1_000_000
 
 
 def is_snapshot(root: Field) -> bool:
-    """Whether the document is one."""
+    """Return whether the document is a ClusterResourceState."""
     return any(_get(root, part) is not None for part in _PARTS)
 
 
 def read_snapshot(root: Field, configured: SchedulingRequest, bundle: ReadBundle) -> SchedulingRequest:
-    """``configured`` with the nodes that are up and the demand of the snapshot. Raises ManifestError."""
+    """Return ``configured`` with the snapshot's live nodes and demand. Raises ManifestError."""
     nodes, requests, gangs, constraints = (_list(root, part) for part in _PARTS)
     return replace(
         configured,
@@ -90,7 +90,7 @@ def _counted(field: Field, bundle: ReadBundle) -> Counted:
 
 
 def _gang(field: Field, bundle: ReadBundle) -> GangResourceRequest:
-    """Of several bundle selectors Ray's scheduler looks at the first."""
+    """Ray's scheduler uses only the first bundle selector."""
     details = field.need("details", "the group's id and strategy")
     name, _, strategy = details.string().partition("|")[0].rpartition(":")
     if strategy not in {each.value for each in Strategy}:

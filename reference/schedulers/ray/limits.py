@@ -1,6 +1,6 @@
-"""What comes before and after the packing: nodes of old types, minima and maxima, idle nodes."""
+"""The steps before and after packing: outdated nodes, minima, maxima and idle nodes."""
 
-# float: idle time outs are seconds, and decide no capacity
+# float: idle timeouts are seconds, and decide no capacity
 
 from __future__ import annotations
 
@@ -16,10 +16,10 @@ Nodes = list[SchedulingNode]
 
 
 def initial_nodes(request: SchedulingRequest, edition: Edition) -> Nodes:
-    """The nodes of the instances on which Ray runs or may come to run.
+    """Return a node for each instance that runs Ray or still may.
 
-    A running one has what it reports. Any other, one that drains included, is taken for an empty node of its type;
-    where that type is gone, it is terminated, or passed over where launch configurations are not checked.
+    A running node has its reported resources. Any other, even a draining one, counts as an empty node of its type. If
+    that type is gone the node is terminated, or skipped if launch configurations are not checked.
     """
     nodes = []
     for instance in request.instances:
@@ -57,7 +57,7 @@ def _of(node: SchedulingNode, instance: Instance) -> SchedulingNode:
 
 
 def terminate_outdated(nodes: Nodes, request: SchedulingRequest) -> Nodes:
-    """Terminates nodes whose type is gone or was launched from another configuration, the head excepted."""
+    """Terminate the workers whose type is gone or whose launch configuration has changed."""
     if request.disable_launch_config_check:
         return nodes
     return [
@@ -74,7 +74,7 @@ def _is_outdated(node: SchedulingNode, request: SchedulingRequest) -> bool:
 
 
 def launch_minimum(nodes: Nodes, request: SchedulingRequest) -> Nodes:
-    """Launches what types lack of their minimum; the new nodes come first, those of one type as twins."""
+    """Launch nodes up to each type's minimum. They come first in the list, and those of one type are twins."""
     shape = count_by_type(nodes)
     new: Nodes = []
     for twin, config in enumerate(request.node_types.values(), 1):
@@ -85,12 +85,12 @@ def launch_minimum(nodes: Nodes, request: SchedulingRequest) -> Nodes:
 
 
 def count_by_type(nodes: Nodes) -> Counter[str]:
-    """How many nodes of each type stay or come."""
+    """Count by type the nodes that are not being terminated."""
     return Counter(node.node_type for node in nodes if node.status is not NodeStatus.TO_TERMINATE)
 
 
 def terminate_beyond_type_maximum(nodes: Nodes, request: SchedulingRequest) -> Nodes:
-    """Terminates what types have beyond their maximum, and puts the nodes in order of their types."""
+    """Terminate the nodes beyond each type's maximum, and group the list by type."""
     gone = [node for node in nodes if node.status is NodeStatus.TO_TERMINATE]
     by_type: dict[str, Nodes] = {}
     for node in nodes:
@@ -106,7 +106,7 @@ def terminate_beyond_type_maximum(nodes: Nodes, request: SchedulingRequest) -> N
 
 
 def terminate_beyond_maximum(nodes: Nodes, request: SchedulingRequest) -> Nodes:
-    """Terminates what the cluster has beyond ``max_num_nodes``; a maximum of 0 only keeps from launching."""
+    """Terminate the nodes beyond ``max_num_nodes``. A maximum of 0 only prevents launches."""
     gone = [node for node in nodes if node.status is NodeStatus.TO_TERMINATE]
     others = [node for node in nodes if node.status is not NodeStatus.TO_TERMINATE]
     extra = len(others) - request.max_num_nodes if request.max_num_nodes else 0
@@ -117,11 +117,10 @@ def terminate_beyond_maximum(nodes: Nodes, request: SchedulingRequest) -> Nodes:
 
 
 def _select(nodes: Nodes, extra: int, cause: TerminationCause) -> tuple[Nodes, Nodes]:
-    """Terminates ``extra`` nodes in the order of termination. Gives those, and the rest, the head last, which is
-    spared; of two, as after a restart of the head, the one that would go first.
+    """Return the first ``extra`` nodes in termination order as terminated, and the rest with the head last.
 
-    Where one of twins goes, all are marked: with a global maximum below the minima, Ray terminates, of the nodes that
-    it meant to launch, also those for which there is room.
+    Of two heads, as after a restart, the first in that order is spared. Terminating one twin marks them all, so with a
+    global maximum below the minima, Ray also drops planned nodes that would fit.
     """
     if extra <= 0:
         return [], nodes
@@ -135,8 +134,7 @@ def _select(nodes: Nodes, extra: int, cause: TerminationCause) -> tuple[Nodes, N
 
 
 def terminate_idle(nodes: Nodes, request: SchedulingRequest, edition: Edition) -> Nodes:
-    """Terminates nodes that are idle for longer than their time out, that nothing was scheduled on, and that their
-    type's minimum does not need. Their places in the list stay."""
+    """Terminate the nodes whose idle timeout has passed, unless a request or a minimum needs them."""
     shape = count_by_type(nodes)
     order: Sequence[int] = range(len(nodes))
     if edition.idle_in_order:
@@ -156,8 +154,7 @@ def terminate_idle(nodes: Nodes, request: SchedulingRequest, edition: Edition) -
 
 
 def _is_idle(node: SchedulingNode, request: SchedulingRequest, edition: Edition) -> bool:
-    """Whether it is idle for too long. Nobody reports how long a node before Ray has been idle: not at all, unless
-    ``PendingIdle`` knows better."""
+    """Return whether the idle timeout has passed. A pending node has an idle time only through ``PendingIdle``."""
     config = request.node_types.get(node.node_type)
     timeout = request.idle_timeout_s
     if config is not None and config.idle_timeout_s is not None:

@@ -1,9 +1,9 @@
-"""A node as the scheduler sees it, and the one rule of packing: go through the requests in order, take what fits.
+"""The scheduler's view of a node, and the packing rule: go through the requests in order and take what fits.
 
-Nodes are values: filling one gives another, so a gang that does not fit is forgotten by forgetting its nodes.
+Nodes are immutable, so a gang that does not fit is rolled back by discarding its nodes.
 """
 
-# float: scores are doubles, added up by resource name, where Ray takes the order of its maps; they break ties only
+# float: scores only order nodes; they are summed by resource name, while Ray uses its map order
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ from reference.schedulers.ray.request import (
 
 
 class NodeStatus(Enum):
-    """What the decision does with a node; ``SCHEDULABLE`` is there and stays."""
+    """The decision for a node. ``SCHEDULABLE`` is an existing node that stays."""
 
     TO_LAUNCH = "TO_LAUNCH"
     SCHEDULABLE = "SCHEDULABLE"
@@ -42,7 +42,7 @@ class TerminationCause(Enum):
 
 
 class Source(IntEnum):
-    """Whose requests: waiting work takes what is available, ``request_resources`` is held against whole nodes."""
+    """The source of requests. Pending demand uses available resources, and ``request_resources`` total ones."""
 
     PENDING_DEMAND = 0
     CLUSTER_RESOURCE_CONSTRAINT = 1
@@ -50,10 +50,10 @@ class Source(IntEnum):
 
 @dataclass(frozen=True)
 class SchedulingNode:
-    """A node. ``available`` and ``scheduled`` are by ``Source``; ``total`` is sorted by name.
+    """A node. ``available`` and ``scheduled`` are indexed by ``Source``, and ``total`` is sorted by name.
 
-    ``twin`` is 0, or what the nodes share that were launched together for the minimum of their type: Ray keeps one
-    object for all of them, so that whatever is changed on it in place is changed for each.
+    Nodes launched together for a type's minimum share a non-zero ``twin``. Ray keeps one object for them, so a change
+    to one affects all.
     """
 
     node_type: str
@@ -74,7 +74,7 @@ class SchedulingNode:
 
     @staticmethod
     def from_config(config: NodeTypeConfig, status: NodeStatus = NodeStatus.TO_LAUNCH, twin: int = 0) -> SchedulingNode:
-        """A node of the type that does not run Ray yet."""
+        """Return a node of this type that does not run Ray yet."""
         return SchedulingNode(
             config.name,
             status,
@@ -86,17 +86,17 @@ class SchedulingNode:
         )
 
     def terminated(self, cause: TerminationCause) -> SchedulingNode:
-        """This node, to be terminated."""
+        """Return this node marked for termination."""
         return replace(self, status=NodeStatus.TO_TERMINATE, cause=cause)
 
     @property
     def is_head(self) -> bool:
-        """Whether it is a head, which nothing but a maximum terminates, and that only where there is another."""
+        """Whether it is a head. Only a maximum terminates a head, and only if there is another."""
         return self.kind is NodeKind.HEAD
 
     @cached_property
     def termination_order(self) -> tuple[bool, int, float]:
-        """The smallest goes first: before Ray runs, then the longest idle, then the least used."""
+        """The sort key for termination: pending nodes first, then the longest idle, then the least used."""
         free = self.available[Source.PENDING_DEMAND]
         used = [(total - free.get(name, 0)) / total for name, total in self.total.items() if total > 0]
         return self.runs_ray, -self.idle_ms, sum(used) / len(used) if used else 0
@@ -107,13 +107,13 @@ class SchedulingNode:
 
     @cached_property
     def looks(self) -> tuple[tuple[object, ...], tuple[object, ...]]:
-        """By source, what nodes have in common that Ray takes for alike before it runs on them."""
+        """By source, the key with which Ray deduplicates pending nodes."""
         demand, constraint = (frozenset(free.items()) for free in self.available)
         return (self._fixed, demand), (self._fixed, constraint)
 
     @cached_property
     def holds(self) -> tuple[tuple[object, ...], tuple[object, ...]]:
-        """By source, all but labels that decides what a node would take and how that would score."""
+        """By source, everything but the labels that affects the node's fill and score."""
         total = frozenset(self.total.items())
         demand, constraint = (frozenset(free.items()) for free in self.available)
         return (
@@ -124,29 +124,30 @@ class SchedulingNode:
 
 @dataclass(frozen=True, slots=True)
 class Need:
-    """What a request takes of a node: name, amount, and what a node has that does not speak of it."""
+    """A request as (resource, amount, the amount of a node that does not list the resource)."""
 
     request: ResourceRequest
     parts: tuple[tuple[str, Amount, Amount], ...]
 
     @staticmethod
     def of(request: ResourceRequest, unit: int) -> Need:
-        """The need of ``request``, where ``unit`` is the amount that is one."""
+        """Return the need of ``request``. ``unit`` is ``Arithmetic.unit``."""
         return Need(
             request, tuple((n, v, unit if n.startswith(IMPLICIT_PREFIX) else 0) for n, v in request.bundle if v > 0)
         )
 
     def fits(self, free: Mapping[str, Amount]) -> bool:
-        """Whether there is room for it."""
-        # Not all(): this is the innermost loop of everything.
+        # A plain loop is faster than all(), and this is the innermost one.
         for name, amount, absent in self.parts:  # noqa: SIM110
             if amount > free.get(name, absent):
                 return False
         return True
 
     def take(self, most: int, free: dict[str, Amount]) -> int:
-        """Takes it off ``free``, where it fits, up to ``most`` times; gives how many. One by one, as doubles want
-        it."""
+        """Subtract it from ``free`` up to ``most`` times, and return how often. It must fit once.
+
+        Repeated subtraction reproduces Ray's rounding.
+        """
         if not self.parts:
             return most
         count = 0
@@ -160,10 +161,10 @@ class Need:
 
 @dataclass(frozen=True, slots=True)
 class Rules:
-    """What scores depend on beside node and requests: ``unit`` is the amount that is one CPU or GPU.
+    """The settings that affect scores. ``unit`` is ``Arithmetic.unit``.
 
-    ``conserves_gpus``: who asks for no GPU gets a node with GPUs last (AUTOSCALER_CONSERVE_GPU_NODES in Ray's
-    environment)."""
+    ``conserves_gpus`` (AUTOSCALER_CONSERVE_GPU_NODES) makes GPU nodes the last choice for requests without GPUs.
+    """
 
     has_labels: bool = True
     unit: int = 1
@@ -171,13 +172,12 @@ class Rules:
 
 
 Score = tuple[int, bool, int, float, float]
-"""Larger is better: how well labels match, whether no GPU is wasted, how many of the node's resource types are asked
-for, the least and the mean of what is used of each."""
+"""Label match, no wasted GPU, number of requested resource types, least and mean utilisation. Larger is better."""
 
 
 @dataclass(frozen=True, slots=True)
 class Fill:
-    """What a node would take: ``took`` is how many of the need at each index; the rest is the node's after that."""
+    """The result of filling a node. ``took`` has (index of the need, count), and the rest is the node's new state."""
 
     took: tuple[tuple[int, int], ...]
     free: Mapping[str, Amount]
@@ -186,7 +186,7 @@ class Fill:
     score: Score
 
     def onto(self, node: SchedulingNode, source: Source) -> SchedulingNode:
-        """``node``, which is as the one that was tried, with what it takes."""
+        """Apply the fill to a node that is identical to the one tried."""
         available, scheduled = node.available, node.scheduled
         if source is Source.PENDING_DEMAND:
             available, scheduled = (self.free, available[1]), (self.scheduled, scheduled[1])
@@ -203,10 +203,10 @@ def try_schedule(
     waiting: Iterable[int],
     rules: Rules,
 ) -> Fill | None:
-    """What ``node`` takes of ``needs``, of which ``remaining`` are left at the indices ``waiting``; None for nothing.
+    """Fill ``node`` from the ``waiting`` indices of ``needs``, or return None if nothing fits.
 
-    In order and without backtracking. A request that is kept apart from its kind is taken where no node label says
-    so, and then leaves its own.
+    Requests are taken in order, without backtracking. One with anti-affinity needs a node without its label, and then
+    adds that label.
     """
     free = dict(node.available[source])
     labels = node.labels
@@ -236,10 +236,9 @@ def score(
     scheduled: Sequence[Counted],
     rules: Rules,
 ) -> Score:
-    """How good a choice the node is, with what is scheduled on it and ``free`` after that.
+    """Score a node with ``scheduled`` on it and ``free`` left.
 
-    A resource counts v·u³ where v is how much of it the node has and u the part of it that is used. So the unit of a
-    resource tells: bytes of memory outweigh any CPU.
+    A resource counts v·u³, for a total of v and a utilisation of u. Units therefore matter: bytes outweigh CPUs.
     """
     asked: set[str] = set()
     for request, _ in scheduled:

@@ -1,5 +1,4 @@
-"""How long nodes that do not run Ray yet have been needed by nothing: known from decision to decision, as nobody
-reports it."""
+"""Tracks across decisions how long pending nodes have been unneeded, because nothing reports their idle time."""
 
 from __future__ import annotations
 
@@ -10,22 +9,21 @@ from reference.schedulers.ray.node import NodeStatus, SchedulingNode, Terminatio
 from reference.schedulers.ray.request import InstanceStatus
 
 _PROGRESS = (InstanceStatus.QUEUED, InstanceStatus.ALLOCATED, InstanceStatus.RAY_INSTALLING)
-"""States of nodes that wait for Ray and can be given up; those that have come less far go first."""
+"""The statuses of pending nodes that can be given up, least advanced first."""
 
 
 class PendingIdle:
-    """By node type, since when how many pending nodes have been unneeded (milliseconds, oldest first).
+    """By node type, the times in milliseconds since which pending nodes have been unneeded, oldest first.
 
-    Numbers are remembered, not nodes: which of several alike a request was put on is chance. So the k-th time is since
-    when at least k nodes of the type have been unneeded at every decision.
+    Which of several identical nodes gets a request is arbitrary, so only counts are tracked: at least k nodes have been
+    unneeded at every decision since the k-th time.
     """
 
     def __init__(self) -> None:
         self._since: dict[str, list[int]] = {}
 
     def told(self, nodes: Sequence[SchedulingNode], now_ms: int) -> list[SchedulingNode]:
-        """The nodes of a decision, those that are unneeded with how long they have been idle; the longest goes to who
-        has come least far."""
+        """Return the nodes with the idle times of the unneeded ones set. The least advanced gets the longest."""
         unneeded: dict[str, list[int]] = {}
         for place, node in enumerate(nodes):
             pending = node.instance_status in _PROGRESS
@@ -43,7 +41,7 @@ class PendingIdle:
         return result
 
     def forget(self, nodes: Sequence[SchedulingNode]) -> None:
-        """Nodes that go as idle take their times with them, which are the oldest of their type."""
+        """Drop the oldest time for each pending node that is terminated as idle."""
         for node in nodes:
             gone = node.cause is TerminationCause.IDLE and node.instance_status in _PROGRESS
             if gone and self._since.get(node.node_type):

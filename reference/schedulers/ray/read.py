@@ -1,4 +1,4 @@
-"""Reads a ``SchedulingRequest`` from JSON: one object, every field of it checked. ::
+"""Reads and validates a ``SchedulingRequest`` in JSON. ::
 
     {"node_types": {"gpu": {"resources": {"CPU": 8, "GPU": 1}, "max": 4, "min": 0, "labels": {"zone": "a"},
                             "priority": 0, "idle_timeout_s": 60, "launch_config_hash": ""}},
@@ -13,13 +13,12 @@
      "constraints": [{"resources": {"CPU": 1}, "count": 3}],
      "recoverable_resource_availabilities": {"gpu": 0.5}, "cloud_resource_availabilities": {"gpu": 0.5}}
 
-Only ``node_types`` with ``resources`` and ``max`` has to be there; what is not known is an error. Amounts are in CPUs,
-GPUs and bytes, with fractions. An instance has by default the resources of its type, all of them available. A
-condition on a label is ``in`` or ``not_in``, all conditions of a selector have to hold, and of a list of selectors
-the first is wanted most.
+Only ``node_types`` with ``resources`` and ``max`` is required, and unknown fields are errors. Amounts are CPUs, GPUs
+and bytes, and may be fractional. By default an instance has the resources of its type, all available. A selector is a
+list of ``in`` or ``not_in`` conditions that must all hold. Of several selectors, earlier ones are preferred.
 """
 
-# float: Ray takes time outs and availabilities as doubles; neither decides capacity
+# float: Ray's timeouts and availabilities are doubles, and decide no capacity
 
 from __future__ import annotations
 
@@ -51,15 +50,15 @@ from reference.schedulers.ray.request import (
 )
 
 PLACEMENT_GROUP_LABEL: Final = "_PG_"
-"""What the label begins with that keeps the bundles of a STRICT_SPREAD group apart; the group's id follows."""
+"""The prefix of the label that keeps the bundles of a STRICT_SPREAD group apart. The group's ID follows it."""
 
 Bundle = tuple[tuple[str, Amount], ...]
 _MOST: Final = 1_000_000
-"""Nodes, or requests of one kind, beyond which a number is taken for a slip."""
+"""A larger number of nodes or equal requests is taken to be a mistake."""
 
 
 def load(path: Path | str, arithmetic: Arithmetic = DOUBLES) -> SchedulingRequest:
-    """The request in a JSON file. Raises ManifestError (an InputError), with place, found and expected."""
+    """Read the request in a JSON file. Raises ManifestError."""
     file = Path(path)
     return read_problem(json_field(read_text(file), str(path)), arithmetic)
 
@@ -93,18 +92,18 @@ def load_request(paths: Sequence[Path | str], arithmetic: Arithmetic = DOUBLES) 
 
 
 def read_problem(root: Field, arithmetic: Arithmetic = DOUBLES) -> SchedulingRequest:
-    """The request that a document holds. Raises ManifestError; what it gives, ``schedule`` takes."""
+    """Read and validate the request in a document. Raises ManifestError."""
     return Reader(arithmetic).problem(root)
 
 
 class Reader:
-    """Reads the parts of a problem; each method raises ManifestError."""
+    """Reads the parts of a request. Every method may raise ManifestError."""
 
     def __init__(self, arithmetic: Arithmetic, cluster: RayNodes | None = None) -> None:
         self.arithmetic, self.cluster = arithmetic, cluster
 
     def problem(self, root: Field) -> SchedulingRequest:
-        """All of it."""
+        """Read a whole request."""
         only_keys(
             root,
             "node_types",
@@ -152,7 +151,7 @@ class Reader:
         return request
 
     def node_types(self, root: Field) -> dict[str, NodeTypeConfig]:
-        """Those of the request, or of the cluster beside it."""
+        """Return the node types of the request, or else of the cluster file."""
         stated = root.get("node_types")
         if self.cluster is None:
             stated = root.need("node_types", "the node types")
@@ -165,7 +164,6 @@ class Reader:
         return {name: self.node_type(name, field) for name, field in stated.members("a mapping of names to node types")}
 
     def node_type(self, name: str, field: Field) -> NodeTypeConfig:
-        """A worker group."""
         only_keys(field, "resources", "max", "min", "labels", "priority", "idle_timeout_s", "launch_config_hash")
         most = field.need("max", "the maximum number of nodes").integer(0, _MOST)
         return NodeTypeConfig(
@@ -180,7 +178,7 @@ class Reader:
         )
 
     def instance(self, field: Field, place: int, node_types: dict[str, NodeTypeConfig], unchecked: bool) -> Instance:
-        """An instance; ``unchecked``: launch configurations are not checked."""
+        """Read an instance. ``unchecked`` is ``disable_launch_config_check``."""
         only_keys(
             field,
             "id",
@@ -227,7 +225,7 @@ class Reader:
         )
 
     def counted(self, field: Field) -> Counted:
-        """A request and its number."""
+        """Read a resource request and its count."""
         only_keys(field, "resources", "count", "label_selectors")
         return ResourceRequest(
             bundle=self.bundle(field.need("resources", "a mapping of resources to amounts")),
@@ -235,7 +233,7 @@ class Reader:
         ), field.optional("count", lambda f: f.integer(0, _MOST), 1)
 
     def gang(self, field: Field, place: int) -> GangResourceRequest:
-        """A placement group; ``place`` names it where it has no name."""
+        """Read a placement group. Its default name is its index ``place``."""
         only_keys(field, "id", "strategy", "bundles", "bundle_selectors")
         name = field.optional("id", Field.name, str(place))
         strategy = field.need("strategy", "a strategy").choice(Strategy)
@@ -256,11 +254,10 @@ class Reader:
         )
 
     def bundle(self, field: Field) -> Bundle:
-        """Resources and amounts, sorted by name."""
+        """Read resource amounts, sorted by name."""
         return tuple(sorted((name, self.amount(field.child(name, value))) for name, value in field.mapping().items()))
 
     def amount(self, field: Field) -> Amount:
-        """How much of a resource."""
         value = field.value
         if (type(value) is not int and not isinstance(value, Decimal)) or not 0 <= value <= INT64_MAX:
             raise field.error(f"a number from 0 to {INT64_MAX}")
@@ -271,7 +268,7 @@ class Reader:
 
 
 def _check(root: Field, request: SchedulingRequest) -> None:
-    """What Ray's scheduler asserts, and what names have to be."""
+    """Check that IDs are unique, and that the assertions of Ray's scheduler hold."""
     instances = root.list_of("instances")
     seen: set[str] = set()
     heads = 0
@@ -311,7 +308,7 @@ def _constraint(field: Field) -> LabelConstraint:
 
 
 def seconds(field: Field) -> float:
-    """A time, 0 or more."""
+    """Read a non-negative duration."""
     return _number(field, "seconds, 0 or more", Decimal(INT64_MAX))
 
 

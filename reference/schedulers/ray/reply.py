@@ -1,4 +1,4 @@
-"""The answer of one decision, and its JSON."""
+"""The result of one decision, and its JSON form."""
 
 # float: amounts are shown in their resource's unit; nothing is decided here
 
@@ -15,9 +15,9 @@ from reference.schedulers.ray.request import Counted, GangResourceRequest
 
 @dataclass(frozen=True, slots=True)
 class SchedulingReply:
-    """All nodes after the decision, in the scheduler's order, and what could not be placed.
+    """The nodes after a decision in the scheduler's order, and the infeasible demand.
 
-    ``constraint_is_met`` is whether all of ``request_resources`` fits; where not, none of it was considered.
+    ``constraint_is_met`` says whether all of ``request_resources`` fits. If not, all of it is ignored.
     """
 
     nodes: tuple[SchedulingNode, ...]
@@ -28,7 +28,7 @@ class SchedulingReply:
 
     @property
     def to_launch(self) -> dict[str, int]:
-        """How many nodes of each type to launch, in the order in which types were chosen first."""
+        """The number of nodes to launch by type, in the order in which the types were first chosen."""
         return dict(Counter(node.node_type for node in self.nodes if node.status is NodeStatus.TO_LAUNCH))
 
     @property
@@ -74,7 +74,7 @@ class ReplyJson(TypedDict):
 
 
 def reply_json(reply: SchedulingReply) -> ReplyJson:
-    """``to_launch``, ``to_terminate``, what is infeasible and ``placement``: which node each request was put on."""
+    """Return the JSON form. ``placement`` has the requests on each node."""
     merged: Counter[Any] = Counter()
     for request, count in reply.infeasible_requests:
         merged[request] += count

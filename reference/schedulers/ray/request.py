@@ -1,4 +1,4 @@
-"""What one decision of the scheduler is asked: node types, instances, and what is to run. Values only, no rules."""
+"""The input of one decision: node types, instances and demand."""
 
 from __future__ import annotations
 
@@ -10,12 +10,12 @@ from functools import cached_property
 from reference.schedulers.ray.arithmetic import DOUBLES, Amount, Arithmetic
 
 IMPLICIT_PREFIX = "node:__internal_implicit_resource_"
-"""Every node has one of each resource with a name that begins so."""
+"""Every node has one unit of each resource with this prefix."""
 GPU = "GPU"
 
 
 class Operator(Enum):
-    """How a label's value is held against a list; a missing label is in no list."""
+    """The operator of a label constraint. A missing label is in no list."""
 
     IN = "in"
     NOT_IN = "not_in"
@@ -30,20 +30,20 @@ class LabelConstraint:
     values: tuple[str, ...]
 
     def holds(self, labels: Mapping[str, str]) -> bool:
-        """Whether a node with ``labels`` meets it."""
+        """Return whether ``labels`` satisfy it."""
         return (labels.get(self.key) in self.values) is (self.operator is Operator.IN)
 
 
 LabelSelector = tuple[LabelConstraint, ...]
-"""Conditions that all have to hold; one without any is met by every node."""
+"""A conjunction of constraints. An empty one matches every node."""
 
 
 @dataclass(frozen=True)
 class ResourceRequest:
-    """Something to run in one place. ``bundle`` is sorted by name; amounts of zero count in it, and take nothing.
+    """A request for resources on one node. ``bundle`` is sorted by name and may have amounts of zero.
 
-    ``label_selectors`` are alternatives, the best first. At most one of ``affinity`` and ``anti_affinity`` names the
-    label that requests of one gang share or keep apart.
+    ``label_selectors`` are alternatives, best first. At most one of ``affinity`` and ``anti_affinity`` is set, to the
+    label of the request's gang.
     """
 
     bundle: tuple[tuple[str, Amount], ...]
@@ -53,27 +53,27 @@ class ResourceRequest:
 
     @property
     def placement_constraints(self) -> int:
-        """How many placement constraints it has: none or one."""
+        """The number of placement constraints: 0 or 1."""
         return int(bool(self.affinity or self.anti_affinity))
 
     @cached_property
     def asked(self) -> frozenset[str]:
-        """The resources that it takes something of."""
+        """The resources with a positive amount."""
         return frozenset(name for name, amount in self.bundle if amount > 0)
 
     @cached_property
     def labels(self) -> frozenset[str]:
-        """The labels of a node that it looks at."""
+        """The node labels that it depends on."""
         kept_apart = frozenset({self.anti_affinity} if self.anti_affinity else ())
         return kept_apart.union(c.key for selector in self.label_selectors for c in selector)
 
     @cached_property
     def names_gpu(self) -> bool:
-        """Whether it speaks of GPUs, be it of none."""
+        """Whether the bundle lists GPUs, even zero."""
         return any(name == GPU for name, _ in self.bundle)
 
     def label_match(self, labels: Mapping[str, str]) -> int:
-        """The rank of the first selector that ``labels`` meet, the first of n counting n and the last 1; else 0."""
+        """Return the rank of the first matching selector, from n for the first to 1 for the last, or 0."""
         for behind, selector in enumerate(self.label_selectors):
             if all(constraint.holds(labels) for constraint in selector):
                 return len(self.label_selectors) - behind
@@ -81,11 +81,11 @@ class ResourceRequest:
 
 
 Counted = tuple[ResourceRequest, int]
-"""A request, and how many of it."""
+"""A request and its count."""
 
 
 class Strategy(Enum):
-    """How a placement group spreads its bundles. PACK and SPREAD are wishes that the autoscaler does not hear."""
+    """A placement group's strategy. The autoscaler ignores PACK and SPREAD."""
 
     PACK = "PACK"
     SPREAD = "SPREAD"
@@ -95,7 +95,7 @@ class Strategy(Enum):
 
 @dataclass(frozen=True, slots=True)
 class GangResourceRequest:
-    """A placement group that waits: all of its requests or none. ``requests`` carry the constraints of ``strategy``."""
+    """A pending placement group, placed whole or not at all. ``requests`` carry the constraints of ``strategy``."""
 
     name: str
     strategy: Strategy
@@ -103,7 +103,7 @@ class GangResourceRequest:
 
     @property
     def details(self) -> str:
-        """How it is named where it is infeasible."""
+        """Its name in a list of infeasible gangs."""
         return f"{self.name}:{self.strategy.value}"
 
 
@@ -128,12 +128,12 @@ class InstanceStatus(Enum):
 
     @property
     def may_run_ray(self) -> bool:
-        """Whether RAY_RUNNING can be reached from here; only such instances are looked at."""
+        """Whether RAY_RUNNING is reachable. The scheduler ignores other instances."""
         return self in _MAY_RUN_RAY
 
     @property
     def is_pending(self) -> bool:
-        """Whether it can be given up before Ray runs on it; a launch that is under way (REQUESTED) cannot."""
+        """Whether it can be given up before Ray runs. A launch in progress (REQUESTED) cannot."""
         return self in _PENDING
 
 
@@ -146,7 +146,7 @@ _MAY_RUN_RAY = _PENDING | {
 
 
 class NodeKind(Enum):
-    """What an instance is for. One that no cloud instance belongs to yet has no kind: ``UNMANAGED``."""
+    """The role of an instance. It is ``UNMANAGED`` until it has a cloud instance."""
 
     UNMANAGED = "UNMANAGED"
     HEAD = "HEAD"
@@ -155,7 +155,7 @@ class NodeKind(Enum):
 
 @dataclass(frozen=True, slots=True)
 class NodeTypeConfig:
-    """A worker group: what each of its nodes has, and how many there may be."""
+    """A worker group: the resources of each node, and the bounds on their number."""
 
     name: str
     resources: Mapping[str, Amount]
@@ -169,8 +169,7 @@ class NodeTypeConfig:
 
 @dataclass(frozen=True, slots=True)
 class Instance:
-    """An instance that the autoscaler knows. ``total``, ``available`` and what follows are what its Ray node reports
-    while it runs; before, its type's resources are taken."""
+    """An instance. The fields from ``total`` on come from its Ray node, and its type's apply until that runs."""
 
     name: str
     node_type: str
@@ -186,12 +185,11 @@ class Instance:
 
 @dataclass(frozen=True, slots=True)
 class SchedulingRequest:
-    """One question to the scheduler. The order of ``node_types`` counts: of types that score alike the first is
-    launched.
+    """The input of one decision. Of node types with equal scores, the first in ``node_types`` is launched.
 
-    ``idle_timeout_s`` is that of nodes that run Ray, ``pending_idle_timeout_s`` that of nodes that wait for it.
-    ``constraints`` is what ``request_resources`` asked for. Availabilities are scores of node types from 0 to 1 (1
-    where a type is not in the map): low where launches have failed of late. ``max_num_nodes`` counts the head.
+    ``idle_timeout_s`` applies to running nodes, and ``pending_idle_timeout_s`` to pending ones. ``constraints`` comes
+    from ``request_resources``. Availabilities score node types from 0 (a recent launch failure) to 1 (the default).
+    ``max_num_nodes`` includes the head.
     """
 
     node_types: Mapping[str, NodeTypeConfig]

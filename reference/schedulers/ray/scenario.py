@@ -1,4 +1,4 @@
-"""Runs one scenario: what Ray's own tests say, as data. ::
+"""Runs a scenario that restates one of Ray's tests. ::
 
     {"id": "a fragment is of no use", "upstream": "which test says so", "edition": "2.60",
      "cluster": {"node_types": {"A": {"resources": {"CPU": 1}, "max": 10}}},
@@ -6,10 +6,9 @@
                 "requests": [{"resources": {"CPU": 1}}]},
                {"op": "expect", "to_launch": {"A": 1}}]}
 
-``schedule`` is one decision on what ``read.py`` reads, the configuration being that of ``cluster``; ``score`` is what
-one node of a type scores with ``requests`` on it; every other operation is that of a script (``script.py``). ``expect``
-is about the last decision, score or loop. Of a decision all is compared, and what is not named has to be empty; of a
-loop what is named, and that it went through, where ``ended_early`` does not say otherwise.
+``schedule`` makes one decision on a request (``read.py``) with the configuration of ``cluster``. ``score`` scores one
+node with ``requests`` on it. Other operations are those of ``script.py``. ``expect`` checks the last decision, score or
+loop. For a decision, absent keys must be empty. For a loop they are ignored, but ``ended_early`` defaults to false.
 """
 
 # float: scores, which Ray compares as doubles, and expected numbers
@@ -46,8 +45,7 @@ _OF_A_LOOP: Final = (
 
 
 def run(scenario: Mapping[str, object]) -> tuple[str, ...]:
-    """The differences between what the scenario expects and what is found, one line each; none where it passes. Raises
-    InputError for a scenario that cannot be read."""
+    """Run a scenario and return one line for each difference. Raises InputError if it is malformed."""
     root = value_field(dict(scenario))
     only_keys(root, "id", "upstream", "edition", "cluster", "steps")
     edition = root.optional("edition", lambda field: field.choice(Edition), Edition.CURRENT)
@@ -59,7 +57,7 @@ def run(scenario: Mapping[str, object]) -> tuple[str, ...]:
 
 
 class _Player:
-    """``found`` is what the next expectation is about; of a loop, a decision and a score, each has its own keys."""
+    """Runs the steps of a scenario. ``_found`` is the result of the last loop, decision or score."""
 
     def __init__(self, cluster: Field, edition: Edition) -> None:
         self._cluster, self._edition = cluster, edition
@@ -67,7 +65,7 @@ class _Player:
         self._found: Json | None = None
 
     def do(self, step: Field) -> list[str]:
-        """One step; the differences that it shows."""
+        """Run one step and return its differences."""
         operation = step.need("op", "the operation of this step").name()
         match operation:
             case "expect":
@@ -116,7 +114,7 @@ class _Player:
 
 
 def _same(found: object, wanted: object) -> bool:
-    """Equal, and alike: to Python true is 1."""
+    """Compare JSON values. Unlike in Python, true differs from 1."""
     match found, wanted:
         case dict(), dict():
             return found.keys() == wanted.keys() and all(_same(found[key], wanted[key]) for key in found)
@@ -127,7 +125,7 @@ def _same(found: object, wanted: object) -> bool:
 
 
 def _counts(loop: Json) -> Json:
-    """How many instances of each type are in each state."""
+    """Count the instances by type and status."""
     counts: dict[str, Counter[str]] = {}
     for name, status in loop["instances"].items():
         counts.setdefault(loop["details"][name][0], Counter())[status] += 1
@@ -135,7 +133,7 @@ def _counts(loop: Json) -> Json:
 
 
 def _score(step: Field, edition: Edition) -> Json:
-    """How a node with ``total`` scores, and how many ``requests`` are left: score is null where it takes none."""
+    """Return the score of a node with ``total`` (None if nothing fits), and how many ``requests`` are left."""
     only_keys(step, "op", "total", "requests")
     reader = Reader(DOUBLES)
     total = dict(reader.bundle(step.need("total", "the node's resources")))
@@ -150,7 +148,7 @@ def _score(step: Field, edition: Edition) -> Json:
 
 
 def _plain(value: object) -> Any:
-    """JSON with doubles for decimals, as what is found has."""
+    """Convert decimals to doubles, as the results have them."""
     match value:
         case Decimal():
             return float(value)

@@ -1,16 +1,13 @@
 """One decision of the ResourceDemandScheduler: what to launch and what to terminate.
 
-1. Nodes of old configurations are terminated; minima launched; what is beyond a maximum terminated.
-2. ``request_resources`` is held against whole nodes, as if nothing ran: all of it or none.
-3. Placement groups, those with most constraints first, then the largest: each wholly or not at all.
-4. Tasks and actors, as many as fit.
-5. Idle nodes are terminated that none of this needed.
+1. Terminate outdated nodes, launch the minima, and terminate nodes beyond a maximum.
+2. Pack ``request_resources`` onto the total resources of the nodes, all or nothing.
+3. Pack each placement group, all or nothing: most constraints first, then the largest.
+4. Pack as many tasks and actors as fit.
+5. Terminate the idle nodes that none of this needs.
 
-``ResourceDemandScheduler`` remembers between decisions how long nodes before Ray have been unneeded; ``schedule`` is
-one decision for itself.
-
-Steps 2 to 4 pack alike: existing nodes first, the best one at a time, then new nodes. A node that is to be terminated
-still takes requests, and still counts for every maximum.
+Steps 2 to 4 fill existing nodes, best first, and then new ones. A node that is to be terminated still takes requests
+and counts for every maximum.
 """
 
 from __future__ import annotations
@@ -45,18 +42,18 @@ from reference.schedulers.ray.request import (
 
 
 class ResourceDemandScheduler:
-    """The scheduler of a running autoscaler."""
+    """The scheduler of a running autoscaler. It tracks the idle time of pending nodes across decisions."""
 
     def __init__(self, edition: Edition = Edition.CURRENT) -> None:
         self._edition, self._pending = edition, PendingIdle()
 
     def schedule(self, request: SchedulingRequest, now_ms: int) -> SchedulingReply:
-        """The decision at that time."""
+        """Return the decision at ``now_ms``."""
         return _decide(request, self._edition, self._pending, now_ms)
 
 
 def schedule(request: SchedulingRequest, edition: Edition = Edition.CURRENT) -> SchedulingReply:
-    """The decision. ``request`` is taken to be sound, as ``read_problem`` leaves it."""
+    """Make one decision without history. ``request`` must pass the checks of ``read_problem``."""
     return _decide(request, edition, PendingIdle(), 0)
 
 
@@ -91,12 +88,12 @@ def _decide(request: SchedulingRequest, edition: Edition, pending: PendingIdle, 
 
 
 def gang_order(gang: GangResourceRequest) -> tuple[int, int]:
-    """The largest gang goes first."""
+    """Return the sort key of a gang. The largest goes first."""
     return sum(request.placement_constraints for request in gang.requests), len(gang.requests)
 
 
 def merged_by_affinity(gang: GangResourceRequest, edition: Edition) -> tuple[Counted, ...]:
-    """The requests of a gang, those of STRICT_PACK that have the same label selectors added up to one."""
+    """Return a gang's requests. STRICT_PACK merges those with the same label selectors."""
     if gang.strategy is not Strategy.STRICT_PACK:
         return tuple((request, 1) for request in gang.requests)
     merged: dict[object, tuple[ResourceRequest, dict[str, Amount]]] = {}
@@ -109,7 +106,7 @@ def merged_by_affinity(gang: GangResourceRequest, edition: Edition) -> tuple[Cou
 
 
 def request_order(request: ResourceRequest, edition: Edition) -> tuple[object, ...]:
-    """The largest request goes first: by constraints, conditions of its first selector, resources, their sum."""
+    """Return the sort key of a request. The largest goes first."""
     selectors = request.label_selectors if edition.has_labels else ()
     return (
         request.placement_constraints,
@@ -123,8 +120,7 @@ def request_order(request: ResourceRequest, edition: Edition) -> tuple[object, .
 def try_schedule(
     nodes: Nodes, requests: Sequence[Counted], source: Source, request: SchedulingRequest, edition: Edition
 ) -> tuple[Nodes, list[Counted]]:
-    """Packs ``requests`` onto ``nodes`` and then onto new ones. Gives all nodes then, and the requests that are
-    left."""
+    """Pack ``requests`` onto ``nodes``, then onto new ones. Return all nodes and the remaining requests."""
     unit = request.arithmetic.unit
     rules = Rules(edition.has_labels, unit, request.conserve_gpu_nodes)
     ordered = sorted(requests, key=lambda counted: request_order(counted[0], edition), reverse=True)
@@ -148,7 +144,7 @@ def try_schedule(
 
 
 def _onto_existing(nodes: Nodes, demand: Demand, source: Source, candidates: Candidates, edition: Edition) -> Nodes:
-    """The nodes that took something, in the order in which they were chosen, then the others."""
+    """Return the filled nodes in the order in which they were chosen, then the others."""
     exhausted: Nodes = []
     if edition.sets_exhausted_aside:
         nodes, exhausted = _set_aside(nodes, demand, source)
@@ -163,7 +159,7 @@ def _onto_existing(nodes: Nodes, demand: Demand, source: Source, candidates: Can
 
 
 def _set_aside(nodes: Nodes, demand: Demand, source: Source) -> tuple[Nodes, Nodes]:
-    """Nodes that may take something, and running nodes that have the resources for no request."""
+    """Split off the running nodes that have the resources for no request."""
     useful: Nodes = []
     exhausted: Nodes = []
     known: dict[object, bool] = {}
@@ -177,9 +173,9 @@ def _set_aside(nodes: Nodes, demand: Demand, source: Source) -> tuple[Nodes, Nod
 
 
 def _onto_new(packed: Nodes, demand: Demand, candidates: Candidates, request: SchedulingRequest) -> None:
-    """Launches nodes as long as they help: of each type that may have more, one waits to be chosen.
+    """Launch nodes while they help.
 
-    A type that was chosen goes to the end of the line, so types that score alike take turns.
+    Each type below its maximum has one candidate. A chosen type moves to the end, so equal types take turns.
     """
     counts = Counter(node.node_type for node in packed)
     room = {name: config.max_workers - counts[name] for name, config in request.node_types.items()}

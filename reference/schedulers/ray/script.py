@@ -1,7 +1,6 @@
-"""Scripts of events: what happens around an autoscaler, loop by loop, as JSON that can be played here and on Ray
-itself.
+"""Scripts of events around an autoscaler, as JSON that runs both here and on the real Ray.
 
-A script is an object with ``cluster``, the configuration, and ``steps``, each with an ``op``::
+A script has a ``cluster`` (the configuration) and ``steps``, each with an ``op``::
 
     {"cluster": {"node_types": {"head": {"resources": {}, "max": 1}, "A": {"resources": {"CPU": 4}, "max": 2}},
                  "max_num_nodes": 9, "idle_timeout_s": 60, "pending_idle_timeout_s": 600, "upscaling_speed": 1,
@@ -12,7 +11,7 @@ A script is an object with ``cluster``, the configuration, and ``steps``, each w
                {"op": "demand", "requests": [{"resources": {"CPU": 1}, "count": 3}]},
                {"op": "loop", "after_s": 5}]}
 
-Of ``cluster`` only ``node_types`` has to be there. The operations are the methods of ``World`` that begin with ``op_``.
+In ``cluster`` only ``node_types`` is required. The operations are the ``op_`` methods of ``World``.
 """
 
 # float: seconds, and the upscaling speed; none decides capacity
@@ -39,13 +38,13 @@ from reference.schedulers.ray.request import InstanceStatus, NodeKind
 
 Json = dict[str, Any]
 START_MS: Final = 10**12
-"""When scripts begin: far from 0, as clocks are."""
+"""The start time of a script, far from 0 like a real clock."""
 _MOST: Final = 10_000
 _READER: Final = Reader(DOUBLES)
 
 
 class World:
-    """A cluster on which a script is played. ``loops`` is what each loop did."""
+    """The cluster that a script runs on. ``loops`` has the result of each loop."""
 
     def __init__(self, cluster: Field, edition: Edition) -> None:
         self._edition, self._cluster = edition, cluster
@@ -56,10 +55,10 @@ class World:
         self.loops: list[Json] = []
         self._names: dict[str, str] = {}
         self._heard_of: dict[str, set[str]] = {"cloud_instance": set(), "node": set(), "launch": set()}
-        """Every name that there was so far. Late news may speak of it; of other names they are a mistake."""
+        """All names seen so far. Late errors may refer only to these."""
 
     def do(self, step: Field) -> None:
-        """One step. Raises ManifestError for one that cannot be read."""
+        """Run one step. Raises ManifestError if it is malformed."""
         operation = step.need("op", "the operation of this step")
         found: Callable[[Field], None] | None = getattr(self, f"op_{operation.name()}", None)
         if found is None:
@@ -67,13 +66,13 @@ class World:
         found(step)
 
     def op_configure(self, step: Field) -> None:
-        """The configuration changes: what is given, as in ``cluster``."""
+        """Change the given keys of the configuration."""
         changed = {key: value for key, value in step.mapping().items() if key != "op"}
         self._cluster = Field(step.document, step.path, {**self._cluster.mapping(), **changed})
         self.config = read_config(self._cluster, self._edition)
 
     def op_cloud_instance(self, step: Field) -> None:
-        """The cloud lists an instance, or lists it anew: ``id``, ``type``, ``kind``, ``running``."""
+        """Add or replace a cloud instance."""
         only_keys(step, "op", "id", "type", "kind", "running")
         name = _name(step, "id")
         kind = step.optional("kind", lambda f: f.choice(NodeKind), NodeKind.WORKER)
@@ -82,20 +81,19 @@ class World:
         self.cloud.instances[name] = CloudInstance(name, _name(step, "type"), kind, running)
 
     def op_cloud_instance_gone(self, step: Field) -> None:
-        """The cloud no longer lists the instance ``id``."""
+        """Remove a cloud instance."""
         only_keys(step, "op", "id")
         del self.cloud.instances[
             _one_of(step.need("id", "a name"), self.cloud.instances, "an instance the cloud lists")
         ]
 
     def op_cloud(self, step: Field) -> None:
-        """``down``: the cloud does not answer, until it is said again."""
+        """Set whether the cloud is ``down``."""
         only_keys(step, "op", "down")
         self.cloud.is_down = step.need("down", "true or false").boolean()
 
     def op_ray_node(self, step: Field) -> None:
-        """The GCS reports a node: ``id``, ``cloud_instance``, ``type``, ``status``, ``total`` (by default that of its
-        type), ``available``, ``labels``, ``dynamic_labels``, ``idle_ms``, and whether it is the ``head``."""
+        """Add or replace a node in the GCS. ``total`` defaults to the resources of its type."""
         only_keys(
             step,
             *("op", "id", "cloud_instance", "type", "status", "total", "available"),
@@ -124,12 +122,12 @@ class World:
         )
 
     def op_ray_node_gone(self, step: Field) -> None:
-        """The GCS no longer reports the node ``id``."""
+        """Remove a node from the GCS."""
         only_keys(step, "op", "id")
         del self.gcs.nodes[_one_of(step.need("id", "a name"), self.gcs.nodes, "a node that the GCS reports")]
 
     def op_demand(self, step: Field) -> None:
-        """What waits to run from now on: ``requests``, ``gangs``, ``constraints``."""
+        """Replace the pending demand."""
         only_keys(step, "op", "requests", "gangs", "constraints")
         self.gcs.cluster = ClusterState(
             requests=tuple(_READER.counted(each) for each in step.list_of("requests")),
@@ -138,33 +136,31 @@ class World:
         )
 
     def op_launch_error(self, step: Field) -> None:
-        """The cloud reports that of a ``launch`` (r1 is the first) ``count`` instances of a ``type`` will not come."""
+        """Report that ``count`` instances of a ``launch`` (r1 is the first) have failed."""
         only_keys(step, "op", "launch", "type", "count")
         count = step.optional("count", lambda f: f.integer(1, _MOST), 1)
         self.cloud.errors.append(LaunchNodeError(self._heard(step, "launch"), _name(step, "type"), count))
 
     def op_terminate_error(self, step: Field) -> None:
-        """The cloud reports that a ``cloud_instance`` could not be terminated."""
+        """Report that a ``cloud_instance`` could not be terminated."""
         only_keys(step, "op", "cloud_instance")
         self.cloud.errors.append(TerminateNodeError(self._heard(step, "cloud_instance")))
 
     def op_refuse_drains(self, step: Field) -> None:
-        """From now on these ``nodes``, and no others, refuse to drain."""
+        """Set the ``nodes`` that refuse to drain."""
         only_keys(step, "op", "nodes")
         self.gcs.refuses = {
             _one_of(each, self._heard_of["node"], "a node that there is or was") for each in step.list_of("nodes")
         }
 
     def op_fail_installs(self, step: Field) -> None:
-        """The next ``count`` attempts to install Ray on a ``cloud_instance`` fail."""
+        """Fail the next ``count`` attempts to install Ray on a ``cloud_instance``."""
         only_keys(step, "op", "cloud_instance", "count")
         count = step.optional("count", lambda f: f.integer(0, _MOST), 3)
         self.installer.fails[self._heard(step, "cloud_instance")] = count
 
     def op_instance(self, step: Field) -> None:
-        """The instance manager has an instance ``id`` of a ``type`` already: its ``history`` is a list of statuses,
-        each with how many seconds ago it began, the last being its status; ``count`` of them are named alike, with
-        numbers."""
+        """Insert an instance, or ``count`` numbered ones. ``history`` has each status with its age in seconds."""
         only_keys(step, *("op", "id", "type", "history", "cloud_instance", "node", "kind", "launch", "count"))
         listed = step.need("history", "a list of statuses with seconds").elements()
         history = [_since(each, self.now_ms) for each in listed]
@@ -188,7 +184,7 @@ class World:
             )
 
     def op_loop(self, step: Field) -> None:
-        """A loop of the autoscaler, ``after_s`` seconds (5 by default) after the last."""
+        """Run a loop, ``after_s`` seconds (default 5) after the previous one."""
         only_keys(step, "op", "after_s")
         self.now_ms += int(step.optional("after_s", seconds, 5.0) * 1000)
         self.cloud.launches, self.cloud.terminations, self.gcs.drained = [], [], []
@@ -200,7 +196,7 @@ class World:
         return _one_of(step.need(key, "a name"), self._heard_of[key], f"a {key} that there is or was")
 
     def _told(self, loop: Loop) -> Json:
-        """A loop as JSON. Instances made by it are named i1, i2 and so on, in the order of their first events."""
+        """Return a loop as JSON. New instances are named i1, i2 and so on, in the order of their first events."""
         put = {each.id for each in self.autoscaler.instances} - set(self._names)
         for event in loop.events:
             if event.upsert and event.instance not in self._names:
@@ -226,7 +222,7 @@ OPERATIONS: Final = tuple(name.removeprefix("op_") for name in dir(World) if nam
 
 
 def read_config(root: Field, edition: Edition) -> AutoscalingConfig:
-    """The configuration that ``cluster`` of a script holds. Raises ManifestError."""
+    """Read the ``cluster`` of a script. Raises ManifestError."""
     only_keys(
         root,
         *("node_types", "max_num_nodes", "idle_timeout_s", "pending_idle_timeout_s", "upscaling_speed"),
@@ -256,7 +252,7 @@ def read_config(root: Field, edition: Edition) -> AutoscalingConfig:
 
 
 def play(script: Field, edition: Edition) -> list[Json]:
-    """What each loop of a script does. Raises ManifestError for a script that cannot be read."""
+    """Run a script and return the result of each loop. Raises ManifestError if it is malformed."""
     world = World(script.need("cluster", "the configuration"), edition)
     for step in script.list_of("steps"):
         world.do(step)
@@ -268,7 +264,7 @@ def _name(step: Field, key: str) -> str:
 
 
 def _one_of(field: Field, known: Collection[str], expected: str) -> str:
-    """The name, which is one of ``known``."""
+    """Read a name that must be in ``known``."""
     if field.name() not in known:
         raise field.error(f"{expected}: {sample(sorted(known)) or 'there is none'}")
     return field.name()

@@ -1,7 +1,6 @@
-"""A Hypothesis strategy for scripts of events: a small cluster in which everything goes wrong, again and again.
+"""A Hypothesis strategy for scripts: a small cluster with frequent faults.
 
-The script is played while it is drawn, so that what happens next has to do with what is there: launches come or fail,
-Ray starts or does not, nodes drain, die, come back, are forgotten. The JSON that comes out says it all.
+The script runs while it is drawn, so each event suits the current state. The resulting JSON is self-contained.
 """
 
 from __future__ import annotations
@@ -73,7 +72,7 @@ def _demand(draw: st.DrawFn) -> Json:
 
 
 class _Around:
-    """What may happen to the cluster as it stands; what is yielded more often is drawn more often."""
+    """Lists the possible events in the current state. Repeated ones are drawn more often."""
 
     def __init__(self, world: World) -> None:
         self._world, self._made = world, 0
@@ -83,8 +82,7 @@ class _Around:
         return f"{letter}{self._made}"
 
     def events(self) -> list[Json]:
-        """The candidates, by what they are about."""
-        self._made += 1  # names are used once, whatever is chosen
+        self._made += 1  # a fresh name for whichever event is drawn
         return [*self._launches(), *self._clouds(), *self._nodes(), *self._rare()]
 
     def _launches(self) -> Iterator[Json]:
@@ -162,7 +160,7 @@ class _Around:
 
 @st.composite
 def _change(draw: st.DrawFn, cluster: Json) -> Json:
-    """Another configuration: a maximum, a type that is gone, a speed."""
+    """Draw a configuration change: a maximum, a removed type or a speed."""
     types = json.loads(json.dumps(cluster["node_types"]))
     what = draw(st.sampled_from(("max", "max", "max", "gone", "speed", "all")))
     name = draw(st.sampled_from(_TYPES))
@@ -179,7 +177,7 @@ def _change(draw: st.DrawFn, cluster: Json) -> Json:
 
 @st.composite
 def scripts(draw: st.DrawFn, edition: Edition = Edition.CURRENT) -> Json:
-    """A script as JSON: the head comes up, and then up to twelve loops with what happens between them."""
+    """Draw a script: the head starts, then up to twelve loops run with events between them."""
     cluster = draw(_cluster())
     world = World(json_field(json.dumps(cluster), "script"), edition)
     around = _Around(world)

@@ -1,7 +1,7 @@
-"""Nodes and demand of a running Ray from the text of ``ray status -v`` (autoscaler v2, releases 2.48 and 2.60).
+"""Reads the nodes and demand of a running Ray from ``ray status -v`` (autoscaler v2, releases 2.48 and 2.60).
 
-The text becomes the JSON of ``read``, with the line of each entry, and is checked there. It says less than a snapshot
-of the GCS; each assumption that fills a gap is a warning.
+The text is converted to the JSON of ``read``, with line numbers, and validated there. It has less detail than a GCS
+snapshot, and each assumption that fills a gap is a warning.
 """
 
 from __future__ import annotations
@@ -33,12 +33,12 @@ _MOST: Final = 1_000_000
 
 
 def is_status(text: str) -> bool:
-    """Whether ``ray status`` has written the text."""
+    """Return whether the text is the output of ``ray status``."""
     return _HEADER.search(text) is not None
 
 
 def read_status(text: str, file: str, types: Mapping[str, NodeTypeConfig], head: str, notices: Notices) -> Field:
-    """The request that ``text`` stands for; ``head`` is the head's node type. Raises ManifestError."""
+    """Convert ``text`` to a request. ``head`` is the head's node type. Raises ManifestError."""
     return _Status(file, types, head, notices).read(text)
 
 
@@ -186,14 +186,14 @@ class _Status(Document):
             self._node["idle_ms"] = int(self._match(r"Idle: ([0-9]{1,19}) ms", "Idle: 500 ms")[0])
         elif not self._line.startswith(("Id:", "Usage:")):
             used, total, name, inside, reserved = self._match(_USAGE, "2.0/8.0 CPU")
-            # what a placement group has reserved and does not use is shown as unused, but nobody else can have it
+            # A placement group's unused reservation is shown as unused, but is not available.
             taken = _amount(used) - _amount(inside) + _amount(reserved)
             self._node["total"][name] = _amount(total)
             self._node["available"][name] = max(_amount(total) - max(taken, Decimal(0)), Decimal(0))
 
 
 def _amount(text: str) -> Decimal:
-    """Whole bytes, or ten-thousandths as Ray's core counts: finer digits come from the formatter's subtraction."""
+    """Round to bytes or ten-thousandths. Finer digits are artefacts of the formatter's subtraction."""
     for suffix, unit in _UNITS.items():
         if text.endswith(suffix):
             return Decimal(round(Decimal(text.removesuffix(suffix)) * unit))

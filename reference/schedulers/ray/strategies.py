@@ -1,9 +1,9 @@
-"""A Hypothesis strategy for the JSON that ``read_problem`` takes: small clusters that use every feature, often at once.
+"""A Hypothesis strategy for the JSON of ``read_problem``: small clusters that combine many features.
 
-``problems()`` draws only what Ray's scheduler survives. Names and amounts are few, so that nodes and requests tie
-often, which is where schedulers differ, and parts of problems are about one feature, so that each decides often
-enough (``features.py`` says what that means). Amounts are whole numbers, halves and quarters, which doubles add without
-drift; with ``decimals`` tenths as well. Resources are in the order of their names, as Ray's sums depend on it.
+It draws only problems on which Ray's scheduler does not raise. Few names and amounts give frequent ties, which is where
+schedulers differ. Some parts target one feature, so that each decides often enough (``features.py``). Amounts are
+integers, halves and quarters, which doubles add exactly, and ``decimals`` adds tenths. Resources are sorted by name,
+because Ray's sums depend on their order.
 """
 
 from __future__ import annotations
@@ -34,7 +34,7 @@ def _of(*choices: Any) -> st.SearchStrategy[Any]:
 
 @functools.cache
 def _bundles(amounts: tuple[float, ...], least: int, names: tuple[str, ...] = _RESOURCES) -> st.SearchStrategy[Json]:
-    """Resources in the order of their names: CPU nearly always, others now and then."""
+    """Draw resources sorted by name, nearly always with CPU."""
     some = st.dictionaries(_of(*names, "CPU", "CPU", "CPU"), _of(*amounts), min_size=least, max_size=3)
     return some.map(lambda drawn: dict(sorted(drawn.items())))
 
@@ -122,13 +122,12 @@ _DECIDERS = (
     *("priority", "selectors", "labels of nodes", "idle", "in use", "implicit", "STRICT_SPREAD", "hash"),
     *(_CLOUD, _RECOVERABLE, "GPU") * 2,
 )
-"""Features that chance alone makes decide too rarely."""
+"""Features that would otherwise decide too rarely."""
 
 
 @st.composite
 def _decided_by(draw: st.DrawFn, problem: Json, feature: str, number: int) -> None:
-    """Adds two node types, and requests that only these have the resource for, so that ``feature`` is likely to
-    decide."""
+    """Add two node types, and requests that only they fit, so that ``feature`` is likely to decide."""
     own, types = f"own{number}", problem["node_types"]
     one, two = f"E{number}", f"F{number}"
     types[one] = {"resources": {own: 1}, "max": 3}
@@ -176,7 +175,7 @@ def _decided_by(draw: st.DrawFn, problem: Json, feature: str, number: int) -> No
 
 @st.composite
 def problems(draw: st.DrawFn, *, decimals: bool = False) -> Json:
-    """A problem as JSON; it shrinks towards one node type and nothing to do."""
+    """Draw a problem. It shrinks towards one node type and no demand."""
     amounts = (*_WHOLE, *_TENTHS) if decimals else _WHOLE
     types = {name: draw(_node_type(amounts)) for name in ("A", "B", "C", "D")[: draw(st.integers(1, 4))]}
     if draw(_of(False, True, True)):  # types that only labels, priority or availability tell apart

@@ -1,4 +1,4 @@
-"""Amounts that change in place: what nodes, jobs and queues count, in the units of ``reference.cluster``."""
+"""Mutable resource amounts, in the units of ``reference.cluster``."""
 
 from __future__ import annotations
 
@@ -10,28 +10,27 @@ from reference.schedulers.amounts import resource_name, show
 
 Amounts = dict[str, int]
 Exact = Mapping[str, Fraction | int]
-"""Shares of amounts, never rounded."""
+"""Amounts that may be exact fractions."""
 
 
 def change(amounts: Amounts, by: Mapping[str, int], sign: int = 1) -> None:
-    """Add ``by`` to ``amounts``, or take it away with ``sign`` -1."""
+    """Add ``by`` to ``amounts``, or subtract it if ``sign`` is -1."""
     for name, amount in by.items():
         amounts[name] = amounts.get(name, 0) + sign * amount
 
 
 def dimensions(amounts: Mapping[str, int]) -> list[str]:
-    """The resources of which something is asked for. Pods are no such dimension: each task takes one, and upstream
-    leaves them out of what it compares for a queue."""
+    """Return the requested resources without ``pods``, which upstream does not compare for a queue."""
     return [name for name, amount in amounts.items() if amount > 0 and name != PODS]
 
 
 def within(amounts: Exact, limit: Exact, names: list[str]) -> bool:
-    """Whether ``amounts`` is at most ``limit`` in each of ``names``; what a limit does not list is 0."""
+    """Return whether ``amounts`` is at most ``limit`` in each of ``names``. A missing limit is 0."""
     return all(amounts.get(name, 0) <= limit.get(name, 0) for name in names)
 
 
 def dominant_share(part: Exact, whole: Exact) -> Fraction:
-    """The largest of part / whole over the dimensions of ``whole``; something of nothing is a share of 1."""
+    """Return the largest part / whole over the resources of ``whole``. A positive part of 0 counts as 1."""
     top, bottom = 0, 1  # integers: this runs for every comparison of jobs and queues
     for name, amount in whole.items():
         if have := part.get(name, 0):

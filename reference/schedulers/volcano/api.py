@@ -1,7 +1,7 @@
-"""What Volcano schedules, in its own words: tasks, jobs with their PodGroup, queues, nodes, HyperNodes.
+"""Volcano's objects: tasks, jobs with their PodGroups, queues and HyperNodes.
 
-The records that a user makes (``TaskSpec``, ``JobSpec``, ``Queue``, ``HyperNode``) are frozen. ``Task`` and ``Job`` are
-what the scheduler makes of them (upstream: pkg/scheduler/api, TaskInfo and JobInfo).
+The inputs (``TaskSpec``, ``JobSpec``, ``Queue``, ``HyperNode``) are frozen. ``Task`` and ``Job`` are the scheduler's
+mutable state (upstream: TaskInfo and JobInfo in pkg/scheduler/api).
 """
 
 from __future__ import annotations
@@ -15,11 +15,10 @@ from reference.cluster import ALONE, ANYWHERE, NOTHING, PODS, Constraints, Inter
 from reference.schedulers.volcano.amounts import Amounts, change, dimensions
 
 ROOT = "root"
-"""The queue above all others."""
 
 
 class TaskStatus(enum.Enum):
-    """Where a task is. Upstream has Bound between Binding and Running; here a session's end lets what is bound run."""
+    """The status of a task. Upstream's Bound is left out: bound tasks run when the session closes."""
 
     PENDING = "Pending"
     ALLOCATED = "Allocated"
@@ -29,16 +28,16 @@ class TaskStatus(enum.Enum):
     RELEASING = "Releasing"
     SUCCEEDED = "Succeeded"
 
-    __hash__ = object.__hash__  # Enum hashes in Python, and tasks are counted by status all the time
+    __hash__ = object.__hash__  # Enum's hash is slow Python code, and statuses are hashed constantly
 
 
 ALLOCATED_STATUS = frozenset({TaskStatus.ALLOCATED, TaskStatus.BINDING, TaskStatus.RUNNING})
-"""The tasks that queues and jobs count as theirs."""
+"""The statuses that count as allocated to a job and its queue."""
 _NO_TASKS = dict.fromkeys(TaskStatus, 0)
 
 
 class PodGroupPhase(enum.Enum):
-    """A PodGroup's phase; only jobs that are not Pending are given resources."""
+    """A PodGroup's phase. A Pending job gets no resources."""
 
     PENDING = "Pending"
     INQUEUE = "Inqueue"
@@ -49,7 +48,7 @@ class PodGroupPhase(enum.Enum):
 
 
 class TopologyMode(enum.Enum):
-    """Whether a job must stay within a tier of HyperNodes, or had better."""
+    """Whether staying within a tier of HyperNodes is required or preferred."""
 
     HARD = "hard"
     SOFT = "soft"
@@ -57,20 +56,22 @@ class TopologyMode(enum.Enum):
 
 @dataclass(frozen=True, slots=True)
 class NetworkTopology:
-    """``highest_tier_allowed`` is for hard mode: the tier of the largest HyperNode that a job may be spread over."""
+    """A job's networkTopology. In hard mode it must fit in one HyperNode of at most ``highest_tier_allowed``."""
 
     mode: TopologyMode
     highest_tier_allowed: int | None = None
     labels: tuple[str, ...] = ()
-    """Not upstream's: labels that all nodes of the HyperNode must have. Where HyperNodes are made from labels, a job
-    that needs one zone could otherwise take a rack that is in no zone, as that is of a lower tier."""
+    """An extension: labels that all nodes of the HyperNode must have.
+
+    With HyperNodes built from labels, a job that needs one zone could otherwise take a rack that is in no zone.
+    """
 
 
 @dataclass(frozen=True, slots=True)
 class TaskSpec:
-    """A pod as the user asks for it. ``role``: its ``volcano.sh/task-spec``, empty where the annotation is missing.
+    """A pod. ``role`` is its ``volcano.sh/task-spec`` annotation, or empty.
 
-    ``preempts`` is False for preemptionPolicy Never; ``critical`` for the two system priority classes.
+    ``preempts`` is False for preemptionPolicy Never. ``critical`` marks the two system priority classes.
     """
 
     name: str
@@ -103,7 +104,7 @@ class SubJob:
 
 @dataclass(frozen=True, slots=True)
 class JobSpec:
-    """A PodGroup and its pods. ``min_task_member``: minMember of each role; ``min_resources``: None if not given."""
+    """A PodGroup and its pods. ``min_task_member`` has the minimum of each role."""
 
     name: str
     queue: str
@@ -125,9 +126,11 @@ class JobSpec:
 
 @dataclass(frozen=True, slots=True)
 class Queue:
-    """A queue. What ``capability`` does not list is unlimited. ``hierarchy``: the path and weights that hierarchical
-    DRF reads, from below the root, as ``(("eng", 50), ("dev", 50))``. ``max_jobs`` is not Volcano's: it is the common
-    cluster's maxapplications, heeded by enqueue."""
+    """A queue. Resources that ``capability`` does not list are unlimited.
+
+    ``hierarchy`` is the path below the root for hierarchical DRF, such as ``(("eng", 50), ("dev", 50))``. ``max_jobs``
+    is an extension: the cluster model's maxapplications, which enqueue enforces.
+    """
 
     name: str
     weight: int = 1
@@ -145,7 +148,7 @@ class Queue:
 
 @dataclass(frozen=True, slots=True)
 class HyperNode:
-    """A domain of the network: ``members`` are nodes in the lowest tier, and HyperNodes above it."""
+    """A network domain. Its ``members`` are nodes in the lowest tier, and HyperNodes in higher ones."""
 
     name: str
     tier: int
@@ -154,7 +157,7 @@ class HyperNode:
 
 @dataclass(frozen=True, slots=True)
 class Shape:
-    """What decides where a task may go and how nodes score for it: tasks of one shape are alike to every node."""
+    """The part of a task that a node's own filters and scores depend on."""
 
     resreq: Resources
     constraints: Constraints
@@ -167,7 +170,7 @@ def _request(asked: Resources) -> tuple[Resources, bool]:
 
 
 class Task:
-    """A pod in the scheduler. ``number`` is its place in the order of creation."""
+    """A pod in the scheduler. ``number`` gives the order of creation."""
 
     __slots__ = (
         "is_best_effort", "job", "name", "node", "nominated", "number", "resreq", "role", "spec", "status",
@@ -202,7 +205,7 @@ class Failure:
 
 
 class Job:
-    """A job in the scheduler, with counts by status and role so that no rule has to go through its tasks."""
+    """A job in the scheduler. It keeps counts by status and role, so that plugins need not scan its tasks."""
 
     def __init__(self, spec: JobSpec, number: int) -> None:
         self.spec, self.number = spec, number
@@ -218,7 +221,7 @@ class Job:
         self.ready_roles: dict[str, int] = {}
         self.waiting_roles: dict[str, int] = {}
         self.fit_errors: dict[str, str] = {}
-        """By task, what kept it from every node in this session."""
+        """By task, why no node fitted in this session."""
         self.reason = ""
         self.failure: Failure | None = None
 
@@ -228,23 +231,22 @@ class Job:
         self._count(task, 1)
 
     def remove(self, task: Task) -> None:
-        """A pod of the job is deleted."""
         self._count(task, -1)
         del self.tasks[task.name]
 
     def set_status(self, task: Task, status: TaskStatus) -> None:
-        """The task's status changes; it keeps its place among the tasks."""
+        """Change a task's status, keeping its position in ``tasks``."""
         self._count(task, -1)
         task.status = status
         self._count(task, 1)
 
     def in_status(self, status: TaskStatus) -> Iterator[Task]:
-        """The tasks that have it, first come first."""
+        """Yield the tasks with ``status``, in insertion order."""
         return (task for task in self.tasks.values() if task.status is status)
 
     @property
     def ready_task_num(self) -> int:
-        """Tasks that have a node, or had one to the end."""
+        """The number of allocated and succeeded tasks."""
         counts = self.counts
         return (
             counts[TaskStatus.ALLOCATED]
@@ -255,43 +257,43 @@ class Job:
 
     @property
     def waiting_task_num(self) -> int:
-        """Tasks that are promised a node."""
+        """The number of pipelined tasks."""
         return self.counts[TaskStatus.PIPELINED]
 
     @property
     def valid_task_num(self) -> int:
-        """Tasks that run, wait, or ended well."""
+        """The number of tasks that are not releasing."""
         return len(self.tasks) - self.counts[TaskStatus.RELEASING]
 
     @property
     def task_min_available_total(self) -> int:
-        """The sum of the roles' minima; where minAvailable is less than that, roles are not looked at."""
+        """The sum of the roles' minima."""
         return sum(self.spec.min_task_member.values())
 
     @property
     def has_roles(self) -> bool:
-        """Whether the minima of roles count."""
+        """Whether the minima of roles apply. They are ignored if their sum exceeds minAvailable."""
         return bool(self.spec.min_task_member) and self.min_available >= self.task_min_available_total
 
     def is_ready(self) -> bool:
-        """Whether minAvailable tasks are ready, those that ask for nothing included."""
+        """Return whether minAvailable tasks are ready, counting pending best-effort tasks."""
         return self.ready_task_num + self.best_effort_pending >= self.min_available
 
     def is_pipelined(self) -> bool:
-        """The same, with what is promised."""
+        """Like ``is_ready``, also counting pipelined tasks."""
         return self.waiting_task_num + self.ready_task_num + self.best_effort_pending >= self.min_available
 
     def is_starving(self) -> bool:
-        """Whether fewer than minAvailable tasks have a node or the promise of one."""
+        """Return whether fewer than minAvailable tasks are ready or pipelined."""
         return self.waiting_task_num + self.ready_task_num < self.min_available
 
     def roles_ready(self) -> bool:
-        """Whether each role has its minimum."""
+        """Return whether each role has its minimum."""
         least = self.spec.min_task_member
         return not self.has_roles or all(self.ready_roles.get(role, 0) >= n for role, n in least.items())
 
     def roles_pipelined(self) -> bool:
-        """Whether each role has its minimum, with what is promised."""
+        """Like ``roles_ready``, also counting pipelined tasks."""
         if not self.has_roles:
             return True
         ready, waiting = self.ready_roles, self.waiting_roles

@@ -31,7 +31,7 @@ SUPPORTED_FEATURES: Final = frozenset(
         Feature.SPREAD,
     }
 )
-"""What of a cluster is read beyond plain gangs, in every edition."""
+"""The cluster features that every edition supports."""
 
 _TOLD = frozenset({StepKind.COMMIT, StepKind.DISCARD, StepKind.ENQUEUE})
 _NODES_ALWAYS_SCORED: Final = 100

@@ -1,7 +1,7 @@
-"""A cluster's gangs and topology in Volcano's words: jobs with roles, HyperNodes by tier.
+"""Translates a cluster's gangs to Volcano jobs, and its topology labels to HyperNodes.
 
-Labels become HyperNodes: one for each domain, of a tier that is the lower the finer the domains are. HyperNodes form
-one tree, so a set of labels whose domains cut across those of another has no tier, and a job that needs one is told so.
+Each domain becomes a HyperNode, and finer domains get lower tiers. HyperNodes form one tree, so a set of labels whose
+domains cut across those of another gets no tier, and a job that requires it is reported as unsupported.
 """
 
 from __future__ import annotations
@@ -17,12 +17,12 @@ from reference.schedulers.names import pod_name
 from reference.schedulers.volcano.api import HyperNode, JobSpec, NetworkTopology, SubJob, TaskSpec, TopologyMode
 
 Domains = tuple[frozenset[str], ...]
-"""The names of the nodes in each domain, none of them empty."""
+"""The node names of each non-empty domain."""
 
 
 @dataclass(frozen=True, slots=True)
 class Network:
-    """``tiers``: of the sets of labels that have one. ``hyper_nodes``: all of them, lower tiers first."""
+    """The tier of each set of labels that has one, and all HyperNodes, lowest tier first."""
 
     tiers: dict[Keys, int]
     hyper_nodes: tuple[HyperNode, ...]
@@ -32,10 +32,10 @@ NO_NETWORK: Final = Network({}, ())
 
 
 def network_of(cluster: Cluster) -> Network:
-    """The HyperNodes of the levels that the gangs' constraints and the cluster's topologies name.
+    """Build the HyperNodes for the gangs' constraints and the cluster's topologies.
 
-    What gangs require comes first, in their order, then the levels of topologies, then wishes; one that does not fit
-    the tree of those before it has no tier.
+    Required levels come first, then those of topologies, then preferred ones. A level that does not fit the tree built
+    so far gets no tier.
     """
     levels = [level for topology in cluster.topologies for level in reversed(topology.levels)]
     if cluster.settings.volcano and levels and all(level.removeprefix(TIER_LABEL).isdecimal() for level in levels):
@@ -82,7 +82,7 @@ def _own_network(levels: Sequence[str], nodes: Sequence[Node]) -> Network:
 
 
 def why_inexpressible(app: Application, network: Network) -> str | None:
-    """What of the gang Volcano's jobs cannot say, or None."""
+    """Return the requirement of the gang that a Volcano job cannot express, or None."""
     is_alone = sum(group.most for group in app.task_groups) == 1
     parts = [(_job_keys(app, network), app.task_groups)]
     parts += [(together(group.topology), (group,)) for group in _separate_groups(app, network)]
@@ -95,13 +95,13 @@ def why_inexpressible(app: Application, network: Network) -> str | None:
 
 
 def namespace_of(app: Application) -> str:
-    """The gang's namespace; without one, what its name has before a slash, or ``default``."""
+    """Return the gang's namespace, or else the prefix of its name before a slash, or else ``default``."""
     namespace, slash, _ = app.name.partition("/")
     return app.namespace or (namespace if slash else "default")
 
 
 def job_of(app: Application, queue: str, network: Network) -> JobSpec:
-    """The job: minAvailable and minResources for what has to start, a role for each task group."""
+    """Return the job of a gang, with a role for each task group."""
     return JobSpec(
         app.name,
         queue,
@@ -117,8 +117,10 @@ def job_of(app: Application, queue: str, network: Network) -> JobSpec:
 
 
 def topology_of(app: Application, network: Network) -> NetworkTopology | None:
-    """Hard where something is required; a job has one mode, and in that one, too, lower tiers are tried first. A wish
-    for one task group is one for the job. Labels without a tier allow no HyperNode."""
+    """Return the job's networkTopology: hard if any constraint is required, because a job has only one mode.
+
+    A task group's preference applies to the whole job. Labels without a tier allow no HyperNode.
+    """
     if keys := _job_keys(app, network):
         return _hard(keys, network)
     wishes = [each for each in app.all_topology if not each.required]
@@ -162,13 +164,12 @@ def _job_keys(app: Application, network: Network) -> Keys:
 
 
 def required_keys(app: Application) -> Keys:
-    """The labels that all pods have to agree on: of a gang of one task group, what that one says, too."""
+    """Return the labels that all pods must share, including those of a gang's only task group."""
     return together((*app.topology, *(app.task_groups[0].topology if len(app.task_groups) == 1 else ())))
 
 
 def _tasks(app: Application) -> Iterator[TaskSpec]:
-    """Pods up to the minimum of each role come first, then those beyond: in which order a controller creates them is
-    said nowhere, and what is tried first can take the room of a role."""
+    """Yield the required pods of every role before any optional pod, which could otherwise take their room."""
     least = [(group, i) for group in app.task_groups for i in range(group.min_member)]
     more = [(group, i) for group in app.task_groups for i in range(group.min_member, group.most)]
     for group, i in (*least, *more):
@@ -200,5 +201,5 @@ def _domains(keys: Keys, nodes: Sequence[Node]) -> Domains:
 
 
 def _is_finer(some: Iterable[frozenset[str]], others: Domains) -> bool:
-    """Whether each of ``some`` is in one of ``others``, or outside all of them."""
+    """Return whether each of ``some`` lies within one of ``others``, or outside all of them."""
     return all(any(nodes <= other for other in others) or not any(nodes & other for other in others) for nodes in some)

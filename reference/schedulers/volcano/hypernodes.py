@@ -9,11 +9,11 @@ from reference.schedulers.volcano.api import HyperNode
 from reference.schedulers.volcano.nodes import NodeInfo
 
 TOP: Final = "<cluster-top-hypernode>"
-"""The domain that holds all nodes, above every HyperNode that is given."""
+"""The synthetic root above all HyperNodes. It holds every node."""
 
 
 class HyperNodes:
-    """The given HyperNodes under one top. Members are nodes or HyperNodes; names that are neither are not there."""
+    """The HyperNodes under one root. Members that are neither nodes nor HyperNodes are ignored."""
 
     def __init__(self, given: Iterable[HyperNode], nodes: Sequence[NodeInfo]) -> None:
         self._given = {h.name: h for h in sorted(given, key=lambda h: (h.tier, h.name))}
@@ -29,7 +29,7 @@ class HyperNodes:
         self._top_tier = self.tiers[-1] + 1 if self.tiers else 1
         by_name = {node.name: node for node in nodes}
         self._nodes: dict[str, tuple[NodeInfo, ...]] = {TOP: tuple(nodes)}
-        for name in self._given:  # lower tiers first, so members are known before those that hold them
+        for name in self._given:  # lower tiers first, so members come before their parents
             found: dict[str, NodeInfo] = {}
             for member in self._given[name].members:
                 if member in by_name and member not in self._given:
@@ -57,38 +57,40 @@ class HyperNodes:
         return self._holding.get(node, ())
 
     def nodes(self, name: str) -> tuple[NodeInfo, ...]:
-        """The nodes in a domain, in order of their names."""
+        """Return the nodes of a domain, sorted by name."""
         return self._nodes.get(name, ())
 
     def tier(self, name: str) -> int:
-        """A domain's tier; the top's is above all others."""
+        """Return the tier of a domain. The root's is the highest."""
         return self._top_tier if name == TOP else self._given[name].tier
 
     def children(self, name: str) -> list[str]:
-        """The domains right below one, in order of their names."""
+        """Return the child domains, sorted by name."""
         return self._children.get(name, [])
 
     def of_node(self, node: str) -> str:
-        """The domain of the lowest tier that holds a node, or "" where none does."""
+        """Return the lowest-tier domain of a node, or ""."""
         return self._of_node.get(node, "")
 
     def ancestors(self, name: str) -> list[str]:
-        """A domain and those that hold it, the top last."""
+        """Return the path from a domain up to the root."""
         path = [name]
         while path[-1] != TOP:
             path.append(self._parent.get(path[-1], TOP))
         return path
 
     def common(self, a: str, b: str) -> str:
-        """The smallest domain that holds both; the other one where one is ""."""
+        """Return the lowest common ancestor. If one name is empty, return the other."""
         if not a or not b:
             return a or b
         above = set(self.ancestors(b))
         return next(name for name in self.ancestors(a) if name in above)
 
     def gradients(self, root: str, highest_tier: int, allocated: str) -> list[list[str]]:
-        """The domains under ``root`` in which a job in hard mode may be placed, by tier, the lowest first. A job that
-        has tasks in ``allocated`` stays in what its highest tier allows around them; none if that is nothing."""
+        """Return the domains under ``root`` that a job in hard mode may use, grouped by tier, lowest first.
+
+        A job with tasks in ``allocated`` stays within the highest allowed ancestor of that domain.
+        """
         if allocated:
             allowed = [name for name in self.ancestors(allocated) if self.tier(name) <= highest_tier]
             if not allowed:

@@ -1,11 +1,8 @@
-"""The best node for a task, without trying every node for every task.
+"""An incremental index of the best node for a task, with the same result as ``Session.best_of``.
 
-The rule is ``Session.best_of``: of the nodes that admit the task, those with room now come before those that will have
-room; of these the highest score, then the first by name. All of that depends on the task's shape and on the node alone.
-So for each shape the nodes stand in a heap, and a node is looked at again only after it changed. A decision then costs
-as many looks as nodes changed since the last task of that shape: at most all of them, and mostly the few of one gang.
-Which nodes admit a shape is asked once, for it does not change; what a node ranks hangs on its amounts alone, so
-nodes that become alike are looked at once.
+A node's rank depends only on the task's shape and on the node. Each shape therefore has a heap of nodes, and a decision
+rescores only the nodes that changed since the last task of that shape. Predicates are evaluated once for each set of
+constraints, and ranks are cached by the node's amounts.
 """
 
 from __future__ import annotations
@@ -20,16 +17,18 @@ from reference.schedulers.volcano.nodes import NodeInfo
 from reference.schedulers.volcano.plugins.plugin import Score
 
 Rank = tuple[int, Score]
-"""0 with room now, 1 with room to come; then the score, negative. Smaller is better."""
+"""0 if the task fits now or 1 if it fits later, then the negated score. Smaller is better."""
 Admits = Callable[[Task, NodeInfo], bool]
 Look = Callable[[Task, NodeInfo], Rank | None]
-"""What a node is to a task: None where the task cannot go now."""
+"""Returns a node's rank for a task, or None if the task does not fit."""
 
 
 class _Order:
-    """The nodes of one shape: ``admitted``, at which places; ``current``, the rank of each; ``heap`` holds these and
-    ranks that are out of date; ``known``, ranks by the amounts of nodes; ``position``, up to where it has heard of
-    changes."""
+    """The ranks of all nodes for one shape.
+
+    ``heap`` may hold stale ranks beside the ``current`` ones. ``known`` caches ranks by a node's amounts, and
+    ``position`` counts the changes seen.
+    """
 
     def __init__(self, admitted: list[bool], position: int) -> None:
         self.admitted, self.position = admitted, position
@@ -39,7 +38,7 @@ class _Order:
 
 
 class NodeIndex:
-    """One for all sessions; nodes are known by their place in the order of names."""
+    """The index, shared by all sessions. Nodes are identified by their position in ``nodes``."""
 
     def __init__(self, nodes: Sequence[NodeInfo]) -> None:
         self.nodes = nodes
@@ -50,9 +49,9 @@ class NodeIndex:
         self.has_soft_taints = any(t.effect is TaintEffect.PREFER_NO_SCHEDULE for n in nodes for t in n.node.taints)
 
     def touch(self, node: str) -> None:
-        """Something changed on the node."""
+        """Record that a node has changed."""
         self._changed.append(self._place[node])
-        if len(self._changed) > 8 * len(self.nodes) + 100_000:  # a run of any length in bounded memory
+        if len(self._changed) > 8 * len(self.nodes) + 100_000:  # bounds the memory of long runs
             self._changed.clear()
             self._orders.clear()
 

@@ -1,4 +1,4 @@
-"""What must hold of the scheduler between any two events, and between the steps of a session."""
+"""Invariants of the scheduler's state, which hold between events and between the steps of a session."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ _ON_NODE = ALLOCATED_STATUS | {TaskStatus.PIPELINED, TaskStatus.RELEASING}
 
 
 def broken_invariants(scheduler: Scheduler) -> list[str]:
-    """One line for each that does not hold: what is counted is what is there, and no node has less than nothing."""
+    """Return one line for each counter that differs from the tasks, and for each overcommitted node."""
     found: list[str] = []
     for node in scheduler.nodes.values():
         here = [task for task in scheduler.tasks.values() if task.node == node.name and task.status in _ON_NODE]

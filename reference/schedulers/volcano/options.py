@@ -12,17 +12,23 @@ from reference.errors import InputError
 
 
 class Edition(enum.Enum):
-    """Whose order of jobs, and whose error cache."""
+    """The version of Volcano that decides the job order and the error cache."""
 
     SEED = "seed"
-    """The design of 2019: a queue, a namespace of that queue, a job of that namespace. A queue stops when it has what
-    it deserves; a commit that fails is undone whole. Tasks without a role share node errors."""
+    """The 2019 design: order by queue, namespace, job.
+
+    A queue stops once it has its deserved share, and a failed commit is undone whole. Tasks without a role share node
+    errors.
+    """
     DESIGN = SEED
     SHIPPED = "shipped"
-    """What was released in 2019: a namespace first, by its share in all queues together, then a queue."""
+    """The 2019 release: order by namespace, using its share across all queues, then by queue."""
     CURRENT = "current"
-    """The code of August 2026: a queue, then its jobs. Each task must stay within what its queue deserves; of a commit
-    that fails only the failed operation is undone. Tasks without a role share nothing."""
+    """The code of August 2026: order by queue, then job.
+
+    Each task must fit in its queue's deserved share, and a failed commit undoes only the failed operation. Tasks
+    without a role share no node errors.
+    """
 
     @classmethod
     def _missing_(cls, value: object) -> Edition | None:
@@ -30,7 +36,7 @@ class Edition(enum.Enum):
 
 
 class Point(enum.Enum):
-    """Where a plugin may take part; the names are those of the configuration."""
+    """The extension points, named after their configuration flags."""
 
     JOB_ORDER = "enableJobOrder"
     JOB_READY = "enableJobReady"
@@ -51,7 +57,7 @@ class Point(enum.Enum):
 
 
 ALL_POINTS: Final = frozenset(Point) - {Point.HIERARCHY}
-"""What a plugin takes part in where the configuration says nothing."""
+"""The points that are enabled by default."""
 
 ACTIONS: Final = ("enqueue", "allocate", "backfill", "preempt", "reclaim")
 PACK_OTHER_PODS: Final = "hypernode.binpack.normal-pod.enable"
@@ -59,7 +65,7 @@ PACK_OTHER_PODS: Final = "hypernode.binpack.normal-pod.enable"
 
 @dataclass(frozen=True, slots=True)
 class PluginOption:
-    """A plugin in a tier, and where it takes part."""
+    """A plugin in a tier, with its enabled points and arguments."""
 
     name: str
     points: frozenset[Point] = ALL_POINTS
@@ -70,7 +76,7 @@ Tiers = tuple[tuple[PluginOption, ...], ...]
 
 
 def tiers(*rows: tuple[str, ...]) -> Tiers:
-    """Tiers of plugins that take part everywhere; ``name+hierarchy`` also turns hierarchy on."""
+    """Build tiers with the default points. ``name+hierarchy`` also enables hierarchy."""
     return tuple(tuple(_plugin(name) for name in row) for row in rows)
 
 
@@ -80,8 +86,10 @@ def _plugin(name: str) -> PluginOption:
 
 
 def one_tier(queues: str) -> Tiers:
-    """All plugins, ``queues`` among them for what queues may have, in one tier: so victims are what all of them choose,
-    as the design of 2019 has it. With several tiers it is, as upstream, what the first tier chooses that leaves any."""
+    """Return one tier with the standard plugins and the queue plugin ``queues``.
+
+    All plugins must then agree on a victim, as in the 2019 design. With several tiers, the first with a victim decides.
+    """
     (plugins,) = tiers(("priority", "gang", "conformance", "drf", "predicates", queues, "nodeorder"))
     return ((*plugins, PluginOption("network-topology-aware", arguments=((PACK_OTHER_PODS, "false"),))),)
 
@@ -91,10 +99,9 @@ DEFAULT_TIERS: Final = one_tier("proportion")
 
 @dataclass(frozen=True, slots=True)
 class Configuration:
-    """Choices that hold for a whole run.
+    """The configuration of a run. ``predicate_error_cache`` is predicateErrorCacheEnable.
 
-    ``predicate_error_cache``: predicateErrorCacheEnable. ``index`` False tries every node for every task, as the rule
-    says; the answer is the same.
+    With ``index=False`` every node is tried for every task, with the same result.
     """
 
     actions: tuple[str, ...] = ("enqueue", "allocate", "backfill")
@@ -114,8 +121,11 @@ class Configuration:
 
 @dataclass(frozen=True, slots=True)
 class Options:
-    """What ``schedule`` may be told. ``queues``: the plugin that shares resources among queues: ``capacity`` knows the
-    queue tree, ``proportion`` leaves with weights only; "" for the one that knows what the queues have."""
+    """The options of ``schedule``.
+
+    ``queues`` is the queue plugin: ``capacity`` for a queue tree, ``proportion`` for weighted leaves, or "" to choose
+    the one that suits the cluster.
+    """
 
     edition: Edition = Edition.CURRENT
     queues: str = ""
@@ -124,7 +134,7 @@ class Options:
 
     @classmethod
     def parse(cls, given: Mapping[str, object]) -> Self:
-        """Options from keywords. InputError that names the option, what was found and what is expected."""
+        """Parse keyword options. Raises InputError for a bad one."""
         known = [field.name for field in fields(cls)]
         parsed: dict[str, object] = {}
         for name, value in given.items():
@@ -146,7 +156,7 @@ class Options:
         return cls(**parsed)  # type: ignore[arg-type]  # each value was checked above
 
     def configuration(self, queues: str) -> Configuration:
-        """The scheduler's configuration with these options and the plugin ``queues``."""
+        """Return the configuration with these options and the queue plugin ``queues``."""
         return Configuration(
             tiers=one_tier("capacity+hierarchy" if queues == "capacity" else queues),
             edition=self.edition,

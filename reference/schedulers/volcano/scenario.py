@@ -1,4 +1,4 @@
-"""Scenarios of Volcano's scheduler as data: a cluster, what happens, and what is expected. ::
+"""Runs a Volcano scenario: a cluster, events and expectations. ::
 
     {"id": "...", "upstream": "...", "edition": "current",
      "configuration": {"actions": ["allocate"], "predicate_error_cache": true,
@@ -10,12 +10,13 @@
                       "tasks": {"p1": {"resources": {"cpu": 1}, "node": "n1", "count": 1}}}},
      "steps": [{"op": "run_session"}, {"op": "expect", "binds": {"p1": "n1"}}]}
 
-A task with a ``node`` runs there already; ``count`` makes several, named ``p1-0`` and so on. Other steps are the
-scheduler's events by name (``task_ended``, ``remove_node``, ``delete_job``, ``set_quota``, ``add_node``, ``add_job``)
-and ``fail_bind``; one that upstream refuses says so by ``"refused": true``. ``expect`` speaks of all sessions since the
-last ``expect``: ``binds`` (all of them), ``binds_num``, ``evicted``, ``pipelined`` (by job its nodes), and of the state
-now: ``phases``, ``phase_counts``, ``one_of`` (a job's tasks lie within one of these HyperNodes), and what jobs have:
-``allocated`` (by job), ``queues``, ``namespaces`` (by queue).
+A task with a ``node`` is already running. ``count`` makes several tasks, named ``p1-0`` and so on. The other steps are
+``task_ended``, ``remove_node``, ``delete_job``, ``set_quota``, ``add_node``, ``add_job`` and ``fail_bind``. An event
+that upstream refuses has ``"refused": true``.
+
+``expect`` checks the sessions since the last ``expect``: ``binds`` (all of them), ``binds_num``, ``evicted`` and
+``pipelined`` (nodes by job). It also checks the current state: ``phases``, ``phase_counts``, ``one_of`` (a job lies
+within one of these HyperNodes), and the allocations ``allocated`` (by job), ``queues`` and ``namespaces`` (by queue).
 """
 
 from __future__ import annotations
@@ -64,17 +65,14 @@ _OF_EVENT: Final[Mapping[str, tuple[str, ...]]] = {
     "add_job": ("name", "job"),
     "set_quota": ("namespace", "quota", "weight"),
 }
-"""What the steps of each event may say."""
+"""The keys of each event's step."""
 
 Found = tuple[str, object, object]
-"""What is compared, what is expected, what is found."""
+"""A label, the expected value and the actual value."""
 
 
 def run(scenario: Mapping[str, object]) -> tuple[str, ...]:
-    """Differences between what the scenario expects and what the reference does, one line each.
-
-    Raises InputError, with the path of the field below the scenario, for one that cannot be read.
-    """
+    """Run a scenario and return one line for each difference. Raises InputError if it is malformed."""
     player = _Player(value_field(scenario))
     differences = []
     for step in player.root.need("steps", "a list of steps").elements():
@@ -88,7 +86,7 @@ def run(scenario: Mapping[str, object]) -> tuple[str, ...]:
 
 
 class _Player:
-    """A scheduler on which steps are played."""
+    """Runs the steps of a scenario on a scheduler."""
 
     def __init__(self, root: Field) -> None:
         self.root = root
@@ -124,7 +122,7 @@ class _Player:
         return self.scheduler.add_job(spec, running)
 
     def play(self, op: str, step: Field) -> Iterator[Found]:
-        """One step, and what there is to compare after it."""
+        """Run one step and yield its comparisons."""
         if op == "expect":
             yield from self._expect(step)
             self.bound, self.evicted, self.pipelined = {}, [], {}
@@ -236,7 +234,7 @@ class _Player:
 
 
 def _refuse_nulls(field: Field) -> None:
-    """A null would be read as what is not there: an expectation of nothing."""
+    """Reject nulls, which would be read as absent and so check nothing."""
     if field.value is None:
         raise field.error("an expectation")
     if isinstance(field.value, dict):

@@ -1,8 +1,7 @@
-"""Volcano's scheduler: a cache of the cluster with one method for each event, and sessions over it.
+"""Volcano's scheduler: a cache of the cluster with one method per event, and sessions over it.
 
-Time is the caller's: a session runs when ``run_session`` is called, a pod ends when ``task_ended`` says so. Each event
-answers with a ``Record``. An event that makes no sense (a node removed twice, a pod ended that is not there) changes
-nothing and says so, as upstream's cache logs it and goes on.
+The caller drives time through ``run_session`` and ``task_ended``. Each event returns a ``Record``. An impossible event,
+such as removing a node twice, changes nothing and returns the reason, which upstream only logs.
 """
 
 from __future__ import annotations
@@ -29,7 +28,7 @@ from reference.schedulers.volcano.ties import Ties
 
 
 class EventName(enum.Enum):
-    """What can happen."""
+    """The scheduler method that produced a record."""
 
     ADD_NODE = "add_node"
     REMOVE_NODE = "remove_node"
@@ -49,8 +48,10 @@ class EventName(enum.Enum):
 
 @dataclass(frozen=True, slots=True)
 class Record:
-    """What an event did. ``reason``: why nothing happened, "" where something did. ``bound`` and ``pipelined`` are
-    (task, node); ``evicted`` tasks are releasing until ``task_ended``; ``steps`` are those of a session."""
+    """The record of an event. A non-empty ``reason`` says why it was refused.
+
+    ``bound`` and ``pipelined`` are (task, node) pairs. ``evicted`` tasks are releasing until ``task_ended``.
+    """
 
     event: EventName
     subject: str = ""
@@ -69,10 +70,9 @@ class Record:
 
 
 class Scheduler:
-    """The cache. ``observer`` hears of each step of a session while the state is that after it.
+    """The cache. Task names are unique in the cluster.
 
-    ``failing_binds``: names of tasks whose next bind fails. ``ties``: who is first of equals. Names of tasks are unique
-    in the cluster.
+    ``observer`` is called after each step of a session. ``failing_binds`` names the tasks whose next bind fails.
     """
 
     def __init__(
@@ -90,12 +90,12 @@ class Scheduler:
         self.observer, self.ties = observer, ties or Ties()
         self.failing_binds: set[str] = set()
         self.session: Session | None = None
-        """The session that is open, for an observer; None between two."""
+        """The open session, for observers. None between sessions."""
         self.queues: dict[str, Queue] = {ROOT: Queue(ROOT)}
         self.jobs: dict[str, Job] = {}
         self.tasks: dict[str, Task] = {}
         self.quotas: dict[tuple[str, str], int] = {}
-        """By namespace and ResourceQuota, what it says of volcano.sh/namespace.weight; invalid values are kept."""
+        """volcano.sh/namespace.weight by namespace and ResourceQuota, including invalid values."""
         self._given_hyper_nodes = tuple(hyper_nodes)
         self._numbers = itertools.count()
         self._held: dict[str, Resources] = {}
@@ -115,15 +115,14 @@ class Scheduler:
     # --- nodes ---
 
     def add_node(self, node: Node) -> Record:
-        """A node joins, empty; one that already exists is not changed by this."""
+        """Add an empty node."""
         if node.name in self.nodes:
             return Record(EventName.ADD_NODE, node.name, "the node already exists")
         self._set_nodes({**self.nodes, node.name: NodeInfo(node, self._around)})
         return Record(EventName.ADD_NODE, node.name)
 
     def remove_node(self, name: str) -> Record:
-        """A node is gone with its pods, also those that were being evicted. Their controllers make new ones, which are
-        pending."""
+        """Remove a node. Its pods, including releasing ones, are recreated as pending."""
         node = self.nodes.get(name)
         if node is None:
             return Record(EventName.REMOVE_NODE, name, "no node has that name")
@@ -135,7 +134,7 @@ class Scheduler:
         return Record(EventName.REMOVE_NODE, name, evicted=tuple(lost))
 
     def drain_node(self, name: str) -> Record:
-        """A node takes no more pods, and its pods are gone as in ``remove_node``; queues still share what it has."""
+        """Cordon a node and recreate its pods as pending. Its capacity still counts for the queues' shares."""
         node = self.nodes.get(name)
         if node is None or not node.node.schedulable:
             why = "no node has that name" if node is None else "the node is cordoned already"
@@ -148,7 +147,7 @@ class Scheduler:
         return Record(EventName.DRAIN_NODE, name, evicted=tuple(lost))
 
     def uncordon_node(self, name: str) -> Record:
-        """It takes pods again."""
+        """Make a node schedulable again."""
         node = self.nodes.get(name)
         if node is None or node.node.schedulable:
             why = "no node has that name" if node is None else "the node is not cordoned"
@@ -158,7 +157,7 @@ class Scheduler:
         return Record(EventName.UNCORDON_NODE, name)
 
     def set_hyper_nodes(self, hyper_nodes: Iterable[HyperNode]) -> Record:
-        """These are the HyperNodes from now on. A job with a topology is in the lowest that holds its running pods."""
+        """Replace the HyperNodes. A job with a topology is assigned to the lowest that holds its running pods."""
         self._given_hyper_nodes = tuple(sorted(hyper_nodes, key=lambda each: (each.tier, each.name)))
         self._set_nodes(self.nodes)
         held = {h.name: {node.name for node in self.hyper_nodes.nodes(h.name)} for h in self._given_hyper_nodes}
@@ -170,7 +169,7 @@ class Scheduler:
     # --- queues, jobs, pods ---
 
     def add_queue(self, queue: Queue) -> Record:
-        """A queue is created, or changed if it is there. Its parent must exist."""
+        """Create or update a queue. Its parent must exist."""
         if queue.name != ROOT and queue.parent not in self.queues:
             return Record(EventName.ADD_QUEUE, queue.name, f"no queue is named {queue.parent!r}")
         if queue.name != ROOT and queue.name in self._above(queue.parent):
@@ -180,7 +179,7 @@ class Scheduler:
         return Record(EventName.ADD_QUEUE, queue.name)
 
     def add_job(self, spec: JobSpec, running: Mapping[str, str] | None = None) -> Record:
-        """A PodGroup and its pods are created. ``running``: pods that run already, and on which nodes."""
+        """Create a PodGroup and its pods. ``running`` has the nodes of those that already run."""
         if spec.name in self.jobs:
             return Record(EventName.ADD_JOB, spec.name, "a job of that name already exists")
         names = Counter(task.name for task in spec.tasks)
@@ -208,7 +207,7 @@ class Scheduler:
             self._index.touch(node)
 
     def update_job(self, name: str, min_available: int) -> Record:
-        """A PodGroup's minMember changes."""
+        """Change a PodGroup's minMember."""
         job = self.jobs.get(name)
         if job is None:
             return Record(EventName.UPDATE_JOB, name, "no job has that name")
@@ -216,7 +215,7 @@ class Scheduler:
         return Record(EventName.UPDATE_JOB, name)
 
     def add_task(self, job_name: str, spec: TaskSpec) -> Record:
-        """A job gets one more pod."""
+        """Add a pending pod to a job."""
         job = self.jobs.get(job_name)
         if job is None:
             return Record(EventName.ADD_TASK, spec.name, f"no job is named {job_name!r}")
@@ -226,7 +225,7 @@ class Scheduler:
         return Record(EventName.ADD_TASK, spec.name)
 
     def task_ended(self, name: str) -> Record:
-        """A pod is gone from its node: a running one has succeeded, an evicted one is made anew and pending."""
+        """End a pod. A running one succeeds, and an evicted one is recreated as pending."""
         task = self.tasks.get(name)
         if task is None or task.status not in (TaskStatus.RUNNING, TaskStatus.RELEASING):
             state = "there" if task is None else "on a node"
@@ -239,7 +238,7 @@ class Scheduler:
         return Record(EventName.TASK_ENDED, name)
 
     def delete_task(self, name: str) -> Record:
-        """A pod is deleted, and not made anew."""
+        """Delete a pod without recreating it."""
         task = self.tasks.pop(name, None)
         if task is None:
             return Record(EventName.DELETE_TASK, name, "no such pod exists")
@@ -248,7 +247,7 @@ class Scheduler:
         return Record(EventName.DELETE_TASK, name)
 
     def delete_job(self, name: str) -> Record:
-        """A job is deleted, with all its pods, wherever they are."""
+        """Delete a job and all its pods."""
         job = self.jobs.get(name)
         if job is None:
             return Record(EventName.DELETE_JOB, name, "no job has that name")
@@ -258,7 +257,7 @@ class Scheduler:
         return Record(EventName.DELETE_JOB, name)
 
     def set_quota(self, namespace: str, name: str, weight: int | None) -> Record:
-        """A ResourceQuota comes, says another weight, or goes (None). A session that is open does not see it."""
+        """Set a ResourceQuota's weight, or delete it with None. An open session does not see the change."""
         if weight is None:
             if self.quotas.pop((namespace, name), None) is None:
                 return Record(EventName.SET_QUOTA, f"{namespace}/{name}", "no such quota")
@@ -267,7 +266,7 @@ class Scheduler:
         return Record(EventName.SET_QUOTA, f"{namespace}/{name}")
 
     def namespace_weights(self) -> dict[str, int]:
-        """The weight of each namespace that has a valid one: the highest of its quotas; others weigh 1."""
+        """Return the highest valid weight of each namespace that has one. The others weigh 1."""
         weights: dict[str, int] = {}
         for (namespace, _), weight in self.quotas.items():
             if weight >= 1:
@@ -277,7 +276,7 @@ class Scheduler:
     # --- sessions ---
 
     def run_session(self) -> Record:
-        """One scheduling cycle: every action, in the configured order. Pods that are bound run from its end."""
+        """Run every action in the configured order. Bound pods run when the session closes."""
         steps: list[Step] = []
 
         def note(step: Step) -> None:
@@ -302,7 +301,7 @@ class Scheduler:
         return Record(EventName.RUN_SESSION, "", "", bound, evicted, pipelined, tuple(steps), preemptors)
 
     def open_session(self, note: Callable[[Step], None] = lambda step: None) -> Session:
-        """A session that nothing was done in; whoever asks for it runs actions and closes it."""
+        """Return a new session. The caller runs its actions and closes it."""
         return Session(
             self.configuration,
             dict(sorted(self.jobs.items())),
@@ -319,14 +318,14 @@ class Scheduler:
         )
 
     def held(self, node: str) -> Resources:
-        """What pods that are none of this scheduler's jobs hold of a node."""
+        """Return the resources that pods outside any job hold on a node."""
         return self._held.get(node, Resources())
 
     def check_invariants(self) -> list[str]:
-        """Every invariant that does not hold now, one line each."""
+        """Return one line for each violated invariant."""
         return broken_invariants(self)
 
-    # --- inside ---
+    # --- helpers ---
 
     def _set_nodes(self, nodes: dict[str, NodeInfo]) -> None:
         self.nodes = dict(sorted(nodes.items()))

@@ -1,8 +1,7 @@
-"""A scheduling session: the state of the cluster, the plugins of the tiers, and what actions may do to it.
+"""A scheduling session: the cluster's state, the plugins, and the operations that actions use.
 
-Upstream a session works on a snapshot. Here it works on the scheduler's own state, and what a statement left pipelined
-without being carried out is taken back when the session closes, as a snapshot would be forgotten. What the plugins
-count is counted anew in each session.
+Upstream works on a snapshot. Here a session changes the scheduler's own state, and undoes its uncommitted and pipelined
+tasks when it closes. Plugins recompute their counters in each session.
 """
 
 from __future__ import annotations
@@ -25,8 +24,11 @@ from reference.schedulers.volcano.ties import Ties
 
 
 class Session:
-    """What actions see. ``jobs``, ``queues`` and ``nodes`` are in order of their names, so nothing depends on any
-    other order; jobs of queues that do not exist are left out, as upstream skips them. ``total``: of all nodes."""
+    """The state that actions see. ``total`` is the allocatable amount of all nodes.
+
+    ``jobs``, ``queues`` and ``nodes`` are sorted by name, for determinism. As upstream, jobs of unknown queues are
+    skipped.
+    """
 
     def __init__(
         self,
@@ -52,7 +54,7 @@ class Session:
         self.action = ""
         self.total = total
         self.touched: dict[str, Task] = {}
-        """Tasks that are placed by no statement that was carried out."""
+        """The tasks that are placed but not bound."""
         self.bound: list[Task] = []
         self.evicted: list[Task] = []
         self.pipelined: dict[str, Task] = {}
@@ -78,17 +80,17 @@ class Session:
         self.topology = next((p for p in self._everyone if isinstance(p, NetworkTopologyAware)), None)
 
     def at(self, point: Point) -> Sequence[Plugin]:
-        """The plugins that take part at a point, tier by tier."""
+        """Return the plugins that are enabled at a point, in tier order."""
         return self._at[point]
 
     def note(self, kind: StepKind, job: Job | None = None, task: str = "", node: str = "", reason: str = "") -> None:
-        """Tell whoever watches that something happened; the state shows it already."""
+        """Report a step that has just happened."""
         self._note(Step(kind, self.action, job.name if job else "", task, node, reason))
 
     # --- state ---
 
     def place(self, task: Task, node: NodeInfo, status: TaskStatus) -> None:
-        """A pending task gets room on a node, or the promise of it."""
+        """Allocate or pipeline a pending task on a node."""
         task.job.set_status(task, status)
         task.node = node.name
         node.add(task)
@@ -98,7 +100,7 @@ class Session:
             plugin.allocated(task)
 
     def unplace(self, task: Task) -> None:
-        """It gives it back, and is pending again."""
+        """Undo ``place``."""
         node = self.nodes[task.node]
         node.remove(task)
         self.index.touch(node.name)
@@ -109,7 +111,7 @@ class Session:
         task.node = ""
 
     def restate(self, task: Task, status: TaskStatus) -> None:
-        """A running task is evicted, or its eviction undone."""
+        """Evict a running task, or undo its eviction."""
         node = self.nodes[task.node]
         node.remove(task)
         task.job.set_status(task, status)
@@ -122,7 +124,7 @@ class Session:
                 plugin.allocated(task)
 
     def bind_fails(self, operation: Operation) -> bool:
-        """Whether the bind of this operation's task is to fail; it fails once."""
+        """Return whether this operation's bind is set to fail. It fails only once."""
         name = operation.task.name
         if operation.kind is not StepKind.ALLOCATE or name not in self._failing_binds:
             return False
@@ -130,7 +132,7 @@ class Session:
         return True
 
     def carry_out(self, kind: StepKind, task: Task) -> None:
-        """One operation of a statement becomes real: a bind, an eviction, or the promise of room in this session."""
+        """Commit one operation: a bind, an eviction or a pipelined task."""
         if kind is StepKind.ALLOCATE:
             task.job.set_status(task, TaskStatus.BINDING)
             del self.touched[task.name]
@@ -141,7 +143,7 @@ class Session:
             self.pipelined[task.name] = task
 
     def dispatch(self, job: Job) -> None:
-        """A job is ready: all of its tasks that are allocated are bound."""
+        """Bind all allocated tasks of a ready job."""
         for task in list(job.in_status(TaskStatus.ALLOCATED)):
             self.carry_out(StepKind.ALLOCATE, task)
 
@@ -166,31 +168,29 @@ class Session:
     # --- orders ---
 
     def job_key(self, job: Job) -> Key:
-        """Jobs of a queue: by the plugins, then as ``Ties`` says, like all that follow."""
+        """Return a job's sort key. Like the keys below, it asks the plugins first and then ``Ties``."""
         return (*(p.job_order(job) for p in self.at(Point.JOB_ORDER)), *self.ties.job(job))
 
     def task_key(self, task: Task) -> Key:
-        """Tasks of a job."""
         return (*(p.task_order(task) for p in self.at(Point.TASK_ORDER)), *self.ties.task(task))
 
     def queue_key(self, queue: str) -> Key:
-        """Queues."""
         each = self.queues[queue]
         return (*(p.queue_order(each) for p in self.at(Point.QUEUE_ORDER)), each.created, *self.ties.queue(queue))
 
     def namespace_key(self, namespace: str, queue: str | None) -> Key:
-        """Namespaces of a queue, of all queues for None, by share and weight."""
+        """Return a namespace's sort key within ``queue``, or across all queues for None."""
         return (
             *(p.namespace_order(namespace, queue) for p in self.at(Point.NAMESPACE_ORDER)),
             *self.ties.namespace(namespace),
         )
 
     def namespace_weight(self, namespace: str) -> int:
-        """As the session's snapshot has it: the highest of its quotas, 1 without a valid one."""
+        """Return the namespace's weight as of the start of the session."""
         return self._weights.get(namespace, 1)
 
     def victims_in_order(self, victims: Sequence[Task], preemptor: Task) -> list[Task]:
-        """Who goes first: of other queues by the plugins, else the last queue; then the last job, the last task."""
+        """Sort victims: queues by the plugins or else in reverse order, then jobs and tasks in reverse order."""
         if len(victims) < 2:
             return list(victims)
         mine, job_order = self.queues[preemptor.job.queue], self.at(Point.JOB_ORDER)
@@ -204,10 +204,10 @@ class Session:
                 tasks.sort(key=lambda t: ([p.job_order(t.job) for p in job_order], self.task_key(t)), reverse=True)
         return [task for queue in queues for task in by_queue[queue]]
 
-    # --- questions to the plugins ---
+    # --- plugin calls ---
 
     def job_valid(self, job: Job) -> str | None:
-        """Why the job is not even tried, or None."""
+        """Return why the job is not tried at all, or None."""
         return next(filter(None, (p.job_valid(job) for p in self._everyone)), None)
 
     def job_ready(self, job: Job) -> bool:
@@ -217,7 +217,7 @@ class Session:
         return all(p.job_pipelined(job) for p in self.at(Point.JOB_PIPELINED))
 
     def job_starving(self, job: Job) -> bool:
-        """Whether all plugins of the first tier that has a say say so."""
+        """Return whether all voters of the first tier with a vote agree that the job starves."""
         for tier in self.tiers:
             said = [p.job_starving(job) for p, points in tier if Point.JOB_STARVING in points]
             votes = [vote for vote in said if vote is not None]
@@ -246,11 +246,11 @@ class Session:
         return all(p.preemptive(queue, task) for p in self.at(Point.PREEMPTIVE))
 
     def preemptable(self, preemptor: Task, candidates: Sequence[Task]) -> list[Task]:
-        """The victims for a task of the same queue."""
+        """Return the victims for a task of the same queue."""
         return self._victims(Point.PREEMPTABLE, lambda p: p.preemptable(preemptor, candidates))
 
     def reclaimable(self, reclaimer: Task, candidates: Sequence[Task]) -> list[Task]:
-        """The victims for a task of another queue."""
+        """Return the victims for a task of another queue."""
         return self._victims(Point.RECLAIMABLE, lambda p: p.reclaimable(reclaimer, candidates))
 
     def _victims(self, point: Point, choose: Callable[[Plugin], list[Task] | None]) -> list[Task]:
@@ -272,11 +272,11 @@ class Session:
     # --- nodes ---
 
     def why_never(self, task: Task, node: NodeInfo) -> str | None:
-        """Why no eviction helps the task onto the node, or None."""
+        """Return why no eviction can make the node feasible, or None."""
         return next(filter(None, (p.predicate(task, node) for p in self._predicates)), None)
 
     def why_not(self, task: Task, node: NodeInfo) -> str | None:
-        """The predicate of allocate: why the task cannot go to the node, even once what runs down is gone."""
+        """Return why the task cannot use the node even once releasing tasks are gone, or None."""
         short = self._short_of(task, node)
         return f"insufficient {resource_name(short)}" if short else self.why_never(task, node)
 
@@ -286,7 +286,7 @@ class Session:
         return node.short_of(task.resreq)
 
     def pre_predicate(self, task: Task) -> Filter | None:
-        """What other pods allow the task as they are placed now; None where they do not matter."""
+        """Return the filter for the rules between pods, or None if none applies."""
         return self.around.filter(task.spec.neighbours, task.spec.constraints) if self._predicates else None
 
     def score(self, task: Task, node: NodeInfo) -> Score:
@@ -305,16 +305,16 @@ class Session:
         return scores
 
     def admits(self, task: Task, node: NodeInfo) -> bool:
-        """Whether the task may run on the node at all; that does not change while the node is there."""
+        """Return whether the node passes the static predicates."""
         return self.why_never(task, node) is None
 
     def admitting(self, task: Task, nodes: Iterable[NodeInfo]) -> list[NodeInfo]:
-        """Those that admit the task, and that other pods leave open to it now."""
+        """Return the nodes that pass the static predicates and the rules between pods."""
         others = self.pre_predicate(task)
         return [node for node in nodes if self.admits(task, node) and not (others and others.why_not(node.node))]
 
     def rank(self, task: Task, node: NodeInfo) -> Rank | None:
-        """What a node that admits the task is to it: None without room; room now before room to come, then score."""
+        """Return the ``Rank`` of a node that admits the task, or None if it has no room."""
         fits = node.fits(task.resreq)
         if node.releasing or node.pipelined:
             if self._short_of(task, node) is not None:
@@ -324,7 +324,7 @@ class Session:
         return (0 if fits else 1, -self.score(task, node))
 
     def best(self, task: Task) -> NodeInfo | None:
-        """The best of all nodes, or None."""
+        """Return the best of all nodes, or None."""
         if self.configuration.index:
             node = self.index.best(task, self.admits, self.rank)
             if node is None:
@@ -336,8 +336,10 @@ class Session:
         return self.best_of(task, self.index.nodes, "")
 
     def best_of(self, task: Task, nodes: Sequence[NodeInfo], near: str) -> NodeInfo | None:
-        """The rule: with room now before room to come, the highest score, the first by name. ``near``: the HyperNode in
-        which the job's other tasks are, for one that has a topology."""
+        """Return the best of ``nodes``: room now before room later, then the highest score, then by name.
+
+        ``near`` is the HyperNode of the job's other tasks, if it has a topology.
+        """
         if self.configuration.index:
             ranks = self.index.ranked(task, nodes, self.admits, self.rank)
             if ranks and (others := self.pre_predicate(task)):
@@ -366,7 +368,7 @@ class Session:
         return None if tier is None else self.topology.gradients(job, tier, wish.labels)
 
     def is_seed(self) -> bool:
-        """Whether namespaces take turns: in the designs of 2019."""
+        """Return whether this is a 2019 edition, in which namespaces take turns."""
         return self.configuration.edition is not Edition.CURRENT
 
 
@@ -390,7 +392,7 @@ _METHODS = {
 
 
 def _has(plugin: Plugin, point: Point) -> bool:
-    """Whether the plugin has something to say at a point: what it does not define is not asked."""
+    """Return whether the plugin implements a point."""
     method = _METHODS.get(point)
     return method is not None and _overrides(plugin, method.__name__)
 

@@ -1,7 +1,6 @@
-"""A statement: what an action would do for a job, all of it carried out or all undone (upstream: framework/statement).
+"""A statement: an action's operations for one job, committed or undone together (upstream: framework/statement).
 
-Each operation takes effect in the session at once. ``commit`` makes it real; ``discard`` undoes it, last first, and
-leaves the session exactly as it was.
+Each operation changes the session at once. ``discard`` undoes them in reverse and restores the session exactly.
 """
 
 from __future__ import annotations
@@ -20,7 +19,7 @@ if TYPE_CHECKING:
 
 
 class StepKind(enum.Enum):
-    """What happens in a session, one word for each."""
+    """The kinds of steps in a session."""
 
     OPEN = "open session"
     START = "start action"
@@ -39,7 +38,7 @@ class StepKind(enum.Enum):
 
 @dataclass(frozen=True, slots=True)
 class Step:
-    """One thing that a session did, by names; ``action`` is the one that did it."""
+    """One step of a session, made by ``action``."""
 
     kind: StepKind
     action: str = ""
@@ -71,13 +70,13 @@ class Statement:
         self.operations: list[Operation] = []
 
     def allocate(self, task: Task, node: NodeInfo) -> None:
-        """The task takes what is idle on the node."""
+        """Allocate idle resources of the node to the task."""
         self.session.place(task, node, TaskStatus.ALLOCATED)
         self.session.nominations.pop(task.name, None)
         self._note(StepKind.ALLOCATE, task, node)
 
     def pipeline(self, task: Task, node: NodeInfo) -> None:
-        """The task is promised what will be idle on the node."""
+        """Promise the task resources that are being released on the node."""
         self.session.place(task, node, TaskStatus.PIPELINED)
         victims = [op.task for op in self.operations if op.kind is StepKind.EVICT]
         for victim in victims:
@@ -90,7 +89,7 @@ class Statement:
         self._note(StepKind.PIPELINE, task, node)
 
     def evict(self, task: Task) -> None:
-        """A running task is to go; what it has is releasing until it has gone."""
+        """Evict a running task. Its resources are releasing until it ends."""
         node = self.session.nodes[task.node]
         self.session.restate(task, TaskStatus.RELEASING)
         self._note(StepKind.EVICT, task, node)
@@ -102,9 +101,11 @@ class Statement:
         self.operations = []
 
     def commit(self) -> list[Task]:
-        """Make everything real; the tasks of which nothing became real, as a bind failed. Where the bind of a task
-        fails, its allocation alone is undone, so part of a gang may be bound; in the designs of 2019, of which the
-        document says nothing of this, the whole statement is."""
+        """Commit the operations, and return the tasks that were undone because a bind failed.
+
+        The current code undoes only the failed allocation, so part of a gang may be bound. The 2019 design does not
+        cover this case, and its editions undo the whole statement.
+        """
         failed = [op for op in self.operations if self.session.bind_fails(op)]
         undone = failed
         if failed and self.session.configuration.edition is not Edition.CURRENT:
@@ -120,12 +121,12 @@ class Statement:
         return [op.task for op in undone]
 
     def take_over(self, other: Statement) -> None:
-        """What ``other`` did is this statement's from now on."""
+        """Move the operations of ``other`` to this statement."""
         self.operations += other.operations
         other.operations = []
 
     def recover(self, operations: Sequence[Operation]) -> None:
-        """Do again what a discarded statement had done: that of the best domain, after a dry run of all."""
+        """Replay the operations of a discarded statement."""
         for op in operations:
             if op.kind is StepKind.ALLOCATE:
                 self.allocate(op.task, op.node)

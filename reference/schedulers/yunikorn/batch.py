@@ -1,7 +1,6 @@
-"""One run over a whole cluster: submit everything, run cycles until nothing moves, time out what is stuck.
+"""Predicts the design's result on a snapshot: submit every gang, run cycles, and time out those that are stuck.
 
-Nothing ends in a snapshot: a gang that is placed stays. So ``strict`` is off unless asked for; with it, one gang that
-can never start holds up its leaf for good.
+No pod finishes, so ``strict`` is off by default. With it, a gang that can never start blocks its leaf forever.
 """
 
 from __future__ import annotations
@@ -22,16 +21,14 @@ from reference.schedulers.yunikorn.reasons import why_pending, why_rejected, why
 from reference.schedulers.yunikorn.state import ApplicationState, TrackedApplication
 
 SUPPORTED_FEATURES = frozenset({Feature.POD_AFFINITY, Feature.SPREAD})
-"""What of a cluster is read beyond plain gangs."""
+"""The supported cluster features."""
 
 
 def schedule(cluster: Cluster, **options: object) -> ScheduleResult:
-    """Place the gangs of ``cluster`` in submission order; ``options`` as in ``Options``, ``strict`` False by default.
+    """Place the gangs of ``cluster`` in submission order. ``options`` are the fields of ``Options``.
 
-    A gang that is reserved whole has its placeholders replaced by real pods and is admitted. When no cycle can do
-    anything, the half-reserved gang that began first times out; the room it frees goes to those behind it.
-
-    Raises InputError for a bad option, and for too many pods (``reference.schedulers.limits``).
+    A fully reserved gang replaces its placeholders and is admitted. When no cycle makes progress, the oldest partly
+    reserved gang times out and frees its room. Raises InputError for a bad option or too many pods.
     """
     refuse_too_many_pods(cluster)
     chosen = Options.of(cluster, options)
@@ -95,7 +92,7 @@ def _place(cluster: Cluster, options: Options) -> tuple[ScheduleResult, dict[str
 
 
 def _run(core: Core, held: Mapping[str, list[RunningPod]]) -> Iterator[Record]:
-    begun: list[TrackedApplication] = []  # half-reserved gangs, the one whose timer runs longest first
+    begun: list[TrackedApplication] = []  # partly reserved gangs, in the order in which their timers started
     for application in sorted(core.cluster.applications, key=lambda app: (app.submitted, app.name)):
         yield core.submit(application.name)
         app = core.applications[application.name]

@@ -1,8 +1,7 @@
-"""A core whose nodes and applications come and go, which the design document leaves out.
+"""The core with node and application removal, which the design document leaves out.
 
-A node that goes takes its pods with it: that is told as the release of each placeholder there (one that was not to be
-released is marked first), and the end of each real pod. An application that is deleted is forgotten with all of its
-asks and pods, whatever its state.
+Removing a node is reported as a release of each placeholder on it, and the end of each real pod. A deleted application
+is forgotten with all its asks and pods, in any state.
 """
 
 from __future__ import annotations
@@ -16,7 +15,7 @@ from reference.schedulers.yunikorn.state import ApplicationState
 
 
 class ChangingCore(Core):
-    """Begins with the queues of ``cluster`` and no node; applications are made known one by one."""
+    """Starts with the queues of ``cluster``, and no nodes or applications."""
 
     def __init__(self, cluster: Cluster, options: Options | None = None) -> None:
         super().__init__(Cluster((), cluster.queues, ()), options)
@@ -27,11 +26,11 @@ class ChangingCore(Core):
         self._there: dict[str, Node] = {}
 
     def know(self, application: Application) -> None:
-        """``application`` may be submitted."""
+        """Allow ``application`` to be submitted."""
         self._known[application.name] = application
 
     def add_node(self, node: Node) -> None:
-        """``node`` takes pods; one that the cluster started with has its running pods on it again."""
+        """Add a node. One of the initial cluster comes with its running pods."""
         first, free = self._start.get(node.name, (None, None))
         self.nodes.add(node, free if first is node and free is not None else node.available)
         self.queues.resize(node.capacity, 1)
@@ -39,8 +38,7 @@ class ChangingCore(Core):
         self.epoch += 1
 
     def remove_node(self, node: str) -> list[tuple[Record, int]]:
-        """The node is gone. The records of what that did to pods, each with the key of the real ask that was parked
-        behind the pod, 0 for none."""
+        """Remove a node. Return a record for each of its pods, with the key of its parked real ask or 0."""
         self.nodes.remove(node)
         self.queues.resize(self._there.pop(node).capacity, -1)
         records = []
@@ -55,7 +53,7 @@ class ChangingCore(Core):
         return records
 
     def remove_application(self, name: str) -> None:
-        """The application is deleted."""
+        """Delete an application with its pods."""
         app = self.applications.get(name)
         if app is None or app.state.is_terminal:
             return

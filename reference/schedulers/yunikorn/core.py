@@ -1,20 +1,17 @@
-"""YuniKorn's gang scheduling as its first design document states it, one method per event.
+"""YuniKorn's gang scheduling as its first design document states it, with one method per event.
 
-The document is the proposal that introduced placeholders ("Gang Scheduling Implementation", core side; below "the
-design"). Rules are quoted by the numbers Y1-Y30 under which this project lists them. Where the document contradicts
-itself or is silent, this reference settles as follows:
+The document is "Gang Scheduling Implementation", the proposal that introduced placeholders. Y1 to Y30 refer to
+docs/rules.md. Where the document is contradictory or silent:
 
-- Completed and Killed are entered when the last placeholder's release is confirmed, not when it is asked for.
-- Waiting means nothing allocated and nothing pending, and is entered from Running only. So a whole gang whose real pods
-  never come stays Accepted: the document gives it no way out.
-- Real asks are ignored until placeholderAsk is reserved in full, not just while placeholder asks are pending: the shim
-  may send a group's asks one by one.
-- A placeholder timeout kills only while placeholder asks are pending. An application that is being killed stays in line
-  until the shim has confirmed the release of those asks, which it does before it turns to the allocations.
-- An application that has begun to reserve comes before all others of a fifo or stateaware leaf.
+- Completed and Killed are entered when the last placeholder's release is confirmed.
+- Waiting means that nothing is allocated or pending, and is entered only from Running. A reserved gang whose real pods
+  never come therefore stays Accepted.
+- Real asks are ignored until all of placeholderAsk is reserved, because the shim may send placeholder asks one by one.
+- A placeholder timeout kills only while placeholder asks are pending. The application stays in line until the shim has
+  confirmed the release of those asks, which it does before that of the allocations.
+- An application that has begun to reserve comes first in a fifo or stateaware leaf.
 
-Not here, because the document leaves them out: preemption, priorities, user limits, reservations of nodes, removal of
-nodes, soft gang style.
+The document leaves out preemption, priorities, user limits, node reservations, node removal and the Soft style.
 """
 
 from __future__ import annotations
@@ -32,26 +29,26 @@ from reference.schedulers.yunikorn.state import Allocation, ApplicationState, As
 
 
 class Core(Books):
-    """The scheduler core: queues, nodes, applications, and every event that can change them.
+    """The scheduler core. Each event method changes the state atomically and returns a ``Record``.
 
-    Each event method checks that the event can happen (NotEnabledError), changes the state in one step and returns the
-    ``Record``. The cluster's applications are what may be submitted; its running pods hold their room from the start.
+    An event that cannot happen raises NotEnabledError. Only the cluster's applications can be submitted, and its
+    running pods hold their resources from the start.
     """
 
     def next_decision(self) -> Event | None:
-        """What the scheduling cycle would do now, or None."""
+        """Return the scheduling cycle's next event, or None."""
         return cycle.next_decision(self)
 
     def enabled_events(self, environment: Environment | None = None) -> list[Event]:
-        """Everything that can happen now, in a total order; see ``enabled.py``."""
+        """Return all events that can happen now, in a fixed order."""
         return enabled_events(self, environment or Environment())
 
     def check_invariants(self) -> list[str]:
-        """Every invariant that does not hold now, one line each; see ``invariants.py``."""
+        """Return one line for each violated invariant."""
         return broken_invariants(self)
 
     def apply(self, event: Event) -> Record:
-        """Let ``event`` happen: dispatches to the method of its name."""
+        """Dispatch ``event`` to its method."""
         match event.name:
             case EventName.SUBMIT:
                 return self.submit(event.application)
@@ -85,7 +82,7 @@ class Core(Books):
     # --- from the shim: applications and asks ---
 
     def submit(self, name: str) -> Record:
-        """Y5, Y6, Y28: reject what can never be honoured, take everything else into its leaf as New."""
+        """Y5, Y6, Y28: reject an application that can never run, or else queue it as New."""
         old = self.applications.get(name)
         require(name in self._known, f"no application is named {name!r}")
         require(old is None or old.state.is_terminal, f"application {name!r} is in the core already")
@@ -125,16 +122,15 @@ class Core(Books):
             )
         counts.asked += number
         before, app.state = app.state, ApplicationState.ACCEPTED
-        self.queues.leaf(app.leaf).cursor = 0  # it may have been passed over while it was New
+        self.queues.leaf(app.leaf).cursor = 0  # the cursor may have skipped it while it was New
         return Record(Event(EventName.ASK_PLACEHOLDERS, name, group), before=before, after=app.state)
 
     def ask_real(
         self, name: str, group: str = "", resources: Resources | None = None, constraints: Constraints = ANYWHERE
     ) -> Record:
-        """Y12, Y21, Y30: a real pod asks for a node, a member of ``group`` unless ``resources`` says otherwise.
+        """Y12, Y21, Y30: add a real ask for a member of ``group``, or for ``resources`` with ``constraints``.
 
-        ``constraints`` go with ``resources``. An application that waits runs again. While placeholders are to be
-        allocated the ask is kept, and ignored (Y14).
+        A Waiting application runs again. The ask is ignored while placeholders are pending (Y14).
         """
         app = self._live(name)
         accepted = app.state is ApplicationState.ACCEPTED and not app.being_killed
@@ -248,14 +244,13 @@ class Core(Books):
             counts.replaced += 1
             outcome, node = self._place_parked(app, parked, placeholder.node)
             if outcome is Outcome.SAME_NODE and parked.resources == placeholder.resources and self.epoch == epoch + 1:
-                self.epoch = epoch  # nothing was given back, and no pod waited for this one
+                self.epoch = epoch  # nothing was freed, and no pod waited for this one
         self._settle(app)
         event = Event(EventName.CONFIRM_RELEASE, name, placeholder.task_group, placeholder.node, key)
         return Record(event, outcome, before, app.state, to_node=node)
 
     def _place_parked(self, app: TrackedApplication, ask: Ask, same: str) -> tuple[Outcome, str]:
-        """Steps 4-6 of the replacement, the placeholder being gone. Rules between pods were asked for the placeholder,
-        and are not asked again on its node."""
+        """Run steps 4 to 6 of the replacement. Rules between pods are not rechecked on the placeholder's node."""
         if self.queues.fits(app.leaf, ask.resources):
             if self.nodes.fits(same, ask.resources, ask.constraints):
                 self._run(app, ask, same)
@@ -316,7 +311,7 @@ class Core(Books):
         return Record(Event(EventName.CORDON, node=node))
 
     def uncordon(self, node: str) -> Record:
-        """The node takes pods again."""
+        """Make the node schedulable again."""
         require(node in self.nodes.cordoned, f"{node!r} is not cordoned")
         self.nodes.uncordon(node)
         self.epoch += 1
@@ -361,7 +356,7 @@ class Core(Books):
 
 
 def _mark_all(app: TrackedApplication) -> tuple[int, ...]:
-    """Mark every placeholder that is not marked yet; their keys."""
+    """Mark the unmarked placeholders for release, and return their keys."""
     marked = tuple(p.key for p in app.placeholders.values() if not p.marked)
     for key in marked:
         app.placeholders[key].marked = True

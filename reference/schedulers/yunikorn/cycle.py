@@ -1,12 +1,11 @@
-"""The scheduling cycle: which application is next, whether it may start, and where its pod goes.
+"""The scheduling cycle, which makes one decision at a time.
 
-One decision at a time. Replacements come first, over all queues; then, queue by queue in fair order, real asks of
-running applications (the gate never stops those, Y9), then placeholders in the order of the leaf's sort policy:
+Replacements in any queue come first. Then each leaf in fair order tries the real asks of running applications, which
+the gate never stops (Y9), and then placeholders by its sort policy:
 
-- fifo: by submission. One application reserves at a time (Y7); none starts before an earlier one is whole.
-- stateaware: by submission. One application at a time is on its way from Accepted to Running; a New one, without asks
-  yet, holds up nobody.
-- fair: the smallest share of what it holds (placeholders too) first, any number at a time.
+- fifo: by submission. Only one application reserves at a time (Y7).
+- stateaware: by submission. Only one application is between Accepted and Running, and a New one blocks nobody.
+- fair: smallest share first, placeholders included. Any number may reserve at once.
 """
 
 from __future__ import annotations
@@ -25,7 +24,7 @@ if TYPE_CHECKING:
 
 
 def next_decision(core: Core) -> Event | None:
-    """What the cycle does now, or None when nothing can be placed."""
+    """Return the next decision, or None if nothing can be placed."""
     for leaf in core.queues.leaves():
         for app in leaf.placing:
             for event in replacements(core, app):
@@ -41,7 +40,7 @@ def next_decision(core: Core) -> Event | None:
 
 
 def all_decisions(core: Core) -> Iterator[Event]:
-    """Every decision that policy, gate, quotas and nodes allow now; ``next_decision`` is one of them."""
+    """Yield every decision that policy, gate, quotas and nodes allow. ``next_decision`` is one of them."""
     for leaf in core.queues.in_order():
         for app in leaf.reserving:
             if is_in_turn(core, app) and stopped_by_gate(core, app) is None and not _too_many(core, app):
@@ -55,14 +54,14 @@ def all_decisions(core: Core) -> Iterator[Event]:
 
 
 def is_in_turn(core: Core, app: TrackedApplication) -> bool:
-    """Whether the sort policy of its leaf lets ``app`` allocate a placeholder now."""
+    """Return whether its leaf's sort policy lets ``app`` allocate a placeholder now."""
     if not app.is_reserving or app.state is not ApplicationState.ACCEPTED or app.being_killed:
         return False
     return ahead_of(core, app) is None
 
 
 def ahead_of(core: Core, app: TrackedApplication) -> TrackedApplication | None:
-    """The application for which ``app`` has to wait by its leaf's sort policy, or None."""
+    """Return the application that ``app`` has to wait for, or None."""
     leaf = core.queues.leaf(app.leaf)
     if core.policy(leaf) is SortPolicy.FAIR:
         return None
@@ -73,21 +72,21 @@ def ahead_of(core: Core, app: TrackedApplication) -> TrackedApplication | None:
 
 
 def _at_work(core: Core, leaf: QueueState) -> TrackedApplication | None:
-    """The application that has begun and is to be finished before any other begins."""
+    """Return the application that has begun and must finish before another begins."""
     if core.policy(leaf) is SortPolicy.STATE_AWARE:
         return leaf.started[0] if leaf.started else None
     return next((app for app in leaf.started if app.is_reserving), None)
 
 
 def _head(core: Core, leaf: QueueState) -> TrackedApplication | None:
-    """The first in line."""
+    """Return the first application in line."""
     if core.policy(leaf) is SortPolicy.STATE_AWARE:
         return next((app for app in leaf.reserving if app.state is ApplicationState.ACCEPTED), None)
     return leaf.reserving[0] if leaf.reserving else None
 
 
 def stopped_by_gate(core: Core, app: TrackedApplication) -> Shortage | None:
-    """Y8: the quota that keeps ``app`` from starting, None where it may, or has started already."""
+    """Y8: return the quota that keeps ``app`` from starting, or None."""
     if app.begun or core.options.gate is Gate.NONE:
         return None
     with_owed = core.options.gate is Gate.RESERVES
@@ -95,12 +94,12 @@ def stopped_by_gate(core: Core, app: TrackedApplication) -> Shortage | None:
 
 
 def _too_many(core: Core, app: TrackedApplication) -> bool:
-    """Whether maxapplications of a queue on its path keeps ``app`` from starting."""
+    """Return whether maxapplications of a queue on its path keeps ``app`` from starting."""
     return not core.queues.is_counted(app) and core.queues.full_of_applications(app.leaf) is not None
 
 
 def _next_placeholder(core: Core, leaf: QueueState) -> Event | None:
-    """The next placeholder allocation of one leaf."""
+    """Return the next placeholder allocation of a leaf."""
     if core.policy(leaf) is SortPolicy.FAIR:
         by_share = sorted(leaf.reserving, key=lambda app: (core.queues.share_of(app.held()), app.order))
         return next(_found(placeholder_allocation(core, app) for app in by_share), None)
@@ -124,7 +123,7 @@ def _found(events: Iterable[Event | None]) -> Iterator[Event]:
 
 
 def placeholder_allocation(core: Core, app: TrackedApplication) -> Event | None:
-    """The placeholder of ``app`` that goes first, on its first node; None where none fits. Turn is not looked at."""
+    """Return the first placeholder allocation of ``app`` that fits, or None. Its turn is not checked."""
     if app.state is not ApplicationState.ACCEPTED or not app.is_reserving or app.being_killed:
         return None
     if stopped_by_gate(core, app) is not None or _too_many(core, app):
@@ -138,7 +137,7 @@ def placeholder_allocation(core: Core, app: TrackedApplication) -> Event | None:
 
 
 def replacements(core: Core, app: TrackedApplication) -> Iterator[Event]:
-    """Replacements that may start: a real ask, and a node with an unmarked placeholder of its group (Y16)."""
+    """Y16: yield the possible pairs of a real ask and a node with an unmarked placeholder of its group."""
     if not app.may_place_reals:
         return
     for ask in _first_of_each_kind(app.real_asks.values()):
@@ -147,7 +146,7 @@ def replacements(core: Core, app: TrackedApplication) -> Iterator[Event]:
 
 
 def real_allocations(core: Core, app: TrackedApplication) -> Iterator[Event]:
-    """Normal allocations of real asks: only where no unmarked placeholder of the group is left (Y16)."""
+    """Y16: yield the normal allocations of real asks whose group has no unmarked placeholder left."""
     if not app.may_place_reals:
         return
     for ask in _first_of_each_kind(app.real_asks.values()):
@@ -157,12 +156,12 @@ def real_allocations(core: Core, app: TrackedApplication) -> Iterator[Event]:
 
 
 def unmarked(app: TrackedApplication, group: str) -> Iterator[Allocation]:
-    """Placeholders of ``group`` that are not to be released; none for a pod outside every group (Y30)."""
+    """Yield the placeholders of ``group`` that are not marked for release. A pod without a group has none (Y30)."""
     return (p for p in app.placeholders.values() if group and p.task_group == group and not p.marked)
 
 
 def _first_of_each_group(asks: Iterable[Ask]) -> Iterator[Ask]:
-    """Placeholder asks of one group are alike: the first stands for all."""
+    """Return one ask of each group. Placeholder asks of a group are identical."""
     seen: dict[str, Ask] = {}
     for ask in asks:
         seen.setdefault(ask.task_group, ask)
@@ -170,7 +169,7 @@ def _first_of_each_group(asks: Iterable[Ask]) -> Iterator[Ask]:
 
 
 def _first_of_each_kind(asks: Iterable[Ask]) -> Iterator[Ask]:
-    """As above for real asks, which may differ in size too."""
+    """Return one real ask of each group, size and constraints."""
     seen: dict[tuple[str, object, object], Ask] = {}
     for ask in asks:
         seen.setdefault((ask.task_group, ask.resources, ask.constraints), ask)

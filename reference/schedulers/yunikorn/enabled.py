@@ -1,8 +1,7 @@
-"""Everything that can happen to a core next: for random drivers, and to tell quiet from stuck.
+"""Lists the events that a core can take next, for random drivers and to detect deadlocks.
 
-The environment (shim, pods, timers, nodes) is as lively as ``Environment`` says. A correct shim is assumed: it asks for
-every placeholder before any real pod (Y12), and confirms what it was asked to release: asks before allocations (Y25),
-otherwise in any order.
+``Environment`` says what shim, pods, timers and nodes may do. The shim is assumed correct: it asks for all placeholders
+before any real pod (Y12), and confirms the release of asks before that of allocations (Y25).
 """
 
 from __future__ import annotations
@@ -31,11 +30,11 @@ class Timers(enum.Enum):
 
 @dataclass(frozen=True, slots=True)
 class Environment:
-    """What may happen around the core.
+    """The events that the environment may produce.
 
-    ``extra_reals``: real pods per task group beyond minMember. ``early_reals``: the shim does not wait for the whole
-    gang before it asks for real pods. ``cordons``: how many nodes may be cordoned at once, beside those that were so
-    from the start. ``resubmit``: completed IDs come again.
+    ``extra_reals`` is the number of real pods per task group beyond minMember. With ``early_reals`` the shim asks for
+    them before the gang is reserved. ``cordons`` limits the newly cordoned nodes, and ``resubmit`` reuses completed
+    IDs.
     """
 
     timers: Timers = Timers.FREE
@@ -46,7 +45,7 @@ class Environment:
 
 
 def enabled_events(core: Core, environment: Environment) -> list[Event]:
-    """All events that can happen now, sorted by name (in the order of ``EventName``), application, group, node, key."""
+    """Return all possible events, sorted by ``EventName``, application, group, node and key."""
     events = [*_untimed(core, environment)]
     in_flight = any(event.name in (EventName.CONFIRM_RELEASE, EventName.CONFIRM_ASK_RELEASE) for event in events)
     if environment.timers is Timers.FREE or (environment.timers is Timers.SLOW and not in_flight):

@@ -1,4 +1,4 @@
-"""What can happen to the core, and the record of what did: the words that a log, a test or a spec's binding reads."""
+"""The core's events, and the records that logs, tests and the spec's binding read."""
 
 from __future__ import annotations
 
@@ -32,7 +32,7 @@ CORE_DECIDES = frozenset({EventName.ALLOCATE_PLACEHOLDER, EventName.START_REPLAC
 
 
 class Outcome(enum.Enum):
-    """How an event went."""
+    """The result of an event."""
 
     DONE = "done"
     REJECTED = "rejected"
@@ -45,10 +45,10 @@ class Outcome(enum.Enum):
 
 @dataclass(frozen=True, slots=True)
 class Event:
-    """One thing that can happen. Fields that an event does not need stay empty.
+    """An event. Unused fields stay empty.
 
-    ``key`` identifies an ask or an allocation: the real ask for START_REPLACEMENT and ALLOCATE_REAL, the placeholder
-    for CONFIRM_RELEASE, the allocation for FINISH_POD. ``node`` is where the allocation concerned is, or goes.
+    ``key`` is the real ask for START_REPLACEMENT and ALLOCATE_REAL, the placeholder for CONFIRM_RELEASE, and the
+    allocation for FINISH_POD. ``node`` is that allocation's node.
     """
 
     name: EventName
@@ -66,11 +66,10 @@ class Event:
 
 @dataclass(frozen=True, slots=True)
 class Record:
-    """An event that happened.
+    """The record of an event. ``before`` and ``after`` are the application's states, or None if it has none.
 
-    ``before`` and ``after`` are the application's states (None where no application is concerned, and ``before`` at a
-    submission). ``to_node`` is where a real pod went, ``placeholder`` the key of the placeholder it replaces.
-    ``releases`` are the allocations that the shim is asked to release, ``ask_releases`` the asks, in one response.
+    ``to_node`` is a real pod's node, and ``placeholder`` the key that it replaces. ``releases`` and ``ask_releases``
+    are the allocations and asks that the shim must release.
     """
 
     event: Event

@@ -1,7 +1,4 @@
-"""What must hold in every state of the core, recomputed from the pods that applications hold.
-
-Sums are made afresh here and compared with what nodes and queues have tracked, so a slip in the bookkeeping shows.
-"""
+"""Invariants of the core's state. Totals are recomputed from the pods and compared with the tracked ones."""
 
 from __future__ import annotations
 
@@ -17,7 +14,7 @@ if TYPE_CHECKING:
 
 
 def broken_invariants(core: Core) -> list[str]:
-    """Every invariant that does not hold, one line each, in a fixed order."""
+    """Return one line for each violated invariant, in a fixed order."""
     found = [*_queues(core), *_nodes(core), *_released_once(core), *_in_line(core)]
     for app in (*core.earlier, *core.applications.values()):
         found += [f"{app.name} ({app.state.value}): {problem}" for problem in _application(app)]
@@ -25,7 +22,7 @@ def broken_invariants(core: Core) -> list[str]:
 
 
 def _queues(core: Core) -> Iterator[str]:
-    """Tracked usage is what is held; no maximum is exceeded at any level; debts and counts of gangs are right."""
+    """Usage, owed amounts and application counts match the pods, and no maximum is exceeded."""
     for name, state in core.queues.states.items():
         below = [a for a in core.applications.values() if a.leaf == name or a.leaf.startswith(name + ".")]
         held = total(app.held() for app in below)
@@ -46,7 +43,7 @@ def _queues(core: Core) -> Iterator[str]:
 
 
 def _nodes(core: Core) -> Iterator[str]:
-    """Free room is the node's room less what is held there; none is negative, but for pods that ran before."""
+    """Free resources match the pods, and only recovered pods overcommit a node."""
     for node in core.cluster.nodes:
         pods = (pod for app in core.applications.values() for pod in app.allocations())
         held = total(pod.resources for pod in pods if pod.node == node.name)
@@ -70,7 +67,7 @@ def _released_once(core: Core) -> Iterator[str]:
 
 
 def _in_line(core: Core) -> Iterator[str]:
-    """Y7: but for fair, at most one application of a leaf holds a part of its gang and waits for the rest."""
+    """Y7: except under fair, at most one application of a leaf holds part of its gang."""
     for leaf in core.queues.leaves():
         apps = [app for app in core.applications.values() if app.leaf == leaf.name]
         partial = [
@@ -89,7 +86,7 @@ def _in_line(core: Core) -> Iterator[str]:
 
 
 def _application(app: TrackedApplication) -> Iterator[str]:
-    """Each state's own conditions, and the life of every ask and placeholder accounted for."""
+    """Each state's conditions hold, and every ask and placeholder is accounted for."""
     if app.state.is_terminal and (app.placeholder_asks or app.real_asks or any(app.allocations())):
         yield "holds or asks for something after its end"
     if app.state in (ApplicationState.NEW, ApplicationState.REJECTED) and (any(app.allocations()) or app.begun):

@@ -1,8 +1,8 @@
-"""Room on the nodes, and the order in which nodes are tried.
+"""The free resources of the nodes, and the order in which nodes are tried.
 
-Order: YuniKorn scores a node by the mean of its used shares of vcore and memory; ``fair`` tries the lowest score first,
-``binpacking`` the highest. Ties go by name, as the program has it.
-With ``weights`` the score is a float, rounded as upstream rounds it. Without, it is an exact fraction.
+YuniKorn scores a node by the mean of its used shares of vcore and memory. ``fair`` tries the lowest score first, and
+``binpacking`` the highest. Ties go by name. With ``weights`` the score is a float, rounded as upstream rounds it, and
+otherwise an exact fraction.
 """
 
 from __future__ import annotations
@@ -23,18 +23,15 @@ from reference.schedulers.amounts import resource_name
 from reference.schedulers.yunikorn.options import NodeOrder
 
 Pod = tuple[Resources, Constraints]
-"""What decides where a pod may go."""
+"""A pod's request and node constraints."""
 Score = tuple[float, Fraction | int, str, int]
-"""The score, rounded to the nearest double, and exact; then what breaks ties.
-
-Rounding keeps order, so comparing doubles first changes nothing but the time it takes.
-"""
+"""The score as a double, the exact score, and the tie-breakers. The double only speeds up comparisons."""
 _Survey = tuple[Counter[str | None], dict[str, list[int]], list[Node]]
 """For one pod: the refusals, the free amounts of the nodes that are short of each resource, and the nodes with room."""
 
 
 class Nodes:
-    """Free room per node, kept up to date, with the nodes sorted by score."""
+    """The free resources of each node, with the nodes sorted by score."""
 
     system = ""
     """``Cluster.system``, which decides what messages call a resource."""
@@ -47,7 +44,7 @@ class Nodes:
         weights: tuple[tuple[str, int], ...] | None = None,
     ) -> None:
         self._weights = weights
-        # labels and taints of each node; whether it is cordoned changes, and is kept beside them
+        # These copies are always schedulable: cordons change, and are kept in ``cordoned``.
         self.nodes: list[Node] = []
         self.index: dict[str, int] = {}
         self.cordoned: set[str] = set()
@@ -56,12 +53,12 @@ class Nodes:
         self._states: list[NodeState] = []
         self._scores: list[Score] = []
         self._sorted: list[Score] = []
-        # one object for one value: a comparison of tuples sees at once that they are the same
+        # Interned, so that tuple comparison finds equal fractions by identity.
         self._exact: dict[tuple[int, int], Fraction] = {}
         self._allowed: dict[Constraints, list[bool]] = {}
         self._refusals: dict[Constraints, list[str | None]] = {}
-        # nodes that were given something back, in that order; and the pods for which no node had room when so many of
-        # them had been: room only shrinks else, so only the nodes after those need a second look
+        # The nodes that freed resources, in order, and for each pod that fitted nowhere the length of that list then.
+        # Only later entries need to be checked again.
         self._given: list[str] = []
         self._no_room: dict[Pod, int] = {}
         self._surveys: dict[Pod, _Survey] = {}
@@ -82,7 +79,7 @@ class Nodes:
         self._sorted = sorted(self._scores)
 
     def _enter(self, node: Node) -> int:
-        """A node at the end of the tables, not in the order yet."""
+        """Append a node to the tables, without sorting it in."""
         i = self.index[node.name] = len(self.nodes)
         self.nodes.append(replace(node, schedulable=True))
         self.around.nodes[node.name] = self.nodes[i]
@@ -93,7 +90,7 @@ class Nodes:
         return i
 
     def add(self, node: Node, free: Resources | None = None) -> None:
-        """A node that was not there, or is there again, with ``free`` left where pods are on it already."""
+        """Add a node. ``free`` gives its free resources if it already has pods."""
         i = self._enter(node)
         if free is not None:
             self._free[i] = self._states[i].free = dict(free)
@@ -105,7 +102,7 @@ class Nodes:
         self._no_room.clear()
 
     def remove(self, node: str) -> Node:
-        """A node is gone, with what it has; its place in the tables stays empty."""
+        """Remove and return a node. Its slot in the tables stays unused."""
         i = self.index.pop(node)
         self.around.remove_node(node)
         self._forget_candidates()
@@ -114,35 +111,34 @@ class Nodes:
         return self.nodes[i]
 
     def closed_at_start(self, node: str) -> bool:
-        """Whether the cluster itself says that ``node`` is cordoned."""
+        """Return whether ``node`` is cordoned in the initial cluster."""
         return node in self._closed_at_start
 
     def free(self, node: str) -> Mapping[str, int]:
-        """What ``node`` has left, per type that it lists."""
+        """Return the free resources of ``node``."""
         return self._free[self.index[node]]
 
     def capacity(self, node: str) -> Resources:
-        """All that ``node`` has."""
         return self.nodes[self.index[node]].capacity
 
     def admits(self, node: str, constraints: Constraints) -> bool:
-        """Whether a pod may run on ``node``, room aside."""
+        """Return whether ``node`` is schedulable and matches ``constraints``."""
         return self._admits(constraints)[self.index[node]]
 
     def fits(self, node: str, resources: Resources, constraints: Constraints) -> bool:
-        """Whether a pod may run on ``node`` and has room there now."""
+        """Return whether ``node`` admits the pod and has room for it."""
         i = self.index[node]
         return self._admits(constraints)[i] and short_of(resources, self._free[i]) is None
 
     def suits(self, node: str, constraints: Constraints, neighbours: InterPodConstraints) -> bool:
-        """Whether the pods that are placed now let a pod go to ``node``."""
+        """Return whether the rules between pods allow the pod on ``node``."""
         others = self.around.filter(neighbours, constraints)
         return others is None or others.why_not(self.around.nodes[node]) is None
 
     def choices(
         self, resources: Resources, constraints: Constraints, neighbours: InterPodConstraints = ALONE
     ) -> Iterator[str]:
-        """The nodes that can take a pod now, in the order in which they are tried."""
+        """Yield the unreserved nodes that can take a pod, best first."""
         pod = (resources, constraints)
         roomy = self._with_room(*pod)
         first = next(roomy, None) if self._may_have_room(pod) else None
@@ -156,7 +152,7 @@ class Nodes:
         self._awaited.update(company(neighbours))
 
     def _may_have_room(self, pod: Pod) -> bool:
-        """False where no node had room for it, and none has that was given something back since."""
+        """Return False if the pod fitted nowhere, and fits on no node that has freed resources since."""
         looked = self._no_room.pop(pod, None)
         return looked is None or any(n in self.index and self.fits(n, *pod) for n in set(self._given[looked:]))
 
@@ -169,7 +165,7 @@ class Nodes:
     def first(
         self, resources: Resources, constraints: Constraints, neighbours: InterPodConstraints = ALONE
     ) -> str | None:
-        """The node that a pod goes to now, or None."""
+        """Return the first of ``choices``, or None."""
         return next(self.choices(resources, constraints, neighbours), None)
 
     @property
@@ -210,8 +206,11 @@ class Nodes:
         self._given.append(node)
 
     def best_to_reserve(self, resources: Resources) -> str | None:
-        """Return the unreserved node with the lowest FitInScore, which sums the shares of its free resources that the
-        pod would leave unused. So upstream prefers a full node to one that lacks little."""
+        """Return the unreserved node with the lowest FitInScore.
+
+        That sums the shares of its free resources that the pod would leave unused, so upstream prefers a full node to
+        one that lacks little.
+        """
         usable = self.large_enough(resources)
         seen, heap = self._to_reserve.get(resources, (0, []))
         if not seen or len(heap) + self.changes - seen > 3 * len(self.index):
@@ -238,7 +237,7 @@ class Nodes:
         self._large_enough.clear()
 
     def take(self, node: str, resources: Resources, neighbours: InterPodConstraints = ALONE) -> bool:
-        """A pod now runs on ``node``. True where that may open a node to a pod that has found none."""
+        """Add a pod to ``node``. Return True if that may satisfy the affinity or spread of a pod that failed."""
         i = self.index[node]
         self._states[i].change(resources)
         self._sort_again(i)
@@ -248,7 +247,7 @@ class Nodes:
         return bool(met)
 
     def give(self, node: str, resources: Resources, neighbours: InterPodConstraints = ALONE) -> None:
-        """A pod of ``resources`` has left ``node``; on one that is gone this changes nothing."""
+        """Remove a pod from ``node``, unless the node is gone."""
         i = self.index.get(node)
         if i is None:
             return
@@ -258,20 +257,20 @@ class Nodes:
         self.around.change(node, neighbours, -1)
 
     def cordon(self, node: str) -> None:
-        """``node`` takes no new pods; those on it stay."""
+        """Mark ``node`` as unschedulable."""
         self.cordoned.add(node)
         self._allowed.clear()
         self._forget_candidates()
 
     def uncordon(self, node: str) -> None:
-        """``node`` takes pods again."""
+        """Mark ``node`` as schedulable."""
         self.cordoned.discard(node)
         self._allowed.clear()
         self._forget_candidates()
         self._no_room.clear()
 
     def why_not(self, node: str, resources: Resources, constraints: Constraints) -> str | None:
-        """The first thing that keeps a pod off ``node``, or None: a constraint, or the type that is short."""
+        """Return the first constraint or resource that keeps a pod off ``node``, or None."""
         i = self.index[node]
         if node in self.cordoned:
             return "node is cordoned"
@@ -284,7 +283,7 @@ class Nodes:
     def why_none(
         self, resources: Resources, constraints: Constraints, neighbours: InterPodConstraints = ALONE
     ) -> Counter[str | None]:
-        """How many nodes keep a pod off for each reason (``why_not``); None counts those that could take it."""
+        """Count the nodes by the reason that keeps a pod off them. None counts those that fit."""
         refused, _, roomy = self._survey(resources, constraints)
         others = self.around.filter(neighbours, constraints)
         return refused + Counter(others.why_not(node) if others else None for node in roomy)

@@ -1,4 +1,4 @@
-"""What a user may choose about the YuniKorn reference."""
+"""The options of the reference scheduler for YuniKorn's design."""
 
 from __future__ import annotations
 
@@ -12,14 +12,14 @@ from reference.errors import InputError
 
 
 class Gate(enum.Enum):
-    """When an application may start to reserve, as far as quota goes (design document: "Scheduling in queues")."""
+    """The quota check before an application starts to reserve (design document: "Scheduling in queues")."""
 
     NONE = "none"
-    """At once; placeholders go one by one until the quota stops them."""
+    """No check. Placeholders are allocated until the quota stops them."""
     FITS = "fits"
-    """When its whole ask fits what nobody uses: the design document's rule."""
+    """The whole ask must fit in the unused quota. This is the design document's rule."""
     RESERVES = "reserves"
-    """When its whole ask fits beside what is used and what half-reserved gangs still have to take."""
+    """The whole ask must also fit beside what partly reserved gangs still need."""
 
 
 class NodeOrder(enum.Enum):
@@ -33,12 +33,11 @@ class NodeOrder(enum.Enum):
 
 @dataclass(frozen=True, slots=True)
 class Options:
-    """Choices that hold for a whole run.
+    """The options of a run.
 
-    ``sort_policy`` replaces the sort policy of every leaf; None keeps each leaf's own. ``reject_fair`` is the design's
-    rule that a FAIR leaf rejects gangs. ``strict`` makes an application that cannot place even its first placeholder
-    hold up those behind it; without it the next one is tried, but a gang that has begun still comes before all others
-    of its leaf.
+    ``sort_policy`` overrides that of every leaf. ``reject_fair`` is the design's rule that a FAIR leaf rejects gangs.
+    With ``strict``, an application that cannot place its first placeholder blocks those behind it. Either way, a gang
+    that has begun comes first in its leaf.
     """
 
     sort_policy: SortPolicy | None = None
@@ -49,15 +48,12 @@ class Options:
 
     @classmethod
     def of(cls, cluster: Cluster, given: Mapping[str, object]) -> Self:
-        """For a run over ``cluster``: its node sort policy, and not ``strict``, unless ``given`` says otherwise."""
+        """Parse ``given``. The defaults are the cluster's node sort policy and ``strict=False``."""
         return cls.parse(**{"strict": False, "node_order": cluster.node_sort_policy, **given})
 
     @classmethod
     def parse(cls, **given: object) -> Self:
-        """Options from keywords; enumerations may be given by value (``gate="none"``).
-
-        Raises InputError that names the option, what was found and what is expected.
-        """
+        """Parse keyword options, with enumerations also by value (``gate="none"``). Raises InputError."""
         known = {field.name for field in fields(cls)}
         kinds: dict[str, type[enum.Enum]] = {"sort_policy": SortPolicy, "gate": Gate, "node_order": NodeOrder}
         parsed: dict[str, object] = {}

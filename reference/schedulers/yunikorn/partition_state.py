@@ -1,4 +1,4 @@
-"""The core's state and its bookkeeping: a pod enters and leaves its application, node and queues in one step."""
+"""The core's state, and the updates that keep applications, nodes and queues consistent."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ def require(condition: bool, message: str) -> None:
 
 
 class Books:
-    """State, and the changes that several events share."""
+    """The state, and the updates that several events share."""
 
     def __init__(self, cluster: Cluster, options: Options | None = None) -> None:
         self.cluster = cluster
@@ -41,13 +41,13 @@ class Books:
         self.times_released: Counter[int] = Counter()
         """How often each placeholder was released, by key."""
         self.epoch = 0
-        """Counts every time something was given back: what could not start before may be able to now."""
+        """Grows whenever something is released, which may let a blocked application start."""
         self._known = {app.name: app for app in cluster.applications}
         self._keys = itertools.count(1)
         self._arrivals = itertools.count()
 
     def policy(self, leaf: QueueState) -> SortPolicy:
-        """How applications of ``leaf`` are ordered."""
+        """Return the effective sort policy of ``leaf``."""
         return self.options.sort_policy or leaf.queue.sort_policy
 
     def _live(self, name: str) -> TrackedApplication:
@@ -63,7 +63,7 @@ class Books:
             raise NotEnabledError(f"application {app.name!r} has no task group {name!r}") from None
 
     def _real_ask(self, app: TrackedApplication, key: int) -> Ask:
-        """A pending real ask that may be placed now."""
+        """Return a pending real ask that may be placed now."""
         ask = app.real_asks.get(key)
         if ask is None:
             raise NotEnabledError(f"{app.name!r} has no pending real ask #{key}")
@@ -71,20 +71,20 @@ class Books:
         return ask
 
     def _forget_ask(self, app: TrackedApplication, key: int) -> None:
-        """A real ask is pending no more."""
+        """Remove a pending real ask."""
         del app.real_asks[key]
         app.unschedulable.discard(key)
         if not app.real_asks:
             self.queues.leaf(app.leaf).placing.remove(app)
 
     def _line_up(self, app: TrackedApplication) -> None:
-        """An application with a new pending real ask takes its place among those that have some."""
+        """Add ``app`` to its leaf's list of applications with pending real asks."""
         placing = self.queues.leaf(app.leaf).placing
         if app not in placing:
             bisect.insort(placing, app, key=lambda other: other.order)
 
     def _room(self, app: TrackedApplication, ask: Ask, node: str) -> str:
-        """The node for a pod: ``node``, or the first in node order where that is empty; quotas and room are checked."""
+        """Check quotas and resources, and return ``node``, or the best node if that is empty."""
         shortage = self.queues.shortage(app.leaf, ask.resources)
         require(shortage is None, f"queue {shortage.queue if shortage else ''} has no room for a pod of {app.name!r}")
         if node:
@@ -99,7 +99,7 @@ class Books:
         return first
 
     def _hold(self, app: TrackedApplication, pod: Allocation) -> None:
-        """``pod`` now runs: in application, node and queues."""
+        """Add ``pod`` to its application, node and queues."""
         (app.placeholders if pod.placeholder else app.reals)[pod.key] = pod
         if self.nodes.take(pod.node, pod.resources, pod.neighbours):
             self.epoch += 1
@@ -109,7 +109,7 @@ class Books:
             self.queues.count_gang(app, 1)
 
     def _run(self, app: TrackedApplication, ask: Ask, node: str) -> None:
-        """A real pod starts; its application runs."""
+        """Start a real pod, and with it the application."""
         self._hold(
             app, Allocation(ask.key, ask.task_group, node, ask.resources, False, ask.constraints, ask.neighbours)
         )
@@ -117,7 +117,7 @@ class Books:
         self._has_started(app)
 
     def _drop(self, app: TrackedApplication, pod: Allocation) -> None:
-        """``pod`` is gone: from application, node and queues."""
+        """Remove ``pod`` from its application, node and queues."""
         del (app.placeholders if pod.placeholder else app.reals)[pod.key]
         if pod.placeholder:
             self.times_released[pod.key] += 1
@@ -126,7 +126,7 @@ class Books:
         self.epoch += 1
 
     def _count_reserved(self, app: TrackedApplication, owed_before: Resources, started: bool) -> None:
-        """After a change of what ``app`` reserves: what its queues are owed, and its place in line."""
+        """Update the owed quota and the leaf's lists after the reservation of ``app`` has changed."""
         self.queues.owe(app.leaf, app.owed() - owed_before, 1)
         if app.begun and not started and app.state is ApplicationState.ACCEPTED:
             bisect.insort(self.queues.leaf(app.leaf).started, app, key=lambda other: other.order)
@@ -134,13 +134,13 @@ class Books:
             self._leave_line(app)
 
     def _has_started(self, app: TrackedApplication) -> None:
-        """``app`` is no longer on its way from New to Running."""
+        """Remove ``app`` from the applications between Accepted and Running."""
         started = self.queues.leaf(app.leaf).started
         if app in started:
             started.remove(app)
 
     def _leave_line(self, app: TrackedApplication) -> None:
-        """``app`` is in line for placeholders no more: whole, given up or gone."""
+        """Remove ``app`` from the line for placeholders."""
         leaf = self.queues.leaf(app.leaf)
         if app in leaf.reserving:
             place = leaf.reserving.index(app)
@@ -148,7 +148,7 @@ class Books:
             leaf.cursor -= place < leaf.cursor
 
     def _settle(self, app: TrackedApplication) -> None:
-        """State changes that follow from what an application still holds and asks for (Y20, Y21, Y26)."""
+        """Apply the state changes that follow from what ``app`` still holds and asks for (Y20, Y21, Y26)."""
         if app.being_killed and not app.placeholders:
             self._end(app, ApplicationState.KILLED)
         elif app.state is ApplicationState.RUNNING and app.is_idle:
@@ -157,7 +157,7 @@ class Books:
             self._end(app, ApplicationState.COMPLETED)
 
     def _end(self, app: TrackedApplication, state: ApplicationState) -> None:
-        """Y27: out of its queue for good."""
+        """Y27: remove ``app`` from its queue."""
         app.state = state
         app.placeholder_asks.clear()
         for key in list(app.real_asks):

@@ -1,8 +1,7 @@
-"""Quotas: what every queue of the hierarchy uses, owes and may still take.
+"""The usage and limits of a queue hierarchy.
 
-A pod counts in its leaf and in every queue above. Each check looks at all levels (the design speaks of one; the program
-takes the minimum over the hierarchy without the root; here the root counts where it has a maximum). Pods that run
-already count too.
+A pod, including one that already runs, counts in its leaf and all ancestors, and every check covers that path. The
+design names one level, and upstream all but the root. Here the root counts too if it has a maximum.
 """
 
 from __future__ import annotations
@@ -19,12 +18,11 @@ from reference.schedulers.yunikorn.state import TrackedApplication
 
 @dataclass(slots=True, eq=False)
 class QueueState:
-    """One queue, with the applications that wait in it if it is a leaf.
+    """A queue's usage, and a leaf's applications in submission order.
 
-    ``owed`` is what gangs that have begun to reserve, here and below, still have to take; ``begun`` counts applications
-    that have begun and not ended. ``reserving`` are those in line for placeholders, ``started`` those that are Accepted
-    and have been given some, ``placing`` those with pending real asks, each in submission order. The applications
-    before ``cursor`` in ``reserving`` could not start while nothing had been given back since ``cursor_epoch``.
+    ``owed`` is what partly reserved gangs still need, and ``begun`` counts the applications that have begun and not
+    ended. ``reserving`` has those in line for placeholders, ``started`` the Accepted ones with some, and ``placing``
+    those with pending real asks. The first ``cursor`` of ``reserving`` could not start in ``cursor_epoch``.
     """
 
     queue: Queue
@@ -48,7 +46,7 @@ class QueueState:
 
 @dataclass(frozen=True, slots=True)
 class Shortage:
-    """The first limit that a request breaks: ``needed`` of ``resource`` is more than the ``limit`` of ``queue``."""
+    """An exceeded limit: ``needed`` of ``resource`` is more than the ``limit`` of ``queue``."""
 
     queue: str
     resource: str
@@ -75,9 +73,9 @@ class Queues:
                     _add(state.used, total(amounts), 1)
         self._counted = Counter({pod.application: 1 for pod in cluster.running})
         self.running = {name: Resources(state.used) for name, state in self.states.items()}
-        """What pods hold that ran from the start, per queue."""
+        """By queue, the usage of the initial running pods."""
         self.begun_before = {name: len(cluster.running_applications(name)) for name in self.states}
-        """How many applications ran from the start, per queue: each counts as one that has begun."""
+        """By queue, the number of initial running applications, which count as begun."""
         for name, state in self.states.items():
             state.begun = self.begun_before[name]
 
@@ -89,29 +87,29 @@ class Queues:
         return state
 
     def resize(self, capacity: Resources, sign: int) -> None:
-        """The cluster has ``capacity`` more (``sign`` 1) or less (-1): shares of it change."""
+        """Add a node's capacity to the cluster's total, or subtract it if ``sign`` is -1."""
         self._cluster_total = self._cluster_total + capacity * sign
         for state in self.states.values():
             state.share = None
 
     def leaf(self, name: str) -> QueueState:
-        """The state of the queue of that full name; KeyError where there is none."""
+        """Return the queue with this full name."""
         return self.states[name]
 
     def leaves(self) -> list[QueueState]:
-        """Leaves, depth first, siblings by name."""
+        """Return the leaves depth first, with siblings by name."""
         return [state for state in self.states.values() if state.queue.is_leaf]
 
     def take(self, leaf: str, resources: Resources) -> None:
-        """``resources`` are now used in ``leaf``."""
+        """Charge ``resources`` to ``leaf`` and its ancestors."""
         self._change(leaf, resources, 1)
 
     def give(self, leaf: str, resources: Resources) -> None:
-        """``resources`` are used no more in ``leaf``."""
+        """Undo ``take``."""
         self._change(leaf, resources, -1)
 
     def owe(self, leaf: str, resources: Resources, sign: int) -> None:
-        """``resources`` more (``sign`` 1) or less (-1) are still to be taken by gangs that have begun in ``leaf``."""
+        """Add to what partly reserved gangs still need in ``leaf``, or subtract if ``sign`` is -1."""
         for state in self.states[leaf].path:
             _add(state.owed, resources, sign)
 
@@ -156,18 +154,18 @@ class Queues:
         return next((s for state in self.states[leaf].path for s in _over(state, ask, {}, {})), None)
 
     def shortage(self, leaf: str, request: Resources, *, with_owed: bool = False) -> Shortage | None:
-        """The first limit on the path that ``request`` would break now, on top of what is used (and owed)."""
+        """Return the first maximum on the path that ``request`` exceeds on top of the usage, or None."""
         for state in self.states[leaf].path:
             for found in _over(state, request, state.used, state.owed if with_owed else {}):
                 return found
         return None
 
     def fits(self, leaf: str, request: Resources) -> bool:
-        """Whether no maximum on the path stops ``request`` now."""
+        """Return whether ``request`` fits in every maximum on the path."""
         return self.shortage(leaf, request) is None
 
     def full_of_applications(self, leaf: str) -> QueueState | None:
-        """The first queue on the path that may not run one application more."""
+        """Return the first queue on the path that has reached maxapplications, or None."""
         for state in self.states[leaf].path:
             most = state.queue.max_applications
             if most is not None and state.begun + 1 > most:
@@ -175,10 +173,9 @@ class Queues:
         return None
 
     def in_order(self) -> Iterator[QueueState]:
-        """Leaves in the order in which a cycle visits them: at every parent the child with the smallest share first.
+        """Yield the leaves in scheduling order: at every parent, the smallest share first, then by name.
 
-        Parents always sort fairly, also upstream. A share is the largest, over types, of used / guaranteed; a type
-        without a guarantee compares with the whole cluster. Ties go by name.
+        As upstream, parents always sort fairly.
         """
         yield from self._in_order(self.root)
 
@@ -195,7 +192,7 @@ class Queues:
         return state.share
 
     def share_of(self, used: Mapping[str, int], guaranteed: Resources = NOTHING) -> Fraction:
-        """The largest share of any type that ``used`` makes of ``guaranteed``, or of the cluster."""
+        """Return the dominant share of ``used`` in ``guaranteed``, or in the cluster for resources without one."""
         shares = [Fraction(0)]
         for name, amount in used.items():
             whole = guaranteed.get(name, 0) or self._cluster_total.get(name, 0)

@@ -1,4 +1,4 @@
-"""Why an application is rejected, killed or waits, in one line that names queue, task group, type and numbers."""
+"""One-line reasons why an application is rejected, killed or pending."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""What the core knows of an application: asks, allocations, state (design document: "Application completion")."""
+"""An application in the core: asks, allocations and state (design document: "Application completion")."""
 
 from __future__ import annotations
 
@@ -51,7 +51,7 @@ class Ask:
 class Allocation:
     """A pod on a node. A placeholder that is ``marked`` for release keeps its room until the shim confirms.
 
-    ``parked`` is the real ask that waits for that confirmation (replacement), None where only clean-up asked for it.
+    ``parked`` is the real ask that replaces it then, or None for a clean-up.
     """
 
     key: int
@@ -67,7 +67,7 @@ class Allocation:
 
 @dataclass(slots=True)
 class GroupCount:
-    """Pods of one task group over the life of the application: placeholders asked for, allocated, gone; reals asked."""
+    """Cumulative counts of a task group's placeholders and real asks."""
 
     asked: int = 0
     allocated: int = 0
@@ -78,12 +78,11 @@ class GroupCount:
 
 @dataclass(slots=True, eq=False)
 class TrackedApplication:
-    """One submitted application.
+    """A submitted application. ``order`` is its submission time and arrival number.
 
-    ``order`` sorts applications of a leaf: submission time, then arrival. ``ask`` is its placeholderAsk (Y4),
-    ``reserved`` the sum of all placeholders ever allocated. ``being_killed``: the placeholder timer has fired, releases
-    are not all confirmed; ``being_cleaned``: the same for the waiting timer. ``counted``: it counts against
-    maxapplications.
+    ``ask`` is its placeholderAsk (Y4), and ``reserved`` the total of all placeholders ever allocated. ``being_killed``
+    and ``being_cleaned`` last from the placeholder or waiting timeout until all releases are confirmed. ``counted``
+    says that it counts against maxapplications.
     """
 
     application: Application
@@ -118,7 +117,7 @@ class TrackedApplication:
         return self.application.queue
 
     def group(self, name: str) -> TaskGroup:
-        """The task group of that name; KeyError where there is none."""
+        """Return the task group ``name``. Raises KeyError if there is none."""
         for group in self.application.task_groups:
             if group.name == name:
                 return group
@@ -131,12 +130,12 @@ class TrackedApplication:
 
     @property
     def whole(self) -> bool:
-        """Whether placeholderAsk was reserved in full. The core knows that total, not the size of a group (Y4, Y15)."""
+        """Whether all of placeholderAsk was reserved. The core knows only that total, not group sizes (Y4, Y15)."""
         return self.reserved == self.ask
 
     @property
     def is_reserving(self) -> bool:
-        """Whether it is in line for placeholders: not whole, and not given up, or asks still to be released."""
+        """Whether it is in line for placeholders. A killed one stays until its asks are released."""
         waits = self.state in (ApplicationState.NEW, ApplicationState.ACCEPTED) and not self.whole
         return waits and (not self.being_killed or bool(self.placeholder_asks))
 
@@ -159,20 +158,20 @@ class TrackedApplication:
         return not self.reals and not self.real_asks and not self.placeholder_asks and not any(self.parked_asks())
 
     def parked_asks(self) -> Iterator[Ask]:
-        """Real asks that wait for a placeholder's release."""
+        """Yield the real asks that wait for a placeholder's release."""
         return (p.parked for p in self.placeholders.values() if p.parked is not None)
 
     def allocations(self) -> Iterator[Allocation]:
-        """All that it holds: placeholders, then real pods."""
+        """Yield the placeholders, then the real pods."""
         yield from self.placeholders.values()
         yield from self.reals.values()
 
     def held(self) -> Resources:
-        """The sum of what it holds."""
+        """Return the total of its allocations."""
         return total(allocation.resources for allocation in self.allocations())
 
     def owed(self) -> Resources:
-        """What it still has to take once it has begun to reserve; ``NOTHING`` before, after, and once given up."""
+        """Return what it still needs while it is partly reserved, and otherwise ``NOTHING``."""
         if not self.begun or not self.is_reserving or self.being_killed:
             return NOTHING
         return self.ask - self.reserved

@@ -28,11 +28,9 @@ class BatchScheduler:
         self._is_stale = False
 
     def add_node(self, node: Node, now: int) -> None:
-        """Add a node."""
         self._nodes[node.name], self._is_stale = node, True
 
     def remove_node(self, node: str, now: int) -> None:
-        """Remove a node and release its pods."""
         del self._nodes[node]
         for number, pod in list(self._pods.items()):
             if pod.node == node:
@@ -40,23 +38,19 @@ class BatchScheduler:
                 self._changes.append(Released(pod.application, number, "its node was removed"))
 
     def submit(self, application: Application, now: int) -> None:
-        """Queue a gang."""
         self._waiting[application.name] = replace(application, submitted=next(self._arrivals), can_preempt=False)
         self._is_stale = True
 
     def withdraw(self, application: str, now: int) -> None:
-        """Forget a gang and its pods."""
         self._waiting.pop(application, None)
         self._pods = {number: pod for number, pod in self._pods.items() if pod.application != application}
         self._is_stale = True
 
     def pod_ended(self, application: str, pod: int, now: int) -> None:
-        """Free a pod's resources."""
         del self._pods[pod]
         self._is_stale = True
 
     def next_timer(self) -> int | None:
-        """There are no timers."""
         return None
 
     def cycle(self, now: int) -> Sequence[Change]:

@@ -1,18 +1,14 @@
-"""Gangs one by one in an order, each pod on the first node by a rule: the heuristics of bin packing, online.
+"""Online bin-packing heuristics: gangs in a fixed order, and each pod on the best node by a rule.
 
-A gang starts whole or not at all: its pods are tried on a copy of the nodes' room, task group by task group, and
-bound together if all find a place. Queue maxima and maxapplications hold at every level, labels and taints as for
-Kubernetes.
+A gang starts whole or not at all. Queue maxima and maxapplications apply at every level, and labels and taints as in
+Kubernetes. The rules, with ties going to the earlier node:
 
-Rules for the node, ties by the order in which nodes came:
+- first-fit: the first node with room.
+- best-fit: the smallest sum of the shares of its own capacity that stay free.
+- dot-product: the largest sum of request x free amount, both as shares of the largest node ("Heuristics for Vector Bin
+  Packing", Panigrahy and others, 2011).
 
-- first-fit: the first with room;
-- best-fit: the one that has the smallest sum of shares left, a share being the part of the node's own capacity that is
-  free after the pod, in millionths;
-- dot-product: the one with the largest sum over types of (the pod's share of the largest node) x (the free share of
-  the largest node), both in millionths ("Heuristics for Vector Bin Packing", Panigrahy and others, 2011).
-
-Shares are whole millionths, rounded down. They order nodes only; that a pod fits is decided on amounts.
+Shares are rounded down to millionths. They only order nodes, and exact amounts decide whether a pod fits.
 """
 
 from __future__ import annotations
@@ -32,8 +28,7 @@ from reference.simulation.schedulers.room import NodeRule, Room, why_no_room
 
 
 class Order(enum.Enum):
-    """Which gang is tried first: by submission; the largest dominant share of the cluster; the most weight for its
-    dominant share."""
+    """The order of gangs: by submission, by largest dominant share, or by most weight per dominant share."""
 
     FIFO = "fifo"
     SIZE = "size"
@@ -42,7 +37,7 @@ class Order(enum.Enum):
 
 @dataclass(slots=True, eq=False)
 class _Gang:
-    """A gang in the scheduler; ``pods`` maps the number of each that runs to its task group and node."""
+    """A gang in the scheduler. ``pods`` has the task group and node of each running pod, by number."""
 
     application: Application
     shape: int
@@ -51,7 +46,7 @@ class _Gang:
 
 
 class HeuristicScheduler:
-    """One rule for nodes and one order of gangs. With ``strict`` a gang that finds no room holds up those behind it."""
+    """An ``OnlineScheduler``. With ``strict``, a gang that does not fit blocks those behind it."""
 
     def __init__(self, cluster: Cluster, rule: NodeRule, order: Order = Order.FIFO, *, strict: bool = False) -> None:
         self._rule, self._order, self._strict = rule, order, strict
@@ -67,16 +62,13 @@ class HeuristicScheduler:
 
     @property
     def name(self) -> str:
-        """The rule's name."""
         return self._rule.value
 
     def add_node(self, node: Node, now: int) -> None:
-        """More room."""
         self._room.add(node)
         self._no_room.clear()
 
     def remove_node(self, node: str, now: int) -> None:
-        """The pods on it are lost."""
         for gang in self._gangs.values():
             for pod in [number for number, (_, place) in gang.pods.items() if place == node]:
                 self._forget(gang, pod)
@@ -84,7 +76,7 @@ class HeuristicScheduler:
         self._room.remove(node)
 
     def submit(self, application: Application, now: int) -> None:
-        """Takes its place among those that wait; one that no limit will ever let run is rejected."""
+        """Queue a gang, or reject it if it exceeds a queue's maximum on its own."""
         shape = tuple(replace(group, name="") for group in application.task_groups)
         number = self._shapes.setdefault(shape, len(self._shapes))
         gang = _Gang(application, number, (*self._urgency(application), next(self._arrivals)))
@@ -96,7 +88,6 @@ class HeuristicScheduler:
         bisect.insort(self._waiting, gang, key=lambda other: other.rank)
 
     def withdraw(self, application: str, now: int) -> None:
-        """Forgets the gang and its pods."""
         gang = self._gangs.get(application)
         if gang is None:
             return
@@ -105,18 +96,16 @@ class HeuristicScheduler:
         self._end(gang)
 
     def pod_ended(self, application: str, pod: int, now: int) -> None:
-        """Its room is free."""
         gang = self._gangs[application]
         self._forget(gang, pod)
         if not gang.pods:
             self._end(gang)
 
     def next_timer(self) -> int | None:
-        """No timers."""
         return None
 
     def cycle(self, now: int) -> Sequence[Change]:
-        """Every gang that has room starts, in order."""
+        """Start every gang that fits, in order."""
         left: list[_Gang] = []
         for place, gang in enumerate(self._waiting):
             if not self._start(gang):
@@ -154,7 +143,7 @@ class HeuristicScheduler:
         return True
 
     def _places(self, gang: _Gang) -> list[tuple[TaskGroup, str]] | None:
-        """A node for each member, their room taken; None, and nothing taken, where one finds none."""
+        """Take a node for each member. If one finds none, undo that and return None."""
         places: list[tuple[TaskGroup, str]] = []
         for group in gang.application.task_groups:
             for _ in range(group.min_member):
@@ -182,12 +171,12 @@ class HeuristicScheduler:
             self._queues.count_application(gang.application, gang.application.queue, -1)
 
     def _urgency(self, application: Application) -> Iterator[Fraction | int]:
-        """What goes before the arrival in the order of gangs; the smallest is first."""
+        """Yield the part of a gang's sort key that precedes its arrival."""
         if self._order is Order.FIFO:
             return
         share = dominant_share(application.placeholder_ask, self._room.total())
         if self._order is Order.SIZE:
             yield -share
         else:
-            # a gang that takes nothing that there is comes first
+            # A gang without any share comes first.
             yield -Fraction(application.weight, share) if share else Fraction(-(2**63))

@@ -1,9 +1,8 @@
-"""kube-scheduler on the virtual clock: PodGroups come, their cycles run as soon as the queue has any, backoffs pass.
+"""The simulation adapter for kube-scheduler.
 
-A gang's controller creates its pods as soon as the ResourceQuotas of its queue let it, asking again in the order in
-which gangs came whenever a quota has room. Pods that a preemption evicts are gone at once. A group that waits for an
-event is not tried again for the time alone (kube-scheduler does so after five minutes): nothing would have changed.
-Pods beyond the minimum are created one by one while the quotas have room, and hold quota while they wait.
+A gang's controller creates its pods as soon as the queue's quotas allow, in order of arrival. Pods beyond the minimum
+are created one by one, and hold quota while they wait. Preempted pods leave at once. An unschedulable group is not
+retried after kube-scheduler's five minutes, because nothing would have changed.
 """
 
 from __future__ import annotations
@@ -27,13 +26,13 @@ from reference.simulation.schedulers.own import OwnNodes
 
 @dataclass(slots=True, eq=False)
 class _Gang:
-    """``group_of``: the task group of each of its pods that are created and not over; ``numbers`` of those that run."""
+    """``group_of`` has the task group of each existing pod, and ``numbers`` the names of the bound ones."""
 
     application: Application
     plan: Plan
     open_groups: set[str]
     roots: list[Plan] = field(default_factory=list)
-    """What is created of ``plan``: its root, and once that runs those of the groups without a minimum."""
+    """The created parts of ``plan``: its root, and once that runs the groups without a minimum."""
     extra: list[tuple[Pod, TaskGroup]] = field(default_factory=list)
     """Pods beyond the minimum that wait for a quota."""
     group_of: dict[str, str] = field(default_factory=dict)
@@ -41,7 +40,7 @@ class _Gang:
 
 
 class KubernetesScheduler:
-    """Quotas are those of the queues of ``cluster``; ``options`` as for ``Options``, its times in milliseconds."""
+    """An ``OnlineScheduler`` with the quotas of the cluster's queues. ``options`` are the fields of ``Options``."""
 
     name = "kubernetes"
     knows = frozenset({Feature.TOPOLOGY, Feature.ELASTIC, Feature.PRIORITY})
@@ -64,27 +63,24 @@ class KubernetesScheduler:
         self._gangs: dict[str, _Gang] = {}
         self._of_pod: dict[str, _Gang] = {}
         self._waiting: list[_Gang] = []
-        """For a quota, first come first."""
+        """The gangs that wait for quota, in order of arrival."""
         self._growing: dict[str, _Gang] = {}
-        """Those that have ``extra`` pods."""
+        """The gangs that have ``extra`` pods."""
         self._keys: set[Keys] = set()
-        """Sets of several labels that gangs have asked for: a PodGroup has one key, so nodes get a label for each."""
+        """The combinations of labels that gangs need. A PodGroup has one key, so nodes get a label for each."""
         self._changes: list[Change] = []
 
     def add_node(self, node: Node, now: int) -> None:
-        """The node takes pods."""
         self._advance(now)
         self.scheduler.add_node(labelled(self._own.with_pods(node), sorted(self._keys)))
 
     def remove_node(self, node: str, now: int) -> None:
-        """The node and its pods are deleted."""
         self._advance(now)
         self.scheduler.remove_node(node)
         lost = [pod for pod, tracked in self.scheduler.registry.pods.items() if tracked.node == node]
         self._lose(lost, "its node was removed")
 
     def submit(self, application: Application, now: int) -> None:
-        """The gang's controller is to create its PodGroup and pods."""
         self._advance(now)
         if new := {keys for keys in keys_of(application) if len(keys) > 1} - self._keys:
             self._keys |= new
@@ -95,7 +91,6 @@ class KubernetesScheduler:
         self._waiting.append(gang)
 
     def withdraw(self, application: str, now: int) -> None:
-        """The group is deleted with its pods."""
         self._advance(now)
         gang = self._gangs.get(application)
         if gang is not None:
@@ -105,13 +100,11 @@ class KubernetesScheduler:
         self._changes = [c for c in self._changes if isinstance(c, Said) or c.application != application]
 
     def pod_ended(self, application: str, pod: int, now: int) -> None:
-        """A pod has succeeded: it holds neither room nor quota any more."""
         self._advance(now)
         gang = self._gangs[application]
         self._delete(gang, gang.numbers.pop(pod))
 
     def group_ended(self, application: str, task_group: str, now: int) -> None:
-        """Its pods that have no node are deleted, and with the last group the gang is."""
         self._advance(now)
         gang = self._gangs[application]
         gang.extra = [(pod, group) for pod, group in gang.extra if group.name != task_group]
@@ -122,12 +115,11 @@ class KubernetesScheduler:
             self._end(gang)
 
     def next_timer(self) -> int | None:
-        """The end of the next backoff."""
+        """Return the end of the next backoff."""
         return self.scheduler.queue.next_backoff()
 
     def cycle(self, now: int) -> Sequence[Change]:
-        """What is lost is told first. Then pods that a quota lets in are created, and every cycle runs that the queue
-        has."""
+        """Report lost pods first. Otherwise create the pods that the quotas allow, and run cycles."""
         self._advance(now)
         if not self._changes:
             self._waiting = [gang for gang in self._waiting if not self._create(gang)]
@@ -165,7 +157,7 @@ class KubernetesScheduler:
             self._changes.append(Released(gang.application.name, number, reason))
 
     def _create(self, gang: _Gang) -> bool:
-        """Creates the gang's objects, if the quotas on its path have room for its minimum."""
+        """Create the gang's objects, if the quotas have room for its minimum."""
         app, ask = gang.application, gang.application.placeholder_ask
         path = self._queues.path(app.queue)
         if any(q.max_applications is not None and self._groups[q.name] >= q.max_applications for q in path):
@@ -193,7 +185,7 @@ class KubernetesScheduler:
         self._grow(gang)
 
     def _grow(self, gang: _Gang) -> None:
-        """Creates the pods beyond the minimum for which the quotas have room."""
+        """Create the pods beyond the minimum that the quotas allow."""
         wanted, gang.extra = gang.extra, []
         for pod, task_group in wanted:
             if self._has_quota(gang.application, task_group.pod_resource):
@@ -219,7 +211,7 @@ class KubernetesScheduler:
         self._charge(gang.application, group.pod_resource, -1)
 
     def _end(self, gang: _Gang) -> None:
-        """Nothing of the gang is left."""
+        """Delete the groups of a gang that has no pods left."""
         app = gang.application
         del self._gangs[app.name]
         if gang in self._waiting:

@@ -1,4 +1,4 @@
-"""What the pods hold that INPUT says run already: they stay all along, whatever the jobs do."""
+"""Accounts for the cluster's own running pods, which stay for the whole simulation."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from reference.cluster import Queue as ClusterQueue
 
 
 class OwnNodes:
-    """The nodes that a cluster began with have its running pods on them, also when they come again."""
+    """Keeps the cluster's running pods on its initial nodes, even after a removal."""
 
     def __init__(self, cluster: Cluster) -> None:
         free = cluster.free_by_node()
@@ -17,14 +17,14 @@ class OwnNodes:
         self._held = {node.name: node.available - free[node.name] for node in cluster.nodes}
 
     def with_pods(self, node: Node) -> Node:
-        """``node`` with what they hold of it as occupied; any other node as it is."""
+        """Return an initial node with its running pods as ``occupied``, and any other node unchanged."""
         if self._start.get(node.name) is not node:
             return node
         return replace(node, occupied=node.occupied + self._held[node.name])
 
 
 def left_by_pods(cluster: Cluster) -> QueueTree:
-    """The cluster's queues with what its running pods leave of their maxima and of what is guaranteed to them."""
+    """Return the cluster's queues with its running pods deducted from their limits and guarantees."""
 
     def left(amounts: Resources, used: Resources) -> Resources:
         return Resources({name: max(amount - used.amount(name), 0) for name, amount in amounts.items()})

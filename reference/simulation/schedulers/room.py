@@ -1,8 +1,7 @@
-"""What the nodes of a heuristic have left: a row of integers for each resource type, so that a rule looks at all nodes
-at once.
+"""The free resources of the nodes as one NumPy row per resource, so that a heuristic scores all nodes at once.
 
-The rows are numpy's 64-bit integers. Amounts are at most 2^63 - 1 and are only compared, or subtracted where they fit.
-Scores are made of millionths: an amount keeps 42 bits before it is multiplied by a million, so nothing overflows.
+Amounts fit in 64 bits, and are only compared, or subtracted where they fit. For scores they are cut to 42 bits before
+being multiplied by a million, so nothing overflows.
 """
 
 from __future__ import annotations
@@ -31,11 +30,11 @@ Row = npt.NDArray[np.int64]
 _MILLION = 1_000_000
 _BITS = 42
 _ENOUGH = 2**62
-"""The pods that a node takes which does not say how many (``Node.counted``)."""
+"""The pod limit of a node that has none (``Node.counted``)."""
 
 
 class NodeRule(enum.Enum):
-    """Which of the nodes with room takes a pod."""
+    """The rule that chooses among the nodes with room."""
 
     FIRST_FIT = "first-fit"
     BEST_FIT = "best-fit"
@@ -51,7 +50,7 @@ def why_no_room(app: Application, placed: int) -> Reason:
 
 
 class Room:
-    """Free amounts by node, in the order in which nodes came first."""
+    """The free amounts by node, in order of first arrival."""
 
     def __init__(self, cluster: Cluster) -> None:
         self._start = {node.name: node for node in cluster.nodes}
@@ -66,7 +65,7 @@ class Room:
         self._wanted: dict[Resources, Row | None] = {}
 
     def add(self, node: Node) -> None:
-        """``node`` takes pods from now on; one that the cluster started with has its running pods again."""
+        """Add a node. One of the initial cluster comes with its running pods."""
         for name in node.capacity:
             if name not in self._types:
                 self._types.append(name)
@@ -92,15 +91,14 @@ class Room:
         self._allowed.clear()
 
     def remove(self, node: str) -> None:
-        """``node`` is gone."""
         self._there[self._index[node]] = False
 
     def total(self) -> Resources:
-        """What all nodes that are there have, used or not."""
+        """Return the total capacity of the current nodes."""
         return total(node.capacity for node, there in zip(self._nodes, self._there, strict=True) if there)
 
     def best(self, rule: NodeRule, group: TaskGroup) -> str | None:
-        """The node that ``rule`` gives a member of ``group``, None where none has room."""
+        """Return the node that ``rule`` chooses for a member of ``group``, or None if none has room."""
         want = self._want(group.pod_resource)
         if want is None or not self._nodes:
             return None
@@ -114,7 +112,7 @@ class Room:
         if rule is NodeRule.FIRST_FIT:
             return self._nodes[first].name
         places = np.flatnonzero(fits)
-        # pods, the first type, are counted only by nodes that limit them, and say nothing of how full a node is
+        # Row 0 is pods, which not all nodes limit, so scores leave it out.
         if rule is NodeRule.BEST_FIT:
             left = self._free[1:, places] - want[1:, None]
             scores = -self._millionths(left, self._capacity[1:, places]).sum(axis=0)
@@ -125,22 +123,22 @@ class Room:
         return self._nodes[int(places[int(scores.argmax())])].name
 
     def take(self, node: str, group: TaskGroup) -> None:
-        """A member of ``group`` is on ``node``."""
+        """Add a member of ``group`` to ``node``."""
         self._free[:, self._index[node]] -= self._taken(group)
 
     def give(self, node: str, group: TaskGroup) -> None:
-        """A member of ``group`` has left ``node``."""
+        """Remove a member of ``group`` from ``node``."""
         self._free[:, self._index[node]] += self._taken(group)
 
     def _taken(self, group: TaskGroup) -> Row:
-        """What a member takes that found a node."""
+        """Return the request of a member that has a node."""
         want = self._want(group.pod_resource)
         if want is None:
             raise ValueError(f"no node has what a member of {group.name!r} asks for")
         return want
 
     def _want(self, request: Resources) -> Row | None:
-        """``request`` as a row; None where it asks for something that no node has."""
+        """Return ``request`` as a row, or None if it needs a resource that no node has."""
         if request not in self._wanted:
             known = all(name in self._types for name, amount in request.items() if amount > 0)
             row = np.array([request.amount(name) for name in self._types], dtype=np.int64)
@@ -155,7 +153,7 @@ class Room:
         return allowed
 
     def _millionths(self, amounts: Row, wholes: Row) -> Row:
-        """``amounts`` in millionths of ``wholes``, rounded down; 0 of nothing. Both lose the same low bits."""
+        """Return ``amounts`` in millionths of ``wholes``, rounded down. Both first lose the same low bits."""
         shift = np.array([max(largest.bit_length() - _BITS, 0) for largest in self._largest[1:]], dtype=np.int64)[
             :, None
         ]

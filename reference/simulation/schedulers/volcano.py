@@ -1,7 +1,6 @@
-"""Volcano on the virtual clock: a session whenever something happened, until one binds nothing.
+"""The simulation adapter for Volcano. After each event it runs sessions until one binds nothing.
 
-A job has no time of its own to wait: it is Pending or Inqueue until a session binds it. Its controller deletes it when
-it has ended, and lets it begin anew when it has failed.
+A job waits without a timeout. Its controller deletes it when it has finished, and recreates it when it has failed.
 """
 
 from __future__ import annotations
@@ -48,18 +47,16 @@ class VolcanoScheduler:
         self._number_of: dict[str, int] = {}
         self._changes: list[Change] = []
         self._pending = 0
-        """Pods without a node, of all jobs."""
+        """The number of pending pods."""
         self._is_settled = True
         """Whether the last session bound nothing, and nothing happened since."""
 
     def add_node(self, node: Node, now: int) -> None:
-        """The node takes pods."""
         self._is_settled = False
         self._network.nodes_changed()
         self.scheduler.add_node(self._own.with_pods(node))
 
     def remove_node(self, node: str, now: int) -> None:
-        """Its pods are lost; what their controllers make anew goes with the job, which has failed."""
         self._is_settled = False
         self._network.nodes_changed()
         lost = self.scheduler.remove_node(node).evicted
@@ -70,7 +67,6 @@ class VolcanoScheduler:
             )
 
     def submit(self, application: Application, now: int) -> None:
-        """The job and its PodGroup are created."""
         self._is_settled = False
         queue = self._renamed.get(application.queue, application.queue)
         self.scheduler.add_job(job_of(application, queue, NO_NETWORK))
@@ -79,7 +75,6 @@ class VolcanoScheduler:
         self._pending += sum(group.most for group in application.task_groups)
 
     def withdraw(self, application: str, now: int) -> None:
-        """The job is deleted with all of its pods."""
         self._is_settled = False
         self._open_groups.pop(application, None)
         job = self.scheduler.jobs.get(application)
@@ -91,14 +86,12 @@ class VolcanoScheduler:
         self._changes = [c for c in self._changes if isinstance(c, Said) or c.application != application]
 
     def pod_ended(self, application: str, pod: int, now: int) -> None:
-        """A pod has succeeded."""
         self._is_settled = False
         task = self._pods[pod]
         self._forget(task)
         self.scheduler.task_ended(task)
 
     def group_ended(self, application: str, task_group: str, now: int) -> None:
-        """Its pods that have no node are deleted, and with the last group the job is."""
         self._is_settled = False
         for task in list(self.scheduler.jobs[application].in_status(TaskStatus.PENDING)):
             if task.role == task_group:
@@ -110,11 +103,11 @@ class VolcanoScheduler:
             self.scheduler.delete_job(application)
 
     def next_timer(self) -> int | None:
-        """No timers: sessions follow each other faster than anything happens."""
+        """There are no timers: sessions are assumed to take no time."""
         return None
 
     def cycle(self, now: int) -> Sequence[Change]:
-        """What is lost is told first, so that no session sees the pods of a job that has failed."""
+        """Report lost pods first, so that no session sees the pods of a failed job."""
         if not self._changes and not self._is_settled and self._pending:
             for name, reason in self._network.update().items():
                 self.withdraw(name, now)

@@ -1,4 +1,4 @@
-"""Volcano's HyperNodes in a run: made from the labels of nodes, anew when nodes change or jobs name other labels."""
+"""Maintains Volcano's HyperNodes during a simulation."""
 
 from __future__ import annotations
 
@@ -17,22 +17,22 @@ from reference.schedulers.volcano.gangs import (
 
 
 class LiveNetwork:
-    """Keeps the HyperNodes of ``scheduler``, and the tiers that its jobs allow, true to the nodes that are there."""
+    """Rebuilds the HyperNodes, and the tiers that jobs allow, when nodes change or jobs use new labels."""
 
     def __init__(self, cluster: Cluster, scheduler: Scheduler) -> None:
         self._cluster, self._scheduler = cluster, scheduler
         self._network = NO_NETWORK
         self._first: dict[object, Application] = {}
-        """The first gang with each kind of constraints: levels that were named earlier keep their place in the tree."""
+        """The first gang with each set of constraints. Earlier levels keep their place in the tree."""
         self._gangs: dict[str, Application] = {}
         self._is_stale = False
 
     def nodes_changed(self) -> None:
-        """A node came or went."""
+        """Record that a node was added or removed."""
         self._is_stale = True
 
     def submitted(self, app: Application) -> None:
-        """The scheduler has a job for this gang now."""
+        """Record a gang that was added to the scheduler."""
         if app.all_topology:
             self._gangs[app.name] = app
             kind = required_keys(app), app.all_topology
@@ -41,8 +41,10 @@ class LiveNetwork:
                 self._is_stale = True
 
     def update(self) -> dict[str, str]:
-        """To be called before a session. Returns the gangs that have not started and that Volcano cannot express, with
-        the reason. One whose labels no node has is not among them: such a node may come."""
+        """Update the tree before a session, and return why Volcano cannot express any of the waiting gangs.
+
+        A gang whose labels no node has keeps waiting, because such a node may still come.
+        """
         scheduler = self._scheduler
         self._gangs = {name: app for name, app in self._gangs.items() if name in scheduler.jobs}
         if not self._gangs:

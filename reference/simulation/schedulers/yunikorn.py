@@ -1,10 +1,8 @@
-"""The YuniKorn reference on the virtual clock: its event machine, the shim around it, and both of its timers.
+"""The simulation adapter for YuniKorn's design: a ``ChangingCore``, a correct shim, and both timers.
 
-The shim is a correct and quick one: it asks for all placeholders when a gang is submitted, and for the real pods when
-the gang is whole. It confirms a release after ``release_ms``. The placeholder timer of a gang runs from its first
-placeholder for the time that the application says; the timer of a waiting application for ``waiting_ms``.
-
-What the design document leaves out, ``ChangingCore`` adds: nodes that come and go, applications that are deleted.
+The shim asks for all placeholders at submission, and for the real pods once the gang is reserved. It confirms a release
+after ``release_ms``. The placeholder timer starts with the first placeholder, and the waiting timer runs for
+``waiting_ms``.
 """
 
 from __future__ import annotations
@@ -23,7 +21,7 @@ from reference.simulation.clock import MS_PER_SECOND
 from reference.simulation.scheduler import Bound, Change, Closed, Ending, Released, Said
 
 _Timer = tuple[int, int, EventName, str, int]
-"""Time, number (so that timers of one time go in the order in which they were set), event, application, key."""
+"""Time, sequence number, event, application and key."""
 
 
 class YuniKornScheduler:
@@ -41,17 +39,16 @@ class YuniKornScheduler:
         self._now = 0
 
     def add_node(self, node: Node, now: int) -> None:
-        """The node takes pods."""
         self.core.add_node(node)
 
     def remove_node(self, node: str, now: int) -> None:
-        """Placeholders on it are gone at once, whether or not they were to be released; so are real pods."""
+        """Its pods are gone at once, including placeholders that wait for their release."""
         self._now = now
         for record, replaced in self.core.remove_node(node):
             self._note(record, replaced, "its node was removed")
 
     def submit(self, application: Application, now: int) -> None:
-        """The shim submits the application, whose time of submission is now, and asks for all of its placeholders."""
+        """Submit the application, and ask for all its placeholders."""
         self._now = now
         self.core.know(replace(application, submitted=now))
         self._note(self.core.submit(application.name))
@@ -60,26 +57,20 @@ class YuniKornScheduler:
                 self._note(self.core.ask_placeholders(application.name, group.name))
 
     def withdraw(self, application: str, now: int) -> None:
-        """The application is deleted with all of its pods."""
         self.core.remove_application(application)
         self._changes = [c for c in self._changes if isinstance(c, Said) or c.application != application]
         self._timers = [timer for timer in self._timers if timer[3] != application]
         heapq.heapify(self._timers)
 
     def pod_ended(self, application: str, pod: int, now: int) -> None:
-        """A real pod has succeeded."""
         self._now = now
         self._note(self.core.finish_pod(application, pod))
 
     def next_timer(self) -> int | None:
-        """The next timeout or confirmation."""
         return self._timers[0][0] if self._timers else None
 
     def cycle(self, now: int) -> Sequence[Change]:
-        """Decisions until there is none, then a timer that is due, and so on.
-
-        What one timer frees may save another gang from its own: scheduling takes no time.
-        """
+        """Alternate between scheduling and single due timers, because one timeout may save another gang."""
         self._now = now
         self._decide()
         while self._timers and self._timers[0][0] <= now:
@@ -115,7 +106,7 @@ class YuniKornScheduler:
         self._note(self.core.confirm_release(name, key), replaced, "replaced" if replaced else "given back")
 
     def _note(self, record: Record, real: int = 0, why: str = "") -> None:
-        """What ``record`` changes for pods and gangs, and what the shim does about it; ``real`` was parked."""
+        """Report the changes of ``record``, and run the shim's response. ``real`` is the key of a parked ask."""
         event = record.event
         name = event.application
         self._changes.append(Said(event.name.value, fields_of(record)))
@@ -158,7 +149,7 @@ class YuniKornScheduler:
 
 
 def fields_of(record: Record) -> dict[str, object]:
-    """The fields of ``record`` that are not at their defaults, for a log; ``record_of`` reads them back."""
+    """Return the non-default fields of ``record`` for a log. ``record_of`` reads them back."""
     event = record.event
     fields: dict[str, object] = {
         "application": event.application,
@@ -178,7 +169,7 @@ def fields_of(record: Record) -> dict[str, object]:
 
 
 def record_of(line: Mapping[str, Any]) -> Record:
-    """The record of a log line that ``fields_of`` made; KeyError or ValueError where it is none."""
+    """Return the record of a log line. Raises KeyError or ValueError if it is not one."""
     event = Event(
         EventName(line["event"]),
         line.get("application", ""),

@@ -1,4 +1,4 @@
-"""Today's YuniKorn on the virtual clock: its timers, Soft gangs that resume, and nodes kept for asks that wait."""
+"""The simulation adapter for YuniKorn's current core, with its timers, Soft gangs and node reservations."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from reference.simulation.scheduler import Bound, Change, Closed, Ending, Releas
 
 
 class CurrentYuniKornScheduler:
-    """Queues and node sort policy are those of ``cluster``; a placeholder takes ``release_ms`` to go."""
+    """An ``OnlineScheduler`` with the cluster's queues. Releasing a placeholder takes ``release_ms``."""
 
     name = NAME
     knows = frozenset({Feature.PRIORITY, Feature.USER_LIMITS})
@@ -24,38 +24,33 @@ class CurrentYuniKornScheduler:
         self.run = Gangs(cluster, NodeOrder(node_order or cluster.node_sort_policy), release_ms)
         self._changes: list[Change] = []
         self._looks: deque[int] = deque()
-        """When asks will be old enough to have a node kept for them; upstream's cycle never rests."""
+        """The times at which asks become old enough to reserve a node. Upstream cycles continuously."""
 
     def add_node(self, node: Node, now: int) -> None:
-        """The node registers."""
         self._at(now).partition.add_node(node)
 
     def remove_node(self, node: str, now: int) -> None:
-        """Its pods are lost; a placeholder is not made anew, so its gang waits for the timeout."""
+        """A lost placeholder is not recreated, so its gang waits for the timeout."""
         self._at(now).partition.remove_node(node)
         self.run.listen()
 
     def submit(self, application: Application, now: int) -> None:
-        """The shim submits the application and asks for its placeholders."""
         self._at(now).submit(application)
 
     def withdraw(self, application: str, now: int) -> None:
-        """The application is deleted with all of its pods."""
         self._at(now).withdraw(application)
         self._collect()
         self._changes = [c for c in self._changes if isinstance(c, Said) or c.application != application]
 
     def pod_ended(self, application: str, pod: int, now: int) -> None:
-        """A real pod has succeeded."""
         self._at(now).pod_ended(application, str(pod))
 
     def next_timer(self) -> int | None:
-        """The next timeout, confirmation, or look at asks that wait."""
         times = (self.run.next_timer(), self._looks[0] if self._looks else None)
         return min((time for time in times if time is not None), default=None)
 
     def cycle(self, now: int) -> Sequence[Change]:
-        """Cycles until none does anything, then a timer that is due, and so on."""
+        """Alternate between scheduling and due timers."""
         run = self._at(now)
         run.decide()
         while run.fire(now):
@@ -90,5 +85,5 @@ def _changes(step: Step) -> Iterator[Change]:
             yield Released(name, int(pod.key), step.reason)
         case StepKind.REJECT:
             yield Closed(name, Ending.REJECTED, step.reason)
-        case StepKind.FAILED | StepKind.COMPLETED:  # of a gang that has run, the simulation does not hear it
+        case StepKind.FAILED | StepKind.COMPLETED:  # ignored for a gang that has run
             yield Closed(name, Ending.KILLED, step.reason or "its placeholders were lost with their nodes")

@@ -1,4 +1,4 @@
-"""Traces: files that say which jobs come when, and for how long they have work."""
+"""Reads and generates traces: jobs with their arrival times and durations."""
 
 from reference.simulation.traces.generate import GeneratorSettings, generate
 from reference.simulation.traces.read import Trace, read_trace

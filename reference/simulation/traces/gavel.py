@@ -1,7 +1,7 @@
-"""Traces of Gavel (OSDI 2020): lines of job type, steps, arrival in seconds and scale factor, with tabs between them.
+"""Reads Gavel traces (OSDI 2020): tab-separated job type, steps, arrival in seconds and scale factor.
 
-A job is a gang of ``scale_factor`` workers with a GPU each. Steps become time at one rate for all job types, which the
-trace does not say: ``steps_per_second``.
+A job is a gang of ``scale_factor`` workers with one GPU each. The trace has no throughputs, so all job types run at
+``steps_per_second``.
 """
 
 from __future__ import annotations
@@ -23,12 +23,12 @@ _MOST = 10**15
 
 
 def is_gavel(text: str) -> bool:
-    """Whether the first line has the columns of such a trace."""
+    """Return whether the first line has Gavel's number of columns."""
     return text.partition("\n")[0].count("\t") == len(COLUMNS) - 1
 
 
 def read_gavel(file: str, text: str, cluster: Cluster, steps_per_second: int) -> Workload:
-    """The jobs, in file order. Raises InputError with file and line; also where no node has a GPU."""
+    """Return the jobs in file order. Raises InputError for a bad line, or if no node has a GPU."""
     gpu = gpu_resource(cluster.nodes)
     if gpu is None:
         raise InputError("no node with a GPU", "GPUs for the workers of a Gavel trace", file)

@@ -1,4 +1,4 @@
-"""A workload made of a seed: the gangs of a cluster come again and again, at random times, with random work."""
+"""Generates a workload from the gangs of a cluster, with random arrivals and durations."""
 
 from __future__ import annotations
 
@@ -12,8 +12,7 @@ from reference.simulation.workload import Job, Workload
 
 @dataclass(frozen=True, slots=True)
 class GeneratorSettings:
-    """``jobs``: how many come, None for each gang of the cluster once. Times between arrivals, and durations of task
-    groups, are exponentially distributed around these means (ms)."""
+    """The number of ``jobs`` (None: each gang once), and the means of the exponentially distributed times."""
 
     jobs: int | None = None
     interarrival_ms: int = 60_000
@@ -21,8 +20,10 @@ class GeneratorSettings:
 
 
 def generate(cluster: Cluster, settings: GeneratorSettings, seed: int) -> Workload:
-    """Jobs whose gangs are drawn from those of ``cluster``, or, where ``settings.jobs`` is None, are those, in order of
-    submission. Arrivals are a Poisson process; the first comes at time 0. InputError where the cluster has no gang."""
+    """Return jobs drawn from the gangs of ``cluster``, or each gang once in order if ``settings.jobs`` is None.
+
+    Arrivals are a Poisson process that starts at time 0. Raises InputError if the cluster has no gang.
+    """
     gangs = sorted(cluster.applications, key=lambda app: (app.submitted, app.name))
     if not gangs:
         raise InputError("no gang", "pending gangs in the cluster, or a trace", where="trace")

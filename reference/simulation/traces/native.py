@@ -1,11 +1,11 @@
-"""Our own trace in JSON: jobs of any shape, nodes that come and go, pods that fail at a known time.
+"""Reads gangproof's JSON trace: jobs of any shape, node changes and timed pod failures.
 
     {"gangproof": "trace/v1",
      "jobs": [{"arrival_ms": 0, "application": {...}, "durations_ms": {"workers": 60000}}],
      "nodes": [{"time_ms": 5000, "remove": "n1"}, {"time_ms": 9000, "add": {...}}],
      "pod_failures": [{"time_ms": 2000, "job": "a", "task_group": "workers"}]}
 
-Applications and nodes are those of the native cluster format.
+Applications and nodes use the native cluster format.
 """
 
 from __future__ import annotations
@@ -19,7 +19,7 @@ FORMAT = "trace/v1"
 
 
 def read_native_trace(root: Field) -> Workload:
-    """The workload of a document. Raises ManifestError."""
+    """Return the workload of a document. Raises ManifestError."""
     only_keys(root, MARK, "jobs", "nodes", "pod_failures")
     version = root.need(MARK, f"{FORMAT!r}")
     if version.value != FORMAT:

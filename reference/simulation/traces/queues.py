@@ -1,4 +1,4 @@
-"""Queues for jobs of traces that name none."""
+"""Assigns queues to the jobs of traces that name none."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from reference.manifests.yunikorn.queues import DEFAULT_QUEUE
 
 
 def leaves_for(cluster: Cluster) -> tuple[str, ...]:
-    """The leaf queues that such jobs are dealt to in turn: the default queue alone where there is one."""
+    """Return the default queue if there is one, and otherwise all leaf queues."""
     names = tuple(queue.name for queue in cluster.queues.leaves())
     if not names:
         raise InputError("no leaf queue", "a queue that runs applications", where="queues")
@@ -19,5 +19,5 @@ def leaves_for(cluster: Cluster) -> tuple[str, ...]:
 
 
 def dealt(cluster: Cluster) -> Iterator[str]:
-    """A leaf queue for one job after another."""
+    """Yield the queues of ``leaves_for`` in turn, without end."""
     return cycle(leaves_for(cluster))

@@ -1,4 +1,4 @@
-"""The front door for traces: a file in, a workload and warnings out. The format is told by the content."""
+"""Reads a trace file, detecting the format from its content."""
 
 from __future__ import annotations
 
@@ -20,8 +20,7 @@ STEPS_PER_SECOND = 10
 
 @dataclass(frozen=True, slots=True)
 class Trace:
-    """What a file says, and what was assumed on the way. ``root``: the document, of our own JSON; ``rows``: of a table
-    those of the jobs."""
+    """A workload and its warnings. ``root`` (JSON) and ``rows`` (CSV) give the positions for errors."""
 
     workload: Workload
     warnings: tuple[InputWarning, ...] = ()
@@ -29,7 +28,7 @@ class Trace:
     rows: tuple[Field, ...] = ()
 
     def error(self, problem: Problem, file: str) -> InputError:
-        """The error to raise about ``problem``, at its place in the file."""
+        """Return the error for ``problem``, with its position in the file."""
         if self.root is not None:
             place = self.root.list_of(problem.part)[problem.number]
             for key in problem.path:
@@ -41,9 +40,9 @@ class Trace:
 
 
 def read_trace(path: Path | str, cluster: Cluster, steps_per_second: int = STEPS_PER_SECOND) -> Trace:
-    """The jobs of a trace for ``cluster``: Gavel's, openb's pod list, CSV or JSON of our own (``docs/simulation.md``).
+    """Read a Gavel trace, an openb pod list, or gangproof's CSV or JSON (``docs/simulation.md``).
 
-    Raises InputError, with file, line and field, for what cannot be used.
+    Raises InputError with the file, line and field.
     """
     file = str(path)
     text = read_text(Path(path))

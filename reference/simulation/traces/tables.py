@@ -1,12 +1,12 @@
-"""Traces in tables: openb's pod list with its times, and a CSV of our own.
+"""Reads traces in CSV: openb's pod list, and gangproof's own format.
 
-openb: each pod is a gang of one that comes when the pod was created and has work for as long as the pod was on a node;
-one that never was, until its deletion. Times are in seconds.
+In openb, each pod is a gang of one that arrives at its creation time. It runs for as long as it was on a node, or until
+its deletion if it never was. Times are in seconds.
 
-Our own: a line for each job, with the columns ``name, arrival_ms, duration_ms`` and, optional, ``members`` (1),
-``min_members`` (all), ``topology`` (node labels that all pods agree on, between blanks), ``queue``, ``weight`` (1).
-Any other column of amounts is a member's request, in the base unit; ``cpu`` is another name for ``vcore``. The
-remaining columns are ignored with a warning.
+gangproof's format has one job per line, with the columns ``name``, ``arrival_ms`` and ``duration_ms``. ``members`` (1),
+``min_members`` (all), ``topology`` (space-separated node labels that all pods share), ``queue`` and ``weight`` (1) are
+optional. Any other column of amounts is a member's request in base units, and ``cpu`` means ``vcore``. The remaining
+columns are ignored with a warning.
 """
 
 from __future__ import annotations
@@ -31,7 +31,7 @@ _LABEL = re.compile(r"(?i)|#|.* .*|(.*_)?(id|index|row|number|priority|year|time
 
 
 def read_openb(table: Table, cluster: Cluster) -> tuple[Workload, tuple[InputWarning, ...]]:
-    """The pods as jobs, in order of creation, and a warning about those that never ran."""
+    """Return the pods as jobs in creation order, with a warning if some never ran."""
     pods = sorted(read_timed_pods(table), key=lambda pod: pod.created)
     queues = dealt(cluster)
     jobs = tuple(

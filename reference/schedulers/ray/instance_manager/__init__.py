@@ -1,5 +1,5 @@
-"""Ray's instance manager: instances and their life cycle, the loop that reconciles them, and who carries it out.
+"""Ray's instance manager: the instance life cycle, the reconciler and its subscribers.
 
-Start reading at ``reconciler.py`` (one loop), then ``life_cycle.py`` (what may follow what), ``sync.py`` (instances
-follow what is observed), ``stuck.py``, ``scale.py`` and ``step.py`` (what is done next).
+Start at ``reconciler.py`` (one loop), then ``life_cycle.py`` (transitions), ``sync.py`` (observed changes),
+``stuck.py``, ``scale.py`` and ``step.py`` (actions).
 """

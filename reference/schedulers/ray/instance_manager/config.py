@@ -1,6 +1,6 @@
-"""What users decide about the autoscaler, with Ray's defaults."""
+"""The autoscaler's configuration, with Ray's defaults."""
 
-# float: time outs, and launches per running node; neither decides what fits where
+# float: timeouts and the upscaling speed decide no capacity
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from reference.schedulers.ray.request import NodeTypeConfig
 
 @dataclass(frozen=True, slots=True)
 class ReconcileConfig:
-    """When an instance counts as stuck, in seconds by the state it is in, and how often a launch is tried again."""
+    """The timeout of each instance state in seconds, and the number of launch retries."""
 
     request_status_timeout_s: float = 600
     allocate_status_timeout_s: float = 3600
@@ -24,16 +24,16 @@ class ReconcileConfig:
 
     @staticmethod
     def of(edition: Edition) -> ReconcileConfig:
-        """The defaults of a release: 2.48 waits five minutes for Ray to start, 2.60 an hour."""
+        """Return a release's defaults. 2.48 waits five minutes for Ray to start, and 2.60 an hour."""
         return ReconcileConfig() if edition is Edition.CURRENT else ReconcileConfig(allocate_status_timeout_s=300)
 
 
 @dataclass(frozen=True, slots=True)
 class AutoscalingConfig:
-    """The cluster as configured. ``max_num_nodes`` counts the head.
+    """The configuration of a cluster. ``max_num_nodes`` includes the head.
 
-    ``disable_node_updaters``: Ray comes with the image, nothing is installed. ``read_only``: nothing is launched or
-    terminated, and cloud instances are named as their Ray nodes are.
+    With ``disable_node_updaters``, Ray comes with the image. With ``read_only``, nothing is launched or terminated, and
+    cloud instances have the names of their Ray nodes.
     """
 
     node_types: Mapping[str, NodeTypeConfig]

@@ -1,5 +1,4 @@
-"""Instances as the instance manager keeps them, and the events that change them. Times are milliseconds of the loop's
-clock."""
+"""The instance manager's records and update events. Times are in milliseconds."""
 
 from __future__ import annotations
 
@@ -10,15 +9,14 @@ from reference.schedulers.ray.request import InstanceStatus, NodeKind
 
 
 class ReconcileError(Exception):
-    """What ends a loop of the reconciler before its end: what was done stays, the rest waits for the next loop."""
+    """Ends a reconciler loop early. Changes made so far remain."""
 
 
 @dataclass(frozen=True, slots=True)
 class ManagedInstance:
-    """An instance: from being queued to its cloud instance being gone. ``history`` are the states it was in, with the
-    time when each began; the last is its status.
+    """An instance, from QUEUED to TERMINATED. ``history`` has each status with its start time.
 
-    ``cloud_instance``, ``node_id`` (its Ray node) and ``launch_request`` are empty as long as there is none.
+    ``cloud_instance``, ``node_id`` (the Ray node) and ``launch_request`` are empty until they are known.
     """
 
     id: str
@@ -31,21 +29,21 @@ class ManagedInstance:
 
     @property
     def status(self) -> InstanceStatus:
-        """The state it is in."""
+        """The current status."""
         return self.history[-1][0]
 
     def times(self, status: InstanceStatus) -> list[int]:
-        """When it entered ``status``, each time."""
+        """Return the times at which it entered ``status``."""
         return [at for entered, at in self.history if entered is status]
 
     def is_stuck(self, seconds: float, now_ms: int) -> bool:
-        """Whether it has been in its state for longer than ``seconds``."""
+        """Return whether its current status is older than ``seconds``."""
         return now_ms - self.history[-1][1] > seconds * 1000
 
 
 @dataclass(frozen=True, slots=True)
 class TerminationRequest:
-    """Why the scheduler wants an instance gone; ``node_id`` is the Ray node to stop."""
+    """The cause of a termination, and the Ray node to stop."""
 
     cause: TerminationCause
     node_id: str = ""
@@ -53,8 +51,7 @@ class TerminationRequest:
 
 @dataclass(frozen=True, slots=True)
 class InstanceUpdateEvent:
-    """An instance is to enter ``status``; what else is not empty is what it has then. Only with ``upsert`` it may be
-    new."""
+    """Sets an instance's status and the other non-empty fields. Only ``upsert`` may create an instance."""
 
     instance: str
     status: InstanceStatus

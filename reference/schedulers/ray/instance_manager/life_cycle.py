@@ -1,6 +1,6 @@
-"""The life cycle of an instance: which state may follow which, by edition.
+"""The valid status transitions of an instance, by edition.
 
-The table is that of Ray's ``InstanceUtil.get_valid_transitions``; UNKNOWN, which nothing enters or leaves, is left out.
+The table follows Ray's ``InstanceUtil.get_valid_transitions``, without the unreachable UNKNOWN.
 """
 
 from __future__ import annotations
@@ -42,15 +42,15 @@ _NOT_IN_SEED: Final = {
 }
 
 STARTS: Final = frozenset({S.ALLOCATED, S.QUEUED, S.TERMINATING})
-"""What an instance may begin as."""
+"""The initial statuses."""
 
 OVER: Final = frozenset({S.TERMINATED, S.ALLOCATION_FAILED})
-"""What an instance ends as; it is kept, but its cloud instance, if it had one, is anybody's."""
+"""The final statuses. The record is kept, but no longer owns its cloud instance."""
 
 
 @functools.cache
 def transitions(edition: Edition) -> Mapping[S, frozenset[S]]:
-    """What may follow each state. 2.48 has no ALLOCATION_TIMEOUT."""
+    """Return the successors of each status. 2.48 has no ALLOCATION_TIMEOUT."""
     out = _NOT_IN_SEED if edition is Edition.SEED else set()
     return MappingProxyType(
         {
@@ -63,7 +63,7 @@ def transitions(edition: Edition) -> Mapping[S, frozenset[S]]:
 
 @functools.cache
 def reachable(status: S, edition: Edition) -> frozenset[S]:
-    """What may follow ``status`` in one step or more; itself, where a way leads back."""
+    """Return the statuses reachable from ``status`` in one or more steps."""
     table, found, new = transitions(edition), set[S](), [status]
     while new:
         for target in table.get(new.pop(), frozenset()) - found:

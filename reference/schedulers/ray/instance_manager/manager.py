@@ -1,4 +1,4 @@
-"""The instance manager: the table of instances, who may change it how, and who is told."""
+"""The table of instances, which validates updates and notifies subscribers."""
 
 from __future__ import annotations
 
@@ -13,14 +13,14 @@ from reference.schedulers.ray.request import InstanceStatus, NodeKind
 
 
 class Subscriber(Protocol):
-    """Acts on what has become of instances."""
+    """Acts on instance updates."""
 
     def notify(self, events: Sequence[InstanceUpdateEvent], now_ms: int) -> None:
-        """Called after the table has changed, with all events of one change. What it raises ends the loop."""
+        """Handle the events of one applied update. An exception ends the loop."""
 
 
 class InstanceManager:
-    """Instances in the order in which they were made. ``version`` counts changes."""
+    """The instances in creation order. ``version`` counts updates."""
 
     def __init__(self, edition: Edition) -> None:
         self.version = 0
@@ -31,31 +31,32 @@ class InstanceManager:
 
     @property
     def instances(self) -> tuple[ManagedInstance, ...]:
-        """All of them, those that are over too."""
+        """All instances, including terminated ones."""
         return tuple(self._instances.values())
 
     def get(self, instance: str) -> ManagedInstance | None:
-        """The instance of that id."""
         return self._instances.get(instance)
 
     def subscribe(self, subscriber: Subscriber) -> None:
-        """From now on ``subscriber`` is told, after those before it."""
+        """Add a subscriber. Subscribers are notified in the order of these calls."""
         self._subscribers.append(subscriber)
 
     def put(self, instance: ManagedInstance) -> None:
-        """Sets an instance as it is, whatever it was; nobody is told."""
+        """Store an instance without validation or notification."""
         self._instances[instance.id] = instance
 
     def new_id(self) -> str:
-        """An id that no instance has: i1, i2 and so on."""
+        """Return an unused ID: i1, i2 and so on."""
         while True:
             self._made += 1
             if (name := f"i{self._made}") not in self._instances:
                 return name
 
     def update(self, events: Sequence[InstanceUpdateEvent], now_ms: int) -> None:
-        """All of ``events``, or none where one is not allowed: ReconcileError. Of two about one instance the last
-        counts, though subscribers hear of both."""
+        """Apply all ``events``, or raise ReconcileError and apply none.
+
+        The last event of each instance wins, but subscribers receive them all.
+        """
         if not events:
             return
         last = {event.instance: event for event in events}

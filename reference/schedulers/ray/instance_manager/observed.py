@@ -1,4 +1,4 @@
-"""What a loop reads before it decides anything: the cloud, the GCS, and what subscribers have reported."""
+"""The inputs of a loop: the cloud, the GCS and the subscribers' errors."""
 
 from __future__ import annotations
 
@@ -11,11 +11,11 @@ from reference.schedulers.ray.instance_manager.provider import CloudError, Cloud
 from reference.schedulers.ray.request import Counted, GangResourceRequest
 
 HEAD_RESOURCE = "node:__internal_head__"
-"""The resource by which a Ray node is known as the head."""
+"""The resource that identifies the head node."""
 
 
 class RayNodeStatus(Enum):
-    """What the GCS says of a Ray node."""
+    """The status of a Ray node in the GCS."""
 
     RUNNING = "RUNNING"
     IDLE = "IDLE"
@@ -24,14 +24,13 @@ class RayNodeStatus(Enum):
 
     @property
     def is_up(self) -> bool:
-        """Whether it takes work."""
+        """Whether the node accepts work."""
         return self in (RayNodeStatus.RUNNING, RayNodeStatus.IDLE)
 
 
 @dataclass(frozen=True, slots=True)
 class RayNode:
-    """A node as the GCS reports it; dead ones are reported for a while. One without ``cloud_instance`` is not the
-    autoscaler's."""
+    """A node in the GCS, which keeps dead nodes for a while. Without ``cloud_instance`` it is unmanaged."""
 
     id: str
     cloud_instance: str
@@ -45,13 +44,12 @@ class RayNode:
 
     @property
     def is_head(self) -> bool:
-        """Whether it is the head's."""
         return HEAD_RESOURCE in self.total
 
 
 @dataclass(frozen=True, slots=True)
 class ClusterState:
-    """The GCS's view: Ray nodes, and what waits to run. ``constraints`` is what ``request_resources`` asked for."""
+    """The Ray nodes and the pending demand. ``constraints`` comes from ``request_resources``."""
 
     nodes: tuple[RayNode, ...] = ()
     requests: tuple[Counted, ...] = ()
@@ -61,7 +59,7 @@ class ClusterState:
 
 @dataclass(frozen=True, slots=True)
 class Observed:
-    """All inputs of one loop. ``stop_errors`` and ``install_errors`` are ids of instances."""
+    """All inputs of one loop. ``stop_errors`` and ``install_errors`` are instance IDs."""
 
     cluster: ClusterState
     cloud: Mapping[str, CloudInstance]

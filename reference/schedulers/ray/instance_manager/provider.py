@@ -1,4 +1,4 @@
-"""What the autoscaler needs of a cloud: to list, launch and terminate instances, and to say what went wrong."""
+"""The interface of a cloud provider."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ class CloudUnavailableError(Exception):
 
 @dataclass(frozen=True, slots=True)
 class CloudInstance:
-    """An instance of the cloud; its id is never used again. It is listed before it has booted (``is_running``)."""
+    """A cloud instance. IDs are never reused. It is listed before it has booted (``is_running``)."""
 
     id: str
     type: str
@@ -25,7 +25,7 @@ class CloudInstance:
 
 @dataclass(frozen=True, slots=True)
 class LaunchNodeError:
-    """``count`` instances of a type that were asked for will not come."""
+    """The launch of ``count`` instances of a type has failed."""
 
     launch_request: str
     type: str
@@ -43,17 +43,16 @@ CloudError = LaunchNodeError | TerminateNodeError
 
 
 class CloudProvider(Protocol):
-    """A cloud. Orders are taken at once and carried out later. Any call may raise CloudUnavailableError, which ends the
-    loop."""
+    """An asynchronous cloud API. Any call may raise CloudUnavailableError, which ends the loop."""
 
     def non_terminated(self) -> Mapping[str, CloudInstance]:
-        """What there is, by id, in the cloud's order."""
+        """Return the instances by ID, in the cloud's order."""
 
     def launch(self, shape: Mapping[str, int], request: str) -> None:
-        """Asks for instances: how many of each type."""
+        """Request instances. ``shape`` has their number by type."""
 
     def terminate(self, instances: Sequence[str]) -> None:
-        """Asks for these to go; for those that are gone already, that is nothing."""
+        """Request terminations. Instances that are already gone are ignored."""
 
     def poll_errors(self) -> Sequence[CloudError]:
-        """What went wrong since the last call."""
+        """Return the errors since the last call."""

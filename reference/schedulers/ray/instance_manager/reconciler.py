@@ -1,7 +1,6 @@
-"""One loop of the Reconciler: instances follow what was observed, then what is to be done is decided and ordered.
+"""One loop of the Reconciler: sync the instances with what was observed, then decide and act.
 
-Each phase changes instances before the next looks at them, and subscribers carry out what a change asks for. An error
-in any phase ends the loop; what the phases before it did stays.
+Each phase applies its updates before the next starts. An error ends the loop, and keeps the earlier updates.
 """
 
 from __future__ import annotations
@@ -26,22 +25,21 @@ class Scheduler(Protocol):
     """Decides what to launch and what to terminate."""
 
     def schedule(self, request: SchedulingRequest, now_ms: int) -> SchedulingReply:
-        """The decision at that time."""
+        """Return the decision at ``now_ms``."""
 
 
 class Availabilities(Protocol):
-    """How available the cloud's node types are, from 0 to 1; 1 where a type is not named."""
+    """The availability of node types, from 0 to 1. An absent type has 1."""
 
     def cloud(self) -> Mapping[str, float]:
-        """Held against each other: 0 where the last launch timed out most recently."""
+        """Return relative scores: 0 for the type whose launch timed out most recently."""
 
     def recoverable(self, now_ms: int) -> Mapping[str, float]:
-        """By the time since the last launch that timed out."""
+        """Return scores that recover with the time since a launch timed out."""
 
 
 class Reconciler:
-    """Loops over the instances of ``manager``; ``launches`` counts launch requests, which are named r1, r2 and so
-    on."""
+    """Reconciles the instances of ``manager``. ``launches`` counts the launch requests r1, r2 and so on."""
 
     def __init__(
         self, manager: InstanceManager, scheduler: Scheduler, availabilities: Availabilities, edition: Edition
@@ -51,8 +49,7 @@ class Reconciler:
         self.launches = 0
 
     def reconcile(self, seen: Observed, config: AutoscalingConfig, now_ms: int) -> SchedulingReply:
-        """One loop. Gives the scheduler's reply. Raises ReconcileError where the loop ends early, or whatever a
-        subscriber raises."""
+        """Run one loop and return the scheduler's reply. Raises ReconcileError, or a subscriber's exception."""
         manager, edition = self._manager, self._edition
 
         def apply(phase: Phase) -> None:
@@ -90,7 +87,7 @@ class Reconciler:
         return self._scheduler.schedule(request, now_ms)
 
     def _head_runs(self) -> bool:
-        """Before the head runs, nothing is scaled."""
+        """Nothing is scaled until the head runs."""
         instances = self._manager.instances
         return any(e.kind is NodeKind.HEAD and e.status is InstanceStatus.RAY_RUNNING for e in instances)
 

@@ -1,4 +1,4 @@
-"""The scheduler's decision, and what it means for instances: who is launched, cancelled, terminated or drained."""
+"""Builds the scheduler's request, and turns its reply into instance updates."""
 
 from __future__ import annotations
 
@@ -29,10 +29,10 @@ def scheduling_request(
     cloud: Availabilities,
     recoverable: Availabilities,
 ) -> SchedulingRequest:
-    """The question to the scheduler; ``cloud`` and ``recoverable`` say how available node types are.
+    """Return the scheduler's input. ``cloud`` and ``recoverable`` are the availabilities of the node types.
 
-    Raises ReconcileError where Ray's scheduler ends in an exception: on a node whose type is gone from the
-    configuration and is not checked (a KeyError), and in 2.48 on one that the GCS has forgotten.
+    Raises ReconcileError where Ray's scheduler raises: for an unchecked node of an unconfigured type (a KeyError), and
+    in 2.48 for a node that the GCS has forgotten.
     """
     nodes = {node.id: node for node in seen.cluster.nodes}
     asked = []
@@ -79,7 +79,7 @@ def _instance(each: ManagedInstance, node: RayNode | None) -> Instance:
 
 
 def scaled(instances: Instances, reply: SchedulingReply, edition: Edition, new_id: Callable[[], str]) -> Events:
-    """What the decision does to instances: first who goes, then who comes."""
+    """Return the updates for a decision: terminations first, then launches."""
     by_id = {each.id: each for each in instances}
     events = {node.instance: _gone(node, by_id.get(node.instance), edition) for node in reply.to_terminate}
     for node_type, count in reply.to_launch.items():
@@ -90,8 +90,10 @@ def scaled(instances: Instances, reply: SchedulingReply, edition: Edition, new_i
 
 
 def _gone(node: SchedulingNode, each: ManagedInstance | None, edition: Edition) -> InstanceUpdateEvent:
-    """Whoever runs Ray is asked to drain; so is everything else that neither waits in the queue nor has a cloud
-    instance without Ray. A node that was never launched (``each`` is None) is told so too, and is no instance."""
+    """Return the update that terminates ``node``.
+
+    The default is a drain request, even for a node that was never launched (``each`` is None).
+    """
     node_id = each.node_id if each is not None and node.runs_ray else ""
     assert node.cause is not None
     request = TerminationRequest(node.cause, node_id)

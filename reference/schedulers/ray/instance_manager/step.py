@@ -1,6 +1,6 @@
 """The step phases after scaling: terminate, launch, install."""
 
-# float: launches per running node; rounded up, it limits how fast a cluster grows, not what fits
+# float: the upscaling speed limits how fast a cluster grows, and decides no capacity
 
 from __future__ import annotations
 
@@ -27,8 +27,7 @@ TO_TERMINATE = frozenset(
 
 
 def terminate(instances: Instances, edition: Edition) -> Events:
-    """Instances that are done for. In 2.60, where Ray has stopped but another instance lives on the same cloud
-    instance, as after a restart of Ray, only the record ends."""
+    """Terminate stopped and failed instances. In 2.60, a restarted Ray keeps its cloud instance."""
     inactive = TO_TERMINATE | OVER
     active = {each.cloud_instance for each in instances if each.cloud_instance and each.status not in inactive}
     events = []
@@ -45,15 +44,16 @@ def terminate(instances: Instances, edition: Edition) -> Events:
 
 
 def launch_limit(config: AutoscalingConfig, edition: Edition, running: int) -> int:
-    """How many instances of a type one loop may request, of which ``running`` run."""
+    """Return how many instances of a type one loop may request, given the number ``running``."""
     base = max(running, 1) if edition.grows_from_one else running
     return max(1, math.ceil(config.upscaling_speed * base))
 
 
 def launch(instances: Instances, config: AutoscalingConfig, edition: Edition, request: str) -> Events:
-    """Queued instances are requested, type by type and the first queued first: as many as the speed allows, and no more
-    of all types under way than ``max_concurrent_launches``. ``request`` names the launch; who is tried again keeps the
-    name of the first."""
+    """Request queued instances by type, oldest first, within the speed and ``max_concurrent_launches``.
+
+    ``request`` names the launch. A retry keeps the name of its first launch.
+    """
     under_way = sum(each.status is InstanceStatus.REQUESTED for each in instances)
     running = Counter(each.type for each in instances if each.status is InstanceStatus.RAY_RUNNING)
     queued: dict[str, list[ManagedInstance]] = {}
@@ -75,7 +75,7 @@ def launch(instances: Instances, config: AutoscalingConfig, edition: Edition, re
 
 
 def install(instances: Instances, seen: Observed) -> Events:
-    """Ray is installed where the cloud instance has booted."""
+    """Start installing Ray on the instances that have booted."""
     events = []
     for each in instances:
         if each.status is InstanceStatus.ALLOCATED and each.kind is not NodeKind.HEAD:

@@ -1,4 +1,4 @@
-"""Instances that are stuck: what is done about them, and when."""
+"""Handles instances that are stuck in a status."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from reference.schedulers.ray.request import NodeKind
 
 
 def ray_node_missing(instances: Instances, seen: Observed) -> Events:
-    """The GCS no longer knows the Ray node of a worker: it has stopped. 2.48 does not look."""
+    """Mark a worker as stopped if the GCS no longer knows its Ray node. 2.48 lacks this phase."""
     there = {node.id for node in seen.cluster.nodes}
     return [
         InstanceUpdateEvent(each.id, S.RAY_STOPPED, each.type, node_id=each.node_id)
@@ -25,7 +25,7 @@ def ray_node_missing(instances: Instances, seen: Observed) -> Events:
 
 
 def stuck(instances: Instances, config: ReconcileConfig, edition: Edition, now_ms: int) -> Events:
-    """Those that have been too long in a state, state by state."""
+    """Return the updates for the instances whose status has timed out."""
     allocated = S.ALLOCATION_TIMEOUT if edition.marks_allocation_timeouts else S.TERMINATING
     rules = (
         (S.REQUESTED, config.request_status_timeout_s, S.QUEUED),

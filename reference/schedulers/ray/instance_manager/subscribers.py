@@ -1,5 +1,4 @@
-"""Who acts on what has become of instances: the cloud is asked, Ray is stopped or installed, failures are
-remembered."""
+"""The subscribers that act on instance updates: launch, terminate, drain, install, and track failures."""
 
 # float: availabilities are scores that break ties between node types
 
@@ -17,20 +16,20 @@ from reference.schedulers.ray.request import InstanceStatus
 
 INSTALL_ATTEMPTS: Final = 3
 RECOVERY_S: Final = 600
-"""Seconds after which a node type counts as available again whose launch has timed out."""
+"""The seconds after a launch timeout until its node type is fully available again."""
 _FLOOR_S: Final = min(10, RECOVERY_S * 0.1)
 
 Events = Sequence[InstanceUpdateEvent]
 
 
 class CloudInstanceUpdater:
-    """REQUESTED is a launch, TERMINATING a termination. In 2.48, what has two instances is terminated twice."""
+    """Launches REQUESTED instances and terminates TERMINATING ones. 2.48 does not deduplicate terminations."""
 
     def __init__(self, provider: CloudProvider, edition: Edition) -> None:
         self._provider, self._edition = provider, edition
 
     def notify(self, events: Events, now_ms: int) -> None:
-        """One call for each launch request, then one for all terminations."""
+        """Make one call for each launch request, then one for all terminations."""
         shapes: dict[str, Counter[str]] = {}
         for event in events:
             if event.status is InstanceStatus.REQUESTED:
@@ -45,22 +44,23 @@ class CloudInstanceUpdater:
 
 
 class Drains(Protocol):
-    """Whoever can stop Ray on a node."""
+    """The interface for draining Ray nodes."""
 
     def drain(self, node_id: str, only_if_idle: bool) -> bool:
-        """Asks the node to drain. Whether it will."""
+        """Ask the node to drain, and return whether it accepts."""
 
 
 class RayStopper:
-    """RAY_STOP_REQUESTED is a drain: an idle node may refuse, as it may no longer be idle. ``errors`` are the instances
-    of those that refused; whoever reads them empties the list."""
+    """Drains RAY_STOP_REQUESTED instances. A node may refuse if it is no longer idle.
+
+    ``errors`` has the instances that refused. The reader clears it.
+    """
 
     def __init__(self, gcs: Drains) -> None:
         self._gcs = gcs
         self.errors: list[str] = []
 
     def notify(self, events: Events, now_ms: int) -> None:
-        """Drains one by one."""
         for event in events:
             if event.status is InstanceStatus.RAY_STOP_REQUESTED and event.termination is not None:
                 idle = event.termination.cause is TerminationCause.IDLE
@@ -69,22 +69,23 @@ class RayStopper:
 
 
 class Installs(Protocol):
-    """Whoever can install Ray on an instance."""
+    """The interface for installing Ray."""
 
     def install(self, instance: ManagedInstance) -> bool:
-        """One attempt. Whether Ray is installed."""
+        """Make one attempt, and return whether it succeeded."""
 
 
 class RayInstaller:
-    """RAY_INSTALLING is an installation, tried three times. ``errors`` as for ``RayStopper``. Ray installs in threads,
-    and a loop or more passes meanwhile; here it is done at once."""
+    """Installs Ray on RAY_INSTALLING instances, with three attempts. ``errors`` has those that failed.
+
+    Ray installs in threads, over one or more loops. Here it is immediate.
+    """
 
     def __init__(self, installs: Installs, instance: Callable[[str], ManagedInstance | None]) -> None:
         self._installs, self._instance = installs, instance
         self.errors: list[str] = []
 
     def notify(self, events: Events, now_ms: int) -> None:
-        """Installs one by one."""
         for event in events:
             if event.status is InstanceStatus.RAY_INSTALLING:
                 there = self._instance(event.instance)
@@ -93,13 +94,13 @@ class RayInstaller:
 
 
 class CloudResourceMonitor:
-    """Remembers which node types could not be allocated of late; the scheduler prefers others. 2.48 has none."""
+    """Tracks recent allocation failures by node type, so that the scheduler prefers other types. 2.48 has none."""
 
     def __init__(self) -> None:
         self._unavailable_since: dict[str, float] = {}
 
     def notify(self, events: Events, now_ms: int) -> None:
-        """ALLOCATION_TIMEOUT is held against the type, RAY_RUNNING clears it where the event names the type."""
+        """ALLOCATION_TIMEOUT marks the event's type, and RAY_RUNNING clears it."""
         for event in events:
             if event.status is InstanceStatus.ALLOCATION_TIMEOUT:
                 self._unavailable_since[event.type] = now_ms / 1000
@@ -107,12 +108,12 @@ class CloudResourceMonitor:
                 self._unavailable_since.pop(event.type, None)
 
     def cloud(self) -> Mapping[str, float]:
-        """The less the later it failed; the last is 0."""
+        """Return lower scores for later failures, and 0 for the latest."""
         last = max(self._unavailable_since.values(), default=0)
         return {name: 1 - at / last if last else 0 for name, at in self._unavailable_since.items()}
 
     def recoverable(self, now_ms: int) -> Mapping[str, float]:
-        """0 for ten seconds, then the part of ten minutes that has passed."""
+        """Return 0 for ten seconds after a failure, then the elapsed fraction of ten minutes."""
         return {name: _recovered(now_ms / 1000 - at) for name, at in self._unavailable_since.items()}
 
 

@@ -1,6 +1,6 @@
-"""The sync phases of a loop: instances follow what the cloud, the GCS and the subscribers say.
+"""The sync phases of a loop, which update instances from the cloud, the GCS and the subscribers.
 
-Each phase looks at all instances and gives the events to apply before the next phase.
+Each phase returns the events to apply before the next one.
 """
 
 from __future__ import annotations
@@ -21,8 +21,7 @@ Events = list[InstanceUpdateEvent]
 
 
 def allocate(instances: Instances, seen: Observed, edition: Edition) -> Events:
-    """What was requested is there, or has failed: those that were requested first get the cloud instances of their type
-    that belong to nobody (the cloud's last first), then launch errors are counted off."""
+    """Match requested instances, oldest first, to unowned cloud instances, last listed first. Then apply errors."""
     owned = {each.cloud_instance for each in instances if each.cloud_instance and each.status not in OVER}
     free: dict[str, list[str]] = {}
     for cloud in seen.cloud.values():
@@ -45,8 +44,11 @@ def allocate(instances: Instances, seen: Observed, edition: Edition) -> Events:
 
 
 def _launch_failures(seen: Observed, edition: Edition) -> Callable[[ManagedInstance], bool]:
-    """Whether a launch has failed. In 2.60 an error speaks of as many as it counts; in 2.48 of all that its request
-    asked of its type, and of two errors about one request only the last is heard."""
+    """Return a test for failed launches.
+
+    In 2.60 an error fails ``count`` instances. In 2.48 it fails all of its request and type, and only a request's last
+    error counts.
+    """
     errors = [error for error in seen.cloud_errors if isinstance(error, LaunchNodeError)]
     if not edition.counts_launch_errors:
         types = {error.launch_request: error.type for error in errors}
@@ -64,7 +66,7 @@ def _launch_failures(seen: Observed, edition: Edition) -> Callable[[ManagedInsta
 
 
 def terminated(instances: Instances, seen: Observed) -> Events:
-    """The cloud instance is gone, asked for or not. Of two instances on one cloud instance, the last is told."""
+    """Mark instances whose cloud instance is gone. Of several on one cloud instance, only the last is marked."""
     on = {
         each.cloud_instance: each
         for each in instances
@@ -78,7 +80,7 @@ def terminated(instances: Instances, seen: Observed) -> Events:
 
 
 def termination_failed(instances: Instances, seen: Observed) -> Events:
-    """The cloud could not terminate what it was asked to."""
+    """Mark the instances that the cloud failed to terminate."""
     terminating = {each.cloud_instance: each for each in instances if each.status is InstanceStatus.TERMINATING}
     failed = dict.fromkeys(e.cloud_instance for e in seen.cloud_errors if isinstance(e, TerminateNodeError))
     return [
@@ -89,8 +91,7 @@ def termination_failed(instances: Instances, seen: Observed) -> Events:
 
 
 def adopt_from_ray(instances: Instances, seen: Observed, new_id: Callable[[], str]) -> Events:
-    """A Ray node that nobody knows, on a cloud instance that is nobody's or has a Ray node already: as when Ray was
-    restarted there, or the cloud instance is gone but the GCS has not noticed."""
+    """Adopt unknown Ray nodes that no instance waits for, as after a restart of Ray or a lost cloud instance."""
     waiting = {
         each.cloud_instance
         for each in instances
@@ -113,7 +114,7 @@ def adopt_from_ray(instances: Instances, seen: Observed, new_id: Callable[[], st
 
 
 def adopt_from_cloud(instances: Instances, seen: Observed, new_id: Callable[[], str]) -> Events:
-    """A cloud instance that is nobody's: the head, what users started themselves, a launch that was given up."""
+    """Adopt unowned cloud instances: the head, those that users started, and launches that were given up."""
     owned = {each.cloud_instance for each in instances if each.status not in OVER}
     return [
         InstanceUpdateEvent(
@@ -138,7 +139,7 @@ _FOLLOWS = {
 
 
 def follow_ray(instances: Instances, seen: Observed, config: AutoscalingConfig, edition: Edition) -> Events:
-    """An instance's Ray node runs, drains or is dead, and the instance is not that far yet."""
+    """Advance each instance to the status of its Ray node."""
     by_cloud = {each.cloud_instance: each for each in instances if each.cloud_instance and each.status not in OVER}
     by_node = {each.node_id: each for each in instances if each.node_id}
     events = []
@@ -158,7 +159,7 @@ def follow_ray(instances: Instances, seen: Observed, config: AutoscalingConfig, 
 
 
 def install_failed(instances: Instances, seen: Observed) -> Events:
-    """The installer has given up."""
+    """Mark the instances whose installation has failed."""
     return [
         InstanceUpdateEvent(each.id, InstanceStatus.RAY_INSTALL_FAILED)
         for each in instances
@@ -167,7 +168,7 @@ def install_failed(instances: Instances, seen: Observed) -> Events:
 
 
 def stop_failed(instances: Instances, seen: Observed) -> Events:
-    """The Ray node refused to drain: it runs on. Whoever refuses has to be there."""
+    """Return the instances that refused to drain to RAY_RUNNING. Their Ray nodes must be up."""
     nodes: dict[str, RayNode] = {node.id: node for node in seen.cluster.nodes}
     events = []
     for each in instances:

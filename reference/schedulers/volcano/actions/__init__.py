@@ -1,4 +1,4 @@
-"""The actions of a session, by name, run in the order of the configuration."""
+"""The actions by name. A session runs them in the configured order."""
 
 from __future__ import annotations
 

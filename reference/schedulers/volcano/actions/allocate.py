@@ -1,8 +1,7 @@
-"""allocate: queue by queue and job by job, a statement places tasks until the job is ready.
+"""allocate: by queue and job, a statement places tasks until the job is ready.
 
-A job gets minAvailable first; what it has beyond comes in later turns, one task each. A statement of a job that is not
-ready is discarded; one that would be ready once what runs down is gone is neither carried out nor undone, and keeps its
-promises until the session closes.
+A job gets minAvailable first, and one more task in each later turn. The statement of a job that is not ready is
+discarded. If the job is only pipelined, the statement stays open and holds its resources until the session closes.
 """
 
 from __future__ import annotations
@@ -21,7 +20,7 @@ from reference.schedulers.volcano.statement import Operation, Statement, StepKin
 
 
 def allocate(session: Session) -> None:
-    """Turns until no queue that is not overused has a job in line."""
+    """Give jobs turns until only overused queues have any left."""
     worksheets: dict[str, list[Task]] = {}
     for job in session.jobs.values():
         if job.phase is PodGroupPhase.PENDING:
@@ -46,7 +45,7 @@ def allocate(session: Session) -> None:
 
 
 def _take_turn(session: Session, job: Job, tasks: list[Task]) -> bool:
-    """One turn of a job; whether it lines up again."""
+    """Run one turn, and return whether the job gets another."""
     session.note(StepKind.POP, job)
     statement = _statement_for(session, job, tasks)
     if statement is None:
@@ -57,7 +56,7 @@ def _take_turn(session: Session, job: Job, tasks: list[Task]) -> bool:
         return False
     placed = bool(statement.operations)
     undone = statement.commit()
-    if session.is_seed():  # today a task whose bind failed is on no list until the next session
+    if session.is_seed():  # currently, a task whose bind failed waits for the next session
         tasks += reversed(undone)
     session.note(StepKind.COMMIT, job, reason="" if placed else "nothing to bind")
     return bool(tasks)
@@ -80,8 +79,7 @@ class _Solution:
 def _place_in_best_domain(
     session: Session, job: Job, tasks: list[Task], gradients: list[list[str]]
 ) -> Statement | None:
-    """Hard topology: every domain of a tier is tried and undone; what was done in the best of them is done again. A
-    higher tier is tried only if no domain of the lower ones will do."""
+    """Try and discard every domain of a tier, then replay the best. Go up a tier only if none fits."""
     topology = session.topology
     for names in gradients:
         solutions: dict[str, _Solution] = {}
@@ -244,7 +242,7 @@ def _place(session: Session, job: Job, tasks: list[Task], domain: str, count: in
 
 
 def _goes_on(job: Job, failed: set[str]) -> bool:
-    """Whether the job can still get ready though a task found no node."""
+    """Return whether the job can still become ready although a task found no node."""
     if job.min_available == len(job.tasks):
         return False
     if job.min_available < job.task_min_available_total:
@@ -255,12 +253,11 @@ def _goes_on(job: Job, failed: set[str]) -> bool:
 
 
 class ErrorCache:
-    """Which nodes are no longer asked about: within a statement, those on which a task with the same role failed.
+    """The predicate error cache: within a statement, skip the nodes on which a task of the same role failed.
 
-    Upstream's key is job and role (the annotation volcano.sh/task-spec). Tasks of one shape fail on the same nodes, so
-    the cache shows only where tasks of one role differ, or where a pod that is placed opens a node to the next, as
-    under topology spread. There every node is asked, as upstream does, and what it said is kept.
-    Without a role tasks share nothing since August 2024; before, all of them shared one key.
+    Upstream's key is the job and role (the annotation volcano.sh/task-spec). Equal tasks fail on the same nodes, so the
+    cache matters only if a role's tasks differ, or if placing a pod opens a node to the next, as with topology spread.
+    Only then is it modelled. Since August 2024, tasks without a role share no key.
     """
 
     def __init__(self, session: Session, tasks: list[Task]) -> None:
@@ -275,7 +272,7 @@ class ErrorCache:
         self._errors: dict[str, dict[str, str]] = {}
 
     def best(self, task: Task, domain: str, near: str) -> NodeInfo | None:
-        """The best node of a domain that no error stands against. A nominated node that fits wins."""
+        """Return the best node of a domain that has no cached error. A nominated node that fits wins."""
         nominated = self._session.nodes.get(task.nominated)
         if (
             nominated is not None

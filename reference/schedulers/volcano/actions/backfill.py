@@ -1,4 +1,4 @@
-"""backfill: tasks that ask for nothing go where they may, queue by queue and job by job."""
+"""backfill: place best-effort tasks, by queue and job."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from reference.schedulers.volcano.statement import StepKind
 
 
 def backfill(session: Session) -> None:
-    """Each such task is allocated on its own; what a job has is bound as soon as it is ready, else forgotten."""
+    """Allocate each best-effort task separately. A job's tasks are bound only once it is ready."""
     for task in list(session.touched.values()):
         if task.is_best_effort and task.status is TaskStatus.PIPELINED:
             session.unplace(task)

@@ -1,4 +1,4 @@
-"""enqueue: PodGroups that their queue can take in become Inqueue; the others stay Pending, and are given nothing."""
+"""enqueue: PodGroups that their queue accepts become Inqueue. The others stay Pending and get no resources."""
 
 from __future__ import annotations
 
@@ -46,7 +46,7 @@ def _try(session: Session, job: Job, started: Counter[str]) -> None:
 
 
 def _path(session: Session, name: str) -> Iterator[str]:
-    """The queue and those above it."""
+    """Yield the queue and its ancestors."""
     yield name
     while name != ROOT:
         name = session.queues[name].parent

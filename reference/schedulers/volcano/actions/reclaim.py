@@ -79,8 +79,8 @@ class Reclamation:
             reclaimees = [each for each in there if each.status is TaskStatus.RUNNING and each.job.queue != queue]
             if not reclaimees or not would_fit(task, node, reclaimees):
                 continue
-            # gang takes the first tasks that it is given, and capacity the first in victim order. Upstream passes them
-            # in random order, so the two agree in some session. In any other fixed order they might never.
+            # gang picks victims in the given order, and capacity in victim order. Upstream's order is random, so the
+            # two agree in some session. With any other fixed order they might never agree.
             victims = session.reclaimable(task, session.victims_in_order(reclaimees, task))
             if not would_fit(task, node, victims):
                 continue

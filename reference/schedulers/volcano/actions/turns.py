@@ -1,4 +1,4 @@
-"""Whose turn it is: queues of jobs, ordered as the plugins say at that moment."""
+"""The order in which queues, namespaces and jobs take turns."""
 
 from __future__ import annotations
 
@@ -14,19 +14,16 @@ from reference.schedulers.volcano.ties import Ties
 
 
 class Jobs:
-    """The jobs of one queue, or of one namespace in it. A job's place changes only while it is not in line, so its key
-    is taken when it is pushed."""
+    """A priority queue of jobs. A job's key is computed when it is pushed, and cannot change while it waits."""
 
     def __init__(self, session: Session) -> None:
         self._session = session
         self._heap: list[tuple[Key, Job]] = []
 
     def push(self, job: Job) -> None:
-        """The job lines up, or again."""
         heapq.heappush(self._heap, (self._session.job_key(job), job))
 
     def pop(self) -> Job:
-        """The first job leaves the line."""
         return heapq.heappop(self._heap)[1]
 
     def __len__(self) -> int:
@@ -34,28 +31,25 @@ class Jobs:
 
 
 class Turns:
-    """Jobs in line by queue and, in the designs of 2019, by namespace. All go back after each job, so each order
-    is that of now."""
+    """Waiting jobs by queue and, in the 2019 editions, by namespace. The order is recomputed after each turn."""
 
     def __init__(self, session: Session, jobs: Iterable[Job]) -> None:
         self._session = session
         self._edition = session.configuration.edition
         self._lines: dict[str, dict[str, Jobs]] = {}
         self._keys: dict[str, Key | None] = {}
-        """The place of each queue, None if it is overused. A turn only changes that of its own queue."""
+        """The sort key of each queue, or None if it is overused. A turn only changes the key of its own queue."""
         self._are_coupled = any(isinstance(p, Drf) and p.hierarchy for p in session.at(Point.QUEUE_ORDER))
         for job in jobs:
             self.push(job)
 
     def push(self, job: Job) -> None:
-        """The job lines up in its queue."""
         line = self._lines.setdefault(job.queue, {})
         namespace = job.namespace if self._session.is_seed() else ""
         line.setdefault(namespace, Jobs(self._session)).push(job)
 
     def pop(self) -> Job | None:
-        """The job whose turn it is: of the first queue that is not overused, there of the first namespace. In the
-        edition that shipped the namespace comes before the queue."""
+        """Return the next job: by queue, skipping overused ones, then by namespace. SHIPPED puts namespaces first."""
         session, keys = self._session, self._keys
         if self._are_coupled or self._edition is Edition.SHIPPED or type(session.ties) is not Ties:
             keys.clear()
@@ -80,5 +74,5 @@ class Turns:
 
 
 def tasks_in_order(session: Session, job: Job, status: TaskStatus = TaskStatus.PENDING) -> list[Task]:
-    """The job's tasks of a status, the first last, so that ``pop`` takes it."""
+    """Return the job's tasks with ``status`` in reverse order, for ``pop``."""
     return sorted(job.in_status(status), key=session.task_key, reverse=True)

@@ -1,4 +1,4 @@
-"""The plugins, by name. A session opens a new one of each that its tiers list."""
+"""The plugins by name. Each session creates new instances of those in its tiers."""
 
 from __future__ import annotations
 

@@ -21,7 +21,7 @@ if TYPE_CHECKING:
 
 
 class Capacity(Plugin):
-    """Capability leaf to root, deserved, guarantee."""
+    """Enforces capabilities along the queue path, and reclaims towards the deserved amounts."""
 
     def __init__(self, session: Session, hierarchy: bool, arguments: Mapping[str, str] | None = None) -> None:
         super().__init__(session, hierarchy, arguments)
@@ -44,15 +44,17 @@ class Capacity(Plugin):
         self._levels = max(int(self.arguments.get("ancestorReclaimLevel", 0)), 0)
 
     def _path(self, name: str) -> tuple[str, ...]:
-        """The queue and those above it, the leaf first; the queue alone without hierarchy."""
+        """Return the path from the queue to the root, or only the queue without hierarchy."""
         if not self.hierarchy or name == ROOT:
             return (name,)
         return (name, *self._path(self.session.queues[name].parent))
 
     def _limits(self) -> None:
-        """The real capability of each queue. The root's is unlimited unless it is given; a child's is what its parent
-        has beside the guarantees of its other children, and never more than its own. A hierarchy that is not consistent
-        (children with more than their parent) is not refused: the tighter limit holds."""
+        """Compute each queue's real capability.
+
+        The root is unlimited by default. A child gets its parent's, less its siblings' guarantees, up to its own
+        capability. If children exceed their parent, the tighter limit applies.
+        """
         queues = self.session.queues
         if not self.hierarchy:
             guarantees: Amounts = {}
@@ -90,7 +92,7 @@ class Capacity(Plugin):
         return self.paths[name][1:-1][: self._levels]
 
     def victim_queue_order(self, queue: Queue, preemptor: Queue) -> Key | None:
-        """With hierarchy, near relatives first."""
+        """With hierarchy, take victims from the closest queues first."""
         if not self.hierarchy:
             return None
         mine, other = self.paths[queue.name][:0:-1], self.paths[preemptor.name][:0:-1]
@@ -156,8 +158,7 @@ class Capacity(Plugin):
     # --- victims ---
 
     def reclaimable(self, reclaimer: Task, candidates: Sequence[Task]) -> list[Task] | None:
-        """Tasks that share a resource with the reclaimer, whose queue keeps its guarantee without them, and has more
-        than it deserves of something that they have; or deserves nothing that they have."""
+        """Return the tasks that share a resource with the reclaimer and are borrowed, sparing guarantees."""
         left: dict[str, Amounts] = {}
         victims = []
         for task in self.session.victims_in_order(candidates, reclaimer):

@@ -1,4 +1,4 @@
-"""conformance: what the cluster itself needs is nobody's victim."""
+"""conformance: never evict critical pods."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ SYSTEM_NAMESPACE: Final = "kube-system"
 
 
 class Conformance(Plugin):
-    """Pods of the system's priority classes, and of its namespace, are spared."""
+    """Spares pods with a system priority class, and those in kube-system."""
 
     def preemptable(self, preemptor: Task, candidates: Sequence[Task]) -> list[Task] | None:
         return [t for t in candidates if not t.spec.critical and t.job.namespace != SYSTEM_NAMESPACE]

@@ -1,8 +1,8 @@
-"""drf: jobs by dominant share; hierarchical DRF over queues; and the namespaces of the design of 2019.
+"""drf: orders jobs by dominant share, queues by hierarchical DRF, and in 2019 also namespaces.
 
-"Namespace fair share" orders the namespaces of a queue by u/w: the dominant share of what a namespace has, by its
-weight. It was released in 2019 and removed in 2023 (``Edition``). Shares are exact fractions. A preemptor may have as
-much as its victim would be left with, upstream within a millionth, here exactly.
+"Namespace fair share" orders the namespaces of a queue by dominant share divided by weight. It was released in 2019 and
+removed in 2023 (``Edition``). Shares are exact fractions, so a preemptor may at most equal its victim's remaining
+share. Upstream allows a millionth more.
 """
 
 from __future__ import annotations
@@ -29,21 +29,21 @@ class Drf(Plugin):
         self.total = {name: amount for name, amount in session.total.items() if amount}
         self.jobs = {job.name: dict(job.allocated) for job in session.jobs.values()}
         self.namespaces: dict[tuple[str, str], Amounts] = {}
-        """By queue and namespace, what its jobs have there."""
+        """The allocation by queue and namespace."""
         for job in session.jobs.values():
             change(self.namespaces.setdefault((job.queue, job.namespace), {}), job.allocated)
         self._shares: dict[str, Fraction] = {}
         self._tree: Tree | None = None
 
     def share(self, job: Job) -> Fraction:
-        """The dominant share of a job."""
+        """Return the dominant share of a job."""
         share = self._shares.get(job.name)
         if share is None:
             share = self._shares[job.name] = dominant_share(self.jobs[job.name], self.total)
         return share
 
     def namespace_share(self, namespace: str, queue: str | None) -> Fraction:
-        """The dominant share of a namespace, in a queue or in all, by its weight: u/w."""
+        """Return a namespace's dominant share in ``queue`` (None: in all queues), divided by its weight."""
         amounts: Amounts = {}
         for (q, n), have in self.namespaces.items():
             if n == namespace and queue in (None, q):
@@ -61,7 +61,7 @@ class Drf(Plugin):
 
     @property
     def tree(self) -> Tree:
-        """The hierarchy with the shares of now."""
+        """The hierarchy with the current shares."""
         if self._tree is None:
             jobs = [
                 (self.session.queues[j.queue].hierarchy, j.name, self.jobs[j.name], _request(j))
@@ -71,8 +71,10 @@ class Drf(Plugin):
         return self._tree
 
     def preemptable(self, preemptor: Task, candidates: Sequence[Task]) -> list[Task] | None:
-        """Tasks of jobs that keep at least what the preemptor's job then has. In the design a namespace that has less
-        comes first; of equal namespaces the jobs' shares decide."""
+        """Return the tasks whose job keeps at least the preemptor's new share.
+
+        The 2019 editions compare the shares of the namespaces first.
+        """
         if self.session.configuration.edition is not Edition.CURRENT:
             return [task for task in candidates if self._namespace_gives_way(preemptor, task)]
         mine = self._with(self.jobs[preemptor.job.name], preemptor, 1)
@@ -95,7 +97,7 @@ class Drf(Plugin):
         return after <= self._with(self.jobs[task.job.name], task, -1)
 
     def reclaimable(self, reclaimer: Task, candidates: Sequence[Task]) -> list[Task] | None:
-        """With hierarchy: tasks without which their queue would still come after the reclaimer's, had that its task."""
+        """With hierarchy, return the tasks whose queue still ranks after the reclaimer's once the resources move."""
         if not self.hierarchy:
             return None
         queues = self.session.queues

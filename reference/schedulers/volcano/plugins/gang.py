@@ -1,4 +1,4 @@
-"""gang: a job starts with minAvailable tasks or not at all, and never falls below it for another's sake."""
+"""gang: a job starts with minAvailable tasks or not at all, and evictions never take it below that."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from reference.schedulers.volcano.plugins.plugin import Key, Plugin
 
 
 class Gang(Plugin):
-    """minAvailable of a job, and the minima of its roles where they do not exceed it."""
+    """Enforces minAvailable, and the minima of roles if their sum does not exceed it."""
 
     def job_valid(self, job: Job) -> str | None:
         if job.has_roles:
@@ -36,7 +36,7 @@ class Gang(Plugin):
         return job.is_starving()
 
     def preemptable(self, preemptor: Task, candidates: Sequence[Task]) -> list[Task] | None:
-        """Those that their jobs can spare: each victim leaves one less."""
+        """Return the tasks beyond their job's minAvailable."""
         ready: dict[str, int] = {}
         victims = []
         for task in candidates:

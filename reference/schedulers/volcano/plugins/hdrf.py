@@ -1,7 +1,7 @@
-"""Hierarchical DRF: queues in a tree, each node's share made of its children's, scaled so that none counts for more
-than the least of them; what cannot grow any more is saturated and comes last.
+"""Hierarchical DRF. A queue's share is the sum of its children's, each scaled down to the smallest of them.
 
-After the plugin's algorithm. Its own test cannot fail, so what is held here is what the test's authors say they expect.
+A queue that cannot grow is saturated, and comes last. This follows the plugin's algorithm. Upstream's test of it cannot
+fail, so the scenarios use the values that its authors state.
 """
 
 from __future__ import annotations
@@ -25,7 +25,7 @@ class _Node:
 
 
 class Tree:
-    """``jobs``: for each its queue's path, its name, what it has, and all that it asks for."""
+    """The shares of a hierarchy. ``jobs`` has each job's queue path, name, allocation and total request."""
 
     def __init__(
         self, total: Mapping[str, int], jobs: Sequence[tuple[Path, str, Mapping[str, int], Mapping[str, int]]]
@@ -48,7 +48,7 @@ class Tree:
         self._update(self.root)
 
     def key(self, path: Path) -> tuple[tuple[bool, Fraction], ...]:
-        """Where a queue stands: level by level from the root, saturated last, then by share and weight."""
+        """Return a queue's sort key: for each level from the root, whether it is saturated, then share / weight."""
         node, key = self.root, []
         for part, weight in path:
             node = node.children.get(part, _Node(weight))
@@ -72,7 +72,7 @@ class Tree:
 
 
 def _is_saturated(allocated: Exact, request: Mapping[str, int], demanding: set[str]) -> bool:
-    """Whether a job has all that it asks for of something, or something that it needs is used up."""
+    """Return whether a job has its full request of some resource, or one that it uses is exhausted."""
     for name, have in allocated.items():
         wanted = request.get(name, 0)
         if have and wanted and (have >= wanted or name not in demanding):

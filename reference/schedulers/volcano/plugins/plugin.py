@@ -15,7 +15,7 @@ if TYPE_CHECKING:
 
 Score = float
 Key = tuple[Any, ...]
-"""Where something stands in an order: the smaller key comes first. Plugins answer with keys where upstream compares."""
+"""A sort key, smallest first. Plugins return keys where upstream has comparison functions."""
 
 
 class Plugin:
@@ -27,27 +27,27 @@ class Plugin:
     # --- orders ---
 
     def job_order(self, job: Job) -> Key:
-        """Which job comes first in its queue."""
+        """Return the sort key of a job within its queue."""
         return ()
 
     def task_order(self, task: Task) -> Key:
-        """Which task comes first in its job."""
+        """Return the sort key of a task within its job."""
         return ()
 
     def queue_order(self, queue: Queue) -> Key:
-        """Which queue has the next turn."""
+        """Return the sort key of a queue."""
         return ()
 
     def namespace_order(self, namespace: str, queue: str | None) -> Key:
-        """Which namespace of a queue has the next turn; of all queues together where ``queue`` is None."""
+        """Return the sort key of a namespace within ``queue``, or across all queues for None."""
         return ()
 
     def victim_queue_order(self, queue: Queue, preemptor: Queue) -> Key | None:
-        """From which queue victims are taken first; None leaves it to the reverse of ``queue_order``."""
+        """Return the sort key of a victim's queue. None means the reverse of ``queue_order``."""
         return None
 
     def node_order(self, task: Task, node: NodeInfo) -> Score:
-        """A score, the higher the better, by the amounts of task and node alone: of alike nodes one is asked."""
+        """Score a node, higher is better. It may depend only on amounts, because the index caches it by them."""
         return 0
 
     def has_batch_order(self, task: Task, near: str) -> bool:
@@ -61,36 +61,36 @@ class Plugin:
     # --- gangs ---
 
     def job_valid(self, job: Job) -> str | None:
-        """Why the job cannot be scheduled at all, or None."""
+        """Return why the job cannot be scheduled at all, or None."""
         return None
 
     def job_ready(self, job: Job) -> bool:
-        """Whether what the statement did may be carried out."""
+        """Return whether the job's statement may be committed."""
         return True
 
     def job_pipelined(self, job: Job) -> bool:
-        """Whether it may once what runs down is gone."""
+        """Return whether the job will be ready once releasing tasks are gone."""
         return True
 
     def job_starving(self, job: Job) -> bool | None:
-        """Whether others may have to give way to the job; None: no say."""
+        """Return whether tasks may be evicted for the job. None abstains."""
         return None
 
     # --- queues ---
 
     def enqueue_refusal(self, job: Job) -> str:
-        """Why its PodGroup may not become Inqueue; "" where it may (upstream's JobEnqueueable)."""
+        """Return why the PodGroup may not become Inqueue, or "" (upstream: JobEnqueueable)."""
         return ""
 
     def job_enqueued(self, job: Job) -> None:
-        """It did."""
+        """Record that the job became Inqueue."""
 
     def overused(self, queue: Queue) -> bool:
-        """Whether the queue has no turn any more."""
+        """Return whether the queue gets no more turns."""
         return False
 
     def allocatable(self, queue: Queue, task: Task) -> bool:
-        """Whether the queue may have the task."""
+        """Return whether the queue has room for the task."""
         return True
 
     def allocation_refusal(self, queue: Queue, request: Mapping[str, int]) -> Reason | None:
@@ -98,29 +98,29 @@ class Plugin:
         return None
 
     def preemptive(self, queue: Queue, task: Task) -> bool:
-        """Whether the queue may take from others for the task."""
+        """Return whether the queue may reclaim for the task."""
         return True
 
     # --- victims ---
 
     def preemptable(self, preemptor: Task, candidates: Sequence[Task]) -> list[Task] | None:
-        """Which candidates may be evicted for a task of their queue; None: no say."""
+        """Return the candidates that may be evicted for a task of their own queue. None abstains."""
         return None
 
     def reclaimable(self, reclaimer: Task, candidates: Sequence[Task]) -> list[Task] | None:
-        """Which candidates may be evicted for a task of another queue; None: no say."""
+        """Return the candidates that may be evicted for a task of another queue. None abstains."""
         return None
 
     # --- nodes ---
 
     def predicate(self, task: Task, node: NodeInfo) -> str | None:
-        """Why the task may never run on the node, or None; room is looked at apart."""
+        """Return why the task can never run on the node, or None. Resources are checked separately."""
         return None
 
-    # --- what happens ---
+    # --- events ---
 
     def allocated(self, task: Task) -> None:
-        """The task got room, or the promise of it, or its eviction was undone."""
+        """Record that the task was allocated or pipelined, or that its eviction was undone."""
 
     def deallocated(self, task: Task) -> None:
-        """The task gave its room back, or is evicted."""
+        """Record that the task was unallocated or evicted."""

@@ -11,7 +11,7 @@ from reference.schedulers.volcano.plugins.plugin import Plugin
 
 
 class Predicates(Plugin):
-    """What no eviction can mend: such a node is no candidate for preempt and reclaim either."""
+    """The filters that no eviction can change. preempt and reclaim also skip the nodes that fail them."""
 
     def predicate(self, task: Task, node: NodeInfo) -> str | None:
         return node.node.why_not(task.spec.constraints)

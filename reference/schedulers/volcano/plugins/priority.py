@@ -1,4 +1,4 @@
-"""priority: jobs and tasks by priority; only what has less may be preempted."""
+"""priority: orders jobs and tasks by priority, and allows preempting only lower priorities."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from reference.schedulers.volcano.plugins.plugin import Key, Plugin
 
 
 class Priority(Plugin):
-    """Between jobs the jobs' priorities count, within a job those of its tasks."""
+    """Compares job priorities between jobs, and task priorities within a job."""
 
     def job_order(self, job: Job) -> Key:
         return (-job.spec.priority,)
@@ -21,7 +21,7 @@ class Priority(Plugin):
         return [task for task in candidates if _is_less(task, preemptor)]
 
     def job_starving(self, job: Job) -> bool | None:
-        """As long as any task has neither a node nor the promise of one."""
+        """A job starves while any task is neither ready nor pipelined."""
         return job.ready_task_num + job.waiting_task_num < len(job.tasks)
 
 

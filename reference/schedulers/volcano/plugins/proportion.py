@@ -1,4 +1,4 @@
-"""proportion: queues without a hierarchy share the cluster by weight, and get what they deserve."""
+"""proportion: flat queues share the cluster by weight."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ if TYPE_CHECKING:
 
 @dataclass(slots=True)
 class QueueAttr:
-    """What is counted for a queue in a session."""
+    """A queue's limits and usage in a session."""
 
     real_capability: dict[str, int] = field(default_factory=dict)
     guarantee: Resources = field(default_factory=Resources)
@@ -106,7 +106,7 @@ def closed(queue: Queue) -> Reason:
 
 
 def real_capability(above: dict[str, int], guarantees: Amounts, queue: Queue) -> dict[str, int]:
-    """What a queue may have at most: what those beside it are not guaranteed, and its capability."""
+    """Return a queue's limit: ``above`` less the other queues' guarantees, up to its own capability."""
     limits = {
         name: max(amount - guarantees.get(name, 0), 0) + queue.guarantee.amount(name) for name, amount in above.items()
     }
@@ -116,7 +116,7 @@ def real_capability(above: dict[str, int], guarantees: Amounts, queue: Queue) ->
 
 
 class Proportion(Plugin):
-    """Deserved by water-filling; overused; in the current edition each task within what is deserved."""
+    """Computes deserved shares by water-filling. The current edition also checks each task against them."""
 
     def __init__(self, session: Session, hierarchy: bool, arguments: Mapping[str, str] | None = None) -> None:
         super().__init__(session, hierarchy, arguments)
@@ -142,7 +142,7 @@ class Proportion(Plugin):
             attr.deserved = deserved
 
     def queue_order(self, queue: Queue) -> Key:
-        """By priority, then by the part of what it deserves that a queue has."""
+        """Order by priority, then by the used fraction of the deserved share."""
         return (-queue.priority, self.attrs[queue.name].share)
 
     def overused(self, queue: Queue) -> bool:
@@ -150,7 +150,7 @@ class Proportion(Plugin):
         return within(attr.deserved, attr.allocated, list(attr.deserved))
 
     def allocatable(self, queue: Queue, task: Task) -> bool:
-        """The designs of 2019 ask only whether a queue is overused."""
+        """The 2019 editions only check whether the queue is overused."""
         return not self._is_checked or self._has_room(queue, task)
 
     def preemptive(self, queue: Queue, task: Task) -> bool:
@@ -187,7 +187,7 @@ class Proportion(Plugin):
         change(self.attrs[job.queue].inqueue, job.reservation())
 
     def reclaimable(self, reclaimer: Task, candidates: Sequence[Task]) -> list[Task] | None:
-        """Those of queues that have more than they deserve, each victim counted."""
+        """Return tasks while their queue exceeds its deserved share."""
         left: dict[str, Amounts] = {}
         victims = []
         for task in candidates:

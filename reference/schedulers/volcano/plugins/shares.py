@@ -1,9 +1,9 @@
-"""What each queue deserves, by proportion's water-filling, in exact fractions.
+"""proportion's water-filling, in exact fractions.
 
-Upstream shares out what remains by weight, caps each queue at its request and its real capability, raises it to its
-guarantee, and repeats with what is left, in floats, until less than a tenth of a unit remains. Each resource is shared
-on its own. After the first round every queue has its guarantee, and what is given from then on goes by weight to those
-that are not capped: so the loop's limit is reached exactly, in as many rounds as there are caps.
+Upstream divides the remainder by weight, caps each queue at its request and real capability, raises it to its
+guarantee, and repeats in floats until less than 0.1 remains. Resources are independent. After the first round every
+queue has its guarantee and the rest goes to the uncapped queues, so the loop's limit is reached exactly, in at most one
+round for each cap.
 """
 
 from __future__ import annotations
@@ -15,7 +15,7 @@ from fractions import Fraction
 
 @dataclass(frozen=True, slots=True)
 class Claim:
-    """A queue's claim: what ``real_capability`` does not list is unlimited."""
+    """A queue's claim. Resources that ``real_capability`` does not list are unlimited."""
 
     weight: int
     request: Mapping[str, int]
@@ -24,7 +24,7 @@ class Claim:
 
 
 def deserved_shares(total: Mapping[str, int], claims: Sequence[Claim]) -> list[dict[str, Fraction]]:
-    """What each claim deserves of ``total``, by resource. Each weight is at least 1."""
+    """Return each claim's share of ``total`` by resource. Weights must be at least 1."""
     shares: list[dict[str, Fraction]] = [{} for _ in claims]
     for name, amount in total.items():
         for share, value in zip(shares, _one_resource(name, amount, claims), strict=True):
@@ -37,7 +37,7 @@ def _one_resource(name: str, total: int, claims: Sequence[Claim]) -> list[Fracti
     floors = [c.guarantee.get(name, 0) for c in claims]
     share = [Fraction(0)] * len(claims)
     remaining = Fraction(total)
-    sharing = list(range(len(claims)))  # in the first round all, also those that ask for nothing of this
+    sharing = list(range(len(claims)))  # the first round includes queues with no request
     while sharing and remaining > 0:
         everyone = sum(claims[i].weight for i in sharing)
         before = sum(share)

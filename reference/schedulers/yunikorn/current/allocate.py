@@ -1,4 +1,4 @@
-"""How a request becomes an allocation: by the cycle, by recovery, or in the place of its placeholder.
+"""Turns a request into an allocation: in a cycle, in recovery, or by replacing its placeholder.
 
 Source: apache/yunikorn-core at be3bb487, pkg/scheduler/objects/application.go (addAllocationInternal, tryNode) and
 pkg/scheduler/partition.go (UpdateAllocation).
@@ -12,11 +12,10 @@ from reference.schedulers.yunikorn.current.states import ApplicationEvent, Appli
 
 
 def add_allocation(books: Books, app: Application, request: Request, replaces: bool = False) -> None:
-    """``request`` counts as an allocation of ``app``, which may run now; node and queues know of it already.
+    """Add ``request`` to its application and update the state. The caller has updated the node and queues.
 
-    An application runs with the placeholder that makes up the whole gang, and with a real pod, but for the first one
-    that ``replaces`` a placeholder: by then it runs. An application that has lost a placeholder does not; that it stays
-    Accepted is a finding, and repaired.
+    An application starts Running with its last placeholder, or with any real pod except the first replacement. One that
+    has lost a placeholder therefore stays Accepted, a finding that ``repaired`` fixes.
     """
     if request.placeholder:
         if app.allocated_placeholder.is_zero():
@@ -32,7 +31,7 @@ def add_allocation(books: Books, app: Application, request: Request, replaces: b
 
 
 def _start_placeholder_timer(books: Books, app: Application) -> None:
-    """The timer runs from the first placeholder on, of an application that is Accepted (with repairs: or runs)."""
+    """Start the timer at the first placeholder of an Accepted application, or with ``repaired`` a Running one."""
     starts = app.state is ApplicationState.ACCEPTED or (
         books.options.repaired and app.state is ApplicationState.RUNNING
     )
@@ -41,7 +40,7 @@ def _start_placeholder_timer(books: Books, app: Application) -> None:
 
 
 def allocate(books: Books, app: Application, request: Request, node: str) -> None:
-    """A pending ask is allocated on ``node``. An application that is Accepted counts as one that runs from now on."""
+    """Allocate a pending ask on ``node``. An Accepted application now counts against maxapplications."""
     books.put_on(node, request)
     app.queue.increase(request.resources)
     request.allocated = True
@@ -52,7 +51,7 @@ def allocate(books: Books, app: Application, request: Request, node: str) -> Non
 
 
 def recover(books: Books, app: Application, request: Request, node: str) -> None:
-    """A pod that runs already: it is added whatever the quotas say, and makes a new application Accepted."""
+    """Add a pod that is already bound, ignoring quotas. A New application becomes Accepted."""
     app.queue.increase(request.resources)
     books.put_on(node, request)
     request.allocated = True
@@ -63,7 +62,7 @@ def recover(books: Books, app: Application, request: Request, node: str) -> None
 
 
 def place(books: Books, app: Application, request: Request, node: str) -> None:
-    """The shim has found a node for an ask that waits no more: it is allocated whatever the quotas say."""
+    """Allocate an ask on the node that the shim chose, ignoring quotas. It must no longer be pending."""
     app.queue.increase(request.resources)
     books.put_on(node, request)
     request.allocated = True
@@ -71,10 +70,9 @@ def place(books: Books, app: Application, request: Request, node: str) -> None:
 
 
 def park(books: Books, app: Application, request: Request, placeholder: Request, node: str) -> None:
-    """A real ask waits behind ``placeholder`` until the shim confirms that it is gone.
+    """Link a real ask to ``placeholder``, which must not be released or preempted, until its release is confirmed.
 
-    On another ``node`` than the placeholder's it is there from now on; queue and user do not count it yet. The caller
-    has looked that the placeholder is neither released nor preempted.
+    If ``node`` is not the placeholder's, the ask holds it from now on. The queue and user do not count it yet.
     """
     request.allocated = True
     books.stop_pending(app, request)

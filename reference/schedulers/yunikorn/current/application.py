@@ -1,8 +1,7 @@
-"""What the core knows of an application: its requests, what of them is allocated, and what its gang has come to.
+"""An application in the core: its requests, allocations and placeholder counters.
 
-A request is an ask until it is allocated, and the same object then: upstream has one type for both. The task group's
-counters (``PlaceholderData``) decide whether a real ask waits for a placeholder. Nothing here changes anything but the
-application itself; ``partition_state.py`` accounts for nodes, queues and users.
+As upstream, one object is first the ask and then the allocation. ``PlaceholderData`` decides whether a real ask waits
+for a placeholder. ``partition_state.py`` does the accounting for nodes, queues and users.
 """
 
 from __future__ import annotations
@@ -37,11 +36,11 @@ class Obstacle(enum.Enum):
 
 @dataclass(slots=True, eq=False)
 class Request:
-    """An ask, or an allocation of one.
+    """An ask or an allocation. ``arrival`` orders requests with equal creation times.
 
-    ``allocated``: it is pending no more, though a real ask that is parked behind a placeholder (``link``) is no
-    allocation of its application yet. ``released``: the shim was asked for it. ``preempted``: so, as a victim; never
-    both. ``arrival`` orders requests of one creation time.
+    ``allocated`` is also set for a real ask that is parked behind a placeholder (``link``), although its application
+    does not count it yet. ``released`` and ``preempted`` both mean that the shim was asked to delete it, and exclude
+    each other.
     """
 
     key: str
@@ -74,7 +73,7 @@ class Request:
 
     @property
     def id(self) -> tuple[str, str]:
-        """Application and key: upstream takes keys to be unique among all applications, here they need not be."""
+        """The application and key. Unlike upstream, keys need only be unique within an application."""
         return (self.application, self.key)
 
     @property
@@ -83,14 +82,14 @@ class Request:
         return (self.shape, self.task_group, self.placeholder, self.created)
 
     def mark_released(self) -> bool:
-        """SetReleased: False where it is preempted already."""
+        """SetReleased: return False if it is already preempted."""
         if self.preempted:
             return False
         self.released = True
         return True
 
     def mark_preempted(self) -> bool:
-        """MarkPreempted: False where it is released already."""
+        """MarkPreempted: return False if it is already released."""
         if self.released:
             return False
         self.preempted = True
@@ -98,11 +97,11 @@ class Request:
 
     @property
     def order(self) -> tuple[int, int, int]:
-        """Asks of an application: highest priority first, then the oldest."""
+        """The sort key within an application: highest priority first, then oldest."""
         return (-self.priority, self.created, self.arrival)
 
     def message(self) -> Allocation:
-        """As the core tells the shim of it."""
+        """Return the message that reports it to the shim."""
         return Allocation(
             self.key,
             self.application,
@@ -123,7 +122,7 @@ class Request:
 
 @dataclass(slots=True)
 class PlaceholderData:
-    """A task group's placeholders: asked for or recovered, given up, replaced. They are never counted down."""
+    """A task group's counts of created, timed-out and replaced placeholders. They never decrease."""
 
     count: int = 0
     timed_out: int = 0
@@ -132,7 +131,7 @@ class PlaceholderData:
 
 @dataclass(frozen=True, slots=True)
 class StateTimer:
-    """When the state is left by itself, and by which event."""
+    """A timer that raises ``event`` at the time ``due``."""
 
     due: int
     event: ApplicationEvent
@@ -140,10 +139,10 @@ class StateTimer:
 
 @dataclass(slots=True, eq=False)
 class Application:
-    """An application in its queue. ``log`` has every state it came to; ``timeout_ms`` is that of its placeholders.
+    """An application in its queue. ``log`` has the states that it entered.
 
-    ``waiting`` are the requests that are not allocated, in their order. ``allocations`` are in the order in which they
-    were made. ``given_up``: a placeholder timeout has ended the reservation.
+    ``waiting`` has the pending requests in scheduling order, and ``allocations`` is in allocation order. ``timeout_ms``
+    is the placeholder timeout, and ``given_up`` says that it has ended the reservation.
     """
 
     id: str
@@ -182,44 +181,45 @@ class Application:
 
     @property
     def wants_placeholders(self) -> bool:
-        """Whether a placeholder of it may have to be replaced: it holds some, and real asks of groups wait."""
+        """Whether it holds placeholders and has pending real asks of task groups."""
         return self.real_asks > 0 and not self.allocated_placeholder.is_zero()
 
     @property
     def pends(self) -> bool:
-        """Whether something is pending."""
+        """Whether any ask is pending."""
         return bool(self.waiting)
 
     def placeholders(self) -> list[Request]:
-        """Its allocated placeholders, in the order of their allocation; upstream's order is that of a map."""
+        """Return the allocated placeholders in allocation order. Upstream uses a map's order."""
         return [request for request in self.allocations.values() if request.placeholder]
 
     def parked(self) -> list[Request]:
-        """Its real pods that wait until their placeholder is gone."""
+        """Return the real pods that wait for their placeholder's release."""
         return [ph.link for ph in self.placeholders() if ph.link is not None]
 
     def is_idle(self) -> bool:
-        """hasZeroAllocations: nothing pending, no real pod allocated. Placeholders do not count, nor parked pods."""
+        """hasZeroAllocations: no ask is pending and no real pod allocated.
+
+        Placeholders and parked pods do not count.
+        """
         return self.pending.is_zero() and self.allocated.is_zero()
 
     def can_replace(self, request: Request) -> bool:
-        """Whether by the counters of its group a real ask still has a placeholder to wait for."""
+        """Return whether the counters of a real ask's group show a placeholder left for it."""
         if request.placeholder or not request.task_group:
             return False
         data = self.placeholder_data.get(request.task_group)
         return data is not None and data.count > data.replaced + data.timed_out
 
     def data_of(self, task_group: str) -> PlaceholderData:
-        """The counters of a task group, which begin with its first placeholder."""
+        """Return the counters of a task group, creating them if necessary."""
         return self.placeholder_data.setdefault(task_group, PlaceholderData())
 
     def add_waiting(self, request: Request) -> None:
-        """``request`` is pending."""
         bisect.insort(self.waiting, request, key=lambda each: each.order)
         self.real_asks += bool(request.task_group) and not request.placeholder
 
     def remove_waiting(self, request: Request) -> None:
-        """``request`` is pending no more."""
         at = bisect.bisect_left(self.waiting, request.order, key=lambda each: each.order)
         del self.waiting[at]
         self.real_asks -= bool(request.task_group) and not request.placeholder

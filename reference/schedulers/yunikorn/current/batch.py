@@ -23,7 +23,7 @@ NAME: Final = "yunikorn-current"
 SUPPORTED_FEATURES: Final = frozenset(
     {Feature.POD_AFFINITY, Feature.SPREAD, Feature.PRIORITY, Feature.USER_LIMITS, Feature.ELASTIC}
 )
-"""What of a cluster is read beyond plain gangs."""
+"""The supported cluster features."""
 
 
 def schedule(cluster: Cluster, **options: object) -> ScheduleResult:

@@ -1,8 +1,8 @@
-"""The scheduling cycle: one result at most, from a reservation, else a replacement, else a normal allocation.
+"""The scheduling cycle. It tries a reserved ask, a replacement, then a normal allocation, for at most one result.
 
-Source: apache/yunikorn-core at be3bb487, pkg/scheduler/context.go (schedule), pkg/scheduler/objects/queue.go
-(TryAllocate and its sisters), application.go (tryAllocate, tryPlaceholderAllocate). There is no gate for a whole gang:
-placeholders are allocated one by one, of all applications.
+Source: apache/yunikorn-core at be3bb487, pkg/scheduler/context.go (schedule), objects/queue.go (TryAllocate and
+related) and application.go (tryAllocate, tryPlaceholderAllocate). No gate checks a whole gang: placeholders of all
+applications are allocated one by one.
 
 The back-off for unschedulable asks is not modelled.
 """
@@ -33,12 +33,12 @@ OfLeaf = Callable[[Books, QueueState], Result | None]
 
 
 def try_reserved(books: Books) -> Result | None:
-    """An ask for which a node is kept."""
+    """Allocate an ask that has reserved a node."""
     return _announced(books, _first(books, books.root, reserved_allocation)) if books.node_reservations else None
 
 
 def try_placeholder(books: Books) -> Result | None:
-    """A real ask in the place of a placeholder, which the shim is asked to release."""
+    """Start replacing a placeholder, and ask the shim to release it."""
     result = _first(books, books.root, _replacement)
     if result is not None and result.request.link is not None:
         why = f"replaced by {result.request.key}"
@@ -47,7 +47,7 @@ def try_placeholder(books: Books) -> Result | None:
 
 
 def try_normal(books: Books) -> Result | None:
-    """An ask that waits for no placeholder; or a node is kept for one, and there is no result."""
+    """Allocate an ask that waits for no placeholder. If it only reserves a node, return None."""
     reconsider(books)
     return _announced(books, _first(books, books.root, _allocation))
 
@@ -82,7 +82,7 @@ def _announced(books: Books, result: Result | None) -> Result | None:
 
 
 def _first(books: Books, queue: QueueState, of_leaf: OfLeaf) -> Result | None:
-    """What the first leaf gives that gives anything; children in fair order."""
+    """Return the first result of any leaf, visiting children in sorted order."""
     if queue.is_leaf:
         return of_leaf(books, queue)
     for child in queue.sorted_children():
@@ -155,11 +155,10 @@ def _replacement(books: Books, leaf: QueueState) -> Result | None:
 
 
 def _of_placeholders(books: Books, app: Application) -> Result | None:
-    """The first real ask that can take the place of a placeholder of its group, on its node, whatever else is there.
+    """Park the first real ask that can replace a placeholder of its group on the same node.
 
-    If none can, the first pair goes to another node with room. A placeholder that is too small for a real ask is of no
-    use: it is released as timed out. The state of the application is not looked at, nor is any quota: what a
-    placeholder holds is counted already.
+    If none can, the first such pair uses another node. A placeholder that is too small is released as timed out.
+    Neither the application's state nor any quota is checked, because the placeholder is already counted.
     """
     free = [ph for ph in app.placeholders() if not (ph.released or ph.preempted)]
     pair: tuple[Request, Request] | None = None

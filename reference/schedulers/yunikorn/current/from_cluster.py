@@ -1,4 +1,4 @@
-"""A partition with the queues of a cluster, and with what the cluster's running pods hold of queues and nodes."""
+"""A partition with the queues of a cluster and the usage of its running pods."""
 
 from __future__ import annotations
 
@@ -15,10 +15,10 @@ from reference.schedulers.yunikorn.options import NodeOrder
 
 
 class ClusterPartition(Partition):
-    """Begins without nodes. ``queue_names`` are the partition's names of the cluster's queues.
+    """Starts without nodes. ``queue_names`` maps the cluster's queue names to the partition's.
 
-    Running pods never end, so they are amounts here and no allocations. The root's maximum is the size of the nodes,
-    or the cluster's own where that is less.
+    Running pods never end, so they are only usage and not allocations. The root's maximum is the total of the nodes, or
+    the cluster's own maximum if that is less.
     """
 
     def __init__(self, cluster: Cluster, node_order: NodeOrder, preemption: bool = False) -> None:
@@ -60,7 +60,7 @@ class ClusterPartition(Partition):
         self._held_away = total(pod.resources for pod in cluster.running)
 
     def add_node(self, node: Node) -> bool:
-        """A node that the cluster began with has its running pods on it, also when it comes again."""
+        """Add a node. One of the initial cluster comes with its running pods, even after a removal."""
         pods = self._away.pop(node.name, []) if self._first.get(node.name) is node else []
         held = total(pod.resources for pod in pods)
         self._held_away -= held
@@ -70,14 +70,14 @@ class ClusterPartition(Partition):
         return added
 
     def remove_node(self, name: str) -> Removed:
-        """Its running pods still count in their queues, and take nothing from the nodes that are left."""
+        """Remove a node. Its running pods still count in their queues, but not against the other nodes."""
         if name in self._running and name not in self._away:
             self._away[name] = self._running[name]
             self._held_away += total(pod.resources for pod in self._away[name])
         return super().remove_node(name)
 
     def change_total(self, capacity: Resources, sign: int) -> None:
-        """One node that does not limit pods is enough for the root not to."""
+        """The root limits pods only if every node does."""
         self._size += capacity * sign
         self._without_pod_limit += sign * (PODS not in capacity)
         size = dict(self._size + self._held_away)
@@ -87,7 +87,7 @@ class ClusterPartition(Partition):
 
 
 def _named(queue: Queue, name: str, keep_order: bool) -> Iterator[tuple[Queue, str]]:
-    """A dot in a queue's own name, which other systems allow, is written as YuniKorn writes one in a user's name."""
+    """Yield each queue with its partition name. A dot in a name becomes ``_dot_``, as in YuniKorn's user names."""
     yield queue, name
     # The order of siblings breaks ties, and only YuniKorn's own configuration gives them one.
     for child in queue.children if keep_order else sorted(queue.children, key=lambda each: each.name):
@@ -96,7 +96,7 @@ def _named(queue: Queue, name: str, keep_order: bool) -> Iterator[tuple[Queue, s
 
 
 def _config(queue: Queue, name: str, properties: QueueProperties) -> QueueConfig:
-    """To YuniKorn maxapplications 0 is no limit: a queue that takes none has one place, which is taken."""
+    """To YuniKorn, maxapplications 0 means unlimited. A limit of 0 is modelled as 1 with that slot taken."""
     most = 0 if queue.max_applications is None else max(queue.max_applications, 1)
     return QueueConfig(
         name,

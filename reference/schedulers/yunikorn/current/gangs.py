@@ -39,7 +39,7 @@ _BEFORE_ANY_POD: Final = -(2**62)
 
 
 class StepKind(enum.Enum):
-    """What happened, by the name of the spec's action."""
+    """The kinds of steps, named after the spec's actions."""
 
     SUBMIT = "submit_application"
     REJECT = "reject_application"
@@ -54,7 +54,7 @@ class StepKind(enum.Enum):
 
 @dataclass(frozen=True, slots=True)
 class Step:
-    """One thing that happened to a gang. ``pod`` is what was bound or is gone; its key is a number, unique in a run."""
+    """One step of a gang. ``pod`` is the bound or released pod, and its key is a number that is unique in a run."""
 
     kind: StepKind
     application: str
@@ -426,7 +426,7 @@ class Gangs:
 
     def _recover(self, name: str, pods: Sequence[RunningPod], gang: Gang | None) -> None:
         for pod in sorted(pods, key=lambda pod: pod.created):
-            is_later = gang is not None and 0 < gang.application.created < pod.created  # than a pod that waits
+            is_later = gang is not None and 0 < gang.application.created < pod.created  # younger than a pending pod
             message = Allocation(
                 next(self._keys),
                 name,

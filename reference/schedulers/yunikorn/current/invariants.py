@@ -1,7 +1,7 @@
-"""What holds after every event: the books add up, and nothing is in two places.
+"""Invariants that hold after every event: all sums match the requests, and no request is in two places.
 
-Upstream looks at a part of this from time to time (pkg/scheduler/health_checker.go); here a real pod that is parked on
-another node than its placeholder is known to be there.
+Upstream checks some of them periodically (pkg/scheduler/health_checker.go). Here they also cover a real pod that is
+parked on another node than its placeholder.
 """
 
 from __future__ import annotations
@@ -16,7 +16,7 @@ from reference.schedulers.yunikorn.current.states import TERMINATED, Application
 
 
 def broken_invariants(books: Books) -> list[str]:
-    """Every invariant that does not hold now, one line each."""
+    """Return one line for each violated invariant."""
     return [*_of_applications(books), *_of_nodes(books), *_of_queues(books), *_of_users(books)]
 
 
@@ -89,8 +89,8 @@ def _of_queues(books: Books) -> Iterator[str]:
         yield from _same(f"{name}: preempting", queue.preempting, [r for r in held if r.preempted])
         running = sum(app.state is ApplicationState.RUNNING for app in below)
         most = queue.config.max_applications
-        # an application that completes and runs again is not held back by the limit, and upstream cuts the count there;
-        # so below a limit it may be too small from then on, which is a finding, and never too large
+        # The limit does not stop a Completing application from running again, and upstream caps the count. With a limit
+        # the count can therefore be too low (a finding), but never too high.
         if queue.running > running or (queue.running < running and not most):
             yield f"{name}: {queue.running} applications counted as running, {running} run"
 

@@ -1,7 +1,7 @@
-"""What shim and core tell each other: the messages of the scheduler interface, as far as gangs need them.
+"""The messages of the scheduler interface that gangs need.
 
-Source: apache/yunikorn-scheduler-interface at 2858f4d0, si.proto. Times are milliseconds of a virtual clock; amounts
-are ``Resources``. A message from the core lies in ``Partition.outbox`` until the shim takes it.
+Source: apache/yunikorn-scheduler-interface at 2858f4d0, si.proto. Times are milliseconds on a virtual clock. The core's
+messages wait in ``Partition.outbox``.
 """
 
 from __future__ import annotations
@@ -25,10 +25,10 @@ class TerminationType(enum.Enum):
 
 @dataclass(frozen=True, slots=True)
 class AddApplication:
-    """AddApplicationRequest. ``placeholder_ask`` is the size of the whole gang, zero for an application without one.
+    """AddApplicationRequest. ``placeholder_ask`` is the size of the whole gang, or zero without one.
 
-    ``timeout_ms``: how long placeholders may wait for the rest of their gang; 0 stands for the default of 15 minutes.
-    ``created`` (the tag creationTime) shortens it after a restart by what has passed already.
+    A ``timeout_ms`` of 0 means the default of 15 minutes. After a restart, the time since ``created`` (the tag
+    creationTime) is deducted from it.
     """
 
     application: str
@@ -43,9 +43,9 @@ class AddApplication:
 
 @dataclass(frozen=True, slots=True)
 class Allocation:
-    """An ask where ``node`` is empty, an allocation where it is not; the shim's in recovery, the core's when new.
+    """An ask if ``node`` is empty, and otherwise an allocation: a recovered one from the shim, or a new one.
 
-    ``created`` is the pod's creation time; None: now. A placeholder has a task group.
+    ``created`` is the pod's creation time, and None means now. A placeholder must have a task group.
     """
 
     key: str
@@ -67,7 +67,7 @@ class Allocation:
 
 @dataclass(frozen=True, slots=True)
 class AllocationRelease:
-    """To the core: the pod is gone (or confirmed to be). To the shim: the pod is to go. No key: all that there is."""
+    """To the core: the pod is gone. To the shim: delete the pod. An empty key means all pods of the application."""
 
     application: str
     key: str
@@ -77,7 +77,7 @@ class AllocationRelease:
 
 @dataclass(frozen=True, slots=True)
 class AllocationResponse:
-    """From the core: allocations that are new, or releases that belong together. One of the two is empty."""
+    """From the core: either new allocations or a batch of releases."""
 
     new: tuple[Allocation, ...] = ()
     released: tuple[AllocationRelease, ...] = ()
@@ -85,14 +85,14 @@ class AllocationResponse:
 
 @dataclass(frozen=True, slots=True)
 class AcceptedApplication:
-    """From the core: the application is in its queue."""
+    """From the core: the application was added to its queue."""
 
     application: str
 
 
 @dataclass(frozen=True, slots=True)
 class RejectedApplication:
-    """From the core: the application is not taken, and why."""
+    """From the core: the application was rejected."""
 
     application: str
     reason: str
@@ -100,7 +100,7 @@ class RejectedApplication:
 
 @dataclass(frozen=True, slots=True)
 class RejectedAllocation:
-    """From the core: the ask or allocation is not taken, and why."""
+    """From the core: the ask or allocation was rejected."""
 
     application: str
     key: str
@@ -117,4 +117,4 @@ class UpdatedApplication:
 
 
 Message = AllocationResponse | AcceptedApplication | RejectedApplication | RejectedAllocation | UpdatedApplication
-"""All that the core tells the shim."""
+"""Any message from the core to the shim."""

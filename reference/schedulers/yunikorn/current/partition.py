@@ -1,9 +1,7 @@
-"""A partition of YuniKorn's core as its code is today: one method for each event, on a virtual clock.
+"""A partition of YuniKorn's current core, with one method per event, on a virtual clock.
 
-Source: apache/yunikorn-core at be3bb487 (2026-07-02), pkg/scheduler/partition.go and context.go. Start reading here,
-then ``cycle.py`` (who is next), ``releases.py`` (what happens when pods go), ``timers.py``. Events that cannot be, such
-as the release of an unknown allocation, do what they do upstream: nothing, or they are refused with a message to the
-shim; the books are right after every event.
+Source: apache/yunikorn-core at be3bb487 (2026-07-02), pkg/scheduler/partition.go and context.go. As upstream, an
+impossible event, such as the release of an unknown allocation, is ignored or rejected with a message to the shim.
 """
 
 from __future__ import annotations
@@ -32,12 +30,12 @@ from reference.schedulers.yunikorn.reasons import exceeded
 
 
 class Partition(Books):
-    """Queues, nodes, applications, users, and every event that changes them. What the shim is told is in ``outbox``."""
+    """The events of a partition. Messages for the shim collect in ``outbox``."""
 
     # --- nodes ---
 
     def add_node(self, node: Node) -> bool:
-        """A node registers. False where there is one of that name: upstream refuses the second one."""
+        """Register a node. Return False if the name is taken."""
         if node.name in self.nodes.index:
             return False
         self.nodes.add(node)
@@ -46,13 +44,13 @@ class Partition(Books):
         return True
 
     def remove_node(self, name: str) -> Removed:
-        """A node is decommissioned, with all that is on it."""
+        """Decommission a node and release its allocations."""
         removed = releases.remove_node(self, name)
         self.settle()
         return removed
 
     def drain_node(self, name: str, schedulable: bool = False) -> bool:
-        """A node takes no new pods, or takes them again. False for an unknown one."""
+        """Cordon a node, or make it schedulable again. Return False if it is unknown."""
         if name not in self.nodes.index:
             return False
         if schedulable:
@@ -65,7 +63,7 @@ class Partition(Books):
     # --- applications ---
 
     def add_application(self, message: AddApplication) -> bool:
-        """An application comes: into its leaf, if it is one and can ever hold the whole gang; else it is rejected."""
+        """Add an application to its leaf, or reject it and return False."""
         reason = self.why_rejected(message)
         if reason is not None:
             self.tell(RejectedApplication(message.application, reason))
@@ -110,7 +108,7 @@ class Partition(Books):
         return None
 
     def remove_application(self, name: str) -> tuple[Request, ...]:
-        """The shim has deleted an application; what of it was allocated. Nothing happens to an unknown one."""
+        """Delete an application, if it exists, and return its allocations."""
         gone = releases.remove_application(self, name)
         self.settle()
         return gone
@@ -118,7 +116,7 @@ class Partition(Books):
     # --- asks and allocations ---
 
     def update_allocation(self, message: Allocation) -> bool:
-        """The shim asks for a pod, tells of one that runs already (recovery), or of a new size. False: refused."""
+        """Add an ask, recover a bound pod, or resize one. Return False if it is rejected."""
         reason = self._why_not(message)
         if reason is not None:
             self.tell(RejectedAllocation(message.application, message.key, reason))
@@ -145,7 +143,7 @@ class Partition(Books):
             return "an allocation needs amounts above 0"
         if message.placeholder and not message.task_group:
             return "a placeholder needs a task group"
-        # upstream takes it; with nothing left to release it, such a placeholder stays for ever
+        # Upstream accepts it, and nothing ever releases such a placeholder.
         if self.options.repaired and app.given_up and message.placeholder and not message.node:
             return "the reservation has timed out"
         known = app.requests.get(message.key)
@@ -174,14 +172,14 @@ class Partition(Books):
         )
 
     def _ask(self, app: Application, request: Request) -> None:
-        """A new ask: it makes a new application Accepted, and one that is Completing run again."""
+        """Add an ask. A New application becomes Accepted, and a Completing one runs again."""
         if app.state in (ApplicationState.NEW, ApplicationState.COMPLETING):
             self.handle(app, ApplicationEvent.RUN)
         self.new_request(app, request)
         self.make_pending(app, request)
 
     def _update(self, app: Application, known: Request, message: Allocation) -> None:
-        """An ask that is known: another size, or a node that the shim has found for it."""
+        """Apply a new size to a known ask, or the node that the shim chose for it."""
         delta = message.resources - known.resources
         if not known.allocated:
             self.stop_pending(app, known)
@@ -195,20 +193,20 @@ class Partition(Books):
             self.resize(app, known, message.resources)
 
     def release(self, message: AllocationRelease) -> Removed:
-        """The shim tells that a pod is gone, or confirms that one is which the core had asked for."""
+        """Handle a deleted pod, or the confirmation of a release that the core asked for."""
         removed = releases.release(self, message)
         self.settle()
         return removed
 
     def remove_ask(self, application: str, key: str = "") -> None:
-        """The shim takes back an ask, or all; an allocation of it stays. Nothing happens to what is not known."""
+        """Withdraw one ask, or all for an empty key. Allocations stay, and unknown names are ignored."""
         app = self.applications.get(application)
         if app is not None:
             releases.remove_asks(self, app, key)
             self.settle()
 
     def preempt(self, application: str, key: str) -> bool:
-        """Some preemptor takes an allocation for a victim; False where it is released already, or not there."""
+        """Mark an allocation as preempted. Return False if it is missing, or already released or preempted."""
         app = self.applications.get(application)
         request = app.allocations.get(key) if app is not None else None
         if app is None or request is None or request.preempted or not request.mark_preempted():
@@ -220,26 +218,26 @@ class Partition(Books):
     # --- the cycle and the clock ---
 
     def schedule(self) -> Result | None:
-        """One cycle: a reserved ask, else a replacement, else a normal allocation; None where nothing is done."""
+        """Run one cycle, and return its allocation or replacement, or None."""
         result = cycle.try_reserved(self) or cycle.try_placeholder(self) or cycle.try_normal(self)
         self.settle()
         return result
 
     def advance(self, to: int) -> None:
-        """The clock goes on to ``to``; timers fire on the way, each at its own time. It never goes back."""
+        """Advance the clock to ``to``, firing each timer at its own time. The clock never goes back."""
         while (due := timers.next_due(self)) is not None and due <= to:
             self.now = max(self.now, due)
             timers.fire_due(self)
         self.set_clock(to)
 
     def set_clock(self, to: int) -> None:
-        """The same for a caller who fires the timers itself."""
+        """Advance the clock without firing timers."""
         if to > self.now:
             self.now = to
-            self.epoch += 1  # asks have grown older, and nodes may be kept for them
+            self.epoch += 1  # older asks may now reserve nodes
 
     def fire_placeholder_timer(self, application: str) -> bool:
-        """The placeholder timer of an application fires, whatever the time; False where none runs."""
+        """Fire an application's placeholder timer now. Return False if it has none."""
         app = self.applications.get(application)
         if app is None or app.placeholder_timer is None:
             return False
@@ -248,7 +246,7 @@ class Partition(Books):
         return True
 
     def fire_state_timer(self, application: str) -> bool:
-        """The timer of its state fires, whatever the time; False where none runs."""
+        """Fire an application's state timer now. Return False if it has none."""
         app = self.applications.get(application)
         if app is None or app.state_timer is None:
             return False
@@ -257,6 +255,6 @@ class Partition(Books):
         return True
 
     def drain_outbox(self) -> list[Message]:
-        """What the shim has not been told yet, in order."""
+        """Return and clear the messages for the shim."""
         told, self.outbox = self.outbox, []
         return told

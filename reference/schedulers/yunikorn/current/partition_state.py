@@ -1,8 +1,7 @@
-"""The partition's state, and the changes that several events share: each keeps application, node, queues and user in
-step.
+"""The partition's state, and the updates that keep applications, nodes, queues and users consistent.
 
-Where upstream would lose a pod or room (a real pod whose placeholder goes for another reason, an application that ends
-while it still holds something), the books here stay right; each such place says so.
+Upstream leaks a pod or resources in a few cases, such as an application that ends while it holds allocations. Here the
+accounting stays correct, and each such place says so.
 """
 
 from __future__ import annotations
@@ -38,16 +37,15 @@ RequestId = tuple[str, str]
 """Application and key."""
 
 Predicates = Callable[[Request, str], bool]
-"""Whether a node (by name) may run a request, beside labels, taints and room: the shim's predicates plugin."""
+"""The shim's predicates plugin: whether a node accepts a request, beyond labels, taints and resources."""
 
 
 @dataclass(frozen=True, slots=True)
 class PartitionOptions:
-    """Choices for a whole run.
+    """The options of a run.
 
-    ``root_maximum_from_nodes``: the root's maximum is the size of all nodes, as in a partition; without it the root's
-    own configuration counts, as in upstream's tests of single queues. ``repaired``: with the repairs that the findings
-    about today's code propose (specs/yunikorn/current/findings).
+    With ``root_maximum_from_nodes`` the root's maximum is the total of the nodes. Without it the root's configuration
+    applies, as in upstream's queue tests. ``repaired`` applies the fixes of specs/yunikorn/current/findings.
     """
 
     node_order: NodeOrder = NodeOrder.FAIR
@@ -58,7 +56,7 @@ class PartitionOptions:
 
 
 class Books:
-    """State, and the changes that several events share. Times are milliseconds; ``now`` is the virtual clock."""
+    """The state, and the updates that several events share. ``now`` is the virtual clock in milliseconds."""
 
     def __init__(self, queues: Iterable[QueueConfig], options: PartitionOptions | None = None) -> None:
         self.options = options or PartitionOptions()
@@ -66,11 +64,11 @@ class Books:
         self.queues = build(queues)
         self.nodes = Nodes((), self.options.node_order, weights=self.options.resource_weights)
         self.on_node: dict[str, dict[RequestId, Request]] = {}
-        """What is on each node: allocations, and real pods parked on another node than their placeholder."""
+        """By node, its allocations and the real pods parked there whose placeholder is elsewhere."""
         self.node_reservations: dict[str, dict[RequestId, Request]] = {}
         self.reservations_made = 0
         self.refused: dict[int, tuple[Request, str, set[Application]]] = {}
-        """By shape: an ask whose predicates refused the best node to reserve, that node, and who has such asks."""
+        """By shape: an ask whose predicates refused the best node to reserve, that node, and the applications."""
         self.failed_preemptions: dict[object, tuple[object, Obstacle]] = {}
         """The last failure of each kind of attempt, with the state in which it failed."""
         self._shapes: dict[object, int] = {}
@@ -78,50 +76,49 @@ class Books:
         self.configure_limits()
         self.applications: dict[str, Application] = {}
         self.ended: list[Application] = []
-        """Applications that have left their queue; the ID of one may be used again."""
+        """Applications that have left their queue. Their IDs may be reused."""
         self.outbox: list[Message] = []
-        """What the shim has not been told yet."""
+        """The undelivered messages for the shim."""
         self.epoch = 0
-        """Counts whatever may make room for an ask that was tried in vain."""
+        """Grows with every change that may help an ask that has failed."""
         self.predicates: Predicates | None = None
         self._arrivals = itertools.count()
         self._terminated: list[Application] = []
 
-    # --- what is there ---
+    # --- queries ---
 
     @property
     def root(self) -> QueueState:
-        """The queue above all."""
         return self.queues[ROOT]
 
     def allocation_count(self) -> int:
-        """Allocations of all applications, placeholders included."""
+        """Return the number of allocations, placeholders included."""
         return sum(len(app.allocations) for app in self.applications.values())
 
     def placeholder_count(self) -> int:
-        """Placeholder allocations of all applications."""
+        """Return the number of allocated placeholders."""
         return sum(len(app.placeholders()) for app in self.applications.values())
 
     def used_on(self, node: str) -> Resources:
-        """What is on ``node``; KeyError where there is none of that name."""
+        """Return the total of the requests on ``node``."""
         return total(request.resources for request in self.on_node[node].values())
 
     def path_names(self, app: Application) -> list[str]:
-        """The queues of ``app``, from its leaf to the root."""
+        """Return the queue names of ``app``, from its leaf to the root."""
         return [queue.name for queue in app.queue.path()]
 
     def configure_limits(self) -> None:
-        """Limits as the queues have them now."""
+        """Load the queues' user and group limits."""
         self.users.configure({name: queue.config.limits for name, queue in self.queues.items()})
 
     # --- messages ---
 
     def tell(self, message: Message) -> None:
-        """``message`` is on its way to the shim."""
+        """Send ``message`` to the shim."""
         self.outbox.append(message)
 
     def ask_for(self, requests: Iterable[Request], type_: TerminationType, why: str) -> None:
-        """Asks the shim to release these, in one message; nothing is said of none."""
+        """Ask the shim to release ``requests``, if there are any, in one message."""
         releases = tuple(AllocationRelease(r.application, r.key, type_, why) for r in requests)
         if releases:
             self.tell(AllocationResponse(released=releases))
@@ -138,7 +135,7 @@ class Books:
     # --- states ---
 
     def handle(self, app: Application, event: ApplicationEvent, why: str = "") -> bool:
-        """HandleApplicationEvent: False where the table has no such edge, and nothing happens."""
+        """HandleApplicationEvent. Return False and change nothing if the table has no such transition."""
         old, new = app.state, TRANSITIONS.get((app.state, event))
         if new is None or new is old:
             return new is not None
@@ -165,9 +162,9 @@ class Books:
         return True
 
     def settle(self) -> None:
-        """What a goroutine does upstream: terminated applications leave queue and partition.
+        """Remove terminated applications, as a goroutine does upstream.
 
-        What such an application still holds is released: upstream takes it off the queue, and leaves it on the node.
+        Their allocations are released. Upstream deducts them from the queue but leaves them on the node.
         """
         for app in self._terminated:
             if self.applications.get(app.id) is app:
@@ -181,7 +178,7 @@ class Books:
         self._terminated.clear()
 
     def leave(self, app: Application) -> None:
-        """``app`` is in queue and partition no more, and holds nothing."""
+        """Remove ``app``, which holds nothing, from its queue and the partition."""
         self.users.forget(self.path_names(app), app.id, app.user)
         app.queue.forget(app)
         del self.applications[app.id]
@@ -190,14 +187,14 @@ class Books:
     # --- asks ---
 
     def new_request(self, app: Application, request: Request) -> None:
-        """``request`` is known to ``app``; a placeholder counts in its group. An older creation time is the app's."""
+        """Register a request. A placeholder counts in its group, and an older creation time ages the application."""
         app.requests[request.key] = request
         app.submitted = min(app.submitted, request.created)
         if request.placeholder:
             app.data_of(request.task_group).count += 1
 
     def make_pending(self, app: Application, request: Request) -> None:
-        """``request`` waits for an allocation."""
+        """Add ``request`` to the pending asks."""
         shape = (request.resources, request.required_node, request.constraints, request.neighbours)
         request.shape = self._shapes.setdefault(shape, len(self._shapes))
         app.add_waiting(request)
@@ -206,28 +203,28 @@ class Books:
         app.queue.index(app)
 
     def stop_pending(self, app: Application, request: Request) -> None:
-        """``request`` waits no more."""
+        """Remove ``request`` from the pending asks."""
         app.remove_waiting(request)
         app.pending = app.pending - request.resources
         app.queue.change_pending(NOTHING - request.resources)
         app.queue.index(app)
 
     def forget_ask(self, app: Application, key: str) -> None:
-        """The ask of that key is known no more, pending or allocated; its reservation goes with it."""
+        """Remove an ask, pending or allocated, and its reservation."""
         request = app.requests.pop(key, None)
         self.unreserve(app, key)
         if request is not None and not request.allocated:
             self.stop_pending(app, request)
 
     def forget_asks(self, app: Application) -> None:
-        """All asks of ``app``, pending or allocated."""
+        """Remove all asks of ``app``."""
         for key in list(app.requests):
             self.forget_ask(app, key)
 
     # --- reservations ---
 
     def reserve(self, app: Application, request: Request, node: str) -> None:
-        """``node`` is kept for a pending ask."""
+        """Reserve ``node`` for a pending ask."""
         if app.reservations.get(request.key) == node:
             return
         self.unreserve(app, request.key)
@@ -240,7 +237,7 @@ class Books:
         self.reservations_made += 1
 
     def unreserve(self, app: Application, key: str) -> None:
-        """No node is kept for the ask of that key, if one was."""
+        """Cancel an ask's reservation, if it has one."""
         node = app.reservations.pop(key, None)
         if node is None:
             return
@@ -260,30 +257,30 @@ class Books:
     # --- allocations ---
 
     def put_on(self, node: str, request: Request) -> None:
-        """``request`` is on ``node``, whether it has room or not."""
+        """Put ``request`` on ``node``, even without room."""
         request.node = node
         self.on_node[node][request.id] = request
         if self.nodes.take(node, request.resources, request.neighbours):
             self.epoch += 1
 
     def take_off(self, request: Request) -> None:
-        """``request`` is on its node no more, if it was there; the node may be gone."""
+        """Take ``request`` off its node, if both are still there."""
         if self.on_node.get(request.node, {}).pop(request.id, None) is not None:
             self.nodes.give(request.node, request.resources, request.neighbours)
             self.epoch += 1
 
     def add_usage(self, app: Application, resources: Resources) -> None:
-        """The user (and its group) uses so much more."""
+        """Charge ``resources`` to the user and group."""
         self.users.increase(self.path_names(app), app.id, app.user, app.groups, resources)
 
     def drop_usage(self, app: Application, resources: Resources, ended: bool) -> None:
-        """The user uses so much less; ``ended``: the application is not counted as one that runs."""
+        """Deduct ``resources`` from the user and group. ``ended`` also stops counting the application as running."""
         self.users.decrease(self.path_names(app), app.id, app.user, resources, ended)
         if self.users.has_limits:
             self.epoch += 1
 
     def hold(self, app: Application, request: Request) -> None:
-        """``request`` is an allocation of ``app``: in its sums and its user's. Node and queues are the caller's."""
+        """Add an allocation to its application and user. The caller updates the node and queues."""
         self.add_usage(app, request.resources)
         if request.placeholder:
             app.allocated_placeholder = app.allocated_placeholder + request.resources
@@ -294,7 +291,7 @@ class Books:
         app.queue.index(app)
 
     def drop(self, app: Application, request: Request, ended: bool) -> None:
-        """An allocation of ``app`` is gone, from everywhere; a real pod parked behind it is pending again."""
+        """Remove an allocation everywhere. A real pod that is parked behind it becomes pending again."""
         self.unpark(app, request)
         self.drop_sums(app, request)
         self.drop_usage(app, request.resources, ended)
@@ -303,14 +300,14 @@ class Books:
         app.queue.index(app)
 
     def drop_sums(self, app: Application, request: Request) -> None:
-        """An allocation counts in its application's sums no more."""
+        """Deduct an allocation from its application's totals."""
         if request.placeholder:
             app.allocated_placeholder = app.allocated_placeholder - request.resources
         else:
             app.allocated = app.allocated - request.resources
 
     def give_back(self, app: Application, request: Request) -> None:
-        """Node and queues have back what an allocation took."""
+        """Return an allocation's resources to its node and queues."""
         self.take_off(request)
         app.queue.decrease(request.resources)
         if request.preempted:
@@ -318,10 +315,10 @@ class Books:
         self.epoch += 1
 
     def unpark(self, app: Application, placeholder: Request) -> None:
-        """The real pod parked behind ``placeholder``, if any, is parked no more: its ask is pending again.
+        """Make the real pod that is parked behind ``placeholder`` pending again, if there is one.
 
-        Upstream does so when a node goes. Where the placeholder goes for another reason it forgets the pod, and what
-        it has on another node stays used.
+        Upstream does this only when a node is removed. Otherwise it forgets the pod, and leaks its room on another
+        node.
         """
         real = placeholder.link
         if real is None:
@@ -334,7 +331,7 @@ class Books:
             self.make_pending(app, real)
 
     def swap(self, placeholder: Request, real: Request) -> None:
-        """``real`` has the place of ``placeholder`` on its node; what is not needed there goes back."""
+        """Replace ``placeholder`` with ``real`` on its node."""
         if placeholder.resources == real.resources and placeholder.neighbours == real.neighbours:
             here = self.on_node[real.node]
             del here[placeholder.id]
@@ -344,7 +341,7 @@ class Books:
             self.put_on(real.node, real)
 
     def resize(self, app: Application, request: Request, resources: Resources) -> None:
-        """An allocation has another size now, whatever the quotas say."""
+        """Resize an allocation, ignoring quotas."""
         delta = resources - request.resources
         self.take_off(request)
         request.resources = resources
@@ -362,14 +359,14 @@ class Books:
     # --- configuration ---
 
     def change_total(self, capacity: Resources, sign: int) -> None:
-        """A node has come (1) or gone (-1): the root's maximum is the size of all nodes."""
+        """Update the root's maximum for a node that was added (1) or removed (-1)."""
         if self.options.root_maximum_from_nodes:
             before = self.root.config.maximum or NOTHING
             self.set_config(ROOT, maximum=before + capacity * sign)
         self.epoch += 1
 
     def set_config(self, queue: str, **changes: object) -> None:
-        """A queue is configured anew; KeyError for an unknown one."""
+        """Change fields of a queue's configuration. Raises KeyError for an unknown queue."""
         state = self.queues[queue]
         state.config = replace(state.config, **changes)  # type: ignore[arg-type]  # fields of QueueConfig
         for each in self.queues.values():

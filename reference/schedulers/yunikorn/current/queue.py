@@ -1,8 +1,7 @@
-"""Queues: what each level uses, what is left below a maximum, how many applications run, and who is next.
+"""Queues: usage, headroom, running applications and scheduling order.
 
-Source: apache/yunikorn-core at be3bb487, pkg/scheduler/objects/queue.go and sorters.go. Head room goes over the whole
-path; the gate for a gang (``max_set``) leaves out the root. Shares of queues are floats, as upstream: they decide
-only the order.
+Source: apache/yunikorn-core at be3bb487, pkg/scheduler/objects/queue.go and sorters.go. Shares of queues are floats, as
+upstream, and decide only the order.
 """
 
 from __future__ import annotations
@@ -27,9 +26,9 @@ _SMALL_MAP: Final = 8
 
 @dataclass(frozen=True, slots=True)
 class QueueConfig:
-    """A queue of queues.yaml by its full name. ``max_applications`` 0: no limit.
+    """A queue of queues.yaml, by full name. A ``maximum`` of None and ``max_applications`` of 0 mean no limit.
 
-    ``maximum`` and ``guaranteed`` list only the types that they are about; ``maximum`` None: no limit at all.
+    ``maximum`` and ``guaranteed`` apply only to the resources that they list.
     """
 
     name: str
@@ -46,7 +45,7 @@ class QueueConfig:
 
 
 class InOrder:
-    """Applications by their order, which a change of it has to be told of: ``add`` again."""
+    """Applications sorted by ``Application.order``. Call ``add`` again after that changes."""
 
     def __init__(self) -> None:
         self._keys: list[tuple[int, int, int]] = []
@@ -54,7 +53,6 @@ class InOrder:
         self._key_of: dict[str, tuple[int, int, int]] = {}
 
     def add(self, app: Application) -> None:
-        """``app`` takes its place."""
         self.discard(app)
         key = self._key_of[app.id] = app.order
         at = bisect.bisect_left(self._keys, key)
@@ -62,32 +60,28 @@ class InOrder:
         self._apps.insert(at, app)
 
     def discard(self, app: Application) -> None:
-        """``app`` has no place any more."""
         key = self._key_of.pop(app.id, None)
         if key is not None:
             at = bisect.bisect_left(self._keys, key)
             del self._keys[at], self._apps[at]
 
     def become(self, other: InOrder) -> None:
-        """The same applications as ``other``."""
+        """Copy the contents of ``other``."""
         self._keys, self._apps, self._key_of = other._keys[:], other._apps[:], dict(other._key_of)
 
     def __iter__(self) -> Iterator[Application]:
         return iter(self._apps)
 
     def first(self) -> Application | None:
-        """The first one, or None."""
         return self._apps[0] if self._apps else None
 
 
 @dataclass(slots=True, eq=False)
 class QueueState:
-    """One queue, and what counts in it and below it.
+    """A queue, with the totals of its subtree. ``max_applications`` limits ``running`` plus ``allocating_accepted``.
 
-    ``running`` and ``allocating_accepted`` make up what ``max_applications`` limits. ``waiting`` are a leaf's
-    applications with pending asks; ``untried`` those of them for which no cycle has found that nothing of them can be
-    allocated since ``epoch`` (that of the partition: it counts what was given back); ``replacing`` those that hold
-    placeholders and have real asks of task groups.
+    In a leaf, ``waiting`` has the applications with pending asks, and ``untried`` those that have not failed a cycle
+    since the partition's ``epoch``. ``replacing`` has those with placeholders and pending real asks.
     """
 
     config: QueueConfig
@@ -105,7 +99,7 @@ class QueueState:
     replacing: InOrder = field(default_factory=InOrder)
     epoch: int = 0
     untried_reserved: set[Application] = field(default_factory=set)
-    """The same as ``untried``, for asks with a reservation and since ``reserved_epoch``."""
+    """Like ``untried``, for asks with a reservation, since ``reserved_epoch``."""
     reserved_epoch: int = 0
     _rank: tuple[float, float] | None = None
     _sorted: list[QueueState] | None = None
@@ -121,7 +115,7 @@ class QueueState:
         return not self.children and self.parent is not None
 
     def path(self) -> list[QueueState]:
-        """From this queue up to the root."""
+        """Return the queues from this one up to the root."""
         queue, found = self, [self]
         while queue.parent is not None:
             queue = queue.parent
@@ -137,10 +131,7 @@ class QueueState:
     # --- quotas ---
 
     def head_room(self) -> Resources | None:
-        """What may still be allocated here, per type that a maximum on the path lists; None: no maximum at all.
-
-        A type that one level lists is taken from it, whatever the others say (``ComponentWiseMin``).
-        """
+        """Return the least room on the path for each limited resource (``ComponentWiseMin``), or None if unlimited."""
         room: Resources | None = None
         for queue in self.path():
             maximum = queue.config.maximum
@@ -150,7 +141,7 @@ class QueueState:
         return room
 
     def max_set(self) -> Resources | None:
-        """GetMaxQueueSet: the least maximum on the path, the root's left out; None where nothing is limited."""
+        """GetMaxQueueSet: return the least maximum on the path without the root, or None if unlimited."""
         limits = [q.config.maximum for q in self.path() if q.parent is not None and q.config.maximum is not None]
         least: Resources | None = None
         for limit in limits:
@@ -158,36 +149,36 @@ class QueueState:
         return least
 
     def supports_task_groups(self) -> bool:
-        """Whether gangs may run here: in fifo leaves only (stateaware is another name of fifo today)."""
+        """Return whether gangs may run here. They need a fifo leaf, and stateaware is an alias of fifo."""
         return self.is_leaf and self.config.sort_policy is not SortPolicy.FAIR
 
     def increase(self, resources: Resources) -> None:
-        """``resources`` are allocated, here and above."""
+        """Add to the allocation of this queue and its ancestors."""
         for queue in self.path():
             queue.allocated = queue.allocated + resources
             queue.reorder()
 
     def decrease(self, resources: Resources) -> None:
-        """``resources`` are given back, here and above."""
+        """Subtract from the allocation of this queue and its ancestors."""
         for queue in self.path():
             queue.allocated = queue.allocated - resources
             queue.reorder()
 
     def change_pending(self, delta: Resources) -> None:
-        """So much more is pending, here and above."""
+        """Change the pending amount of this queue and its ancestors."""
         for queue in self.path():
             queue.pending = queue.pending + delta
             queue.reorder()
 
     def change_preempting(self, delta: Resources) -> None:
-        """So much more is wanted back from victims, here and above."""
+        """Change the amount that is being preempted from this queue and its ancestors."""
         for queue in self.path():
             queue.preempting = queue.preempting + delta
 
-    # --- applications that run ---
+    # --- running applications ---
 
     def can_run(self, application: str) -> bool:
-        """Whether one more application may run, at every level, or this one is counted already."""
+        """Return whether every queue on the path has a slot for ``application``, or already counts it."""
         for queue in self.path():
             most = queue.config.max_applications
             if most and application not in queue.allocating_accepted:
@@ -196,26 +187,26 @@ class QueueState:
         return True
 
     def set_allocating(self, application: str) -> None:
-        """An application that is still Accepted was given something: it counts."""
+        """Count an Accepted application that has an allocation or reservation."""
         for queue in self.path():
             queue.allocating_accepted.add(application)
 
     def start_running(self, application: str) -> None:
-        """An application runs. The count never goes over the maximum: upstream cuts it there."""
+        """Count a running application. As upstream, the count is capped at the maximum."""
         for queue in self.path():
             queue.allocating_accepted.discard(application)
             most = queue.config.max_applications
             queue.running = min(queue.running + 1, most) if most else queue.running + 1
 
     def stop_running(self) -> None:
-        """An application runs no more."""
+        """Stop counting a running application."""
         for queue in self.path():
             queue.running = max(queue.running - 1, 0)
 
     # --- order ---
 
     def index(self, app: Application) -> None:
-        """What ``app`` asks for or holds has changed: its place among those that a cycle looks at."""
+        """Update the scheduling lists after the asks or allocations of ``app`` have changed."""
         if app.reservations:
             self.untried_reserved.add(app)
         for listed, belongs in (
@@ -229,7 +220,7 @@ class QueueState:
                 listed.discard(app)
 
     def forget(self, app: Application) -> None:
-        """``app`` has left the queue."""
+        """Remove ``app`` from the queue."""
         self.applications.pop(app.id, None)
         self.reserved.pop(app.id, None)
         for queue in self.path():
@@ -297,7 +288,7 @@ class QueueState:
         return max((amount / whole if whole > 0 else 1.0 for amount, whole in used), default=0.0)
 
     def fair_maximum(self) -> Resources:
-        """GetFairMaxResource: the root's maximum, of each type the lowest level's that lists it."""
+        """GetFairMaxResource: return the root's maximum, overridden by each lower queue on the path."""
         merged: dict[str, int] = {}
         for queue in reversed(self.path()):
             maximum = queue.config.maximum
@@ -308,7 +299,7 @@ class QueueState:
         return Resources(merged)
 
     def by_fairness(self, apps: Iterable[Application]) -> list[Application]:
-        """Applications of a fair leaf: priority first, then the smaller shares of what is guaranteed."""
+        """Sort the applications of a fair leaf: by priority, then by the smaller shares of the guarantee."""
 
         def key(app: Application) -> tuple[int, list[Fraction], int, tuple[int, int, int]]:
             return (app.order[0], self._shares(app.allocated), -app.priority, app.order)
@@ -316,7 +307,7 @@ class QueueState:
         return sorted(apps, key=key)
 
     def _shares(self, allocated: Resources) -> list[Fraction]:
-        """Shares of what is guaranteed, the largest first; a type without guarantee counts as used whole."""
+        """Return the shares of the guarantee, largest first. A resource without one counts with its raw amount."""
         total = self.config.guaranteed
         shares = [Fraction(amount, total[name]) if total.amount(name) > 0 else Fraction(amount)
                   for name, amount in allocated.items() if amount]  # fmt: skip
@@ -329,7 +320,7 @@ def _by_pending(queues: Iterable[QueueState]) -> list[QueueState]:
 
 
 def build(configs: Iterable[QueueConfig]) -> dict[str, QueueState]:
-    """The hierarchy, by full name; a parent comes before its children. KeyError where a parent is missing."""
+    """Return the queues by full name. A parent must precede its children in ``configs``."""
     queues: dict[str, QueueState] = {}
     for config in configs:
         above, _, _ = config.name.rpartition(".")

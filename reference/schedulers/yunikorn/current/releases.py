@@ -1,13 +1,13 @@
-"""Allocations and asks that go: confirmed or stopped by the shim, with their node, or with their application.
+"""Removes allocations and asks: on the shim's release, with their node, or with their application.
 
 Source: apache/yunikorn-core at be3bb487, pkg/scheduler/partition.go (removeAllocation, removeNodeAllocations,
-removeApplication) and pkg/scheduler/objects/application.go (removeAllocationInternal, removeAsksInternal,
-ReplaceAllocation). What upstream does not survive, or leaves the books wrong with, is otherwise here:
+removeApplication) and objects/application.go (removeAllocationInternal, removeAsksInternal, ReplaceAllocation). It
+differs where upstream crashes or corrupts its accounting:
 
-- A confirmed replacement whose real pod is parked no more is a removal (upstream reads the pod that is not there).
-- A placeholder that goes for another reason than its replacement gives the real pod back to those that wait.
-- An application does not complete while a real pod is parked: upstream allocates the pod to what has left its queue.
-- What is removed is counted once: upstream's number of placeholders keeps one that a removed node replaces at once.
+- A confirmed replacement whose real pod is no longer parked is a removal. Upstream dereferences the missing pod.
+- A placeholder that is removed without being replaced makes its real pod pending again.
+- An application does not complete while a real pod is parked. Upstream allocates the pod after it has left its queue.
+- A placeholder that is replaced when its node is removed is deducted. Upstream's placeholder count keeps it.
 """
 
 from __future__ import annotations
@@ -25,16 +25,16 @@ _NOT_ECHOED = (TerminationType.TIMEOUT, TerminationType.PREEMPTED_BY_SCHEDULER)
 
 @dataclass(frozen=True, slots=True)
 class Removed:
-    """What the shim is told has gone, and the real pods that have taken the place of placeholders."""
+    """The released requests, and the real pods that have replaced placeholders."""
 
     released: tuple[Request, ...] = ()
     confirmed: tuple[Request, ...] = ()
 
 
 def release(books: Books, message: AllocationRelease) -> Removed:
-    """The shim says that a pod is gone. An unknown application, or key, changes nothing but what is said of asks.
+    """Handle a release from the shim. An unknown application is ignored.
 
-    The ask of a pod goes with it, except after a timeout. The shim is not told again of what the core had asked for.
+    The pod's ask is removed too, except after a timeout. Releases that the core asked for are not echoed.
     """
     app = books.applications.get(message.application)
     if app is None:
@@ -61,7 +61,7 @@ def release(books: Books, message: AllocationRelease) -> Removed:
 
 
 def _told(books: Books, removed: Removed) -> Removed:
-    """The shim hears of all that is released, and of each real pod that is allocated now."""
+    """Notify the shim of the releases and of the confirmed real pods."""
     books.ask_for(removed.released, TerminationType.STOPPED_BY_RM, "removed")
     for real in removed.confirmed:
         books.tell(AllocationResponse(new=(real.message(),)))
@@ -69,7 +69,7 @@ def _told(books: Books, removed: Removed) -> Removed:
 
 
 def _remove(books: Books, app: Application, key: str, why: TerminationType) -> Request | None:
-    """An allocation goes from its application's sums, counters and user; node and queues are the caller's."""
+    """Remove an allocation from its application and user. The caller updates the node and queues."""
     request = app.allocations.get(key)
     if request is None:
         return None
@@ -99,7 +99,7 @@ def _remove(books: Books, app: Application, key: str, why: TerminationType) -> R
 
 
 def _after_last_placeholder(books: Books, app: Application) -> ApplicationEvent | None:
-    """What the removal of the last placeholder raises, if anything."""
+    """Return the event that removing the last placeholder raises, if any."""
     if app.state is ApplicationState.FAILING:
         return ApplicationEvent.FAIL
     if app.state is ApplicationState.RESUMING:
@@ -114,12 +114,12 @@ def _after_last_placeholder(books: Books, app: Application) -> ApplicationEvent 
 
 
 def _is_done(books: Books, app: Application) -> bool:
-    """Nothing pending, no real pod allocated; with the repairs, nor parked."""
+    """Return whether the application is idle and, with ``repaired``, has no parked pod."""
     return app.is_idle() and not (books.options.repaired and app.parked())
 
 
 def _put_in_place(books: Books, app: Application, placeholder: Request, real: Request) -> None:
-    """``real`` takes the place of ``placeholder``, which its application has no more; what is left over goes back."""
+    """Put ``real`` in the place of the removed ``placeholder``, and free the difference."""
     placeholder.link = real.link = None
     add_allocation(books, app, real, replaces=True)
     spare = placeholder.resources - real.resources
@@ -130,12 +130,12 @@ def _put_in_place(books: Books, app: Application, placeholder: Request, real: Re
         books.swap(placeholder, real)
     else:
         books.take_off(placeholder)
-    if placeholder.preempted:  # never both, but what is counted has to be taken off
+    if placeholder.preempted:  # defensive: a replaced placeholder is never preempted
         app.queue.change_preempting(placeholder.resources * -1)
 
 
 def remove_asks(books: Books, app: Application, key: str = "") -> None:
-    """One ask, or all, of ``app`` go: pending, or of what is allocated. With nothing left the application completes."""
+    """Remove one ask, or all for an empty key. An application with nothing left completes."""
     if not app.requests:
         return
     if key:
@@ -151,7 +151,7 @@ def remove_asks(books: Books, app: Application, key: str = "") -> None:
 
 
 def _remove_all(books: Books, app: Application) -> list[Request]:
-    """RemoveAllAllocations. Upstream takes nothing off the user where something is pending; here it is."""
+    """RemoveAllAllocations. Unlike upstream, it deducts the user's usage even if asks are pending."""
     gone = list(app.allocations.values())
     for request in gone:
         if request.placeholder:
@@ -164,7 +164,7 @@ def _remove_all(books: Books, app: Application) -> list[Request]:
 
 
 def remove_application(books: Books, name: str) -> tuple[Request, ...]:
-    """The shim has deleted the application: asks, then allocations go, and it is out of its queue. None: no effect."""
+    """Delete an application, if it exists, and return its allocations."""
     app = books.applications.get(name)
     if app is None:
         return ()
@@ -175,10 +175,10 @@ def remove_application(books: Books, name: str) -> tuple[Request, ...]:
 
 
 def remove_node(books: Books, node: str) -> Removed:
-    """A node is gone, with all that is on it. Removing it a second time changes nothing.
+    """Remove a node, if it exists, and release its allocations.
 
-    A placeholder whose real pod is parked elsewhere is replaced at once. A real pod that is parked on the node waits
-    again; its placeholder stays released.
+    A placeholder whose real pod is parked elsewhere is replaced at once. A real pod that is parked on the node becomes
+    pending again, and its placeholder stays released.
     """
     if node not in books.nodes.index:
         return Removed()

@@ -24,7 +24,7 @@ RESERVATION_TIMEOUT_MS: Final = 2 * 60 * 60 * 1000
 
 
 def candidate(books: Books, app: Application, request: Request) -> str | None:
-    """The node to keep for an ask that no node can take now, or None."""
+    """Return the node to reserve for an ask that fits nowhere now, or None."""
     if request.key in app.reservations or books.now - request.created <= RESERVATION_DELAY_MS:
         return None
     best = books.nodes.best_to_reserve(request.resources)
@@ -59,7 +59,7 @@ def cancel_if_stale(books: Books, node: str, preemptor: Request) -> None:
 
 
 def required_node(books: Books, app: Application, request: Request) -> Result | None:
-    """An ask that can run on one node: there now, or the node is kept for it, and for no ask that can go elsewhere."""
+    """Allocate an ask on its required node, or reserve that node. Reservations of other asks there are cancelled."""
     node = request.required_node
     if node not in books.nodes.index:
         return None
@@ -76,7 +76,7 @@ def required_node(books: Books, app: Application, request: Request) -> Result | 
 
 
 def can_take(books: Books, request: Request, node: str) -> bool:
-    """Whether ``node`` can take ``request`` now."""
+    """Return whether ``node`` can take ``request`` now."""
     return (
         not is_kept(books, request, node)
         and books.nodes.fits(node, request.resources, request.constraints)
@@ -85,7 +85,7 @@ def can_take(books: Books, request: Request, node: str) -> bool:
 
 
 def reserved_allocation(books: Books, leaf: QueueState) -> Result | None:
-    """An ask of this leaf for which a node is kept: on that node, or on another one."""
+    """Allocate an ask of this leaf that has a reservation, on the reserved node or another one."""
     if leaf.reserved_epoch != books.epoch:
         leaf.untried_reserved = {leaf.applications[name] for name in leaf.reserved}
         leaf.reserved_epoch = books.epoch
@@ -132,9 +132,9 @@ def _take(books: Books, app: Application, request: Request, node: str) -> Result
 
 
 def preempt_for_required_node(books: Books, request: Request, node: str) -> list[Request]:
-    """Marks victims on ``node`` and asks the shim to release them; none where all of them would not make room.
+    """Evict and return victims on ``node``, or none if they would not make room.
 
-    Victims: pods other than originators first, the lowest priority, the youngest, the smallest.
+    Originators go last, and pods that opt out before them. Then the lowest priority goes first, then the youngest.
     """
     possible = [
         other

@@ -1,4 +1,4 @@
-"""What one scheduling cycle comes to."""
+"""The result of one scheduling cycle."""
 
 from __future__ import annotations
 
@@ -15,12 +15,12 @@ class ResultType(enum.Enum):
     ALLOCATED_RESERVED = "AllocatedReserved"
     REPLACED = "Replaced"
     RESERVED = "Reserved"
-    """The node is kept for it; nothing is allocated, and the shim hears nothing."""
+    """The node is reserved. Nothing is allocated, and the shim is not notified."""
 
 
 @dataclass(frozen=True, slots=True)
 class Result:
-    """``request`` goes to ``node``; behind its placeholder (``request.link``) where it is REPLACED."""
+    """``request`` gets ``node``. For REPLACED it is parked behind its placeholder, ``request.link``."""
 
     type: ResultType
     request: Request

@@ -1,4 +1,4 @@
-"""Which node a request may go to: labels, taints, cordons, predicates, room, and nodes that are kept for others."""
+"""The checks that a request must pass: headroom, maxapplications, predicates and node reservations."""
 
 from __future__ import annotations
 
@@ -10,30 +10,32 @@ from reference.schedulers.yunikorn.current.partition_state import Books
 
 
 def fits(request: Request, *rooms: Resources | None) -> bool:
-    """Whether each head room has what ``request`` asks for; None is no limit."""
+    """Return whether ``request`` fits in each headroom. None is unlimited."""
     return all(room is None or request.resources.fits_in_limit(room) for room in rooms)
 
 
 def user_room(books: Books, app: Application) -> Resources | None:
-    """What limits leave to the user of ``app``, and to its group; None: no limit."""
+    """Return the headroom of the application's user and group, or None if unlimited."""
     return books.users.head_room(books.path_names(app), app.id, app.user, app.groups)
 
 
 def may_start(books: Books, app: Application) -> bool:
-    """Whether maxapplications of queues, user and group let ``app`` allocate; asked of Accepted applications only."""
+    """Return whether the maxapplications of queues, user and group let an Accepted application allocate."""
     return app.queue.can_run(app.id) and books.users.can_run(books.path_names(app), app.id, app.user, app.groups)
 
 
 def passes(books: Books, request: Request, node: str, replaces: bool = False) -> bool:
-    """The predicates, room aside. For a pod that ``replaces`` a placeholder there, rules between pods are not asked
-    again: a cluster says only what its task groups demand, and that was asked for the placeholder."""
+    """Run the predicates, without resources. A pod that ``replaces`` a placeholder skips the rules between pods.
+
+    Those rules come from its task group, and were checked for the placeholder.
+    """
     suits = replaces or books.nodes.suits(node, request.constraints, request.neighbours)
     allowed = suits and books.nodes.admits(node, request.constraints)
     return allowed and (books.predicates is None or books.predicates(request, node))
 
 
 def is_kept(books: Books, request: Request, node: str) -> bool:
-    """Whether ``node`` is kept for other asks than this one."""
+    """Return whether ``node`` is reserved for other asks."""
     kept = books.node_reservations.get(node)
     return kept is not None and request.id not in kept
 
@@ -46,5 +48,5 @@ def choices(books: Books, request: Request) -> Iterator[str]:
 
 
 def first_node(books: Books, request: Request) -> str | None:
-    """The node that ``request`` goes to now, or None."""
+    """Return the first of ``choices``, or None."""
     return next(choices(books, request), None)

@@ -1,7 +1,7 @@
 """The state machine of an application in the core.
 
-Source: apache/yunikorn-core at be3bb487, pkg/scheduler/objects/application_state.go. An event that the table does not
-list for a state is refused and the state kept; upstream logs that and goes on.
+Source: apache/yunikorn-core at be3bb487, pkg/scheduler/objects/application_state.go. An event that is not in the table
+is refused, which upstream only logs.
 """
 
 from __future__ import annotations
@@ -13,7 +13,7 @@ from typing import Final
 
 
 class ApplicationState(enum.Enum):
-    """Where an application is in its life."""
+    """The state of an application."""
 
     NEW = "New"
     ACCEPTED = "Accepted"
@@ -28,7 +28,7 @@ class ApplicationState(enum.Enum):
 
 
 class ApplicationEvent(enum.Enum):
-    """What moves it."""
+    """The events of an application."""
 
     REJECT = "rejectApplication"
     RUN = "runApplication"
@@ -62,7 +62,7 @@ TRANSITIONS: Final[Mapping[tuple[ApplicationState, ApplicationEvent], Applicatio
         (_S.REJECTED, _E.EXPIRE): _S.EXPIRED,
     }
 )
-"""Where an event leads from a state. An application that runs and runs again has not moved."""
+"""The next state by state and event. RUN in Running is accepted, but is no state change."""
 
 TERMINATED: Final = frozenset({_S.COMPLETED, _S.FAILED, _S.REJECTED, _S.EXPIRED})
 """States of applications that have left their queue."""

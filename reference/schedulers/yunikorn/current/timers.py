@@ -1,4 +1,4 @@
-"""What timers do when they fire, on a virtual clock.
+"""The placeholder and state timers, on a virtual clock.
 
 Source: apache/yunikorn-core at be3bb487, pkg/scheduler/objects/application.go (timeoutPlaceholderProcessing,
 timeoutStateTimer) and pkg/common/utils.go (the timeout after a restart).
@@ -16,18 +16,18 @@ from reference.schedulers.yunikorn.current.states import ApplicationEvent, Appli
 
 
 def timeout_of(message: AddApplication, now: int) -> int:
-    """How long placeholders may wait: what was asked for, or 15 minutes, less what has passed since the creation."""
+    """Return the placeholder timeout (default: 15 minutes), less the time since the application was created."""
     timeout = message.timeout_ms or DEFAULT_TIMEOUT_MS
     return timeout if message.created is None else max(timeout - (now - message.created), 1)
 
 
 def next_due(books: Books) -> int | None:
-    """When the next timer fires, or None."""
+    """Return when the next timer fires, or None."""
     return min((due for due, _, _ in _timers(books)), default=None)
 
 
 def first(books: Books) -> tuple[int, Application] | None:
-    """When the next timer fires and whose it is; of several at one time, that of the application that came first."""
+    """Return the next timer's time and application. Ties go to the earlier arrival."""
     found = min(_timers(books), key=lambda timer: timer[:2], default=None)
     return None if found is None else (found[0], found[2])
 
@@ -41,7 +41,7 @@ def _timers(books: Books) -> Iterator[tuple[int, int, Application]]:
 
 
 def fire_due(books: Books) -> None:
-    """Fires whatever is due by now, in the order of time, then of arrival."""
+    """Fire all due timers, by time and then by arrival."""
     while (due := first(books)) is not None and due[0] <= books.now:
         when, app = due
         if app.placeholder_timer == when:
@@ -52,12 +52,11 @@ def fire_due(books: Books) -> None:
 
 
 def placeholder_timeout(books: Books, app: Application) -> None:
-    """Placeholders have waited long enough.
+    """Handle a placeholder timeout.
 
-    An application that runs or completes loses those that nobody wants back yet. Any other is thought to have nothing
-    but placeholders: it resumes (Soft) or fails (Hard), all that it has allocated is asked for in one message, all that
-    is pending in another, and its asks are dropped. That this takes real pods for placeholders is a finding, and
-    repaired.
+    A Running or Completing application only loses its unreleased placeholders. Any other resumes (Soft) or fails
+    (Hard): its allocations are released in one message and its pending asks in another. This treats real pods as
+    placeholders, a finding that ``repaired`` fixes.
     """
     app.placeholder_timer = None
     runs = app.state in (ApplicationState.RUNNING, ApplicationState.COMPLETING)
@@ -75,7 +74,7 @@ def placeholder_timeout(books: Books, app: Application) -> None:
     allocated = [r for r in taken if not (repaired and r.released) and r.mark_released()]
     pending = [r for r in dropped if r.mark_released()]
     for request in pending:
-        # upstream counts whatever is pending, and does not survive a real ask of a group without placeholders
+        # Upstream counts every pending ask, and panics on a real ask of a group without placeholders.
         if request.task_group in app.placeholder_data and (request.placeholder or not repaired):
             app.data_of(request.task_group).timed_out += 1
     _drop_asks(books, app, [r for r in app.requests.values() if r.placeholder or not keeps_reals])
@@ -85,7 +84,7 @@ def placeholder_timeout(books: Books, app: Application) -> None:
 
 
 def _drop_asks(books: Books, app: Application, requests: list[Request]) -> None:
-    """removeAsksInternal for all of them. It may complete an application that has nothing left and was not moved."""
+    """removeAsksInternal. It may complete an application that has nothing left."""
     for request in requests:
         books.forget_ask(app, request.key)
     stays = app.state in (ApplicationState.FAILING, ApplicationState.COMPLETING)
@@ -94,14 +93,13 @@ def _drop_asks(books: Books, app: Application, requests: list[Request]) -> None:
 
 
 def _release_free(books: Books, app: Application, why: str) -> None:
-    """Asks for the placeholders that are neither released nor preempted."""
+    """Release the placeholders that are neither released nor preempted yet."""
     free = [ph for ph in app.placeholders() if not ph.released and ph.mark_released()]
     books.ask_for(free, TerminationType.TIMEOUT, why)
 
 
 def state_timeout(books: Books, app: Application) -> None:
-    """The state is left by itself. Before Completed, placeholders that are left are asked for; the last one completes
-    the application."""
+    """Fire the state timer. A Completing application first releases its placeholders, and completes with the last."""
     timer = app.state_timer
     if timer is None:
         return

@@ -1,11 +1,11 @@
-"""Limits of users and groups along the path of a queue (upstream: user group manager).
+"""User and group limits along a queue path (upstream: the user group manager).
 
-Source: apache/yunikorn-core at be3bb487, pkg/scheduler/ugm. A user has the limits that name it, at each queue on the
-path, or else those of the wildcard. An application is held against one group as well: the first configured one that
-its user is in, looked for from the leaf to the root, or the wildcard there.
+Source: apache/yunikorn-core at be3bb487, pkg/scheduler/ugm. In each queue a user has the limit that names them, or else
+the wildcard's. An application also counts for one group: the first configured one that its user is in, searched from
+the leaf to the root, or else the wildcard.
 
-One difference: upstream forgets the group of an application with its last real pod, so what placeholders still hold is
-never taken off the group. Here the group is kept as long as the application holds anything.
+Upstream forgets an application's group with its last real pod, so its placeholders are never deducted. Here the group
+is kept while the application holds anything.
 """
 
 from __future__ import annotations
@@ -19,7 +19,7 @@ from reference.cluster.queue import WILDCARD
 
 @dataclass(slots=True)
 class Tracker:
-    """What one user or group uses, per queue on the paths of its applications, and which of those run."""
+    """The usage and running applications of one user or group, by queue."""
 
     usage: dict[str, Resources] = field(default_factory=dict)
     running: dict[str, set[str]] = field(default_factory=dict)
@@ -37,7 +37,7 @@ class Tracker:
 
 
 class UserGroupManager:
-    """Usage and limits of everybody. A path is the names of queues from the leaf to the root."""
+    """The usage and limits of all users and groups. A path lists queue names from the leaf to the root."""
 
     def __init__(self) -> None:
         self.users: dict[str, Tracker] = {}
@@ -46,7 +46,7 @@ class UserGroupManager:
         self._group_of: dict[str, str] = {}
 
     def configure(self, limits: Mapping[str, tuple[Limit, ...]]) -> None:
-        """Takes these limits, by queue, from now on."""
+        """Replace the limits of all queues."""
         self._limits = {queue: given for queue, given in limits.items() if given}
 
     @property
@@ -55,13 +55,13 @@ class UserGroupManager:
         return bool(self._limits)
 
     def group_of(self, path: Sequence[str], application: str, groups: Sequence[str]) -> str:
-        """The group that ``application`` is held against, settled when it is first asked for; "" for none."""
+        """Return the group that ``application`` counts for, or "". It is fixed at the first call."""
         if application not in self._group_of:
             self._group_of[application] = self._resolve(path, groups)
         return self._group_of[application]
 
     def head_room(self, path: Sequence[str], application: str, user: str, groups: Sequence[str]) -> Resources | None:
-        """What user and group may still be given on this path; None: no limit."""
+        """Return the headroom of the user and group on this path, or None if unlimited."""
         if not self._limits:
             return None
         rooms = [_head_room(self._user(user), path, self._limits_of_user(user, path))]
@@ -72,7 +72,7 @@ class UserGroupManager:
         return None if not given else given[0] if len(given) == 1 else given[0].min_limit(given[1])
 
     def can_run(self, path: Sequence[str], application: str, user: str, groups: Sequence[str]) -> bool:
-        """Whether one more application of this user, and of its group, may run on this path."""
+        """Return whether the user and group may run this application on the path."""
         if not self._limits:
             return True
         group = self.group_of(path, application, groups)
@@ -83,7 +83,7 @@ class UserGroupManager:
     def limits_on(
         self, path: Sequence[str], application: str, user: str, groups: Sequence[str]
     ) -> Iterator[tuple[str, str, Limit, Tracker]]:
-        """Each limit that binds the application: whose it is (``user ann``), its queue, itself, and what is used."""
+        """Yield each limit that applies, with its owner (``user ann``), queue and usage."""
         for queue, limit in self._limits_of_user(user, path).items():
             yield f"user {user}", queue, limit, self._user(user)
         group = self._group_of.get(application, self._resolve(path, groups))
@@ -93,7 +93,7 @@ class UserGroupManager:
     def add_lasting(
         self, path: Sequence[str], application: str, user: str, groups: Sequence[str], resources: Resources
     ) -> None:
-        """A pod that is no allocation of the core holds ``resources`` for good; ``application`` is "" if unknown."""
+        """Count a pod that is not an allocation of the core and never ends. ``application`` may be ""."""
         group = self._resolve(path, groups)
         for tracker in (self._user(user), self._group(group)) if group else (self._user(user),):
             tracker.increase(path, application, resources)
@@ -103,21 +103,21 @@ class UserGroupManager:
     def increase(
         self, path: Sequence[str], application: str, user: str, groups: Sequence[str], resources: Resources
     ) -> None:
-        """``resources`` were allocated to an application of ``user``."""
+        """Charge an allocation to the user and group."""
         self._user(user).increase(path, application, resources)
         group = self.group_of(path, application, groups)
         if group:
             self._group(group).increase(path, application, resources)
 
     def decrease(self, path: Sequence[str], application: str, user: str, resources: Resources, ended: bool) -> None:
-        """``resources`` were given back; ``ended``: the application is not one that runs any more."""
+        """Deduct an allocation. ``ended`` also stops counting the application as running."""
         self._user(user).decrease(path, application, resources, ended)
         group = self._group_of.get(application, "")
         if group:
             self._group(group).decrease(path, application, resources, ended)
 
     def forget(self, path: Sequence[str], application: str, user: str) -> None:
-        """The application has left its queue and holds nothing."""
+        """Remove an application that holds nothing."""
         self.decrease(path, application, user, NOTHING, True)
         self._group_of.pop(application, None)
 
@@ -142,7 +142,7 @@ class UserGroupManager:
     def _limits_of_user(self, user: str, path: Sequence[str]) -> dict[str, Limit]:
         found: dict[str, Limit] = {}
         for queue in path:
-            for name in (WILDCARD, user):  # the last one counts: a limit that names the user
+            for name in (WILDCARD, user):  # a limit that names the user overrides the wildcard
                 for limit in self._limits.get(queue, ()):
                     if name in limit.users:
                         found[queue] = limit

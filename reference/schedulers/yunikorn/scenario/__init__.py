@@ -1,14 +1,15 @@
-"""Scenarios of YuniKorn's core and shim as data: events as steps, and what is expected after them.
+"""Runs a scenario of YuniKorn's core and shim. Each step is ``{"op": ..., ...}``.
 
-A step is ``{"op": ..., ...}``. What upstream's tests set up and call: ``queue``, ``set`` (a queue anew), ``node``,
-``drain_node``, ``predicate_fail`` (a node takes no real pod), ``app``, ``ask``, ``existing`` (a pod that runs already),
-``ralloc``, ``phalloc``, ``alloc`` (the three parts of a cycle), ``cycle`` (all of it), ``confirm`` (the shim releases),
-``remove_ask``, ``preempt``, ``remove_node``, ``remove_app``, ``ph_timer`` and ``completing_timer`` (they fire now),
-``clock`` (to a time in milliseconds). ``expect`` compares the state; other steps may say what comes of them
-(``want``, ``accepted``, ``released``, ``confirmed``, ``sizes``). What speaks of an application, a node or a key that
-the core does not know is ignored there: the step says so by ``"ignored": true``, or what it releases (nothing).
-Sequence numbers of upstream's creation times are ``created``, in milliseconds. Steps of the shim are in
-``scenario_shim.py``.
+- Setup: ``queue``, ``set`` (change a queue), ``node``, ``drain_node``, ``predicate_fail`` (a node takes no real pod).
+- From the shim: ``app``, ``ask``, ``existing`` (a bound pod), ``confirm`` (a release), ``remove_ask``, ``preempt``,
+  ``remove_node``, ``remove_app``.
+- Scheduling: ``cycle``, or its three parts ``ralloc``, ``phalloc`` and ``alloc``.
+- Time: ``clock`` (milliseconds), and ``ph_timer`` and ``completing_timer``, which fire at once.
+
+``expect`` compares the state (``expect.py``). Other steps may state their result with ``want``, ``accepted``,
+``released``, ``confirmed`` or ``sizes``. A step about an unknown application, node or key must have ``"ignored":
+true``, or state that it releases nothing. ``created`` stands for upstream's creation times. ``shim.py`` has the shim's
+steps.
 """
 
 from __future__ import annotations
@@ -43,10 +44,7 @@ _MOST: Final = 2**62
 
 
 def run(scenario: Mapping[str, object]) -> tuple[str, ...]:
-    """Differences between what the scenario expects and what the reference does, one line each.
-
-    Raises InputError, with the path of the field below the scenario, for one that cannot be read.
-    """
+    """Run a scenario and return one line for each difference. Raises InputError if it is malformed."""
     root = value_field(scenario)
     only_keys(root, "id", "upstream", "note", "edition", "repaired", "steps")
     edition = root.optional("edition", Field.string, CURRENT)
@@ -66,7 +64,7 @@ def run(scenario: Mapping[str, object]) -> tuple[str, ...]:
 
 
 class _Player:
-    """A partition that steps are played on. It is made with the first step that needs it."""
+    """Runs steps on a partition, which is created by the first step that needs it."""
 
     def __init__(self, repaired: bool) -> None:
         self.repaired = repaired
@@ -176,7 +174,7 @@ class _Player:
         self.partition.epoch += 1
         return []
 
-    # --- what the shim says ---
+    # --- messages from the shim ---
 
     def app(self, step: Field) -> Found:
         only_keys(
@@ -246,7 +244,7 @@ class _Player:
         return found
 
     def has(self, app: str, key: str, *, with_asks: bool) -> bool:
-        """Whether the core knows the application, and of it the allocation of that key, if one is named."""
+        """Return whether the core knows the application, and ``key`` if that is not empty."""
         there = self.partition.applications.get(app)
         if there is None:
             return False
@@ -254,8 +252,7 @@ class _Player:
 
     @staticmethod
     def ignored(step: Field, found: bool) -> Found:
-        """Whether the core ignores a step, against what the step says of it: that it does not, where it says nothing of
-        what comes of it either."""
+        """Compare whether the core ignores a step. The default is no, unless the step states its releases."""
         if "ignored" not in step.mapping() and {"released", "confirmed"} & step.mapping().keys():
             return []
         return [("ignored, as unknown", step.optional("ignored", Field.boolean, False), found)]
@@ -287,7 +284,7 @@ class _Player:
     # --- cycles and time ---
 
     def result(self, step: Field, found: Result | None) -> Found:
-        """What a cycle gave, against ``want`` (a key, or null for nothing) and ``node``."""
+        """Compare a cycle's result with ``want`` (a key, or null for none) and ``node``."""
         only_keys(step, "op", "want", "node", "sizes")
         self.partition.settle()
         compared: Found = []
@@ -318,7 +315,7 @@ class _Player:
         return self.sizes(step)
 
     def sizes(self, step: Field) -> Found:
-        """How many releases each message asks for that the core has sent in this step."""
+        """Compare the number of releases in each message of this step."""
         told = [len(m.released) for m in self.partition.drain_outbox() if isinstance(m, AllocationResponse)]
         if step.get("sizes") is None:
             return []

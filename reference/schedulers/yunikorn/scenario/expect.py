@@ -1,11 +1,12 @@
-"""What a step ``expect`` of a YuniKorn scenario may say, and what the partition has.
+"""The ``expect`` step of a YuniKorn scenario. Amounts of 0 may be left out.
 
-``pd``: per application and task group, placeholders [count, timed out, replaced]. ``total`` and ``ph``: allocations,
-and placeholders among them. ``usage``: of the one user; ``users`` and ``groups``: by name. ``app_ph``, ``app_alloc``,
-``pending``: per application. ``allocs``: keys. ``state`` and ``log`` (without New). ``node``, ``queue``, ``headroom``,
-``maxset``: per node or queue. ``released_marks``: the shim is asked for these. ``reserved``: per node the keys that it
-is kept for. ``running``: per queue the applications that count as running, with those still Accepted. Amounts of 0 may
-be left out.
+- ``total``, ``ph``: the number of allocations, and of placeholders among them.
+- ``pd``: placeholders as [count, timed out, replaced], by application and task group.
+- ``usage`` (of the default user), ``users``, ``groups``: the tracked resources.
+- By application: ``app_ph``, ``app_alloc``, ``pending``, ``allocs`` (keys), ``state``, ``log`` (without New).
+- By node: ``node`` (its usage), ``reserved`` (the keys of the asks that reserve it).
+- By queue: ``queue`` (its usage), ``headroom``, ``maxset``, ``running`` (including counted Accepted applications).
+- ``released_marks``: the allocations that the shim was asked to release.
 """
 
 from __future__ import annotations
@@ -20,27 +21,27 @@ from reference.schedulers.yunikorn.current.queue import QueueState
 from reference.schedulers.yunikorn.current.users import Tracker
 
 Found = list[tuple[str, object, object]]
-"""What is compared: its name, what was expected, what was found."""
+"""Comparisons as (label, expected, actual)."""
 
 _MOST = 2**62
 
 
 Reader = Callable[[str, Field], Found]
-"""What is compared for an expectation of that name."""
+"""Returns the comparisons for one key of an ``expect`` step."""
 
 
 def resources(field: Field) -> Resources:
-    """``{"vcore": 1000}``: whole amounts in their base units."""
+    """Read integer amounts in base units, such as ``{"vcore": 1000}``."""
     return Resources({name: amount.integer(-_MOST, _MOST) for name, amount in field.members("amounts by name")})
 
 
 def plain(value: object) -> str:
-    """A value in one line."""
+    """Format a value on one line."""
     return json.dumps(value, sort_keys=True, default=str)
 
 
 def expectations(partition: Partition, step: Field, user: str, more: Mapping[str, Reader]) -> Found:
-    """Each thing that the step expects, with what there is; ``more``: readers of other things."""
+    """Return the comparisons of an ``expect`` step. ``more`` adds readers for other keys."""
     readers = {**_readers(partition, user), **more}
     only_keys(step, "op", *readers)
     if len(step.mapping()) == 1:
@@ -114,7 +115,7 @@ def each_of(
     expected: Callable[[Field], object],
     nulls: bool = False,
 ) -> Found:
-    """One comparison for each member; ``read`` is given the member's key, with its place."""
+    """Return one comparison for each member. ``read`` gets the member's key as a field."""
     found: Found = []
     for key, value in field.mapping("a mapping by name").items():
         member = field.child(key, value)
@@ -139,7 +140,7 @@ def _placeholder_data(partition: Partition) -> Reader:
 
 
 def _app(partition: Partition, key: Field) -> Application:
-    """The application of that ID: the one that is there, else the last one that has ended."""
+    """Return the live application with this ID, or else the last one that has ended."""
     there = partition.applications.get(key.string())
     if there is not None:
         return there

@@ -1,11 +1,13 @@
-"""Steps of a YuniKorn scenario that are about the shim, beside the same partition.
+"""The steps of a YuniKorn scenario that drive the shim.
 
-``submit`` (an application with its task groups), ``pod`` (a real pod, or with ``placeholder`` one that is there
-already), ``run`` (shim and core by turns until nothing is to be done), ``shim_schedule`` and ``hear`` (one round of the
-shim alone), ``pod_gone``, ``kill``, ``restart``, ``clean_orphans``; ``unbindable``, ``undeletable`` and ``deletable``
-(pods by key), ``creations`` (how many pods can still be created). Expected of the shim: ``shim`` and ``shim_log``
-(states of applications), ``tasks`` (states by key), ``placeholder_pods`` (how many an application has), ``bound`` (how
-many real pods of it are bound), ``orphans``.
+- Input: ``submit`` (an application with task groups), ``pod`` (a real pod or an existing placeholder), ``pod_gone``,
+  ``kill``, ``restart``.
+- Running: ``run`` (shim and core until both are idle), ``expire`` (advance the clock, then run), ``shim_schedule`` and
+  ``hear`` (the shim alone), ``clean_orphans``.
+- Faults: ``unbindable``, ``undeletable`` and ``deletable`` (pods by key), ``creations`` (how many more succeed).
+
+``expect`` also takes ``shim`` and ``shim_log`` (application states), ``tasks`` (states by key), ``placeholder_pods``
+and ``bound`` (counts by application), and ``orphans``.
 """
 
 from __future__ import annotations
@@ -23,7 +25,7 @@ _MOST = 2**53
 
 
 class ShimSteps:
-    """The shim, made with the first step that needs it."""
+    """Runs the shim's steps. The shim is created by the first step that needs it."""
 
     def __init__(self, partition: Callable[[], Partition], restarted: Callable[[Partition], None]) -> None:
         self._partition = partition
@@ -121,7 +123,7 @@ class ShimSteps:
 
     @property
     def readers(self) -> Mapping[str, Reader]:
-        """Readers of what is expected of the shim."""
+        """The readers of the shim's expectations."""
 
         def of_app(read: Callable[[ShimApplication], object], expected: Callable[[Field], object]) -> Reader:
             return lambda name, field: each_of(name, field, lambda key: read(self._app(key)), expected)

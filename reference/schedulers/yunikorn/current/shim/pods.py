@@ -1,4 +1,4 @@
-"""Pods, as the API server has them, with the faults that a scenario may ask for; and the placeholder manager.
+"""The API server's pods with fault injection, and the placeholder manager.
 
 Source of the manager: apache/yunikorn-k8shim at 23b6b47f, pkg/cache/placeholder_manager.go.
 """
@@ -13,8 +13,11 @@ from reference.schedulers.yunikorn.current.shim.task import ShimApplication, Tas
 
 @dataclass(slots=True)
 class Pods:
-    """The pods that there are, by key. What is in ``undeletable`` or ``unbindable`` cannot be deleted or bound;
-    ``creations_left``: how many can still be created, None for any number."""
+    """The existing pods by key.
+
+    Deleting the keys in ``undeletable`` and binding those in ``unbindable`` fails. Creation fails after
+    ``creations_left`` more pods, or never for None.
+    """
 
     there: dict[str, Task] = field(default_factory=dict)
     undeletable: set[str] = field(default_factory=set)
@@ -22,7 +25,7 @@ class Pods:
     creations_left: int | None = None
 
     def create(self, task: Task) -> bool:
-        """A pod is created; False where the API server refuses."""
+        """Create a pod, and return whether that succeeded."""
         if self.creations_left is not None:
             if self.creations_left == 0:
                 return False
@@ -31,7 +34,7 @@ class Pods:
         return True
 
     def delete(self, key: str) -> bool:
-        """A pod is deleted; False where it cannot be. One that is not there is deleted already."""
+        """Delete a pod, and return whether that succeeded. A missing pod counts as deleted."""
         if key in self.undeletable:
             return False
         self.there.pop(key, None)
@@ -39,7 +42,7 @@ class Pods:
 
 
 class PlaceholderManager:
-    """Creates the placeholder pods of a gang and deletes them. What cannot be deleted is an orphan, and tried again."""
+    """Creates and deletes a gang's placeholder pods. One that cannot be deleted is an orphan, and is retried."""
 
     def __init__(self, pods: Pods, gone: Callable[[str], None]) -> None:
         self.pods = pods
@@ -47,7 +50,7 @@ class PlaceholderManager:
         self._gone = gone
 
     def create(self, app: ShimApplication, now: int, added: Callable[[Task], object]) -> bool:
-        """The placeholders that are missing, one by one; False at the first that cannot be created."""
+        """Create the missing placeholders. Return False at the first failure."""
         for group in app.missing_placeholders():
             number = len(app.placeholders())
             name = f"tg-{app.id}-{group.name}-{number}"
@@ -58,13 +61,13 @@ class PlaceholderManager:
         return True
 
     def clean_up(self, app: ShimApplication) -> None:
-        """Deletes all placeholder pods of an application."""
+        """Delete all placeholder pods of an application."""
         for task in app.placeholders():
             if task.key in self.pods.there:
                 self._delete(task.key)
 
     def clean_orphans(self) -> None:
-        """Tries again what could not be deleted: upstream does so every five seconds."""
+        """Retry the failed deletions, as upstream does every five seconds."""
         for key in list(self.orphans):
             self._delete(key)
 

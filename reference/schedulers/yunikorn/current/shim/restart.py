@@ -1,7 +1,7 @@
-"""A restart of the scheduler: core and shim are one process, and what is left of both are the pods.
+"""Restarts the scheduler. Core and shim are one process, so only the pods survive.
 
-Source: apache/yunikorn-k8shim at 23b6b47f, pkg/cache/context.go (InitializeState): nodes first, drained; then pods by
-their age, those that run as allocations; then nodes are schedulable.
+Source: apache/yunikorn-k8shim at 23b6b47f, pkg/cache/context.go (InitializeState). Nodes are added as drained, then
+pods by age with the bound ones as allocations, and then the nodes become schedulable.
 """
 
 from __future__ import annotations
@@ -16,9 +16,9 @@ from reference.schedulers.yunikorn.current.shim.task import ShimApplication
 
 
 def restart(old: Shim) -> Shim:
-    """A new shim beside a new partition, that know what the pods say and nothing else.
+    """Return a new shim and partition, rebuilt from the pods.
 
-    The time that placeholders had is not given again: it counts from the first pod of the application.
+    The placeholder timeout is not reset. It counts from the application's first pod.
     """
     pods = sorted(old.pods.there.values(), key=lambda task: task.created)
     partition, cordoned = anew(old.partition), old.partition.nodes.cordoned
@@ -43,7 +43,7 @@ def restart(old: Shim) -> Shim:
 
 
 def anew(before: Partition) -> Partition:
-    """A partition with the same configuration and nodes, which are drained, and no application."""
+    """Return an empty partition with the same configuration and nodes, all drained."""
     from_nodes = before.options.root_maximum_from_nodes
     configs = [replace(q.config, maximum=None) if from_nodes and q.name == ROOT else q.config
                for q in before.queues.values()]  # fmt: skip

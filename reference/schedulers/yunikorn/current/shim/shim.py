@@ -1,10 +1,10 @@
-"""The shim: it submits applications and pods to a partition, and does with pods what the partition says.
+"""The shim, which submits applications and pods to a partition and applies its decisions.
 
-Source: apache/yunikorn-k8shim at 23b6b47f, pkg/cache (application.go, task.go, context.go, scheduler_callback.go). Its
-dispatcher is a queue of events here, handled one after the other: ``step`` handles one, ``settle`` all. Nothing happens
-by itself: ``schedule`` is what upstream does once a second, ``hear`` takes what the core has told.
+Source: apache/yunikorn-k8shim at 23b6b47f, pkg/cache (application.go, task.go, context.go, scheduler_callback.go). The
+dispatcher is a queue of events: ``step`` handles one, and ``settle`` all. The caller runs ``schedule`` (once a second
+upstream) and ``hear`` (the core's messages).
 
-Left out: volumes, the restart of pods whose bind failed, and the operators that end an application from outside.
+Not modelled: volumes, restarts of pods whose bind failed, and operators that end an application.
 """
 
 from __future__ import annotations
@@ -36,7 +36,7 @@ _ENDED = (_S.COMPLETED, _S.FAILED, _S.KILLED)
 
 
 class Shim:
-    """One shim beside one partition."""
+    """The shim of one partition."""
 
     def __init__(self, partition: Partition, pods: Pods | None = None) -> None:
         self.partition = partition
@@ -48,13 +48,13 @@ class Shim:
     # --- from the API server ---
 
     def add_application(self, app: ShimApplication) -> None:
-        """The first pod of an application says what its gang is. One of a name that is in use is none."""
+        """Add an application, as defined by its first pod. A name that is in use is ignored."""
         known = self.applications.get(app.id)
         if known is None or known.state in _ENDED:
             self.applications[app.id] = app
 
     def add_pod(self, task: Task) -> bool:
-        """A pod comes; one that is bound already (recovery) is an allocation. False for an unknown application."""
+        """Add a pod. A bound one is recovered. Return False for an unknown application or a known pod."""
         app = self.applications.get(task.application)
         if app is None or task.key in app.tasks:
             return False
@@ -68,15 +68,14 @@ class Shim:
         return True
 
     def pod_gone(self, key: str) -> None:
-        """A pod has ended, or was deleted: its task is completed, and the core hears why, once the core has the
-        application."""
+        """Complete the task of a pod that has ended or was deleted."""
         self.pods.there.pop(key, None)
         task = self._task(key)
         if task is not None:
             self._queue.append(lambda: self._complete(task))
 
     def kill(self, name: str) -> None:
-        """An application is deleted: with it go its pods, and what the core has of it."""
+        """Delete an application and its pods, here and in the core."""
         app = self.applications[name]
         if app.handle(_E.KILL) is None:
             return
@@ -89,10 +88,7 @@ class Shim:
     # --- once a second ---
 
     def schedule(self) -> None:
-        """Each application takes its next step: it is submitted, reserves, or submits pods.
-
-        While it reserves those are placeholders only, and no others while it runs.
-        """
+        """Advance each application. It submits only placeholders while Reserving, and only real pods while Running."""
         for app in list(self.applications.values()):
             if app.state is _S.NEW:
                 self._submit(app)
@@ -128,7 +124,7 @@ class Shim:
     # --- from the core ---
 
     def hear(self, messages: Iterable[Message] | None = None) -> None:
-        """What the core has told, or these messages: each becomes events."""
+        """Queue the events for ``messages``, by default the core's outbox."""
         for message in self.partition.drain_outbox() if messages is None else messages:
             match message:
                 case AcceptedApplication(name):
@@ -143,7 +139,7 @@ class Shim:
                     for allocation in new:
                         self._queue.append(lambda a=allocation: self._allocated(a))  # type: ignore[misc]
                     for release in released:
-                        # what the shim itself has stopped is an echo
+                        # STOPPED_BY_RM only echoes the shim's own release.
                         if release.type is not TerminationType.STOPPED_BY_RM:
                             self._queue.append(lambda r=release: self._release(r))  # type: ignore[misc]
 
@@ -159,7 +155,7 @@ class Shim:
             self._dispatch(app, _E.FAIL)
 
     def _allocated(self, allocation: Allocation) -> None:
-        """A pod has a node: it is bound there. One that is gone by now gives the allocation back."""
+        """Bind a pod to its node. If it is gone by now, release the allocation."""
         task = self._task(allocation.key)
         if task is None:
             return
@@ -179,7 +175,7 @@ class Shim:
             self._dispatch_to(task.application, _E.UPDATE_RESERVATION)
 
     def _release(self, release: AllocationRelease) -> None:
-        """The core wants a pod back: it is deleted, with the core's reason. A reservation goes on without the rest."""
+        """Delete a pod that the core wants released. A Reserving application then runs without its full gang."""
         app = self.applications.get(release.application)
         if app is None or app.handle(_E.RELEASE) is None:
             return
@@ -195,7 +191,7 @@ class Shim:
             self._fail(task)
 
     def _fail(self, task: Task) -> None:
-        """The pod cannot be scheduled or bound; the core takes back what it has of it."""
+        """Fail a pod that cannot be scheduled or bound, and release it in the core."""
         if task.handle(_V.FAIL):
             self.pods.there.pop(task.key, None)
             self._tell_gone(task)
@@ -203,19 +199,19 @@ class Shim:
     # --- events ---
 
     def step(self) -> bool:
-        """Handles the next event; False where there is none."""
+        """Handle the next event. Return False if there is none."""
         if not self._queue:
             return False
         self._queue.popleft()()
         return True
 
     def settle(self) -> None:
-        """Handles all events, those that follow from them too."""
+        """Handle events until none is left."""
         while self.step():
             pass
 
     def run(self, most: int = 10_000) -> None:
-        """Shim and core by turns, until neither has anything to do; timers do not fire."""
+        """Alternate between shim and core until both are idle. Timers do not fire."""
         for _ in range(most):
             self.schedule()
             self.hear()
@@ -242,7 +238,7 @@ class Shim:
             self._dispatch(app, event)
 
     def _happen(self, app: ShimApplication, event: ShimEvent) -> None:
-        """An event of an application, and what upstream does when it has moved."""
+        """Apply an application event and the side effects of its transition."""
         old = app.handle(event)
         if old is None:
             return
@@ -269,8 +265,10 @@ class Shim:
                         self._queue.append(lambda task=task: self._complete(task))  # type: ignore[misc]
 
     def _reserve(self, app: ShimApplication) -> None:
-        """Placeholders are created, but for those that there are; none, where their time was over at a restart. If one
-        cannot be created all go, and the application runs without a reservation."""
+        """Create the missing placeholders, unless their timeout passed before a restart.
+
+        If one cannot be created, all are deleted and the application runs without a reservation.
+        """
         if app.placeholders():
             self._dispatch(app, _E.UPDATE_RESERVATION)
         elif app.created is not None and 0 < app.timeout_ms <= self.partition.now - app.created:
@@ -281,7 +279,7 @@ class Shim:
             self._dispatch(app, _E.RUN)
 
     def _complete(self, task: Task) -> None:
-        """A pod is gone: the core is told, but for an application that it has not accepted yet."""
+        """Complete a task and notify the core, or defer that until the core has accepted the application."""
         app = self.applications.get(task.application)
         again = task.state is _T.COMPLETED
         if app is None or not task.handle(_V.COMPLETE):
@@ -294,7 +292,7 @@ class Shim:
             self._dispatch(app, _E.TASK_COMPLETED)
 
     def _flush(self, app: ShimApplication) -> None:
-        """Releases that had to wait until the core knew the application; if nothing is left it goes at once."""
+        """Send the deferred releases, or remove the application if no task is left."""
         late = [app.tasks[key] for key in app.late]
         app.late.clear()
         if late and all(task.state in TERMINATED for task in app.tasks.values()):

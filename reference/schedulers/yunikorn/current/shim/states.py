@@ -1,7 +1,7 @@
-"""The state machines of the shim: of an application and of a task (a pod).
+"""The shim's state machines for applications and tasks (pods).
 
-Source: apache/yunikorn-k8shim at 23b6b47f, pkg/cache/application_state.go and task_state.go. What a table does not list
-is refused, and the state kept.
+Source: apache/yunikorn-k8shim at 23b6b47f, pkg/cache/application_state.go and task_state.go. An event that is not in
+the table is refused.
 """
 
 from __future__ import annotations
@@ -13,7 +13,7 @@ from typing import Final
 
 
 class ShimState(enum.Enum):
-    """Where an application is, as the shim sees it."""
+    """The state of an application in the shim."""
 
     NEW = "New"
     SUBMITTED = "Submitted"
@@ -30,7 +30,7 @@ class ShimState(enum.Enum):
 
 
 class ShimEvent(enum.Enum):
-    """What moves it."""
+    """The events of a task."""
 
     SUBMIT = "SubmitApplication"
     ACCEPT = "AcceptApplication"
@@ -48,7 +48,7 @@ class ShimEvent(enum.Enum):
 
 
 class TaskState(enum.Enum):
-    """Where a pod is."""
+    """The state of a task."""
 
     NEW = "New"
     PENDING = "Pending"
@@ -63,7 +63,7 @@ class TaskState(enum.Enum):
 
 
 class TaskEvent(enum.Enum):
-    """What moves it."""
+    """The events of a task."""
 
     INIT = "InitTask"
     SUBMIT = "SubmitTask"
@@ -100,7 +100,7 @@ SHIM_TRANSITIONS: Final[Mapping[tuple[ShimState, ShimEvent], ShimState]] = Mappi
         (_S.KILLING, _E.KILLED): _S.KILLED,
     }
 )
-"""Of an application. A reservation that loses a placeholder (RELEASE) goes on without the rest."""
+"""The transitions of an application. Losing a placeholder (RELEASE) ends its reservation."""
 
 TASK_TRANSITIONS: Final[Mapping[tuple[TaskState, TaskEvent], TaskState]] = MappingProxyType(
     {
@@ -116,7 +116,7 @@ TASK_TRANSITIONS: Final[Mapping[tuple[TaskState, TaskEvent], TaskState]] = Mappi
         **{(s, _V.FAIL): _T.FAILED for s in (_T.NEW, _T.PENDING, _T.SCHEDULING, _T.REJECTED, _T.ALLOCATED)},
     }
 )
-"""Of a task. An allocation that comes for a completed one is given back."""
+"""The transitions of a task. An allocation for a completed one is released again."""
 
 TERMINATED: Final = frozenset({_T.REJECTED, _T.KILLED, _T.FAILED, _T.COMPLETED})
 """States of tasks whose pod is gone or never ran."""

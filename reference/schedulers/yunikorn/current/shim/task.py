@@ -1,4 +1,4 @@
-"""A pod as the shim follows it, and the application that it is of.
+"""The shim's tasks and applications.
 
 Source: apache/yunikorn-k8shim at 23b6b47f, pkg/cache/task.go and application.go.
 """
@@ -21,8 +21,7 @@ from reference.schedulers.yunikorn.current.shim.states import (
 
 @dataclass(slots=True, eq=False)
 class Task:
-    """One pod. ``termination`` is what the core gave as the reason for which it wants the pod back: it is told again
-    when the pod is gone. ``node`` is where it is bound, or to be bound."""
+    """One pod. ``termination`` is the core's reason for releasing it, which the shim repeats in its confirmation."""
 
     key: str
     application: str
@@ -36,7 +35,7 @@ class Task:
     termination: TerminationType = TerminationType.STOPPED_BY_RM
 
     def handle(self, event: TaskEvent) -> bool:
-        """False where the table has no such edge."""
+        """Apply an event. Return False if the table has no such transition."""
         new = TASK_TRANSITIONS.get((self.state, event))
         if new is None:
             return False
@@ -46,7 +45,7 @@ class Task:
 
 @dataclass(slots=True, eq=False)
 class ShimApplication:
-    """An application of the shim. ``late`` are tasks that were gone before the core had accepted it."""
+    """An application in the shim. ``late`` has the tasks that ended before the core accepted it."""
 
     id: str
     queue: str
@@ -63,15 +62,15 @@ class ShimApplication:
 
     @property
     def placeholder_ask(self) -> Resources:
-        """What the whole gang asks for: the sum of minMember x minResource, as the core hears of it."""
+        """The sum of minMember x minResource over the task groups."""
         return total(group.min_resource * group.min_member for group in self.task_groups)
 
     def placeholders(self) -> list[Task]:
-        """Its placeholder tasks, ended ones too, in the order of their creation."""
+        """Return the placeholder tasks in creation order, including ended ones."""
         return [task for task in self.tasks.values() if task.placeholder]
 
     def handle(self, event: ShimEvent) -> ShimState | None:
-        """The state that was left; None where the table has no such edge, and nothing happens."""
+        """Apply an event and return the previous state, or None if the table has no such transition."""
         old, new = self.state, SHIM_TRANSITIONS.get((self.state, event))
         if new is None:
             return None
@@ -81,12 +80,12 @@ class ShimApplication:
         return old
 
     def skips_reservation(self) -> bool:
-        """No gang, or a real pod was on its way already (after a restart)."""
+        """Return whether it has no gang, or a real pod had started before a restart."""
         started = any(not task.placeholder and task.state is not TaskState.NEW for task in self.tasks.values())
         return not self.task_groups or started
 
     def is_reserved(self) -> bool:
-        """As many placeholders of each group are bound as it has members."""
+        """Return whether every group has minMember bound placeholders."""
         return all(
             sum(t.placeholder and t.task_group == g.name and t.state is TaskState.BOUND for t in self.tasks.values())
             >= g.min_member
@@ -94,7 +93,7 @@ class ShimApplication:
         )
 
     def missing_placeholders(self) -> list[TaskGroup]:
-        """A group for each placeholder that is still to be created: members less tasks, whatever became of them."""
+        """Return the group of each placeholder that is still to be created. Ended tasks are not recreated."""
         missing: list[TaskGroup] = []
         for group in self.task_groups:
             have = sum(task.placeholder and task.task_group == group.name for task in self.tasks.values())
