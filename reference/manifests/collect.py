@@ -11,7 +11,7 @@ from typing import Final
 from reference.cluster import Caveat
 from reference.cluster.cluster import Cluster
 from reference.cluster.node import Node
-from reference.manifests.core.admission import admitted, note_taints, rejection
+from reference.manifests.core.admission import admitted, note_node, rejection
 from reference.manifests.core.index import Index
 from reference.manifests.core.nodes import read_node
 from reference.manifests.core.objects import CORE, Object, is_stored
@@ -28,6 +28,8 @@ from reference.parsing.document import Field, embedded_yaml
 
 _ANYTHING: Final = "a Kubernetes object, YuniKorn's queues.yaml or a native cluster"
 _NESTED_LISTS: Final = 4
+_POD_KEYS: Final = frozenset({"containers", "container", "image", "sparkConf", "predictor"})
+_DEFINITIONS: Final = ("CustomResourceDefinition", "WorkflowTemplate", "ClusterWorkflowTemplate")
 _COMMON_KINDS: Final = (
     *((CORE, kind) for kind in ("Node", "Pod", "Namespace", "ConfigMap", "ResourceQuota")),
     ("scheduling.k8s.io", "PriorityClass"),
@@ -73,6 +75,7 @@ class Collection:
         self._generated: dict[tuple[str, str, str], Iterator[int]] = {}
         self._skipped_kinds: dict[str, Field] = {}
         self._fragments: list[Field] = []
+        self._events: Field | None = None
         self._groups: dict[str, list[str]] = {}
         for group, kind in known_kinds():
             self._groups.setdefault(kind, []).append(group)
@@ -123,6 +126,9 @@ class Collection:
                 self.add_node(node, fields[node.name])
         elif self._add_dump(root):
             pass
+        elif objects := _kindless(root):
+            for each in objects:
+                self._add_kindless(each, is_named)
         elif not is_named and _is_helm_values(content):
             self.notices.add(root, "skipping a document that is not a manifest", "not a manifest")
         elif isinstance(content, dict) and "partitions" in content and "kind" not in content:
@@ -139,10 +145,10 @@ class Collection:
             kind = root.need("kind", _ANYTHING).name("the kind of object")
             for obj, own, version in _objects(root, kind, _version(root, ""), self._spellings):
                 self._add_object(obj, own, version.rpartition("/")[0], is_named)
-            if kind == "List":
+            if kind.endswith("List"):
                 self._note_not_collected(root)
-            elif kind == "EventList":
-                self.notices.caveat(root, Caveat("cluster-info dump", _CLUSTER_INFO))
+            if kind == "EventList":
+                self._events = root
         elif _are_objects(content):
             for each in root.elements():  # the output of `jq .items`
                 self.add_document(each, is_named)
@@ -160,6 +166,8 @@ class Collection:
         if kinds := list(self._skipped_kinds):
             text = f"skipping unsupported {'kinds' if kinds[1:] else 'kind'} {', '.join(kinds)}"
             self.notices.add(self._skipped_kinds[kinds[0]], text)
+        if self._events is not None and not self.index.of(CORE, "Namespace"):  # support bundles have both
+            self.notices.caveat(self._events, Caveat("cluster-info dump", _CLUSTER_INFO))
         for each in self._fragments:
             if len(self._fragments) == 1 and not self.configs and not self.config_maps and "{{" not in each.string():
                 self.configs += embedded_yaml(each)
@@ -172,6 +180,15 @@ class Collection:
         if missing is not None:
             names = ", ".join(f"{resource} ({reason})" for resource, reason in missing.string_map().items())
             self.notices.caveat(root, Caveat("snapshot", f"the snapshot could not list {names}"))
+        if metadata and metadata.mapping().get("continue"):
+            text = f"{root.document.file} has only one page of a longer list, so objects are missing"
+            self.notices.caveat(root, Caveat("partial list", text))
+
+    def _add_kindless(self, field: Field, is_named: bool) -> None:
+        if at(field, "spec", "containers") or at(field, "status", "allocatable"):
+            self._add_object(field, "Pod" if at(field, "spec", "containers") else "Node", CORE, is_named)
+        else:
+            self.notices.caveat(field, Caveat("kind", "skipping objects that have no kind and are not Pods or Nodes"))
 
     def _add_dump(self, root: Field) -> bool:
         """Add a response of YuniKorn's REST API. Return False if it is not one."""
@@ -206,6 +223,8 @@ class Collection:
             )
             return
         obj = Object(field, kind, group, number)
+        if "resource_version" in obj.metadata.mapping():
+            raise field.invalid("the Python client's field names are not read: use sanitize_for_serialization")
         if obj.metadata.get("name") is None and (prefix := text_at(obj.metadata, "generateName")):
             # The name must not depend on other objects, so that two inputs can be compared.
             names = (
@@ -217,21 +236,17 @@ class Collection:
         if first is not obj and kind not in ("Node", "Pod") and is_stored(first.field) != is_stored(field):
             self._apply(*sorted((obj, first), key=lambda each: is_stored(each.field)))
             return
-        # Dumps may overlap, as those of `kubectl get all` and `kubectl get pods` do.
-        if (
-            first is not obj
-            and (uid := obj.metadata.mapping().get("uid"))
-            and uid == first.metadata.mapping().get("uid")
-        ):
+        if first is not obj and (uid := text_at(obj.metadata, "uid")) and uid == text_at(first.metadata, "uid"):
+            self._merge_copies(first, obj)
             return
-        # So may named files. Two directories with the same nodes are two clusters.
+        # Named files may overlap. Two directories with the same nodes are two clusters.
         file = first.field.document.file
         if is_named and file in self.named_files and file != field.document.file and first.field.value == field.value:
             return
         if kind == "Node":
             node = read_node(field, self.notices)
             self.add_node(node, field)
-            note_taints(node, self.index)
+            note_node(node, self.index)
         elif kind == "ConfigMap":
             self.config_maps += filter(carried_config, [field])
         elif first is not obj:
@@ -239,24 +254,45 @@ class Collection:
 
     def _apply(self, manifest: Object, live: Object) -> None:
         """Resolve a manifest of an object that exists. A workload's pods are in the input, so it is not replaced."""
-        name, is_workload = f"{live.kind} {live.display_name}", (live.group, live.kind) in ADAPTERS
-        self.index.remove(live)
-        self.index.add(live if is_workload else manifest)
-        if is_workload:
+        name = f"{live.kind} {live.display_name}"
+        if _has_pods(live):
+            self.index.replace(live)
             text = f"{name} already exists in the cluster: its manifest is ignored; rename it to add a second one"
             self.notices.caveat(manifest.field, Caveat("duplicate object", text))
-            return
-        self.notices.add(manifest.field, f"this manifest replaces the cluster's {name}")
-        if live.kind == "ConfigMap":
-            self.config_maps = [
-                each for each in self.config_maps if each is not live.field and each is not manifest.field
-            ]
-            self.config_maps += filter(carried_config, [manifest.field])
+        else:
+            self.notices.add(manifest.field, f"this manifest replaces the cluster's {name}")
+            self._replace(live, manifest)
+
+    def _merge_copies(self, first: Object, second: Object) -> None:
+        """Choose between two copies of a live object: from overlapping dumps, or from a dump and an edited export."""
+        older, newer = sorted((first, second), key=_resource_version)
+        listed, exported = sorted((older, newer), key=lambda each: not each.field.path)
+        is_stale = not exported.field.path and _resource_version(exported) <= _resource_version(listed)
+        if _has_pods(first) and is_stale and _conflicts(listed.spec.value, exported.spec.value):
+            self._apply(exported, listed)
+        elif _has_pods(first):
+            self._replace(older, newer)
+        else:
+            if _conflicts(_settings(listed), _settings(exported)) or listed.spec.value != exported.spec.value:
+                text = f"this copy of {first.kind} {first.display_name} replaces the one at {listed.field.location}"
+                self.notices.add(exported.field, text, "replaced copy")
+            self._replace(listed, exported)
+
+    def _replace(self, old: Object, new: Object) -> None:
+        self.index.replace(replace(new, number=min(old.number, new.number)))
+        if new.kind == "ConfigMap":
+            self.config_maps = [each for each in self.config_maps if each is not old.field and each is not new.field]
+            self.config_maps += filter(carried_config, [new.field])
+        elif new.kind == "Node" and "nodeID" not in self.node_fields[new.name].mapping():
+            self.nodes[new.name], self.node_fields[new.name] = read_node(new.field, self.notices), new.field
+            note_node(self.nodes[new.name], self.index)
 
     def _skip(self, field: Field, kind: str) -> None:
         text = f"skipping unsupported kind {kind}"
-        # A live object's pods are in the input, and are read whoever owns them.
-        if not is_stored(field) and _has_containers(field.mapping().get("spec")) and kind != "CustomResourceDefinition":
+        if kind in ("Status", "Table"):  # the API server's answer to a failed request, or to one for a table
+            self.notices.caveat(field, Caveat("skipped files", f"{field.document.file} has a {kind}, not objects"))
+        # The pods of a live object are in the input, and are read regardless of their owner.
+        elif not is_stored(field) and _creates_pods(field.mapping().get("spec")) and kind not in _DEFINITIONS:
             self.notices.caveat(field, Caveat(kind, f"{text}: the pods that it would create are not counted"))
         else:
             self._skipped_kinds.setdefault(kind, field)
@@ -273,6 +309,39 @@ class Collection:
             self.notices.caveats[Caveat("duplicate object", text)] = None
 
 
+def _has_pods(obj: Object) -> bool:
+    return obj.kind == "Pod" or (obj.group, obj.kind) in ADAPTERS
+
+
+def _resource_version(obj: Object) -> tuple[int, str]:
+    """Versions of one object are increasing decimal numbers."""
+    version = str(obj.metadata.mapping().get("resourceVersion") or "")
+    return len(version), version
+
+
+def _settings(obj: Object) -> dict[str, object]:
+    own = {key: value for key, value in obj.field.mapping().items() if key not in ("metadata", "status")}
+    capacity = obj.status.mapping().get("allocatable")
+    return own | {"labels": obj.labels().raw, "annotations": obj.annotations().raw, "allocatable": capacity}
+
+
+def _conflicts(left: object, right: object) -> bool:
+    """Compare the fields that both values have. A snapshot lacks the redacted ones."""
+    if isinstance(left, dict) and isinstance(right, dict):
+        return any(_conflicts(left[key], right[key]) for key in left.keys() & right.keys())
+    if isinstance(left, list) and isinstance(right, list):
+        return bool(left and right) and (len(left) != len(right) or any(map(_conflicts, left, right)))
+    return left != right
+
+
+def _kindless(root: Field) -> list[Field]:
+    """Return the objects that a client library has printed without their kind."""
+    items = root.get("items") if isinstance(root.value, dict) and "kind" not in root.value else None
+    found = items or root
+    objects = found.elements() if isinstance(found.value, list) else [found]
+    return objects if all(is_stored(each) and each.get("kind") is None for each in objects) else []
+
+
 def _is_helm_values(content: object) -> bool:
     """Return whether a document has one of our marks, such as ``kind: Deployment``, only as a setting."""
     if not isinstance(content, dict) or not content.keys().isdisjoint(("apiVersion", "metadata", "items", "spec")):
@@ -286,10 +355,10 @@ def _are_objects(value: object) -> bool:
     return bool(items) and all(isinstance(each, dict) and "kind" in each and "metadata" in each for each in items)
 
 
-def _has_containers(value: object) -> bool:
+def _creates_pods(value: object) -> bool:
     if isinstance(value, dict):
-        return "containers" in value or any(map(_has_containers, value.values()))
-    return isinstance(value, list) and any(map(_has_containers, value))
+        return not _POD_KEYS.isdisjoint(value) or any(map(_creates_pods, value.values()))
+    return isinstance(value, list) and any(map(_creates_pods, value))
 
 
 def _objects(

@@ -38,7 +38,7 @@ class Fields:
 
 
 _CLAIMS: Final = "the claimed devices are assumed to be available on every node"
-_VOLUMES: Final = "the volume claim is assumed to be bound and reachable from every node"
+_VOLUMES: Final = "the volume is assumed to be available and to attach to any node that the pod may use"
 _ORDER: Final = "all pods are assumed to be created at once"
 _MULTIKUEUE: Final = {"managedBy=kueue.x-k8s.io/multikueue": "it is placed in this cluster"}
 _SHARED_GPU: Final = "the share of a GPU is not counted"
@@ -113,10 +113,11 @@ TABLE: Final[dict[tuple[str, str], Fields]] = {
         _RAY_CLUSTER | _MULTIKUEUE,
     ),
     ("ray.io", "RayJob"): Fields(
-        "rayClusterSpec submitterPodTemplate submissionMode clusterSelector suspend",
+        "rayClusterSpec submitterPodTemplate submissionMode clusterSelector suspend "
+        "shutdownAfterJobFinishes deletionStrategy deletionPolicy",
         "entrypoint entrypointNumCpus entrypointNumGpus entrypointResources runtimeEnvYAML jobId metadata "
-        "activeDeadlineSeconds preRunningDeadlineSeconds backoffLimit submitterConfig deletionStrategy deletionPolicy "
-        "shutdownAfterJobFinishes ttlSecondsAfterFinished",
+        "activeDeadlineSeconds preRunningDeadlineSeconds backoffLimit submitterConfig "
+        "ttlSecondsAfterFinished",
         {f"rayClusterSpec.{path}": text for path, text in _RAY_CLUSTER.items()} | _MULTIKUEUE,
     ),
     ("ray.io", "RayService"): Fields(

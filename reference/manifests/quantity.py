@@ -41,6 +41,10 @@ class QuantityError(UserError, ValueError):
         self.expected = expected
 
 
+class QuantityOverflowError(QuantityError):
+    """An amount does not fit in 64 bits."""
+
+
 def is_gpu(name: str) -> bool:
     """Whether amounts of this resource are kept in thousandths of a device."""
     return name == "gpu" or name.endswith("/gpu")
@@ -116,7 +120,7 @@ def yunikorn_amount(text: str, name: str) -> int:
 
 def _in_64_bits(amount: int, text: str) -> int:
     if amount > INT64_MAX:
-        raise QuantityError(text, "a quantity that fits in 64 bits")
+        raise QuantityOverflowError(text, "a quantity that fits in 64 bits")
     return amount
 
 

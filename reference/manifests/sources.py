@@ -18,6 +18,14 @@ from reference.parsing.reading import format_of_bytes, read_documents
 
 _KIND: Final = re.compile(rb"""\bkind["']?\s*:\s*["']?(\w+?)(?:List)?\b""")
 _INPUT_KEY: Final = re.compile(rb"""\b(items|partitions?|tiers|gangproof|nodeID|applicationID|queuename)["']?\s*:""")
+_NOT_OBJECTS: Final = {
+    re.compile(rb"\s*(NAME(SPACE)?  +[A-Z]|Name:  +\S+\r?\n(Namespace|Roles|Labels):  )"): (
+        "this is a table or a description from kubectl; use `kubectl get -o yaml`"
+    ),
+    re.compile(rb"\s*(Error from server|error: |Unable to connect to the server|The connection to the server)"): (
+        "the file has an error message from kubectl instead of objects"
+    ),
+}
 
 
 def read_files(files: Sequence[tuple[Path, bool]], collection: Collection, progress: Progress) -> list[str]:
@@ -61,6 +69,12 @@ class _Reader:
         file = str(path)
         if not is_named and (why := self._folders.classify(path, data)):
             return self._skip(file, data, why)
+        for pattern, message in _NOT_OBJECTS.items():
+            if pattern.match(data):
+                if is_named:
+                    raise ManifestError(message, "", file, 1)
+                self._notices.general_caveat(Caveat("skipped files", f"skipping {path.name}: {message}"), file)
+                return False
         if format_of_bytes(path, data) == "csv":
             return self._read_table(file, decode(data, file), is_named)
         try:

@@ -15,6 +15,7 @@ from reference.manifests.assembly.queue_system import QueueSystem, System, by_wo
 from reference.manifests.core.objects import CORE, is_stored
 from reference.manifests.core.pods import Pod, PodState
 from reference.manifests.core.templates import text_at
+from reference.manifests.core.volumes import CLAIM, unusable_claim, with_volumes
 from reference.manifests.kai.system import KAI
 from reference.manifests.kubernetes.system import KUBERNETES
 from reference.manifests.kueue.system import KUEUE
@@ -29,6 +30,7 @@ if TYPE_CHECKING:
 QUEUE_SYSTEMS: Final = (KUEUE, YUNIKORN, VOLCANO, KAI, KUBERNETES)
 """In the order in which they claim pods. Kueue admits a workload before any scheduler sees it."""
 
+AUTOSCALER: Final = "cluster-autoscaler"
 _MAX_SKIPPED: Final = 30
 _ONE_NAMESPACE: Final = Caveat(
     "missing pods",
@@ -72,6 +74,7 @@ def _read_cluster(collection: Collection, system: System | None) -> Cluster:
     claims = _claims(collection, pods, named)
     detected = named or _choose(collection, claims)
     chosen = detected or YUNIKORN
+    _apply_volumes(collection, pods, restricts_nodes=chosen is not KUEUE)
     builder = ClusterBuilder(collection, pods)
     builder.system = detected.system.value if detected else ""
     builder.finished = {(each.source.namespace, each.source.kind, each.name) for each in workloads if each.finished}
@@ -91,6 +94,8 @@ def _read_cluster(collection: Collection, system: System | None) -> Cluster:
             _note_other(builder, chosen, other, [pod for pod in claimed if pod.is_active and pod not in own])
     if system is not None:
         builder.system = system.value
+    if builder.has_waiting_gangs():
+        _note_autoscaler(builder)
     return builder.cluster(read_budgets(builder))
 
 
@@ -107,6 +112,27 @@ def _on_known_nodes(collection: Collection) -> list[Pod]:
     if any(boots) and len(namespaces) < 2 and "kube-system" not in namespaces:
         collection.notices.general_caveat(_ONE_NAMESPACE)
     return pods
+
+
+def _apply_volumes(collection: Collection, pods: Sequence[Pod], *, restricts_nodes: bool) -> None:
+    index = collection.index
+    for pod in pods if index.of(*CLAIM) else ():
+        if pod.is_waiting:
+            pod.hold = pod.hold or unusable_claim(pod.source, pod.namespace, index)
+            pod.source = with_volumes(pod.source, pod.namespace, index, restricts_nodes=restricts_nodes)
+            pod.spec = pod.source.need("spec", "the pod's spec")
+
+
+def _note_autoscaler(builder: ClusterBuilder) -> None:
+    """GKE and AKS run the cluster autoscaler out of sight, but it still writes its status to a ConfigMap."""
+    names = (each.name for each in (*builder.index.of(CORE, "ConfigMap"), *builder.pods))
+    if any(key.startswith("karpenter.sh/") for node in builder.nodes.values() for key in node.labels):
+        name = "Karpenter"
+    elif any(AUTOSCALER in each for each in names):
+        name = "the cluster autoscaler"
+    else:
+        return
+    builder.notices.caveats[Caveat("node autoscaler", f"{name} may add nodes, but only existing nodes count")] = None
 
 
 def _claims(collection: Collection, pods: Sequence[Pod], first: QueueSystem | None) -> _Claims:

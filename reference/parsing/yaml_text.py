@@ -7,6 +7,7 @@ schema, numbers exactly: int or Decimal. Merge keys (``<<``) are honoured, as ku
 
 from __future__ import annotations
 
+import math
 import re
 from collections.abc import Callable
 from dataclasses import dataclass, field
@@ -237,8 +238,8 @@ class _Builder:
 
 
 def _may_repeat(key: str, first: object, second: object) -> bool:
-    """kubectl takes the last value. Spark settings and the labels of Helm charts are often repeated."""
-    return key in _LAST_WINS or key.startswith("spark.") or (isinstance(first, str) and first == second)
+    """kubectl takes the last value. Spark settings, Helm's labels and redacted managedFields are often repeated."""
+    return key in _LAST_WINS or key.startswith(("spark.", "f:")) or (isinstance(first, str) and first == second)
 
 
 def _merge_sources(built: _Built) -> list[_Built]:
@@ -268,5 +269,6 @@ def plain_value(text: str) -> object:
         return int(text)
     # plain digits with a leading zero are octal to some readers and decimal to others: leave them as text
     if _FLOAT.fullmatch(text) and not re.fullmatch(r"[-+]?0[0-9]+", text):
-        return Decimal(text)
+        # kubectl does not quote text that overflows a float, such as the commit hash 1234e567
+        return Decimal(text) if math.isfinite(float(text)) else text
     return text

@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 from typing import Any, Final
 
+from reference.manifests.systems import AUTOSCALER
 from reference.manifests.workloads import ADAPTERS
 from reference.parsing.pruning import CONTAINER_RUNTIME_FIELDS
 
@@ -56,6 +57,10 @@ def redact(obj: dict[str, Any]) -> dict[str, Any] | None:
     group, kind = obj.get("apiVersion", "").rpartition("/")[0], obj.get("kind", "")
     if kind == "ConfigMap":
         return _config_map(obj)
+    if kind == "PersistentVolume":  # its source can have credentials in its options
+        obj = obj | {"spec": {key: value for key, value in obj.get("spec", {}).items() if key == "nodeAffinity"}}
+    elif kind == "StorageClass":
+        obj = {key: value for key, value in obj.items() if key not in ("parameters", "mountOptions")}
     # A workload's status messages quote its logs and its command line. Other messages come from the scheduler.
     is_workload = (group, kind) in ADAPTERS and kind != "Pod"
     return _mapping(obj, _REMOVED | {"message"} if is_workload else _REMOVED)
@@ -102,4 +107,5 @@ def _config_map(obj: dict[str, Any]) -> dict[str, Any] | None:
         }
         for part in ("data", "binaryData")
     }
-    return _mapping(obj, _REMOVED) | parts if is_yunikorn or any(parts.values()) else None
+    is_kept = is_yunikorn or any(parts.values()) or AUTOSCALER in obj["metadata"]["name"]
+    return _mapping(obj, _REMOVED) | parts if is_kept else None

@@ -166,6 +166,10 @@ class ClusterBuilder:
         self.notices.place(PlaceOf.GANG, status.name, field)
         self._entries[status.name] = _Entry(created, number, status, left)
 
+    def has_waiting_gangs(self) -> bool:
+        """Return whether a scheduler has anything to place."""
+        return any(each.left for each in self._entries.values())
+
     def run(self, pod: Pod, queue: str, gang: Application | None = None, group: str = "") -> None:
         """Charge a bound pod to ``queue``."""
         if pod.node in self.nodes:

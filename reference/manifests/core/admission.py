@@ -15,22 +15,34 @@ from reference.manifests.quantity import base_name
 from reference.parsing.document import Field
 
 _CONTAINERS: Final = ("containers", "initContainers")
-_PROVIDERS: Final = ("cloud.google.com/gke-", "eks.amazonaws.com/", "kubernetes.azure.com/")
+_PROVIDERS: Final = {
+    "cloud.google.com/gke-": "GKE",
+    "eks.amazonaws.com/": "EKS",
+    "alpha.eksctl.io/": "EKS",
+    "kubernetes.azure.com/": "AKS",
+}
+"""By the prefix of a node label. All three enable ExtendedResourceToleration, and AKS also PodNodeSelector.
+
+Sources: "Amazon EKS platform versions" in the EKS user guide, and the list of admission controllers in the AKS FAQ.
+"""
+_PREFIXES: Final = tuple(_PROVIDERS)
+_NODE_SELECTOR: Final = "scheduler.alpha.kubernetes.io/node-selector"
 _PROJECT_SELECTOR: Final = "openshift.io/node-selector"
 _NAMESPACE_PLUGINS: Final = {
-    "scheduler.alpha.kubernetes.io/node-selector": "PodNodeSelector",
+    _NODE_SELECTOR: "PodNodeSelector",
     "scheduler.alpha.kubernetes.io/defaultTolerations": "PodTolerationRestriction",
 }
 _PRIORITY_CLASS: Final = ("scheduling.k8s.io", "PriorityClass")
 _RUNTIME_CLASS: Final = ("node.k8s.io", "RuntimeClass")
 
 
-def note_taints(node: Node, index: Index) -> None:
-    """Record the taints that ExtendedResourceToleration can tolerate. GKE, EKS and AKS enable that plugin."""
+def note_node(node: Node, index: Index) -> None:
+    """Record the cluster's provider, and the taints that ExtendedResourceToleration can tolerate."""
+    if not index.provider and (label := next((key for key in node.labels if key.startswith(_PREFIXES)), None)):
+        index.provider = next(name for prefix, name in _PROVIDERS.items() if label.startswith(prefix))
     for taint in node.taints:
         if "/" in taint.key and "kubernetes.io/" not in taint.key and taint.effect is TaintEffect.NO_SCHEDULE:
-            is_managed = any(label.startswith(_PROVIDERS) for label in node.labels)
-            index.extended_taints[taint.key] = is_managed or index.extended_taints.get(taint.key, False)
+            index.extended_taints.add(taint.key)
 
 
 def admitted(template: Field, namespace: str, index: Index) -> Field:
@@ -43,12 +55,9 @@ def admitted(template: Field, namespace: str, index: Index) -> Field:
         kubernetes_resources(overhead)  # an error points to the class, not to the pod
         spec = merged(spec, {"overhead": overhead.value, "nodeSelector": texts(scheduling, "nodeSelector").raw})
         spec = extended(spec, ["tolerations"], [each.value for each in scheduling.list_of("tolerations")])
-    if (own := index.find(CORE, "Namespace", namespace)) and (text := own.annotations().raw.get(_PROJECT_SELECTOR)):
-        pairs = (each.partition("=") for each in text.split(","))
-        spec = merged(spec, {"nodeSelector": {key.strip(): value.strip() for key, _, value in pairs}})
-    keys = [
-        key for key in _untolerated(spec, index) if index.extended_taints[key] and not _is_checked_first(key, index)
-    ]
+    if selector := _namespace_selector(namespace, index):
+        spec = patched(spec, nodeSelector=selector | texts(spec, "nodeSelector").raw)
+    keys = [key for key in _untolerated(spec, index) if index.provider and not _is_checked_first(key, index)]
     spec = extended(spec, ["tolerations"], [{"key": key, "operator": "Exists", "effect": "NoSchedule"} for key in keys])
     return template if spec is original else patched(template, spec=spec.value)
 
@@ -57,6 +66,11 @@ def rejection(spec: Field, namespace: str, index: Index) -> Reason | None:
     """Return why the API server refuses to create a pod. ``spec`` has been through ``admitted``."""
     if (home := index.find(CORE, "Namespace", namespace)) and text_at(home.status, "phase") == "Terminating":
         return Reason(f"namespace {namespace} is being deleted and accepts no pods", ReasonCode.REJECTED)
+    for key, value in _namespace_selector(namespace, index).items():
+        if texts(spec, "nodeSelector").raw.get(key, value) != value:
+            return Reason(
+                f"its nodeSelector conflicts with {key}={value} of namespace {namespace}", ReasonCode.REJECTED
+            )
     name = text_at(spec, "priorityClassName")
     is_missing = name and not name.startswith("system-") and index.find(*_PRIORITY_CLASS, name) is None
     if is_missing and any(is_stored(each.field) for each in index.of(*_PRIORITY_CLASS)):
@@ -96,8 +110,15 @@ def namespace_caveats(namespace: str, marks: Mapping[str, str], index: Index) ->
     if marks.get("linkerd.io/inject") == "enabled":
         yield Caveat("sidecar injection", "Linkerd adds a sidecar to its pods, whose requests are not counted")
     for key, plugin in _NAMESPACE_PLUGINS.items():
-        if marks.get(key):
+        if marks.get(key) and (key, index.provider) != (_NODE_SELECTOR, "AKS"):
             yield Caveat(plugin, f"the namespace's annotation {key} is not applied: it needs the plugin {plugin}")
+
+
+def _namespace_selector(namespace: str, index: Index) -> dict[str, str]:
+    own = index.find(CORE, "Namespace", namespace)
+    key = _NODE_SELECTOR if index.provider == "AKS" else _PROJECT_SELECTOR
+    pairs = (each.partition("=") for each in own.annotations().raw.get(key, "").split(",") if each) if own else ()
+    return {key.strip(): value.strip() for key, _, value in pairs}
 
 
 def _untolerated(spec: Field, index: Index) -> list[str]:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from reference.errors import InputError
-from reference.manifests.core.objects import Object, namespace_of, object_name
+from reference.manifests.core.objects import Object
 from reference.manifests.notices import Notices
 
 
@@ -14,15 +14,19 @@ class Index:
 
     def __init__(self, notices: Notices) -> None:
         self.notices = notices
-        self.extended_taints: dict[str, bool] = {}
-        """Taint keys that may name extended resources, each with whether a cloud provider manages its nodes."""
+        self.extended_taints: set[str] = set()
+        """Taint keys that may name extended resources."""
+        self.provider = ""
+        """GKE, EKS or AKS, if the labels of a node show it."""
         self._objects: dict[tuple[str, str], dict[tuple[str, str], Object]] = {}
 
     def add(self, obj: Object) -> Object:
         """Add ``obj`` unless an object of that kind and name exists. Return the one that the index holds."""
-        metadata = obj.metadata
-        key = namespace_of(metadata), object_name(metadata, obj.number)
-        return self._objects.setdefault((obj.group, obj.kind), {}).setdefault(key, obj)
+        return self._objects.setdefault((obj.group, obj.kind), {}).setdefault((obj.namespace, obj.name), obj)
+
+    def replace(self, obj: Object) -> None:
+        """Put ``obj`` in the place of the object of the same kind and name."""
+        self._objects[obj.group, obj.kind][obj.namespace, obj.name] = obj
 
     def remove(self, obj: Object) -> None:
         """Remove an object that the index holds."""

@@ -13,6 +13,10 @@ from reference.parsing.document import Field
 
 CORE: Final = ""
 """The API group of ``apiVersion: v1``."""
+_CLUSTER_SCOPED: Final = frozenset({
+    "ClusterQueue", "ClusterTrainingRuntime", "Cohort", "HyperNode", "Namespace", "Node", "PersistentVolume",
+    "PriorityClass", "Queue", "ResourceFlavor", "RuntimeClass", "StorageClass", "Topology", "WorkloadPriorityClass",
+})  # fmt: skip
 _EPOCH: Final = datetime(1970, 1, 1, tzinfo=UTC)
 
 
@@ -112,8 +116,8 @@ class Object:
 
     @property
     def namespace(self) -> str:
-        """Its namespace; ``default`` where none is named."""
-        return namespace_of(self.metadata)
+        """Its namespace. The API server drops that of a cluster-scoped object, which Helm and kustomize often set."""
+        return "default" if self.kind in _CLUSTER_SCOPED else namespace_of(self.metadata)
 
     @property
     def full_name(self) -> str:
@@ -123,7 +127,8 @@ class Object:
     @property
     def display_name(self) -> str:
         """Its name, with the namespace if it has one."""
-        return self.full_name if self.kind == "Pod" or self.metadata.get("namespace") else self.name
+        has_namespace = self.kind == "Pod" or (self.kind not in _CLUSTER_SCOPED and self.metadata.get("namespace"))
+        return self.full_name if has_namespace else self.name
 
     @property
     def created(self) -> int | None:

@@ -96,6 +96,8 @@ class Pod:
         kinds = [kind for kind, _ in self.owners]
         if not _SERVICES.isdisjoint(kinds):
             return Lifetime.SERVICE
+        if self.workload is not None and self.workload.keeps_pods:
+            return Lifetime.SERVICE if self.workload.finished else Lifetime.UNKNOWN
         if "RayCluster" in kinds:  # its pods are replaced whatever their restart policy
             return Lifetime.BATCH if "RayJob" in kinds else Lifetime.UNKNOWN
         ends = self.spec.mapping().get("restartPolicy") in ("Never", "OnFailure")

@@ -19,16 +19,17 @@ class Priorities:
 
     def __init__(self, classes: Iterable[Iterable[Object]], notices: Notices) -> None:
         self._notices = notices
-        self._values = dict(_BUILT_IN)
-        self._default = 0
+        self._values = {("PriorityClass", name): value for name, value in _BUILT_IN.items()}
+        defaults: list[int] = []
         self._never_preempt: set[str] = set()
         for name, each in (pair for kind in classes for pair in by_name(kind, namespaced=False).items()):
-            self._values[name] = number(each.field.need("value", "the priority, a whole number"))
+            value = self._values[each.kind, name] = number(each.field.need("value", "the priority, a whole number"))
             is_default = each.field.optional("globalDefault", Field.boolean, False)
             if is_default:
-                self._default = self._values[name]
+                defaults.append(value)
             if each.field.optional("preemptionPolicy", Field.string, "") == "Never":
                 self._never_preempt |= {name, ""} if is_default else {name}
+        self._default = min(defaults, default=0)  # the API server takes the lowest of several
 
     def value(self, *specs: Field | None) -> int:
         """Return the priority of the first spec that states one, or the default."""
@@ -51,14 +52,14 @@ class Priorities:
         name = spec.get("priorityClassName")
         return self.named(name) if name else None
 
-    def named(self, name: Field) -> int:
-        """The value of the class of that name."""
+    def named(self, name: Field, kind: str = "PriorityClass") -> int:
+        """Return the value of a class, or the default with a caveat if the class is not in the input."""
         text = name.string()
-        if text in self._values:
-            return self._values[text]
+        if (kind, text) in self._values:
+            return self._values[kind, text]
         if text:
-            assumed = f"PriorityClass {text!r} is not in the input: assuming priority {self._default}"
-            self._notices.caveat(name, Caveat(f"PriorityClass {text}", assumed))
+            assumed = f"{kind} {text!r} is not in the input: assuming priority {self._default}"
+            self._notices.caveat(name, Caveat(f"{kind} {text}", assumed))
         return self._default
 
     @property

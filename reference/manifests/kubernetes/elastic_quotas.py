@@ -40,7 +40,7 @@ def read_quotas(
             requested.update(name for name, amount in effective_request(pod.spec).items() if amount)
     minima, queues = list[Resources](), dict[str, Queue]()
     for namespace, each in sorted(quotas.items()):
-        least, most = (kubernetes_resources(each.spec.get(key)) for key in ("min", "max"))
+        least, most = (kubernetes_resources(each.spec.get(key), is_limit=True) for key in ("min", "max"))
         if not least.fits_in_limit(most) and not is_stored(each.field):
             raise each.spec.need("min", "amounts").invalid("min exceeds max")
         if each.spec.get("max") is not None:

@@ -132,7 +132,8 @@ def _resource(key: str) -> str:
 
 
 def _amounts(field: Field | None) -> dict[str, int]:
-    return {key: amount_of(value, _resource(key)) for key, value in field.members() if _resource(key)} if field else {}
+    stated = field.members() if field else ()
+    return {key: amount_of(value, _resource(key), is_limit=True) for key, value in stated if _resource(key)}
 
 
 def _is_stated(spec: Field, key: str) -> bool:

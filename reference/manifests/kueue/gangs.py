@@ -31,7 +31,8 @@ from reference.manifests.core.admission import admitted
 from reference.manifests.core.neighbours import NAMESPACE_NAME, read_label_selector
 from reference.manifests.core.objects import CORE, Object, timestamp, whole_number
 from reference.manifests.core.pods import Pod, PodState
-from reference.manifests.core.templates import section
+from reference.manifests.core.templates import section, text_at
+from reference.manifests.core.volumes import with_volumes
 from reference.manifests.fields import pod_caveats
 from reference.manifests.kubernetes.resource_quotas import within_quotas
 from reference.manifests.kueue.admission import read_assignment
@@ -45,6 +46,7 @@ PRIORITY_CLASS: Final = "kueue.x-k8s.io/priority-class"
 MIN_PARALLELISM: Final = "kueue.x-k8s.io/job-min-parallelism"
 POD_GROUP: Final = "kueue.x-k8s.io/pod-group-name"
 WORKLOAD: Final = "kueue.x-k8s.io/workload"
+WORKLOAD_CLASS: Final = "WorkloadPriorityClass"
 _PREBUILT: Final = "kueue.x-k8s.io/prebuilt-workload-name"
 POD_GROUP_SIZE: Final = "kueue.x-k8s.io/pod-group-total-count"
 _TOPOLOGY_ANNOTATIONS: Final = {
@@ -141,13 +143,12 @@ class KueueGangs:
                 size = min(size, whole_number(assignments[name].get("count"), size))
             least = size if admission else min(least, size)
             template = admitted(pod_set.need("template", "a pod template"), each.namespace, builder.index)
+            template = with_volumes(template, each.namespace, builder.index, restricts_nodes=False)
             for caveat in pod_caveats(template) if admission is None else ():
                 builder.notices.caveat(template, replace(caveat, gang=each.full_name))
             shape = builder.shapes.of_template(template, each.namespace)
             pod_sets.append((Part(name, least, size, shape), pod_set.get("topologyRequest")))
-        priority, reference = builder.priorities.value(spec), spec.get("priorityClassRef")
-        if builder.priorities.of(spec) is None and reference is not None:
-            priority = builder.priorities.named(reference.need("name", "the name of a priority class"))
+        priority = self._priority(spec)
         members = [pod for pod in pods if pod.is_active or not reclaimable]
         is_finished = each.has_condition("Finished")
         held = assignments if admission and not is_finished else None
@@ -186,6 +187,18 @@ class KueueGangs:
             )
             builder.notices.caveat(each.field, Caveat("spec.suspend", text, status.name))
         self._record(workload, status)
+
+    def _priority(self, spec: Field) -> int:
+        """v1beta1 names the class in priorityClassName and its kind in priorityClassSource."""
+        reference, priorities = section(spec, "priorityClassRef"), self.builder.priorities
+        name = reference.get("name") or spec.get("priorityClassName")
+        if name is None or spec.get("priority") is not None:
+            return priorities.value(spec)
+        kind = text_at(reference, "kind") or text_at(spec, "priorityClassSource").rpartition("/")[2]
+        is_own = kind.lower() != "priorityclass" and bool(
+            kind or self.builder.index.find(GROUP, WORKLOAD_CLASS, name.string())
+        )
+        return priorities.named(name, WORKLOAD_CLASS if is_own else "PriorityClass")
 
     def _record(self, workload: Workload, status: GangStatus) -> None:
         if workload.queue and (workload.admission or status.state is not GangState.FINISHED):
@@ -257,7 +270,8 @@ class KueueGangs:
             if (stated := first.annotations.first(POD_GROUP_SIZE)) is not None:
                 minimum = _count(stated, 2**31 - 1, "the size of the group")
         label, named = first.label(QUEUE_NAME), first.label(PRIORITY_CLASS)
-        priority = builder.priorities.named(named) if named else builder.priorities.value(*(pod.spec for pod in pods))
+        priorities = builder.priorities
+        priority = priorities.named(named, WORKLOAD_CLASS) if named else priorities.value(*(pod.spec for pod in pods))
         local, is_running = label.string() if label else "default", any(pod.is_bound for pod in pods)
         queue = self.queues.resolve(local, first.namespace)
         if label is None and isinstance(queue, Reason) and manages_unlabelled(builder.index)(first):
@@ -274,7 +288,7 @@ class KueueGangs:
 
     def _missing_class(self, name: str) -> Reason | None:
         """A class counts as missing only if the input has others."""
-        known = {each.name for each in self.builder.index.of(GROUP, "WorkloadPriorityClass")}
+        known = {each.name for each in self.builder.index.of(GROUP, WORKLOAD_CLASS)}
         if not known or name in known:
             return None
         text = f"WorkloadPriorityClass {name} does not exist, so Kueue creates no Workload"

@@ -92,7 +92,7 @@ def _flavor_quota(flavor: Field, covered: set[str]) -> FlavorQuota:
         nominal[key] = 0
         for member, stated in quota.members():
             if member in amounts:
-                amounts[member][key] = amount_of(stated, resource.name())
+                amounts[member][key] = amount_of(stated, resource.name(), is_limit=True)
             elif member != "name":
                 raise stated.error(f"one of {', '.join(amounts)}", f"the field {member!r}", of_key=True)
     return FlavorQuota(name, *map(Resources, amounts.values()))

@@ -20,7 +20,7 @@ from reference.manifests.core.objects import Object, by_name
 from reference.manifests.fields import object_caveats
 from reference.manifests.kueue.queue_specs import read_flavor, read_queue_spec, stop_policy
 from reference.manifests.notices import Notices
-from reference.manifests.quantity import QuantityError, parse_quantity
+from reference.manifests.quantity import INT64_MAX, QuantityError, parse_quantity
 from reference.manifests.yunikorn.queues import ROOT
 from reference.parsing.document import Field
 
@@ -194,11 +194,15 @@ class _Limits:
         borrowed = {name: quota.get(name, 0) + more for name, more in own.borrow.items()}
         node.settings = replace(
             node.settings,
-            maximum=Resources(quota if node.parent is None else borrowed),
-            deserved=Resources(own.nominal),
-            reserved=Resources(kept),
+            maximum=_capped(quota if node.parent is None else borrowed),
+            deserved=_capped(own.nominal),
+            reserved=_capped(kept),
         )
         return quota, kept
+
+
+def _capped(amounts: Mapping[str, int]) -> Resources:
+    return Resources({name: min(amount, INT64_MAX) for name, amount in amounts.items()})
 
 
 def _add(sums: dict[str, int], more: Mapping[str, int]) -> None:

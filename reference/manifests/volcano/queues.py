@@ -73,7 +73,7 @@ def limited_parent(objects: Sequence[Object]) -> Object | None:
     parents = {ROOT, *(each.spec.optional("parent", Field.string, "") for each in objects)}
     # A live cluster always has a root queue, so its capability says nothing about the plugin.
     objects = [each for each in objects if each.name != ROOT or not is_stored(each.field)]
-    return next((q for q in objects if q.name in parents and kubernetes_resources(q.spec.get("capability"))), None)
+    return next((q for q in objects if q.name in parents and q.spec.mapping().get("capability")), None)
 
 
 def queue_status(queue: Object, path: str) -> QueueStatus:
@@ -124,11 +124,11 @@ def _declared(each: Object, notices: Notices) -> Declared:
     weight = spec.get("weight")
     settings = Queue(
         each.name,
-        maximum=kubernetes_resources(spec.get("capability")),
+        maximum=kubernetes_resources(spec.get("capability"), is_limit=True),
         guaranteed=guaranteed,
         # The webhook turns 0 into 1.
         weight=1 if weight is None else weight.integer(0, _LARGEST_WEIGHT, "a whole number, 1 or more") or 1,
-        deserved=kubernetes_resources(spec.get("deserved")),
+        deserved=kubernetes_resources(spec.get("deserved"), is_limit=True),
         priority=spec.optional("priority", number, 0),
         reclaimable=spec.optional("reclaimable", lambda f: f.boolean(), True),
     )

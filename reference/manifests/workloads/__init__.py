@@ -1,5 +1,8 @@
 """One adapter per workload kind. To add a kind, write a module and register it in ``ADAPTERS``."""
 
+import functools
+
+from reference.manifests.core import volumes
 from reference.manifests.workloads import (
     app_wrapper,
     apps,
@@ -33,12 +36,15 @@ ADAPTERS: dict[tuple[str, str], Adapter] = {
     ("sparkoperator.k8s.io", "ScheduledSparkApplication"): scheduled(spark.application, "template", copies_labels=True),
     **{("kubeflow.org", kind): kubeflow.training_job for kind in kubeflow.REPLICA_SPECS},
     (train_job.GROUP, "TrainJob"): train_job.train_job,
-    ("workload.codeflare.dev", "AppWrapper"): app_wrapper.app_wrapper,
 }
 """Adapters by API group and kind."""
+ADAPTERS["workload.codeflare.dev", "AppWrapper"] = functools.partial(app_wrapper.app_wrapper, adapters=ADAPTERS)
 SUPPORTING_KINDS = (
     ("node.k8s.io", "RuntimeClass"),
     ("", "LimitRange"),
+    volumes.CLAIM,
+    volumes.VOLUME,
+    volumes.STORAGE_CLASS,
     (train_job.GROUP, "TrainingRuntime"),
     (train_job.GROUP, "ClusterTrainingRuntime"),
 )

@@ -3,11 +3,10 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from dataclasses import replace
 from typing import Final
 
-from reference.manifests import workloads
 from reference.manifests.core.index import Index
 from reference.manifests.core.objects import Object, whole_number
 from reference.manifests.core.templates import (
@@ -15,16 +14,17 @@ from reference.manifests.core.templates import (
     text_at,
     with_labels,
 )
-from reference.manifests.workloads.base import PodSet, Workload
+from reference.manifests.workloads.base import Adapter, PodSet, Workload
 from reference.parsing.document import Field
 
 _LABEL: Final = "workload.codeflare.dev/appwrapper"
 
 
-def app_wrapper(obj: Object, index: Index) -> Iterator[Workload]:
+def app_wrapper(obj: Object, index: Index, adapters: Mapping[tuple[str, str], Adapter]) -> Iterator[Workload]:
     """Read the pod sets of all components as one workload."""
     selector = {_LABEL: obj.name}
-    inner = [each for component in obj.spec.list_of("components") for each in _component(obj, component, index)]
+    components = obj.spec.list_of("components")
+    inner = [each for component in components for each in _component(obj, component, index, adapters)]
     found = [replace(pods, selector={**each.selector, **pods.selector}) for each in inner for pods in each.pod_sets]
     pod_sets = tuple(
         replace(each, name=f"{obj.name}-{i}", template=with_labels(each.template, selector))
@@ -46,13 +46,15 @@ def app_wrapper(obj: Object, index: Index) -> Iterator[Workload]:
     )
 
 
-def _component(obj: Object, component: Field, index: Index) -> Iterator[Workload]:
+def _component(
+    obj: Object, component: Field, index: Index, adapters: Mapping[tuple[str, str], Adapter]
+) -> Iterator[Workload]:
     template = merged(component.need("template", "an object"), {"metadata": {"namespace": obj.namespace}})
     group, kind = text_at(template, "apiVersion").rpartition("/")[0], text_at(template, "kind")
     source = Object(template, kind, group, obj.number)
     if kind == "Pod":
         yield Workload(source, "", (PodSet("", 1, template),))
-    elif (adapter := workloads.ADAPTERS.get((group, kind))) is not None:
+    elif (adapter := adapters.get((group, kind))) is not None:
         yield from adapter(source, index)
     else:
         for declared in component.list_of("podSets"):

@@ -76,6 +76,8 @@ class Workload:
     """Whether each pod is useful alone, as in a Deployment."""
     suspended: bool = False
     finished: bool = False
+    keeps_pods: bool = False
+    """Whether its controller leaves pods running after it has finished."""
     hold: Reason | None = None
     """Why the controller cannot create the pods, for example a missing TrainingRuntime."""
     caveats: tuple[Caveat, ...] = ()
@@ -90,6 +92,11 @@ class Workload:
 
 Adapter = Callable[[Object, Index], Iterable[Workload]]
 """Reads one object. Raises ManifestError if the object is invalid."""
+
+
+def kept_pods(field: str) -> Caveat:
+    """Return the caveat of a workload whose ``field`` does not ask for its pods to be removed."""
+    return Caveat(field, f"{field} is not enabled, so its pods keep their resources after the job until it is deleted")
 
 
 def unique(pod_sets: Iterable[tuple[Field, PodSet]], what: str) -> tuple[PodSet, ...]:

@@ -16,7 +16,7 @@ from reference.manifests.core.templates import (
     text_at,
     with_port,
 )
-from reference.manifests.workloads.base import GangRequest, PodSet, Workload, unique
+from reference.manifests.workloads.base import GangRequest, PodSet, Workload, kept_pods, unique
 from reference.manifests.workloads.volcano import min_resources
 from reference.parsing.document import Field
 
@@ -69,4 +69,10 @@ def training_job(obj: Object, index: Index) -> Iterator[Workload]:
     )
     suspended = section(obj.spec, "runPolicy").optional("suspend", Field.boolean, False)
     finished = any(map(obj.has_condition, ("Succeeded", "Failed")))
-    yield Workload(obj, obj.name, pod_sets, gang, selector, suspended=suspended, finished=finished)
+    workload = Workload(obj, obj.name, pod_sets, gang, selector, suspended=suspended, finished=finished)
+    # MPI workers and parameter servers never exit by themselves.
+    has_servers = any(each.count and each.name == ("worker" if is_mpi else "ps") for each in pod_sets)
+    cleanup = text_at(obj.spec, "runPolicy", "cleanPodPolicy") or text_at(obj.spec, "cleanPodPolicy")
+    if has_servers and cleanup in ("", "None"):
+        workload = replace(workload, keeps_pods=True, caveats=(kept_pods("spec.runPolicy.cleanPodPolicy"),))
+    yield workload

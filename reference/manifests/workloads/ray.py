@@ -19,11 +19,12 @@ from reference.manifests.core.templates import (
     with_labels,
     with_port,
 )
-from reference.manifests.workloads.base import GangRequest, PodSet, Workload, requests_of, unique
+from reference.manifests.workloads.base import GangRequest, PodSet, Workload, kept_pods, requests_of, unique
 from reference.parsing.document import Field
 
 _YUNIKORN_LABELS: Final = ("yunikorn.apache.org/app-id", "yunikorn.apache.org/queue")
 _GANG: Final = "ray.io/gang-scheduling-enabled"
+_DELETION_FIELDS: Final = ("shutdownAfterJobFinishes", "deletionStrategy", "deletionPolicy")
 _AUTOSCALER: Final = {"limits": {"cpu": "500m", "memory": "512Mi"}}
 _SUBMITTER: Final = {
     "name": "ray-job-submitter",
@@ -76,6 +77,10 @@ def job(obj: Object, index: Index) -> Iterator[Workload]:
         name = text_at(obj.status, "rayClusterName")
         workload = _workload(obj, _scaled(obj, spec, name, index), name or obj.name, submitters)
     finished = text_at(obj.status, "jobDeploymentStatus") in ("Complete", "Failed", "ValidationFailed")
+    is_deleted = any(obj.spec.mapping().get(key) for key in _DELETION_FIELDS)
+    if spec is not None and not is_deleted:
+        caveats = (*workload.caveats, kept_pods("spec.shutdownAfterJobFinishes"))
+        workload = replace(workload, keeps_pods=True, caveats=caveats)
     yield replace(workload, suspended=obj.spec.optional("suspend", Field.boolean, False), finished=finished)
 
 
