@@ -187,7 +187,7 @@ class Collection:
     def _add_kindless(self, field: Field, is_named: bool) -> None:
         if at(field, "spec", "containers") or at(field, "status", "allocatable"):
             self._add_object(field, "Pod" if at(field, "spec", "containers") else "Node", CORE, is_named)
-        else:
+        elif at(field, "spec", "names") is None:  # otherwise a CustomResourceDefinition
             self.notices.caveat(field, Caveat("kind", "skipping objects that have no kind and are not Pods or Nodes"))
 
     def _add_dump(self, root: Field) -> bool:

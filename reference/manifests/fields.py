@@ -211,6 +211,7 @@ TABLE: Final[dict[tuple[str, str], Fields]] = {
 ANNOTATIONS: Final = {
     "gpu-fraction": _SHARED_GPU,
     "kueue.x-k8s.io/pod-group-fast-admission": "the group gets no quota until all its pods exist",
+    "kueue.x-k8s.io/queue-name": "only the label of that name selects a queue, but old releases of Kueue read both",
     "kueue.x-k8s.io/elastic-job": "each slice of the Workload needs its whole quota",
     "kueue.x-k8s.io/podset-slice-required-topology-constraints": "nested slices may span domains",
     "gpu-memory": _SHARED_GPU,

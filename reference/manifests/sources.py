@@ -17,6 +17,7 @@ from reference.parsing.progress import Progress
 from reference.parsing.reading import format_of_bytes, read_documents
 
 _KIND: Final = re.compile(rb"""\bkind["']?\s*:\s*["']?(\w+?)(?:List)?\b""")
+_ELEMENT_KIND: Final = re.compile(rb"^  kind: (\w+)", re.MULTILINE)
 _INPUT_KEY: Final = re.compile(rb"""\b(items|partitions?|tiers|gangproof|nodeID|applicationID|queuename)["']?\s*:""")
 _NOT_OBJECTS: Final = {
     re.compile(rb"\s*(NAME(SPACE)?  +[A-Z]|Name:  +\S+\r?\n(Namespace|Roles|Labels):  )"): (
@@ -116,4 +117,6 @@ class _Reader:
         return False
 
     def _bears_on_scheduling(self, data: bytes) -> bool:
-        return bool(_INPUT_KEY.search(data)) or any(kind[1].decode() in self._kinds for kind in _KIND.finditer(data))
+        if data.startswith(b"- apiVersion:") and b"\n---" not in data:  # an array, as in a support bundle
+            return any(kind.decode() in self._kinds for kind in _ELEMENT_KIND.findall(data))
+        return bool(_INPUT_KEY.search(data)) or any(kind.decode() in self._kinds for kind in _KIND.findall(data))

@@ -184,7 +184,8 @@ class ClusterBuilder:
             if not is_stored(_field(source)) and not any(is_stored(pod.source) for pod in pods):
                 raise
             text = self.notices.skipped(_field(source), f"gang {name}", error)
-            if name not in self._entries and (not pods or any(pod.is_waiting for pod in pods)):
+            is_finished = isinstance(source, Object) and source.has_condition("Finished")
+            if name not in self._entries and not is_finished and (not pods or any(pod.is_waiting for pod in pods)):
                 gang = Application(name, "", (), namespace=source.namespace)
                 hold = Reason(text, ReasonCode.UNSUPPORTED)
                 status = GangStatus(gang, GangState.WAITING, pod_count(pods), hold=hold)

@@ -150,7 +150,7 @@ def _caveats(config: Field, profile: Field) -> Iterator[Caveat]:
     plugins = profile.get("plugins")
     enabled = {name for _, section in plugins.members() for name in _named(section, "enabled")} if plugins else set()
     for name in sorted(enabled - _KNOWN):
-        yield Caveat(name, f"the scheduler plugin {name} is not modelled")
+        yield Caveat(f"plugin {name}", f"the scheduler plugin {name} is not modelled")
     for name, point in _ALWAYS_ON.items():
         if _weight(profile, point, name) == 0:
             yield Caveat(name, f"the scheduler plugin {name} is disabled, but this answer still applies its rule")

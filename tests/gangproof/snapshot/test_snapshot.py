@@ -58,6 +58,19 @@ def test_a_snapshot_has_no_secret_and_loads_as_the_same_cluster(server: Path) ->
     assert not any("secrets" in call for call in calls)
 
 
+def test_volumes_and_the_autoscaler_keep_only_what_is_read() -> None:
+    affinity = {"required": {"nodeSelectorTerms": [{"matchExpressions": [{"key": "zone", "operator": "Exists"}]}]}}
+    spec = {"nodeAffinity": affinity, "csi": {"volumeAttributes": {"key": "CANARY"}}, "mountOptions": ["CANARY"]}
+    kept = [
+        redact(make("v1", "PersistentVolume", "v", spec=spec)),
+        redact(make("storage.k8s.io/v1", "StorageClass", "s", parameters={"key": "CANARY"})),
+        redact(make("v1", "ConfigMap", "cluster-autoscaler-status", "kube-system", data={"status": "CANARY"})),
+    ]
+    assert all(kept)
+    assert "CANARY" not in json.dumps(kept)
+    assert kept[0]["spec"] == {"nodeAffinity": affinity}
+
+
 def test_a_registered_kind_is_collected(server: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     assert "sweeps.example.test" not in take_snapshot().objects
     monkeypatch.setitem(ADAPTERS, ("example.test", "Sweep"), lambda obj, index: [])

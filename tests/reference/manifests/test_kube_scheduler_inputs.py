@@ -68,7 +68,12 @@ def test_unmodelled_configuration_is_a_caveat(run: Run) -> None:
         "pluginConfig": [{"name": "NodeResourcesFit", "args": {"ignoredResources": ["example.com/x"]}}],
     }
     found = run(node("n1"), pod("web", "low"), Case(profile).configuration | {"extenders": [{}]})
-    assert {c.subject for c in found.caveats} == {"Numa", "NodePorts", "NodeResourcesFit.ignoredResources", "extenders"}
+    assert {c.subject for c in found.caveats} == {
+        "plugin Numa",
+        "NodePorts",
+        "NodeResourcesFit.ignoredResources",
+        "extenders",
+    }
 
 
 @pytest.mark.parametrize(

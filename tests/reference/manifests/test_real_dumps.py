@@ -5,7 +5,7 @@ import json
 
 import pytest
 from objects import node
-from test_live_states import JOBS, RAY, SPEC, TEMPLATE, mpi_job, ray_job, stored
+from test_live_states import JOBS, RAY, SPEC, TEMPLATE, condition, mpi_job, ray_job, stored
 from test_untidy_clusters import VOLCANO, job, live_pod, manifest, subjects
 
 from reference.cluster import ReasonCode
@@ -206,6 +206,20 @@ def test_a_file_that_hides_pods_is_a_caveat(content, write):
 def test_other_forms_of_output_are_refused_with_the_remedy(content, remedy, write):
     with pytest.raises(ManifestError, match=remedy):
         load(write("pods.txt", content))
+
+
+def test_a_broken_array_is_an_error_only_if_it_lists_a_kind_that_is_read(write):
+    text = "- apiVersion: v1\n  kind: %s\n  metadata:\n    ownerReferences:\n    - kind: Node\n  ip: ***HIDDEN***\n"
+    write("nodes.json", node())
+    assert subjects(load(write("redacted.yaml", text % "Engine").parent)) == {"skipped files"}
+    with pytest.raises(ManifestError):
+        load(write("redacted.yaml", text % "Pod").parent)
+
+
+def test_a_finished_workload_that_cannot_be_read_does_not_wait(load_objects):
+    workload = stored(KUEUE, "Workload", "w", spec={"podSets": [{"count": 1}]}, status=condition("Finished"))
+    result = load_objects(node(), workload, *kueue_queues())
+    assert (result.cluster.on_hold(), subjects(result)) == ({}, {"unreadable object"})
 
 
 def test_yaml_as_go_and_redacting_tools_write_it(write):
