@@ -143,7 +143,9 @@ class Liveness:
         most = max(
             n for n in range(1, len(some) + 1) if n == 1 or claims.budget.has(n * WORK_BYTES * self._steps.count)
         )
-        self._findings.update(enumerate(self._search.map(examine, range(len(some)), most), first))
+        # Largest first, so the threads finish together.
+        order = sorted(range(len(some)), key=claims.size, reverse=True)
+        self._findings.update(zip([first + i for i in order], self._search.map(examine, order, most), strict=True))
 
     def _number(self, claim: LiveClaim) -> int:
         return next(number for number, p in enumerate(self._properties) if p is claim.property)
@@ -212,6 +214,10 @@ class _Claims:
         conditions += [c.trigger or search.program.graph.true for c in claims]
         budget.take(steps.count * smallest(len(conditions)).itemsize)
         self._bits: Final = steps.bits(conditions, budget)
+
+    def size(self, i: int) -> int:
+        """The number of states in which the goal of claim ``i`` does not hold."""
+        return int(np.count_nonzero(self._bits & (1 << i)))
 
     def flags(self, i: int) -> tuple[Flags, Flags]:
         """Where the goal of claim ``i`` does not hold, and where the claim starts."""

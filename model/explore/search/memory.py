@@ -45,7 +45,7 @@ class Array:
         self._size = max(size, mmap.PAGESIZE)
         self._map = _reserve(reserved, self._size) or _mapped(self._size)
         # Huge pages lie at multiples of their size.
-        self._first = -_address(self._map) % _HUGE if len(self._map) >= self._size + _HUGE else 0
+        self._first = -address_of(self._map) % _HUGE if len(self._map) >= self._size + _HUGE else 0
         _ask_for_huge_pages(self._map, self._first, self._size)
 
     @property
@@ -61,7 +61,7 @@ class Array:
     @property
     def address(self) -> int:
         """Where it starts; valid until `grow`."""
-        return _address(self._map) + self._first
+        return address_of(self._map) + self._first
 
     def view(self, count: int) -> NDArray[np.uint64]:
         """The first ``count`` words of 64 bits. `grow` fails while a view is alive, unless it grows in place."""
@@ -113,8 +113,9 @@ def _libc() -> ctypes.CDLL:
     return library
 
 
-def _address(where: mmap.mmap) -> int:
-    return int(np.frombuffer(where, np.uint8).ctypes.data)
+def address_of(memory: mmap.mmap | NDArray[Any]) -> int:
+    """The address of writable, contiguous memory that is not empty. Several times faster than ``ctypes.data``."""
+    return ctypes.addressof(ctypes.c_char.from_buffer(memory))
 
 
 def _mapped(size: int) -> mmap.mmap:
@@ -166,6 +167,7 @@ def sparse(rows: int, columns: int, kind: np.dtype[Any]) -> NDArray[Any]:
     return np.frombuffer(where, kind, rows * columns).reshape(rows, columns)
 
 
+@functools.cache
 def reserve(beyond: bool = False) -> int:
     """Bytes that one growing array may ever take: all memory there is, or ``beyond`` that many times more."""
     return int(psutil.virtual_memory().total) * (_BEYOND if beyond else 1)
@@ -203,4 +205,13 @@ def default_budget() -> int:
     return int(available_memory() * _SHARE)
 
 
-__all__ = ["LARGE", "Array", "addresses_are_free", "available_memory", "default_budget", "reserve", "sparse"]
+__all__ = [
+    "LARGE",
+    "Array",
+    "address_of",
+    "addresses_are_free",
+    "available_memory",
+    "default_budget",
+    "reserve",
+    "sparse",
+]

@@ -15,7 +15,7 @@ from model.explore.kernels import context as c
 from model.explore.kernels.opcodes import LANES
 from model.explore.layout import INSTANCE_BITS, INSTANCES
 from model.explore.packing import PackedProgram
-from model.explore.search.memory import LARGE, Array, reserve
+from model.explore.search.memory import LARGE, Array, address_of, reserve
 
 LOAD = 3 / 4  # tables grow beyond this
 _LINES = 128  # processors fetch cache lines of 64 bytes in pairs
@@ -33,13 +33,13 @@ class Block:
         self.shards: Final = shards
         self.record_words: Final = program.layout.words + 1
         self._instances: Final = max(1, len(program.instances))
-        self.words = _zeros((c.SIZE,), np.int64)
-        self.seen = _zeros((len(program.events) // 64 + 1,), np.uint64)
-        self.fired = _zeros((program.actions,), np.int64)
-        self.log = _zeros((len(program.events) + 1, c.LOG_WORDS), np.int64)
+        self.words = _aligned((c.SIZE,), np.int64)
+        self.seen = _aligned((len(program.events) // 64 + 1,), np.uint64)
+        self.fired = _aligned((program.actions,), np.int64)
+        self.log = _aligned((len(program.events) + 1, c.LOG_WORDS), np.int64)
         for slot, used in ((c.SEEN, self.seen), (c.FIRED, self.fired), (c.LOG, self.log)):
-            self.words[slot] = used.ctypes.data
-        self.address: Final = int(self.words.ctypes.data)
+            self.words[slot] = address_of(used)
+        self.address: Final = address_of(self.words)
         self.allocate_buffers(room)
 
     def allocate_buffers(self, room: int) -> None:
@@ -47,14 +47,14 @@ class Block:
         shards, records = self.shards, room + self._instances
         # An overflow is noticed only after a step of a whole tile. Whole cache lines are copied between threads.
         padded = -(-(records + LANES) // 32) * 32
-        self.buffers = _zeros((shards, padded, self.record_words), np.uint64)
-        self.numbers = _zeros((shards, padded), np.uint32)
-        self._copies = _zeros(self.buffers.shape, np.uint64)
-        self._scratch = _zeros((padded,), np.uint32)
+        self.buffers = _aligned((shards, padded, self.record_words), np.uint64, zeroed=False)
+        self.numbers = _aligned((shards, padded), np.uint32, zeroed=False)
+        self._copies = _aligned(self.buffers.shape, np.uint64, zeroed=False)
+        self._scratch = _aligned((padded,), np.uint32, zeroed=False)
         self.words[c.ROOM], self.words[c.MOST] = room, shards * records
-        self.words[c.BYTES], self.words[c.SCRATCH] = 8 * records * self.record_words, self._scratch.ctypes.data
+        self.words[c.BYTES], self.words[c.SCRATCH] = 8 * records * self.record_words, address_of(self._scratch)
         for slot, rows in ((c.BUFFERS, self.buffers), (c.NUMBERS, self.numbers), (c.COPIES, self._copies)):
-            self.words[slot : slot + shards] = rows.ctypes.data + rows.strides[0] * np.arange(shards)
+            self.words[slot : slot + shards] = range(address_of(rows), address_of(rows) + rows.nbytes, rows[0].nbytes)
         self.rewind()
         # Memory of the arrays as far as they are usually filled.
         self.nbytes = shards * self.record_words * 8 * room + (shards + 1) * 4 * records
@@ -82,12 +82,11 @@ class Block:
         return self.numbers[shard, :count]
 
 
-def _zeros(shape: tuple[int, ...], kind: type[np.generic]) -> NDArray[Any]:
-    """Zeros that share no cache line with other arrays: a line that two threads write to goes to and fro."""
+def _aligned(shape: tuple[int, ...], kind: type[np.generic], *, zeroed: bool = True) -> NDArray[Any]:
+    """An array that shares no cache line with others, which avoids false sharing between threads."""
     size = math.prod(shape) * np.dtype(kind).itemsize
-    room = np.zeros(-(-size // _LINES) * _LINES + _LINES, np.uint8)
-    first = -room.ctypes.data % _LINES
-    return room[first : first + size].view(kind).reshape(shape)
+    memory = (np.zeros if zeroed else np.empty)(-(-size // _LINES) * _LINES + _LINES, np.uint8)
+    return np.ndarray(shape, kind, memory, -address_of(memory) % _LINES)
 
 
 class Rows:
