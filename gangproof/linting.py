@@ -97,12 +97,12 @@ def cluster_findings(result: LoadResult, file: str) -> tuple[Finding, ...]:
 
 
 def _is_cluster_yaml(paths: Sequence[str]) -> bool:
-    """Whether a file is one of Ray's cluster launcher, which is no manifest."""
+    """Return whether a file is a configuration of Ray's cluster launcher."""
     return any(re.search(rb"^available_node_types:", data, re.MULTILINE) for data in small_files(paths))
 
 
 def ray_findings(nodes: RayNodes) -> Iterator[Finding]:
-    """The findings in the node types of a Ray cluster."""
+    """Check the node types of a Ray cluster."""
     workers = {name: each.min_workers for name, each in nodes.node_types.items() if each.min_workers}
     most = nodes.max_num_nodes - 1
     if sum(workers.values()) > most:
@@ -121,13 +121,13 @@ def _roots(app: Application) -> list[str]:
 
 
 def _above(app: Application, name: str) -> tuple[TopologyConstraint, ...]:
-    """The topology of the composites that ``name`` is in, and of the gang."""
+    """Return the topology constraints of the composites above ``name``, and of the gang."""
     parent = next((each for each in app.composites if name in each.children), None)
     return (*parent.topology, *_above(app, parent.name)) if parent else app.topology
 
 
 def _cheapest(app: Application, costs: Mapping[str, int]) -> int:
-    """The least sum of ``costs`` over task groups that are enough for the gang."""
+    """Return the smallest sum of ``costs`` over task groups that complete the gang."""
     composites = {each.name: each for each in app.composites}
 
     def cost(name: str) -> int:
@@ -138,7 +138,7 @@ def _cheapest(app: Application, costs: Mapping[str, int]) -> int:
 
 
 def _least_ask(app: Application, resource: str) -> int:
-    """A lower bound on what the gang takes of ``resource``, in whichever way it is whole."""
+    """Return a lower bound on the complete gang's request of ``resource``."""
     size = {group.name: group.pod_resource.amount(resource) for group in app.task_groups}
     asked = _cheapest(app, {group.name: group.min_member * size[group.name] for group in app.task_groups})
     missing = max(0, (app.min_members or 0) - app.members)
@@ -149,7 +149,7 @@ def _least_ask(app: Application, resource: str) -> int:
 
 
 class _Linter:
-    """The rules, for one cluster."""
+    """Applies the rules to one cluster."""
 
     def __init__(self, cluster: Cluster, places: Places, file: str) -> None:
         self._cluster = cluster
@@ -237,7 +237,7 @@ class _Linter:
                 yield from (Finding(Rule.DOMAIN, (here,), why) for why in self._domains(app))
 
     def _too_large(self, app: Application, group: TaskGroup) -> list[str]:
-        """Why no node holds one pod of ``group``, even empty, nor any that could be launched."""
+        """Return why a pod of ``group`` fits no empty node and no node type."""
         sizes = self._sizes
         ask = {r: n for r, n in group.pod_resource.items() if r != PODS and n > 0}
         if not group.min_member or any(all(n <= size.amount(r) for r, n in ask.items()) for size in sizes):
@@ -250,7 +250,7 @@ class _Linter:
         return [f"{who} {shown}, but no single node has all of it"]
 
     def _domains(self, app: Application) -> list[str]:
-        """Groups that no domain holds, unless the gang can do without them; else the gang as a whole."""
+        """Report the required groups that fit no domain, or else the whole gang if it fits none."""
         near = {group.name: [*group.topology, *_above(app, group.name)] for group in app.task_groups}
         lacking = {
             g.name: self._too_small(g, near[g.name], f"{app.name!r} (group {g.name!r})") for g in app.task_groups

@@ -1,12 +1,7 @@
-"""What we tell a user whose input cannot be used as it stands.
+"""Errors and warnings about input files and options.
 
-``InputError`` is the base of every error that a user can cause and mend: a file, a field, an option. A program prints
-``str(error)``, one line, and exits with status 2; it never shows a traceback for it. ``InputWarning`` is its mild
-sister: the input was used, but something in it was dropped or assumed.
-
-The line reads like a compiler's, so editors can jump to it::
-
-    queues.yaml:12:17: partitions[0].queues[0].resources.max.memory: found '10Q', expected a quantity such as 10G
+A command prints an ``InputError`` as one line, without a traceback, and exits with status 2. The line has the format of
+a compiler message, ``FILE:LINE:COLUMN: FIELD: CAUSE``, so that editors can jump to it.
 """
 
 from __future__ import annotations
@@ -19,9 +14,8 @@ from gangproof.errors import UserError
 class InputError(UserError):
     """Input that cannot be used.
 
-    ``file`` is the path as the user gave it ("" where there is none), ``line`` and ``column`` count from 1 (None where
-    they are unknown), ``where`` is the field or option, ``found`` what is there and ``expected`` what should be.
-    If ``expected`` is empty, ``found`` is the whole message.
+    ``file`` is the path as the user gave it, or empty. ``line`` and ``column`` count from 1. ``where`` is the field or
+    option. If ``expected`` is empty, ``found`` is the whole message.
     """
 
     warnings: tuple[InputWarning, ...] = ()
@@ -48,7 +42,7 @@ class InputError(UserError):
 
     @property
     def cause(self) -> str:
-        """The message without its place."""
+        """The message without its location."""
         return self.message or (f"found {self.found}, expected {self.expected}" if self.expected else self.found)
 
     def __str__(self) -> str:
@@ -58,7 +52,7 @@ class InputError(UserError):
 
 @dataclass(frozen=True, slots=True)
 class InputWarning:
-    """Input that was used, but not as it stands; ``text`` says what was dropped or assumed."""
+    """A warning that part of the input was dropped, or that something was assumed."""
 
     text: str
     file: str = ""
@@ -80,18 +74,18 @@ def _place(file: str, line: int | None, column: int | None) -> str:
 
 
 def one_line(text: str) -> str:
-    """``text`` without line breaks and other characters that would tear a message apart."""
+    """Escape line breaks and other unprintable characters."""
     if text.isprintable():
         return text
     return "".join(c if c.isprintable() else c.encode("unicode_escape").decode("ascii") for c in text)
 
 
 def shorten(text: str, limit: int = 120) -> str:
-    """``text``, or its head and an ellipsis where it is longer than ``limit`` characters."""
+    """Cut ``text`` to ``limit`` characters, with an ellipsis."""
     return text if len(text) <= limit else text[: limit - 3] + "..."
 
 
 def sample(names: list[str], limit: int = 5) -> str:
-    """The first few of ``names``, comma-separated, and how many more there are."""
+    """Join the first ``limit`` names, and count the rest."""
     more = len(names) - limit
     return ", ".join(names[:limit]) + (f" and {more} more" if more > 0 else "")

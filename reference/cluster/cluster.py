@@ -1,4 +1,4 @@
-"""The whole input of a scheduling question."""
+"""A snapshot of a cluster, which is the input of schedulers, the solver and the verifier."""
 
 from __future__ import annotations
 
@@ -19,16 +19,14 @@ from reference.cluster.status import GangState, GangStatus, Lifetime, required_p
 from reference.cluster.topology import Topology
 
 MAX_LEVELS: Final = 50
-"""Composite groups inside each other, beyond which a cluster is refused."""
+"""The maximum nesting depth of composite groups."""
 
 
 @dataclass(frozen=True, slots=True)
 class RunningPod:
-    """A pod that is bound already: it holds ``resources`` (``pods`` included) of its node and of its queue's path.
+    """A bound pod. Its ``resources``, including ``pods``, are charged to its node, its queue and the queue's parents.
 
-    ``application`` and ``task_group`` say whose it is, "" where that is not known; a partly placed gang is also in
-    ``Cluster.applications``. ``priority``, ``namespace``, ``user`` as in ``Application``. ``constraints`` say where it
-    may be moved to.
+    ``application`` and ``task_group`` are empty if unknown. ``constraints`` limit the nodes that it may be moved to.
     """
 
     name: str
@@ -66,22 +64,20 @@ class DisruptionBudget:
 
 @dataclass(frozen=True, slots=True)
 class Cluster:
-    """Nodes, queues, gangs that wait, and pods that run. Names are unique within each; references resolve.
+    """Nodes, queues, waiting gangs and bound pods. ``problems`` checks that names are unique and references resolve.
 
-    ``node_types`` are nodes that may be launched beside ``nodes``; ``topologies`` the levels that nodes are arranged
-    in. ``reference.manifests`` builds a cluster from users' files and reports what does not hold; code that builds one
-    by hand can call ``problems`` itself. ``namespace_weights`` are sorted pairs; a namespace not listed weighs 1.
+    ``node_types`` are nodes that may be launched. ``namespace_weights`` are sorted pairs, and the default weight is 1.
     """
 
     nodes: tuple[Node, ...]
     queues: QueueTree
     applications: tuple[Application, ...]
-    """What a scheduler can place now: waiting gangs, and the ``status.remainder`` of partly placed ones."""
+    """The gangs to place: waiting ones, and the ``status.remainder`` of partly placed ones."""
     running: tuple[RunningPod, ...] = ()
     node_types: tuple[NodeType, ...] = ()
     topologies: tuple[Topology, ...] = ()
     node_sort_policy: str = "fair"
-    """Which nodes YuniKorn tries first: ``fair``, the emptiest, or ``binpacking``, the fullest."""
+    """YuniKorn tries the emptiest nodes first with ``fair``, and the fullest with ``binpacking``."""
     namespace_weights: tuple[tuple[str, int], ...] = ()
     statuses: tuple[GangStatus, ...] = ()
     """The state of each gang. Read it through ``gangs``: one that simply waits needs no entry."""
@@ -94,9 +90,9 @@ class Cluster:
     """The scheduler that the snapshot describes, such as ``volcano``. Empty if the input names none."""
 
     def gangs(self) -> dict[str, GangStatus]:
-        """Return every gang by name, whatever its state.
+        """Return every gang by name, in any state.
 
-        ``applications`` has the last word on waiting gangs, so ``replace(cluster, applications=...)`` takes effect.
+        Waiting gangs come from ``applications``, so ``replace(cluster, applications=...)`` takes effect.
         """
         known = {each.name: each for each in self.statuses}
         found = {name: each for name, each in known.items() if each.hold or each.state is not GangState.WAITING}
@@ -121,25 +117,22 @@ class Cluster:
         return found
 
     def free(self, node: Node) -> Resources:
-        """What ``node`` has left beside its running pods; see ``Node.counted`` for nodes that do not list ``pods``."""
+        """Return the unused resources of a node. See ``Node.counted`` for nodes without a pod limit."""
         return node.available - node.counted(total(pod.resources for pod in self.running if pod.node == node.name))
 
     def free_by_node(self) -> dict[str, Resources]:
-        """``free`` of every node, in one pass over the running pods."""
+        """Return ``free`` for every node, in one pass over the running pods."""
         held: dict[str, list[Resources]] = {}
         for pod in self.running:
             held.setdefault(pod.node, []).append(pod.resources)
         return {node.name: node.available - node.counted(total(held.get(node.name, ()))) for node in self.nodes}
 
     def queue_usage(self, queue: str) -> Resources:
-        """What the running pods in ``queue`` and below hold."""
+        """Return the resources of the running pods in ``queue`` and its descendants."""
         return total(p.resources for p in self.running if p.queue == queue or p.queue.startswith(queue + "."))
 
     def running_applications(self, queue: str) -> frozenset[str]:
-        """The applications that have a pod running in ``queue`` or below: each counts against ``max_applications``.
-
-        Pods that do not say whose they are count for none.
-        """
+        """Return the applications with a pod in ``queue`` or its descendants. They count for ``max_applications``."""
         return frozenset(
             pod.application
             for pod in self.running
@@ -147,7 +140,7 @@ class Cluster:
         )
 
     def problems(self) -> list[str]:
-        """Every rule of this type that does not hold, one line each; empty for a good cluster."""
+        """Return a message for each inconsistency."""
         found: list[str] = []
         for kind, names in (
             ("nodes", [n.name for n in self.nodes]),
@@ -181,7 +174,7 @@ class Cluster:
         return [*found, *self._device_problems()]
 
     def _device_problems(self) -> Iterator[str]:
-        """Amounts of what is handed out by device are shares of one, or whole ones."""
+        """A resource that is allocated by device is requested as a share of one device, or as whole devices."""
         by_device = {name for node in self.nodes for name in node.devices}
         for node in self.nodes:
             for name in node.devices:
@@ -220,7 +213,7 @@ def _gang_problems(app: Application) -> Iterator[str]:
 
 
 def _composite_problems(app: Application, groups: set[str]) -> Iterator[str]:
-    """Names, references, and that the composites form trees."""
+    """Check that the composites have unique names and form trees."""
     for name in _repeated([c.name for c in app.composites]):
         yield f": two composite groups are named {name!r}"
     parents: dict[str, str] = {}

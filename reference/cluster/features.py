@@ -1,8 +1,7 @@
-"""What a cluster asks of those who place it beyond plain gangs, and how to ask less.
+"""The features that a cluster uses, and how to remove those that an engine does not support.
 
-Not every scheduler, nor the solver, knows every rule that a cluster can state. Each says which it knows; ``refuse``
-is for its entry, so that nothing is ignored in silence, and ``reduce_to`` makes the question smaller and says how. What
-only steers (priorities, weights, wishes) forbids nothing: it is left in place, and named where nobody reads it.
+An engine calls ``refuse`` so that it ignores no rule silently. ``reduce_to`` removes unsupported rules and reports
+each. Priorities, weights and preferences forbid no placement, so they are reported but not removed.
 """
 
 from __future__ import annotations
@@ -24,7 +23,7 @@ from reference.errors import InputError
 
 
 class Feature(enum.Enum):
-    """A rule, or something that steers, that a placement engine has to know to do as the cluster says."""
+    """A constraint or a preference that a placement engine may support."""
 
     TOPOLOGY = "required topology"
     ELASTIC = "task groups larger than their minimum"
@@ -59,11 +58,11 @@ RULES = frozenset(
         Feature.FLAVORS,
     }
 )
-"""Those that change which placements are good; the others steer."""
+"""The features that decide whether a placement is valid. The others are preferences."""
 
 
 def features(cluster: Cluster) -> frozenset[Feature]:
-    """Everything of the kind that ``cluster`` uses."""
+    """Return the features that ``cluster`` uses."""
     found = {feature for app in cluster.applications for feature in gang_features(app)}
     for queue in cluster.queues:
         if not queue.reserved.is_zero():
@@ -87,7 +86,7 @@ def features(cluster: Cluster) -> frozenset[Feature]:
 
 
 def gang_features(app: Application) -> Iterator[Feature]:
-    """Those that one gang uses, some perhaps more than once."""
+    """Yield the features that a gang uses, possibly with repeats."""
     for near in app.all_topology:
         yield Feature.TOPOLOGY if near.required else Feature.PREFERRED_TOPOLOGY
     if any(g.neighbours.affinity or g.neighbours.anti_affinity or g.neighbours.host_ports for g in app.task_groups):
@@ -105,19 +104,18 @@ def gang_features(app: Application) -> Iterator[Feature]:
 
 
 def refuse(cluster: Cluster, known: frozenset[Feature], who: str) -> None:
-    """Raises InputError where ``cluster`` states a rule that is not in ``known``; ``who`` says for whom."""
+    """Raise InputError if ``cluster`` uses a rule that is not in ``known``. ``who`` names the engine."""
     unknown = sorted(f.value for f in (features(cluster) & RULES) - known)
     if unknown:
         raise InputError(", ".join(unknown), f"only features that {who} supports (Policy.run drops the others)")
 
 
 def reduce_to(cluster: Cluster, known: frozenset[Feature], who: str) -> tuple[Cluster, tuple[str, ...]]:
-    """``cluster`` without the rules that are not in ``known``, and what was made of each, one line each.
+    """Return ``cluster`` without the rules that are not in ``known``, and a note on each.
 
-    Topology, reserved amounts, limits of users, node types, devices, and what pods demand of other pods are dropped.
-    For the rest the gang is made stricter, so that what is good for it is good for the gang as it was: of an elastic
-    group the minimum, of a composite group the first children that are enough, and where the whole gang has a minimum
-    of its own, the minima of its groups are raised to it in their order.
+    Topology, reservations, user limits, node types, devices and rules between pods are dropped. The other features make
+    the gang stricter, so that a placement of the result is valid for the original. An elastic group keeps its minimum,
+    a composite keeps its first sufficient children, and a gang's own minimum raises the minima of its first groups.
     """
     lost = _lost(cluster, known)
     return _without(cluster, lost), tuple(_note(feature, who) for feature in Feature if feature in lost)
@@ -125,7 +123,7 @@ def reduce_to(cluster: Cluster, known: frozenset[Feature], who: str) -> tuple[Cl
 
 def _lost(cluster: Cluster, known: frozenset[Feature]) -> frozenset[Feature]:
     lost = features(cluster) - known
-    # a gang of fixed groups has no room for a minimum of its own, nor one whose children may be left out
+    # A gang's own minimum needs elastic groups, and optional children need that minimum.
     if Feature.ELASTIC in lost and Feature.MIN_MEMBERS in known:
         return _lost(cluster, known - {Feature.MIN_MEMBERS})
     if Feature.MIN_MEMBERS in lost and Feature.COMPOSITE in known:
@@ -137,12 +135,12 @@ def _without(cluster: Cluster, lost: frozenset[Feature]) -> Cluster:
     if lost & RULES:
         cluster = replace(
             cluster,
-            applications=tuple(_plain_gang(app, lost) for app in cluster.applications),
-            queues=QueueTree(_plain_queue(cluster.queues.root, lost)),
+            applications=tuple(_reduced_gang(app, lost) for app in cluster.applications),
+            queues=QueueTree(_reduced_queue(cluster.queues.root, lost)),
         )
         if Feature.POD_AFFINITY in lost:
-            pods = (replace(pod, neighbours=_fewer(pod.neighbours, lost)) for pod in cluster.running)
-            foreign = (replace(pod, neighbours=_fewer(pod.neighbours, lost)) for pod in cluster.foreign)
+            pods = (replace(pod, neighbours=_without_rules(pod.neighbours, lost)) for pod in cluster.running)
+            foreign = (replace(pod, neighbours=_without_rules(pod.neighbours, lost)) for pod in cluster.foreign)
             cluster = replace(cluster, running=tuple(pods), foreign=tuple(foreign))
         if Feature.FLAVORS in lost:
             cluster = replace(cluster, settings=replace(cluster.settings, kueue=None))
@@ -177,7 +175,7 @@ def reduce_with_caveats(cluster: Cluster, known: frozenset[Feature], who: str) -
 
 
 def _note(feature: Feature, who: str) -> str:
-    return f"{who} does not support {feature.value}: {_MADE[feature]}"
+    return f"{who} does not support {feature.value}: {_CONSEQUENCES[feature]}"
 
 
 def repelling_terms(cluster: Cluster) -> set[PodAffinityTerm]:
@@ -194,7 +192,7 @@ def repelling_terms(cluster: Cluster) -> set[PodAffinityTerm]:
     }
 
 
-_MADE = {
+_CONSEQUENCES = {
     Feature.TOPOLOGY: "pods may be placed in different domains",
     Feature.ELASTIC: "only the minimum of each group is placed",
     Feature.MIN_MEMBERS: "the minima of the first groups are raised to reach it",
@@ -215,16 +213,16 @@ _MADE = {
 }
 
 
-def _plain_queue(queue: Queue, lost: frozenset[Feature]) -> Queue:
+def _reduced_queue(queue: Queue, lost: frozenset[Feature]) -> Queue:
     return replace(
         queue,
         reserved=NOTHING if Feature.RESERVED in lost else queue.reserved,
         limits=() if Feature.USER_LIMITS in lost else queue.limits,
-        children=tuple(_plain_queue(child, lost) for child in queue.children),
+        children=tuple(_reduced_queue(child, lost) for child in queue.children),
     )
 
 
-def _plain_gang(app: Application, lost: frozenset[Feature]) -> Application:
+def _reduced_gang(app: Application, lost: frozenset[Feature]) -> Application:
     groups, near, composites = app.task_groups, app.topology, app.composites
     if Feature.COMPOSITE in lost:
         needed = _needed(app)
@@ -233,14 +231,14 @@ def _plain_gang(app: Application, lost: frozenset[Feature]) -> Application:
     if Feature.MIN_MEMBERS in lost:
         groups = _raised(groups, (app.min_members or 0) - sum(group.min_member for group in groups))
     if Feature.ELASTIC in lost:
-        # a group that may be empty is left out; a composite counts it among its children, there it gets one pod
+        # Drop a group with minimum 0. If a composite counts it as a child, give it one pod instead.
         kept = (group for group in groups if group.min_member or composites)
         groups = tuple(replace(group, size=None, min_member=max(group.min_member, 1)) for group in kept)
     if Feature.TOPOLOGY in lost:
-        near = _wishes(near)
-        groups = tuple(replace(group, topology=_wishes(group.topology)) for group in groups)
-        composites = tuple(replace(each, topology=_wishes(each.topology)) for each in composites)
-    groups = tuple(replace(group, neighbours=_fewer(group.neighbours, lost)) for group in groups)
+        near = _preferences(near)
+        groups = tuple(replace(group, topology=_preferences(group.topology)) for group in groups)
+        composites = tuple(replace(each, topology=_preferences(each.topology)) for each in composites)
+    groups = tuple(replace(group, neighbours=_without_rules(group.neighbours, lost)) for group in groups)
     return replace(
         app,
         task_groups=groups,
@@ -250,8 +248,8 @@ def _plain_gang(app: Application, lost: frozenset[Feature]) -> Application:
     )
 
 
-def _fewer(neighbours: InterPodConstraints, lost: frozenset[Feature]) -> InterPodConstraints:
-    """Without what is lost; where nothing is left to be known of others, without labels."""
+def _without_rules(neighbours: InterPodConstraints, lost: frozenset[Feature]) -> InterPodConstraints:
+    """Remove the lost rules between pods, and the labels if no such rule is left."""
     if Feature.POD_AFFINITY in lost:
         neighbours = replace(neighbours, affinity=(), anti_affinity=(), host_ports=())
     if Feature.SPREAD in lost:
@@ -260,7 +258,7 @@ def _fewer(neighbours: InterPodConstraints, lost: frozenset[Feature]) -> InterPo
 
 
 def _needed(app: Application) -> set[str]:
-    """Task groups that are enough together: outside of composites all, inside the first ones that have to have pods."""
+    """Return task groups that complete the gang, preferring the first children that require pods."""
     composites = {each.name: each for each in app.composites}
     least = {group.name: group.min_member for group in app.task_groups}
 
@@ -269,7 +267,7 @@ def _needed(app: Application) -> set[str]:
             return (name,)
         children = [need(child) for child in composites[name].children]
         children.sort(key=lambda names: not any(least[each] for each in names))
-        # where the whole gang has a minimum, a few children may not be able to reach it: then all are taken
+        # Some of the children may be too few for the gang's own minimum, so keep them all.
         count = composites[name].min_children if app.min_members is None else len(children)
         return tuple(each for names in children[:count] for each in names)
 
@@ -278,7 +276,7 @@ def _needed(app: Application) -> set[str]:
 
 
 def _raised(groups: tuple[TaskGroup, ...], missing: int) -> tuple[TaskGroup, ...]:
-    """The groups with ``missing`` pods more at their minima, the first group first."""
+    """Raise the minima by ``missing`` pods in all, starting with the first group."""
     raised: list[TaskGroup] = []
     for group in groups:
         more = min(max(missing, 0), group.most - group.min_member)
@@ -287,5 +285,5 @@ def _raised(groups: tuple[TaskGroup, ...], missing: int) -> tuple[TaskGroup, ...
     return tuple(raised)
 
 
-def _wishes(near: tuple[TopologyConstraint, ...]) -> tuple[TopologyConstraint, ...]:
+def _preferences(near: tuple[TopologyConstraint, ...]) -> tuple[TopologyConstraint, ...]:
     return tuple(each for each in near if not each.required)

@@ -1,4 +1,4 @@
-"""Which of Kueue's flavors a pod set may get, and what they add to its pods."""
+"""Matches Kueue's pod sets with flavors, and applies the flavors' labels and tolerations."""
 
 from __future__ import annotations
 

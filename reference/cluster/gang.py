@@ -1,9 +1,7 @@
-"""Applications and their gangs.
+"""Gangs and their task groups.
 
-A gang is an application's task groups taken together: all minMember pods of all groups start, or none
-(YuniKorn task-group annotations; facts on the format: the k8shim's task group parser). Other systems say more: a group
-may be larger than its minimum, the gang as a whole may have a minimum above those of its groups, pods may have to be
-near each other, and of several groups a few may be enough.
+In YuniKorn, the minMember pods of all task groups start together. Other systems add elastic groups, a minimum for the
+whole gang, topology constraints, and composites that need only some of their groups.
 """
 
 from __future__ import annotations
@@ -20,7 +18,7 @@ from reference.cluster.topology import TopologyConstraint
 
 
 class GangStyle(enum.Enum):
-    """What happens when placeholders time out: start without the guarantee (Soft) or fail (Hard)."""
+    """After a placeholder timeout, Soft continues without the gang guarantee and Hard fails."""
 
     SOFT = "Soft"
     HARD = "Hard"
@@ -28,7 +26,7 @@ class GangStyle(enum.Enum):
 
 @dataclass(frozen=True, slots=True)
 class User:
-    """Who submitted an application, and the groups that this user is in: what the limits of queues speak of."""
+    """The user who submitted an application, and the user's groups. Queue limits refer to them."""
 
     name: str
     groups: tuple[str, ...] = ()
@@ -38,19 +36,17 @@ NOBODY: Final = User("nobody", ("nobody",))
 """YuniKorn's user for pods that name none."""
 
 
-@functools.lru_cache(maxsize=4096)  # asked for again and again, of few different requests
+@functools.lru_cache(maxsize=4096)  # called often, with few distinct requests
 def _with_one_pod(request: Resources) -> Resources:
     return request + Resources({PODS: 1})
 
 
 @dataclass(frozen=True, slots=True)
 class TaskGroup:
-    """``min_member`` identical pods of ``min_resource`` each (``min_resource`` without the ``pods`` count): a role.
+    """Identical pods, of which ``min_member`` must start. Each requests ``min_resource``, which excludes ``pods``.
 
-    ``size`` is how many pods there are, where that is more than have to start: those beyond ``min_member`` may start
-    with the gang or wait, each on its own (None: ``min_member``). With a size, ``min_member`` may be 0. ``topology`` is
-    for the pods of this group together, ``neighbours`` what each of them demands of where other pods are. Raises
-    ValueError for a size below 1 or below ``min_member``.
+    An elastic group has ``size`` pods, and its ``min_member`` may be 0. Pods above the minimum start individually.
+    ``topology`` applies to the group's pods together. Raises ValueError for a size below 1 or below ``min_member``.
     """
 
     name: str
@@ -71,23 +67,22 @@ class TaskGroup:
 
     @property
     def most(self) -> int:
-        """The most pods that may run: ``size``, or ``min_member`` where the group is not elastic."""
+        """The number of pods, including those above the minimum."""
         return self.min_member if self.size is None else self.size
 
     @property
     def pod_resource(self) -> Resources:
-        """What one member takes from node and queue: ``min_resource`` and one of ``pods``."""
+        """The request of one member, including one of ``pods``."""
         return _with_one_pod(self.min_resource)
 
 
 @dataclass(frozen=True, slots=True)
 class CompositeGroup:
-    """A group of groups: whole when at least ``min_children`` of ``children`` are (Kubernetes: minGroupCount).
+    """A group that is complete when ``min_children`` of its children are, as with Kubernetes' minGroupCount.
 
-    ``children`` are names of task groups and of other composites of the same application, each in one composite only. A
-    task group is whole with ``min_member`` pods, and one that is not whole has no pod at all. ``topology`` is for all
-    pods below it together. Raises ValueError for no child, a repeated one, or a minimum that they cannot reach.
-    ``min_children`` is 0 in the remainder of a gang that has enough children running.
+    ``children`` name task groups and composites of the same application, and each has one parent. An incomplete task
+    group gets no pods. ``topology`` applies to all pods below it. ``min_children`` is 0 in the remainder of a gang that
+    has enough children running. Raises ValueError for no child, a repeated child or an unreachable minimum.
     """
 
     name: str
@@ -104,12 +99,11 @@ class CompositeGroup:
 
 @dataclass(frozen=True, slots=True)
 class Application:
-    """One gang. ``submitted`` orders applications (smaller first); ``weight`` is what admitting it is worth.
+    """One gang. Every task group and composite without a parent must be complete.
 
-    Every task group and composite that is in no composite has to be whole. ``min_members`` is how many pods have to run
-    in all, where that is more than the minima of the groups come to (Volcano: minAvailable beside the roles' own).
-    ``topology`` is for all pods of the gang together. ``priority``: the greater the sooner; ``namespace`` is whose it
-    is, where that matters beside the queue. Raises ValueError for a ``min_members`` that the groups cannot reach.
+    A smaller ``submitted`` is earlier, a higher ``priority`` goes first, and ``weight`` is the value of admitting it.
+    ``min_members`` is a minimum for the whole gang above the sum of the groups' minima, like Volcano's minAvailable.
+    ``topology`` applies to all its pods together. Raises ValueError if the groups cannot reach ``min_members``.
     """
 
     name: str
@@ -148,7 +142,7 @@ class Application:
 
     @property
     def members(self) -> int:
-        """Pods in the whole gang, at the minimum of every group."""
+        """The sum of the task groups' minima."""
         return sum(group.min_member for group in self.task_groups)
 
     @property
@@ -159,5 +153,5 @@ class Application:
 
     @property
     def placeholder_ask(self) -> Resources:
-        """What the gang reserves in all: the sum of minMember x (minResource and 1 pod)."""
+        """The total request of the minimum of every task group."""
         return total(group.pod_resource * group.min_member for group in self.task_groups)

@@ -1,7 +1,6 @@
-"""What a pod demands of where other pods are: affinity, anti-affinity and topology spread between pods.
+"""Rules between pods: affinity, anti-affinity, topology spread and host ports, as in Kubernetes.
 
-As Kubernetes has it (``podAffinity``, ``podAntiAffinity``, ``topologySpreadConstraints``), what is required only. A
-domain is the nodes with one value of a label. Pods are told by their labels; a namespace is one of them here.
+A domain is the set of nodes with one value of a label. A pod's namespace is stored as one of its labels.
 """
 
 from __future__ import annotations
@@ -12,12 +11,12 @@ from dataclasses import dataclass
 from reference.cluster.node import Requirement
 
 Selector = tuple[Requirement, ...]
-"""A label selector: all requirements hold; an empty one selects every pod."""
+"""A label selector. All requirements must hold, so an empty one selects every pod."""
 
 
 @dataclass(frozen=True, slots=True)
 class PodAffinityTerm:
-    """Pods that ``selector`` selects, in the domain that a node's label ``topology_key`` names. ValueError without."""
+    """The pods that match ``selector`` in one domain of ``topology_key``. Raises ValueError for an empty key."""
 
     topology_key: str
     selector: Selector
@@ -29,8 +28,11 @@ class PodAffinityTerm:
 
 @dataclass(frozen=True, slots=True)
 class SpreadConstraint:
-    """Pods that ``selector`` selects differ by at most ``max_skew`` between domains; fewer than ``min_domains`` domains
-    count as if one were empty. Raises ValueError for no node label, or a number below 1."""
+    """The counts of matching pods may differ by at most ``max_skew`` between domains.
+
+    With fewer than ``min_domains`` domains, the smallest count is 0. Raises ValueError for an empty key or a number
+    below 1.
+    """
 
     topology_key: str
     max_skew: int
@@ -58,10 +60,10 @@ class HostPort:
 
 @dataclass(frozen=True, slots=True)
 class InterPodConstraints:
-    """``labels`` are the pod's own, as pairs sorted by key.
+    """A pod's labels, sorted by key, and its rules about other pods.
 
-    Each term of ``affinity`` needs a pod that all of them select in its domain, unless the pod itself is the first of
-    those. No pod that a term of ``anti_affinity`` selects may be in its domain, nor come there later.
+    For each term of ``affinity``, the domain needs a pod that matches all terms, unless this pod is the first such pod.
+    A pod that matches a term of ``anti_affinity`` may not be in the domain, or join it later.
     """
 
     labels: tuple[tuple[str, str], ...] = ()
@@ -81,7 +83,7 @@ class InterPodConstraints:
 
     @property
     def minds_others(self) -> bool:
-        """Whether the pod demands anything of where others are."""
+        """Whether the pod has a required rule about other pods."""
         return bool(self.affinity or self.anti_affinity or self.spread or self.host_ports)
 
 

@@ -16,11 +16,11 @@ from reference.cluster.resources import NOTHING, PODS, Resources
 
 _INTEGER: Final = re.compile(r"[+-]?0*[0-9]{1,19}", re.ASCII)
 DEVICE: Final = 1000
-"""One device, in the units of what is handed out by device."""
+"""One device, in thousandths."""
 
 
 class TaintEffect(enum.Enum):
-    """What a taint does to a pod that does not tolerate it; PreferNoSchedule never forbids."""
+    """The effect of a taint on a pod that does not tolerate it. PreferNoSchedule never excludes a node."""
 
     NO_SCHEDULE = "NoSchedule"
     PREFER_NO_SCHEDULE = "PreferNoSchedule"
@@ -29,7 +29,7 @@ class TaintEffect(enum.Enum):
 
 @dataclass(frozen=True, slots=True)
 class Taint:
-    """A node's repellent: ``key=value:effect``."""
+    """A taint, ``key=value:effect``."""
 
     key: str
     value: str
@@ -38,7 +38,7 @@ class Taint:
 
 @dataclass(frozen=True, slots=True)
 class Toleration:
-    """A pod's leave to ignore taints. ``key=""`` with ``exists`` tolerates every key; ``effect=None`` every effect."""
+    """A toleration. An empty ``key`` with ``exists`` matches every key, and ``effect=None`` every effect."""
 
     key: str
     exists: bool
@@ -66,14 +66,13 @@ class Operator(enum.Enum):
 
 
 def _is_integer(text: str) -> bool:
-    """Whether it is a whole number of 64 bits to Go's ParseInt; Python's int() also takes ``1_000``."""
+    """Return whether Go's ParseInt accepts the text. Python's int() also accepts ``1_000``."""
     return bool(_INTEGER.fullmatch(text)) and -(2**63) <= int(text) < 2**63
 
 
 @dataclass(frozen=True, slots=True)
 class Requirement:
-    """One ``matchExpressions`` entry. NotIn also matches a node without the label; Gt and Lt compare integers, and
-    match nothing where the label, or the one value that they take, is none."""
+    """One entry of ``matchExpressions``. NotIn matches an absent label. Gt and Lt match only integers."""
 
     key: str
     operator: Operator
@@ -101,9 +100,9 @@ class Requirement:
 
 @dataclass(frozen=True, slots=True)
 class Constraints:
-    """Where a pod may run: its nodeSelector, its tolerations, its required node affinity.
+    """A pod's nodeSelector, tolerations and node affinity.
 
-    ``affinity_terms`` are alternatives (OR) of requirements that all hold (AND); empty means no affinity.
+    If there are ``affinity_terms``, a node must meet all requirements of at least one.
     """
 
     node_selector: tuple[tuple[str, str], ...] = ()
@@ -120,13 +119,11 @@ CORDON: Final = Taint("node.kubernetes.io/unschedulable", "", TaintEffect.NO_SCH
 
 @dataclass(frozen=True, slots=True)
 class Node:
-    """A machine.
+    """A node. ``capacity`` is its ``status.allocatable``, and ``occupied`` the request of pods outside the queues.
 
-    ``capacity`` is what pods may use in all (Kubernetes ``status.allocatable``); ``occupied`` is what pods that no
-    queue accounts for already use (DaemonSets, static pods). Both in the units of ``resources.py``. ``node_type`` is
-    the name of the ``NodeType`` that it was launched from, "" where there is none. ``devices`` are the types that are
-    handed out by device, 1000 of them to each: a pod that asks for less than 1000 has it on one device, one that asks
-    for more has whole devices. Which device a running pod has is not known: it is enough that all can be arranged.
+    ``node_type`` names the ``NodeType`` that it was launched from, if any. ``devices`` are the resources that are
+    allocated by device: a request below 1000 must fit on one device, and a larger one takes whole devices. The device
+    of a running pod is unknown, so any feasible arrangement counts.
     """
 
     name: str
@@ -139,11 +136,10 @@ class Node:
     devices: tuple[str, ...] = ()
 
     def counted(self, amounts: Resources) -> Resources:
-        """The part of ``amounts`` that this node has to have.
+        """Return the part of ``amounts`` that counts against this node.
 
-        The one exception to "a type that a node does not list is not there": Kubernetes nodes always list ``pods``,
-        other sources (traces, hand-written clusters) often do not, and then pods are not limited. Schedulers and solver
-        ask ``node.counted(request).fits_in(free)``; ``available`` and ``Cluster.free`` apply the rule themselves.
+        A resource that a node does not list is unavailable, except ``pods``: traces and hand-written clusters often
+        omit it, and it is then unlimited. ``available`` and ``Cluster.free`` already apply this rule.
         """
         if PODS in self.capacity or PODS not in amounts:
             return amounts
@@ -151,11 +147,11 @@ class Node:
 
     @property
     def available(self) -> Resources:
-        """What is left for pods that queues account for; without ``pods`` where ``capacity`` does not list them."""
+        """The capacity that is left for the pods of the queues."""
         return self.capacity - self.counted(self.occupied)
 
     def why_not(self, constraints: Constraints) -> str | None:
-        """The first rule that keeps a pod with ``constraints`` off this node, or None; resources are not looked at."""
+        """Return the first rule that excludes this node for a pod, if any. Resources are not checked."""
         if not self.schedulable and not any(t.tolerates(CORDON) for t in constraints.tolerations):
             return "node is cordoned"
         if (reason := self.why_not_selected(constraints)) is not None:
@@ -168,7 +164,7 @@ class Node:
         return None
 
     def why_not_selected(self, constraints: Constraints) -> str | None:
-        """The same by nodeSelector and required node affinity alone."""
+        """Like ``why_not``, but check only nodeSelector and required node affinity."""
         for key, value in constraints.node_selector:
             if self.labels.get(key) != value:
                 return f"nodeSelector {key}={value} does not match"
@@ -179,5 +175,5 @@ class Node:
         return None
 
     def admits(self, constraints: Constraints) -> bool:
-        """Whether a pod with ``constraints`` may run here, resources aside."""
+        """Return whether the constraints allow this node. Resources are not checked."""
         return self.why_not(constraints) is None

@@ -1,4 +1,4 @@
-"""Nodes that are not there but may be launched: an autoscaler's worker groups and node types."""
+"""The kinds of node that an autoscaler may launch."""
 
 from __future__ import annotations
 
@@ -11,11 +11,10 @@ from reference.cluster.resources import Resources
 
 @dataclass(frozen=True, slots=True)
 class NodeType:
-    """A kind of node of which ``minimum`` to ``maximum`` may be there at a time (None: any number).
+    """A kind of node, of which ``minimum`` to ``maximum`` may exist. None is unlimited.
 
-    ``Cluster.nodes`` that are of it carry its name in ``Node.node_type`` and count. ``price`` is what one node costs,
-    in any one unit; ``priority`` orders types, the greater the sooner (Ray). Raises ValueError for limits that exclude
-    each other and for a negative price.
+    Existing nodes with this ``Node.node_type`` count towards both. ``price`` is the cost of one node, in any unit. Ray
+    prefers a higher ``priority``. Raises ValueError for inconsistent limits or a negative price.
     """
 
     name: str
@@ -34,5 +33,5 @@ class NodeType:
             raise ValueError(f"node type {self.name!r}: the price {self.price} is below 0")
 
     def node(self, name: str) -> Node:
-        """One node of this type."""
+        """Return a node of this type."""
         return Node(name, self.capacity, self.labels, self.taints, node_type=self.name)

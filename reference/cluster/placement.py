@@ -1,7 +1,4 @@
-"""What a scheduler or the solver answers: which pods of which gang go where, and why the others wait.
-
-Pods of one task group are identical, so they are counted, not named.
-"""
+"""The result of a scheduler or the solver. The pods of a task group are identical, so they are only counted."""
 
 from __future__ import annotations
 
@@ -11,7 +8,7 @@ from dataclasses import dataclass, field
 from html import escape
 
 SHOWN_ROWS = 20
-"""A notebook shows so many nodes and pending gangs, and counts the rest."""
+"""The number of rows that a notebook shows in each table."""
 
 
 @dataclass(frozen=True, slots=True, order=True)
@@ -70,11 +67,11 @@ class FlavorAssignment:
 
 @dataclass(frozen=True, slots=True)
 class Placement:
-    """A complete answer for one cluster.
+    """The placed pods and pending gangs of one cluster.
 
-    ``assignments`` are sorted and list each (application, task group, node) once. ``admitted`` are the gangs that are
-    whole, sorted. ``pending`` gives every other gang, by name in sorted order, and the reason in one line. ``moves``
-    make room for them: all those pods are evicted first, then everything is bound.
+    ``assignments`` are sorted, with one entry for each application, task group and node. ``admitted`` are the complete
+    gangs, and ``pending`` gives a reason for every other gang. Both are sorted by name. The pods of all ``moves`` are
+    evicted before any pod is bound.
     """
 
     assignments: tuple[Assignment, ...]
@@ -90,7 +87,7 @@ class Placement:
     """Admitted Kueue Workloads that lose their quota. Their bound pods are in ``evictions``."""
 
     def nodes_used(self) -> int:
-        """How many different nodes the assignments touch."""
+        """Return the number of nodes with an assignment."""
         return len({a.node for a in self.assignments})
 
     def _repr_html_(self) -> str:

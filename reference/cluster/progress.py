@@ -1,4 +1,4 @@
-"""What partly placed gangs hold and lack, and which gangs a placement leaves below their minimum."""
+"""Finds the gangs that are partly placed, and those that a placement leaves below their minimum."""
 
 from __future__ import annotations
 

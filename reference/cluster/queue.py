@@ -1,8 +1,7 @@
-"""The queue hierarchy: who may use how much.
+"""The queue hierarchy, with YuniKorn's names and rules.
 
-Names and rules are YuniKorn's (queues.yaml): a queue's full name is its path, ``root.batch.gang``; only leaves run
-applications; a maximum holds for everything below the queue; a type that a maximum does not list is unlimited. What
-Volcano's and Kueue's queues have beside that are the fields behind ``is_parent``.
+A queue's full name is its path, such as ``root.batch.gang``. Only leaves run applications. A maximum applies to the
+whole subtree, and a resource that it does not list is unlimited.
 """
 
 from __future__ import annotations
@@ -27,11 +26,10 @@ class SortPolicy(enum.Enum):
 
 @dataclass(frozen=True, slots=True)
 class Limit:
-    """What each of these users, and each of these groups, may have in a queue and below it (queues.yaml: ``limits``).
+    """An entry of ``limits`` in queues.yaml: the maximum for each listed user and group in a subtree.
 
-    ``resources`` zero, ``applications`` 0: no limit. The user ``*`` is each one whom no limit of the queue names. An
-    application counts for one group only: from its leaf upwards, the first that a limit names and its user is in, or
-    the group ``*`` of that queue, which all who come to it share.
+    Zero is unlimited. The user ``*`` is every user that the queue's limits do not name. An application counts for one
+    group: from its leaf upwards, the first of its user's groups that a limit names, or that queue's shared group ``*``.
     """
 
     users: tuple[str, ...] = ()
@@ -42,14 +40,14 @@ class Limit:
 
 @dataclass(frozen=True, slots=True)
 class Queue:
-    """One queue. ``name`` is the full path; amounts list only the types they concern.
+    """One queue. ``name`` is the full path. Raises ValueError for a negative weight.
 
-    ``maximum`` is a limit and so is ``reserved``: what others never use, even while this queue does not. Where the
-    parent has a maximum, each child counts against it with what it uses or has reserved, whichever is more, per type
-    (Kueue: nominalQuota less lendingLimit). The others steer who is next, and forbid nothing: ``guaranteed`` (served
-    first, YuniKorn and Volcano), ``deserved`` (what it may claim back from those above theirs; Volcano's capacity
-    plugin; Kueue's nominalQuota), ``weight`` (share of what is contended, as a ratio to its siblings'), ``priority``
-    (higher first). From a queue that is not ``reclaimable`` nobody takes back. Raises ValueError for a negative weight.
+    ``maximum`` and ``reserved`` are limits. Other queues never use a reserved amount: each child counts against its
+    parent's maximum with the larger of its usage and its reservation. In Kueue that is nominalQuota minus lendingLimit.
+
+    The other fields only affect order and eviction. A queue below ``guaranteed`` is served first (YuniKorn, Volcano).
+    It may reclaim up to ``deserved`` (Volcano's capacity plugin, Kueue's nominalQuota) from ``reclaimable`` queues.
+    ``weight`` is its share relative to its siblings, and a higher ``priority`` goes first.
     """
 
     name: str
@@ -65,7 +63,7 @@ class Queue:
     priority: int = 0
     reclaimable: bool = True
     limits: tuple[Limit, ...] = ()
-    """YuniKorn's limits of users and groups; each name is in one of them at most."""
+    """YuniKorn's limits of users and groups. Each name appears at most once."""
 
     def __post_init__(self) -> None:
         if self.weight < 0:
@@ -77,7 +75,7 @@ class Queue:
         return not self.children and not self.is_parent
 
     def walk(self) -> Iterator[Queue]:
-        """This queue and all below it, parents first, in file order."""
+        """Yield this queue and its descendants, parents first, in file order."""
         yield self
         for child in self.children:
             yield from child.walk()
@@ -93,12 +91,12 @@ class QueueTree:
         return self.root.walk()
 
     def find(self, name: str) -> Queue | None:
-        """The queue of that full name, or None."""
+        """Return the queue with this full name, if any."""
         path = self.path(name)
         return path[-1] if path else None
 
     def path(self, name: str) -> tuple[Queue, ...]:
-        """The queues from the root down to ``name``, or () where there is no such queue."""
+        """Return the queues from the root to ``name``, or () if it does not exist."""
         found: list[Queue] = []
         level: tuple[Queue, ...] = (self.root,)
         while True:
@@ -111,11 +109,11 @@ class QueueTree:
             level = step.children
 
     def leaves(self) -> tuple[Queue, ...]:
-        """The queues that run applications, in file order."""
+        """Return the leaf queues, in file order."""
         return tuple(q for q in self if q.is_leaf)
 
     def effective_maximum(self, name: str) -> Resources:
-        """The tightest maximum on the path of ``name``, per type (YuniKorn: GetMaxQueueSet)."""
+        """Return the lowest maximum of each resource on the path to ``name``, as YuniKorn's GetMaxQueueSet does."""
         limit = NOTHING
         for queue in self.path(name):
             limit = limit.min_limit(queue.maximum)

@@ -1,4 +1,4 @@
-"""Why a gang is pending, and what an answer about it leaves out."""
+"""Reasons for pending gangs, and caveats on answers."""
 
 from __future__ import annotations
 

@@ -49,7 +49,7 @@ class Resources(Mapping[str, int]):
         return len(self._amounts)
 
     def items(self) -> ItemsView[str, int]:
-        """Names and amounts; the dictionary's own view, several times faster than the one that Mapping makes."""
+        """Return the dictionary's own view, which is several times faster than that of Mapping."""
         return self._amounts.items()
 
     def __contains__(self, name: object) -> bool:
@@ -65,7 +65,7 @@ class Resources(Mapping[str, int]):
         return f"Resources({self._amounts!r})"
 
     def amount(self, name: str) -> int:
-        """The amount of ``name``, 0 where it is not listed."""
+        """Return the amount of ``name``, or 0 if it is not listed."""
         return self._amounts.get(name, 0)
 
     def __add__(self, other: Resources) -> Resources:
@@ -75,7 +75,7 @@ class Resources(Mapping[str, int]):
         return self._plus(other, -1)
 
     def _plus(self, other: Resources, sign: int) -> Resources:
-        """Schedulers add all the time: a sum of integers needs no check, and the same names need no sorting."""
+        """This is a hot path, so it skips validation and sorting unless a name is added."""
         amounts = self._amounts.copy()
         for name, amount in other._amounts.items():
             amounts[name] = amounts.get(name, 0) + sign * amount
@@ -89,19 +89,19 @@ class Resources(Mapping[str, int]):
         return Resources({name: amount * count for name, amount in self.items()})
 
     def fits_in(self, free: Resources) -> bool:
-        """Node rule: every amount asked for is there; a type that ``free`` does not list is not there."""
+        """Return whether the request fits a node. A resource that ``free`` does not list is unavailable."""
         return all(amount <= free.amount(name) for name, amount in self.items() if amount > 0)
 
     def fits_in_limit(self, limit: Resources) -> bool:
-        """Queue rule: a type that ``limit`` does not list is unlimited; a negative limit counts as 0."""
+        """Return whether the request fits a quota. An unlisted resource is unlimited, and a negative limit is 0."""
         return all(amount <= max(limit[name], 0) for name, amount in self.items() if amount > 0 and name in limit)
 
     def min_limit(self, other: Resources) -> Resources:
-        """The tighter of two limits per type; a type missing on one side is taken from the other."""
+        """Return the lower limit of each resource that either side lists."""
         return Resources({name: min(side[name] for side in (self, other) if name in side) for name in {*self, *other}})
 
     def is_zero(self) -> bool:
-        """Whether no type has an amount other than 0."""
+        """Return whether every amount is 0."""
         return not any(self._amounts.values())
 
 
@@ -109,7 +109,7 @@ NOTHING: Final = Resources()
 
 
 def total(amounts: Iterable[Resources]) -> Resources:
-    """The sum of any number of resources, ``NOTHING`` for none."""
+    """Return the sum of the amounts."""
     result: dict[str, int] = {}
     for each in amounts:
         for name, amount in each.items():

@@ -12,7 +12,7 @@ from reference.cluster.reasons import Reason
 
 
 class GangState(enum.Enum):
-    """How far a gang has come."""
+    """The state of a gang in a snapshot."""
 
     WAITING = "waiting"
     """No pod is bound."""
@@ -51,7 +51,7 @@ class GangStatus:
     kind: str = ""
     """The kind of the object that defines it."""
     message: str = ""
-    """What the real scheduler reported in the status of the gang or of one of its pods."""
+    """The real scheduler's message in the status of the gang or of one of its pods."""
     lifetime: Lifetime = Lifetime.UNKNOWN
 
     @property

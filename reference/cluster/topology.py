@@ -1,9 +1,8 @@
-"""Racks, zones and other domains: which pods have to be near each other.
+"""Topology domains such as racks and zones.
 
-A node says where it stands by its labels. A domain is a set of nodes that agree on some of them; a node that lacks one
-of these labels is in no domain. Kubernetes takes one label (a rack of that name in two zones is one domain), Kueue the
-labels of all levels down to the one it asks for (a rack inside its block). Volcano's HyperNodes are labels here too,
-which ``reference.manifests`` puts on the nodes: a level for each tier.
+A domain is a set of nodes that agree on some labels. A node that lacks one of them is in no domain. Kubernetes uses one
+label, so racks of the same name in two zones are one domain. Kueue uses all levels down to the requested one. Volcano's
+HyperNodes become one label for each tier.
 """
 
 from __future__ import annotations
@@ -14,10 +13,9 @@ from dataclasses import dataclass
 
 @dataclass(frozen=True, slots=True)
 class TopologyConstraint:
-    """All pods that it speaks of go into one domain: nodes that agree on every label of ``keys``.
+    """Pods must share one domain of the labels ``keys``, widest first. If not ``required``, it is a preference.
 
-    ``keys`` are in the order of levels, widest first. One that is not ``required`` is a wish, and never forbids.
-    Raises ValueError for no key, an empty or a repeated one.
+    Raises ValueError for no key, an empty key or a repeated key.
     """
 
     keys: tuple[str, ...]
@@ -27,17 +25,17 @@ class TopologyConstraint:
         _check_keys("a topology constraint", self.keys)
 
     def domain(self, labels: Mapping[str, str]) -> tuple[str, ...] | None:
-        """The domain of a node with ``labels``, as values in the order of ``keys``; None where it is in none."""
+        """Return a node's values of ``keys``, or None if it lacks one."""
         values = tuple(labels[key] for key in self.keys if key in labels)
         return values if len(values) == len(self.keys) else None
 
 
 @dataclass(frozen=True, slots=True)
 class Topology:
-    """The levels that a cluster's nodes are arranged in: ``levels`` are node labels, widest first.
+    """The node labels that form a hierarchy, widest first: a Kueue Topology, or Volcano's tiers.
 
-    Schedulers that widen their search level by level read it (Kueue's Topology, Volcano's tiers); what a gang has to
-    keep is in its own constraints. Raises ValueError for no level, an empty or a repeated one.
+    Schedulers use it to widen their search level by level. Raises ValueError for no level, an empty level or a repeated
+    level.
     """
 
     name: str
@@ -47,7 +45,7 @@ class Topology:
         _check_keys(f"topology {self.name!r}", self.levels)
 
     def down_to(self, level: str) -> tuple[str, ...]:
-        """The levels from the widest to ``level``, which is one of them: the keys of a domain inside its parents."""
+        """Return the levels from the widest down to ``level``."""
         return self.levels[: self.levels.index(level) + 1]
 
 

@@ -1,7 +1,8 @@
-"""Users' files: ``kubectl get`` output, YuniKorn queue configuration and gang annotations, openb tables, native JSON.
+"""Reads kubectl output, manifests, scheduler configuration, openb tables and native JSON into a ``Cluster``.
 
-``load(paths)`` reads any mix of them into a ``Cluster``. Whatever is wrong is a ``ManifestError`` with file, line,
-field, what was found and what was expected; whatever is dropped or assumed is a warning.
+``load`` is the entry point. ``sources`` and ``collect`` index the objects, ``core`` reads nodes and pods, and
+``workloads`` adds the pods that controllers will create. ``systems`` then chooses one scheduler's package, which builds
+the cluster through ``assembly``.
 """
 
 from reference.errors import InputError, InputWarning

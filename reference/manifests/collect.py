@@ -1,4 +1,4 @@
-"""Sorts the contents of files: Kubernetes objects, queue configurations, REST dumps, tables, a native cluster."""
+"""Classifies documents: Kubernetes objects, queue configurations, REST dumps and native clusters."""
 
 from __future__ import annotations
 
@@ -94,7 +94,7 @@ class Collection:
         return pods
 
     def add_node(self, node: Node, source: Field) -> None:
-        """A node, whose name must be new."""
+        """Add a node. Its name must be new, unless it joins a Node object with a REST dump."""
         if node.name in self.nodes:
             first = self.node_fields[node.name]
             if ("nodeID" in first.mapping()) != ("nodeID" in source.mapping()):
@@ -364,7 +364,7 @@ def _creates_pods(value: object) -> bool:
 def _objects(
     root: Field, kind: str, version: str, spellings: Mapping[str, str], depth: int = 0
 ) -> Iterator[tuple[Field, str, str]]:
-    """The objects in a list (``List``, ``PodList``), or the one object, with kind and API version."""
+    """Yield the items of a List or a typed list, or the object itself, each with its kind and API version."""
     meant = spellings.get(unicodedata.normalize("NFKC", kind).strip(" .").lower(), kind)
     if meant != kind:  # the API server refuses it; skipping it would lose a node or a pod
         raise (root.get("kind") or root).error(repr(meant))
@@ -374,7 +374,7 @@ def _objects(
     for item in root.list_of("items"):
         own = item.get("kind") if kind != "List" else item.need("kind", "the kind of object")
         name = own.name("the kind of object") if own else kind.removesuffix("List")
-        # an item of a typed list has its list's version; that of a plain List says nothing of its items
+        # Only the items of a typed list inherit its version.
         yield from _objects(item, name, _version(item, "" if kind == "List" else version), spellings, depth + 1)
 
 

@@ -25,10 +25,10 @@ from reference.parsing.progress import Progress
 
 @dataclass(frozen=True, slots=True)
 class LoadResult:
-    """What the files say.
+    """A loaded cluster.
 
-    ``warnings`` are what was dropped or assumed, in reading order; ``sources`` the files that were read;
-    ``places`` where queues and gangs stand, as far as their files say; ``system`` whose objects they are.
+    ``warnings`` are in reading order. ``sources`` are the files that were read, ``places`` locate queues and gangs in
+    them, and ``system`` is the scheduler that they describe.
     """
 
     cluster: Cluster

@@ -1,4 +1,4 @@
-"""Collects warnings while files are read; the same kind of remark about many objects becomes one line."""
+"""Collects the warnings, findings and caveats of the readers, and the source locations of queues and gangs."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ UNENFORCED_MAXIMUM: Final = "unenforced maximum"
 
 
 class PlaceOf(enum.Enum):
-    """What has a place. PODS_THAT_DIFFER: the first pod of a role of one gang whose pods are not alike."""
+    """The kind of thing that a ``Place`` locates. PODS_THAT_DIFFER is the first pod of a role with unequal pods."""
 
     QUEUE = "queue"
     GANG = "gang"
@@ -25,7 +25,7 @@ class PlaceOf(enum.Enum):
 
 @dataclass(frozen=True, slots=True)
 class Place:
-    """A file, a line from 1 where it is known, and the path of a field."""
+    """A file, a line if it is known, and the path of a field."""
 
     file: str
     line: int | None
@@ -63,7 +63,7 @@ class _Places(Mapping[tuple[PlaceOf, str], Place]):
 
 
 class Notices:
-    """What readers report: warnings, findings about the cluster, and caveats on the answer."""
+    """The warnings, findings and caveats of one load."""
 
     def __init__(self) -> None:
         self.caveats: dict[Caveat, None] = {}
@@ -71,7 +71,7 @@ class Notices:
         self._places: dict[tuple[PlaceOf, str], Field] = {}
 
     def place(self, of: PlaceOf, name: str, field: Field) -> None:
-        """Where something stands, for remarks about the cluster as a whole; the first place counts."""
+        """Record where something is defined. The first location is kept."""
         self._places.setdefault((of, name), field)
 
     def places(self) -> Mapping[tuple[PlaceOf, str], Place]:
@@ -101,7 +101,7 @@ class Notices:
             self.add(field, caveat.text, f"caveat {caveat.subject}")
 
     def add(self, field: Field, text: str, kind: str | None = None, *, of_key: bool = False) -> None:
-        """A warning about ``field``. Warnings of one ``kind`` are counted after the first; without one, all stand."""
+        """Warn about ``field``. Further warnings of the same ``kind`` are only counted."""
         key = f"{kind}" if kind is not None else f"{field.document.file}\0{field.where}\0{text}"
         if key in self._entries:
             self._entries[key].more += 1
@@ -109,7 +109,7 @@ class Notices:
             self._entries[key] = _Entry(field.warning(text, of_key=of_key))
 
     def add_general(self, text: str, file: str = "") -> None:
-        """A warning about no field in particular."""
+        """Add a warning that is not about one field."""
         self._entries.setdefault(f"{file}\0{text}", _Entry(InputWarning(text, file)))
 
     def general_caveat(self, caveat: Caveat, file: str = "") -> None:
@@ -129,7 +129,7 @@ class Notices:
         self._entries = {key: replace(entry) for key, entry in saved._entries.items()}
 
     def result(self, *, findings_only: bool = False) -> tuple[InputWarning, ...]:
-        """All of them, one line each."""
+        """Return the warnings in reading order."""
         return tuple(
             replace(e.warning, text=f"{e.warning.text} (and {e.more} more like this)") if e.more else e.warning
             for e in self._entries.values()

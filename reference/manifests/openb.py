@@ -1,14 +1,12 @@
-"""openb, the production GPU cluster of Alibaba's cluster-trace-gpu-v2023: a node list and a pod list as CSV.
+"""Reads openb, the node and pod lists of Alibaba's cluster-trace-gpu-v2023.
 
-Columns: nodes ``sn, cpu_milli, memory_mib, gpu, model``; pods ``name, cpu_milli, memory_mib, num_gpu, gpu_milli,
-gpu_spec, qos, pod_phase, creation_time, deletion_time, scheduled_time``. A pod takes ``gpu_milli``
-thousandths of each of ``num_gpu`` GPUs (less than 1000 only with one). ``gpu_spec`` lists the models it accepts
-(``V100M16|V100M32``). Without the optional columns, a pod takes whole GPUs of any model and arrives in file order.
+Nodes have the columns ``sn, cpu_milli, memory_mib, gpu, model``. Pods have ``name, cpu_milli, memory_mib, num_gpu,
+gpu_milli, gpu_spec, qos, pod_phase, creation_time, deletion_time, scheduled_time``. A pod takes ``gpu_milli``
+thousandths of each of its GPUs, and ``gpu_spec`` lists the models that it accepts (``V100M16|V100M32``). Without the
+optional columns, pods take whole GPUs of any model and arrive in file order.
 
-What is made of it: the ``gpu`` of a node is an amount in thousandths. A pod that shares a GPU takes a whole one, unless
-``shared_gpus`` asks for the shares as they are; nodes then hand out the GPU by device (``Node.devices``). A node's
-model is its label ``gpu-model``. The trace has no gangs: pods of one class (same request, same models) are grouped into
-gangs by a seeded draw, in order of creation; their sizes are drawn as those of real jobs (``SIZES``).
+A pod that shares a GPU gets a whole one, unless ``shared_gpus`` is set. A node's model becomes its label ``gpu-model``.
+The trace has no gangs, so identical pods are grouped in order of creation, with seeded random sizes from ``SIZES``.
 """
 
 from __future__ import annotations
@@ -30,21 +28,23 @@ POD_COLUMNS: Final = ("name", "cpu_milli", "memory_mib", "num_gpu")
 MODEL_LABEL: Final = "gpu-model"
 GPU: Final = "gpu"
 SIZES: Final = {1: 1411, 2: 273, 4: 772, 7: 2, 8: 611, 16: 106, 20: 1, 32: 5}
-"""How many jobs use so many GPUs, of the 3181 of two virtual clusters of Microsoft's Philly trace (the scale factors in
-stanford-futuredata/gavel, traces philly_vc_0e4a51 and philly_vc_ee9e8c). Gang sizes are drawn from it."""
+"""The number of jobs by GPU count in two virtual clusters of Microsoft's Philly trace.
+
+Source: the scale factors in stanford-futuredata/gavel, traces philly_vc_0e4a51 and philly_vc_ee9e8c (3,181 jobs).
+"""
 
 LEAST_WORTH: Final = 3
-"""A gang is worth 3 to 5 for each member and GPU: near enough to each other that a full cluster leaves weight out."""
+"""A gang weighs 3 to 5 per member and GPU. The narrow range makes the choice in a full cluster hard."""
 
 _OPTIONAL: Final = ("model", "gpu_milli", "gpu_spec", "creation_time", "deletion_time", "scheduled_time")
 _KNOWN: Final = (*NODE_COLUMNS, *POD_COLUMNS, *_OPTIONAL)
 _MIB: Final = 2**20
-_MOST: Final = 10**12
+_MAX_NUMBER: Final = 10**12
 
 
 @dataclass(frozen=True, slots=True)
 class Table:
-    """A CSV file whose header is that of openb's nodes or pods; ``is_named`` if the user named it itself."""
+    """An openb node list or pod list. ``is_named`` is False if it was found in a directory."""
 
     file: str
     text: str
@@ -54,14 +54,14 @@ class Table:
 
 @dataclass(frozen=True, slots=True)
 class PodClass:
-    """Pods that are alike: what they ask for and which GPU models they accept (any where empty)."""
+    """Identical pods. Empty ``models`` accepts any GPU."""
 
     request: Resources
     models: tuple[str, ...]
 
 
 def recognise(file: str, text: str, is_named: bool) -> Table | None:
-    """The table in ``text``, or None where its header is not one of openb's."""
+    """Return the table in ``text``, or None if it lacks openb's columns."""
     names = header(text, _KNOWN).columns
     for columns in (NODE_COLUMNS, POD_COLUMNS):
         if set(columns) <= set(names):
@@ -70,7 +70,7 @@ def recognise(file: str, text: str, is_named: bool) -> Table | None:
 
 
 def choose(tables: list[Table], preferred: str, notices: Notices) -> Table | None:
-    """The one table to read: a named one before those found in a directory, of several the one named ``preferred``."""
+    """Choose a named table, or else the one in a directory whose file name contains ``preferred``."""
     candidates = [t for t in tables if t.is_named] or tables
     if len(candidates) > 1 and not candidates[0].is_named:
         matching = [t for t in candidates if preferred in t.file.rpartition("/")[2]]
@@ -87,7 +87,7 @@ def choose(tables: list[Table], preferred: str, notices: Notices) -> Table | Non
 
 
 def read_nodes(table: Table, shared_gpus: bool = False) -> list[tuple[Node, Field]]:
-    """The nodes of a node list, and their rows; with ``shared_gpus`` they hand out GPUs by device."""
+    """Return the nodes with their rows. With ``shared_gpus``, GPUs are allocated by device."""
     result: list[tuple[Node, Field]] = []
     for row in _rows(table):
         gpus = _number(row, "gpu")
@@ -102,10 +102,7 @@ def read_nodes(table: Table, shared_gpus: bool = False) -> list[tuple[Node, Fiel
 
 
 def read_gangs(table: Table, queue: str, seed: int, notices: Notices, shared_gpus: bool = False) -> list[Application]:
-    """Applications made of a pod list, in order of submission, the same for the same ``seed``.
-
-    Without ``shared_gpus`` a pod that asks for a part of a GPU gets a whole one.
-    """
+    """Group a pod list into gangs, in order of submission. The same ``seed`` gives the same gangs."""
     classes: dict[PodClass, list[int]] = {}
     names: set[str] = set()
     shared = 0
@@ -138,8 +135,7 @@ def read_gangs(table: Table, queue: str, seed: int, notices: Notices, shared_gpu
 
 @dataclass(frozen=True, slots=True)
 class TimedPod:
-    """A pod of the trace, as a task group of one, with the seconds at which it was created, put on a node (None where
-    it never was) and deleted."""
+    """A pod as a task group of one, with its times in seconds. ``scheduled`` is None if it never ran."""
 
     name: str
     group: TaskGroup
@@ -149,7 +145,7 @@ class TimedPod:
 
 
 def read_timed_pods(table: Table) -> list[TimedPod]:
-    """The pods of a pod list that also has the columns ``creation_time`` and ``deletion_time``, in file order."""
+    """Read a pod list with the columns ``creation_time`` and ``deletion_time``, in file order."""
     pods: list[TimedPod] = []
     names: set[str] = set()
     for row in _rows(table):
@@ -167,10 +163,7 @@ def read_timed_pods(table: Table) -> list[TimedPod]:
 
 
 def _draw_gangs(classes: dict[PodClass, list[int]], draw: random.Random) -> list[tuple[int, int, int, PodClass]]:
-    """Gangs as (time of the first pod, members, weight, class), sorted by time, ties in order of drawing.
-
-    The weight is 3 to 5 for each member and whole GPU.
-    """
+    """Return the time of the first pod, size, weight and class of each gang, sorted by time."""
     sizes = [size for size, times in SIZES.items() for _ in range(times)]
     gangs: list[tuple[int, int, int, PodClass]] = []
     for pods, times in sorted(classes.items(), key=lambda item: (tuple(item[0].request.items()), item[0].models)):
@@ -208,7 +201,7 @@ def _number(row: Field, column: str, default: int | None = None) -> int:
         return default
     cell = row.need(column, "a number")
     number = whole_number(cell.string())
-    if number is None or number > _MOST:
+    if number is None or number > _MAX_NUMBER:
         raise cell.error("a whole number, 0 or more")
     return number
 

@@ -1,14 +1,10 @@
-"""Quantities as users write them, read exactly into the integer units of ``reference.cluster.resources``.
+"""Parses quantities exactly into the integer units of ``reference.cluster.resources``.
 
-Two grammars:
+Kubernetes quantities (``1500m``, ``1.5``, ``2Gi``, ``1e3``) round up, as ``Value()`` and ``MilliValue()`` do.
+YuniKorn's queues.yaml has integers with a suffix and optional spaces. There, only ``vcore`` accepts ``m``, and its
+plain numbers are cores.
 
-- Kubernetes (``1500m``, ``1.5``, ``2Gi``, ``1e3``, ``12E``; API type ``resource.Quantity``). A value between two units
-  rounds up, for requests and capacities alike, as Kubernetes' ``Value()`` and ``MilliValue()`` do.
-- YuniKorn's queue configuration: an integer and a suffix, blanks allowed; ``m`` only for ``vcore``, whose plain numbers
-  are cores.
-
-GPUs are the one deviation: they are kept in thousandths, so ``500m`` of a GPU stays half a device instead of rounding
-up to one.
+Unlike in Kubernetes, GPUs are kept in thousandths, so ``500m`` stays half a device.
 """
 
 from __future__ import annotations
@@ -29,11 +25,11 @@ _KUBERNETES: Final = re.compile(
 )
 _YUNIKORN: Final = re.compile(r"(?P<number>[+-]?[0-9]+)(?P<suffix>[A-Za-z]*)")
 _YUNIKORN_SUFFIX: Final = {"": 1, "k": 10**3, "K": 10**3, "M": 10**6, "G": 10**9, "T": 10**12, "P": 10**15, "E": 10**18}
-_LONGEST: Final = 64  # characters of a number; what is longer is no amount of anything
+_MAX_LENGTH: Final = 64
 
 
 class QuantityError(UserError, ValueError):
-    """Not an amount; the text says what is wrong and what would be right."""
+    """An invalid quantity."""
 
     def __init__(self, problem: str, expected: str) -> None:
         super().__init__(f"{problem}, expected {expected}")
@@ -46,21 +42,18 @@ class QuantityOverflowError(QuantityError):
 
 
 def is_gpu(name: str) -> bool:
-    """Whether amounts of this resource are kept in thousandths of a device."""
+    """Return whether the resource is counted in thousandths of a device."""
     return name == "gpu" or name.endswith("/gpu")
 
 
 def base_name(name: str) -> str:
-    """The name that YuniKorn and ``Resources`` use for a Kubernetes resource: ``cpu`` is ``vcore``."""
+    """Return the name that ``Resources`` uses for a Kubernetes resource: ``cpu`` becomes ``vcore``."""
     return VCORE if name == "cpu" else name
 
 
 @functools.lru_cache(maxsize=4096)
 def kubernetes_amount(text: str, name: str) -> int:
-    """A Kubernetes quantity of resource ``name`` (``cpu``, ``memory``, ...) in its integer unit.
-
-    Raises QuantityError where the text is malformed, negative, or does not fit in 64 bits.
-    """
+    """Parse a Kubernetes quantity. Raise QuantityError if it is malformed, negative or beyond 64 bits."""
     return parse_quantity(text, 1000 if base_name(name) == VCORE or is_gpu(name) else 1)
 
 
@@ -70,9 +63,9 @@ def kubernetes_quantity(name: str, amount: int) -> tuple[str, str]:
 
 
 def parse_quantity(text: str, units: int = 1) -> int:
-    """``text`` times ``units``, rounded up to an integer: ``parse_quantity("100m", 1000) == 100``."""
+    """Return ``text`` times ``units``, rounded up: ``parse_quantity("100m", 1000) == 100``."""
     example = "a quantity such as 500m, 1.5, 2Gi or 1e3"
-    match = _KUBERNETES.fullmatch(text) if len(text) <= _LONGEST else None
+    match = _KUBERNETES.fullmatch(text) if len(text) <= _MAX_LENGTH else None
     whole, part = (match["whole"], match["part"] or "") if match else ("", "")
     if match is None or not whole + part:
         raise QuantityError(_quote(text), example)
@@ -88,20 +81,17 @@ def parse_quantity(text: str, units: int = 1) -> int:
         power, factor = _DECIMAL[suffix], 1
     else:
         raise QuantityError(f"{_quote(text)} with the unknown suffix {suffix!r}", example)
-    # beyond these powers the answer is known without building the number: too large, or rounded up to 1
-    power = max(-2 * _LONGEST, min(power, 2 * _LONGEST)) - len(part)
+    # A larger exponent overflows anyway, and a smaller one rounds up to 1.
+    power = max(-2 * _MAX_LENGTH, min(power, 2 * _MAX_LENGTH)) - len(part)
     amount = digits * factor * units
     amount = amount * 10**power if power >= 0 else -(-amount // 10**-power)
     return _in_64_bits(amount, text)
 
 
 def yunikorn_amount(text: str, name: str) -> int:
-    """An amount as queues.yaml writes it, of resource ``name``, in the integer unit of ``Resources``.
-
-    Raises QuantityError where the text is malformed, negative, or does not fit in 64 bits.
-    """
+    """Parse an amount of queues.yaml. Raise QuantityError if it is malformed, negative or beyond 64 bits."""
     example = "a whole number such as 10, 500m or 4k" if name == VCORE else "a whole number such as 10, 4G or 4Gi"
-    match = _YUNIKORN.fullmatch(re.sub(r"[ \t\n\f\r]+", "", text)) if len(text) <= _LONGEST else None
+    match = _YUNIKORN.fullmatch(re.sub(r"[ \t\n\f\r]+", "", text)) if len(text) <= _MAX_LENGTH else None
     if match is None:
         raise QuantityError(_quote(text), example)
     suffix, number = match["suffix"], int(match["number"])
@@ -125,4 +115,4 @@ def _in_64_bits(amount: int, text: str) -> int:
 
 
 def _quote(text: str) -> str:
-    return repr(text if len(text) <= _LONGEST else text[:_LONGEST] + "...")
+    return repr(text if len(text) <= _MAX_LENGTH else text[:_MAX_LENGTH] + "...")

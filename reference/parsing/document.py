@@ -29,7 +29,7 @@ _BLOCK: Final = re.compile(r"\n.|\b(?:env|value)\W?:|[A-Z_]{3}=")
 
 
 class ManifestError(InputError):
-    """A manifest that cannot be used; says file, line, field, what was found and what was expected."""
+    """An error in an input file, with its line and field."""
 
 
 class VariableError(ManifestError):
@@ -37,7 +37,7 @@ class VariableError(ManifestError):
 
 
 class Document(ABC):
-    """A parsed text that can say where its values stand."""
+    """A parsed text that can locate its values."""
 
     file: str
     prefix: str = ""
@@ -46,7 +46,7 @@ class Document(ABC):
 
     @abstractmethod
     def position(self, path: Path, of_key: bool = False) -> Position | None:
-        """Where in the file the value at ``path`` (or its key) stands."""
+        """Return the position of the value at ``path``, or of its key."""
 
     def nearest(self, path: Path, of_key: bool = False) -> Position | None:
         """Return the position of ``path``, or of its nearest ancestor if a reader added the value."""
@@ -55,7 +55,7 @@ class Document(ABC):
         return found
 
     def spot(self, path: Path) -> Spot | None:
-        """How the value at ``path`` was written, where that is known."""
+        """Return the position and spelling of the value at ``path``, if they are known."""
         return None
 
     def spelling(self, path: Path) -> str | None:
@@ -95,7 +95,7 @@ class _Rows(Document):
 
 
 class _Value(Document):
-    """A value that is in memory already: its paths are known, its places are not."""
+    """A value that was not read from a file, and so has no positions."""
 
     file = ""
 
@@ -134,12 +134,12 @@ class Field:
 
     @property
     def location(self) -> str:
-        """``file:line``, for messages about another place."""
+        """``file:line``, for use inside a message."""
         at = self.document.nearest(self.path)
         return f"{self.document.file}:{at.line}" if at else self.document.file
 
     def error(self, expected: str, found: str | None = None, *, of_key: bool = False) -> ManifestError:
-        """The error to raise about this value; ``found`` is a description of it unless given."""
+        """Return an error about this value. ``found`` defaults to a description of it."""
         at = self.document.nearest(self.path, of_key)
         line, column = (at.line, at.column) if at else (None, None)
         shown = found if found is not None else "a value (not shown)" if self._may_be_secret() else describe(self.value)
@@ -162,21 +162,21 @@ class Field:
         return self.error("", message, of_key=of_key)
 
     def warning(self, text: str, *, of_key: bool = False) -> InputWarning:
-        """A warning about this value."""
+        """Return a warning about this value."""
         at = self.document.nearest(self.path, of_key)
         return InputWarning(text, self.document.file, at.line if at else None, self.where)
 
     def child(self, step: Step, value: object) -> Field:
-        """The field one step below."""
+        """Return the field for a member or an element."""
         return Field(self.document, (*self.path, step), value)
 
     def get(self, key: str) -> Field | None:
-        """The member ``key`` of this mapping, or None where it is absent or null."""
+        """Return the member ``key``, or None if it is absent or null."""
         value = (self.value if type(self.value) is dict else self.mapping()).get(key)
         return None if value is None else Field(self.document, self.path + (key,), value)  # noqa: RUF005 - faster
 
     def need(self, key: str, expected: str) -> Field:
-        """The member ``key`` of this mapping, which must be there."""
+        """Return the required member ``key``."""
         found = self.get(key)
         if found is None:
             error = self.child(key, None).error(expected, "nothing")
@@ -185,7 +185,7 @@ class Field:
         return found
 
     def optional(self, key: str, read: Callable[[Field], T], default: T) -> T:
-        """What ``read`` makes of the member ``key``, ``default`` where it is absent or null."""
+        """Apply ``read`` to the member ``key``, or return ``default`` if it is absent or null."""
         value = (self.value if type(self.value) is dict else self.mapping()).get(key)
         return default if value is None else read(Field(self.document, (*self.path, key), value))
 
@@ -197,25 +197,25 @@ class Field:
         raise self.error("one of " + ", ".join(str(each.value) for each in kind))
 
     def mapping(self, expected: str = "a mapping") -> dict[str, object]:
-        """This value, which must be a mapping."""
+        """Return the value as a mapping."""
         if not isinstance(self.value, dict):
             raise self.error(expected)
         return self.value
 
     def members(self, expected: str = "a mapping") -> Iterator[tuple[str, Field]]:
-        """The members of this mapping that are not null, in file order."""
+        """Yield the members that are not null, in file order."""
         for key, value in self.mapping(expected).items():
             if value is not None:
                 yield key, self.child(key, value)
 
     def elements(self, expected: str = "a list") -> list[Field]:
-        """The elements of this list."""
+        """Return the elements of a list."""
         if not isinstance(self.value, list):
             raise self.error(expected)
         return [Field(self.document, (*self.path, i), value) for i, value in enumerate(self.value)]
 
     def list_of(self, key: str) -> list[Field]:
-        """The elements of the member ``key``, none where it is absent."""
+        """Return the elements of the list ``key``, which may be absent."""
         member = self.get(key)
         return member.elements() if member else []
 
@@ -227,27 +227,27 @@ class Field:
         return [] if value is None else [each.mapping() for each in self.list_of(key)]
 
     def string(self, expected: str = "text") -> str:
-        """This value, which must be text."""
+        """Return the value as text."""
         if not isinstance(self.value, str):
             raise self.error(expected)
         return self.value
 
     def name(self, expected: str = "a name") -> str:
-        """This value, which must be text and not empty."""
+        """Return the value as non-empty text."""
         text = self.string(expected)
         if not text:
             raise self.invalid(f"the value is empty (expected {expected})")
         return text
 
     def string_map(self) -> dict[str, str]:
-        """This mapping of text to text; null counts as the empty text."""
+        """Return the value as a mapping of strings. Null becomes the empty string."""
         return {
             key: value if type(value) is str else "" if value is None else self.child(key, value).string()
             for key, value in self.mapping().items()
         }
 
     def boolean(self) -> bool:
-        """This value, which must be true or false."""
+        """Return the value as a boolean."""
         if isinstance(self.value, str) and self.value in YAML_1_1_BOOLEANS:
             spot = self.document.spot(self.path)
             if spot is not None and spot.text == self.value:  # unquoted
@@ -257,13 +257,13 @@ class Field:
         return self.value
 
     def integer(self, least: int, most: int, expected: str | None = None) -> int:
-        """This value, which must be a whole number from ``least`` to ``most``."""
+        """Return the value as an integer from ``least`` to ``most``."""
         if type(self.value) is not int or not least <= self.value <= most:
             raise self.error(expected or f"a whole number from {least} to {most}")
         return self.value
 
     def scalar(self, expected: str = "a value") -> str:
-        """The text of this scalar as it was written, whatever its type (``1.50``, ``true``, ``abc``)."""
+        """Return a scalar of any type as it was written, such as ``1.50`` or ``true``."""
         if self.value is None or isinstance(self.value, (dict, list)):
             raise self.error(expected)
         if isinstance(self.value, str):
@@ -284,7 +284,7 @@ def only_keys(field: Field, *known: str) -> None:
 
 
 def _joined(prefix: str, path: str) -> str:
-    """A path below the place of its document: ``data["queues.yaml"].partitions``, ``document 2: spec``."""
+    """Join a document's prefix and a path: ``data["queues.yaml"].partitions``, ``document 2: spec``."""
     if not path or not prefix:
         return path or prefix.removesuffix(": ")
     return prefix + path if path.startswith("[") or prefix.endswith(": ") else f"{prefix}.{path}"
@@ -294,7 +294,7 @@ _LONGEST_TEXT: Final = 60
 
 
 def describe(value: object) -> str:
-    """A value in a few words, for messages."""
+    """Describe a value briefly, for messages."""
     match value:
         case None:
             return "nothing"
@@ -313,7 +313,7 @@ def describe(value: object) -> str:
 
 
 def yaml_fields(text: str, file: str) -> list[Field]:
-    """The documents of a YAML text. Raises ManifestError."""
+    """Parse the documents of a YAML text. Raise ManifestError."""
     try:
         documents = parse_yaml(text)
     except SyntaxProblem as problem:
@@ -336,17 +336,17 @@ def json_field(text: str, file: str, origin: Position = START) -> Field:
 
 
 def value_field(value: object) -> Field:
-    """A value that was parsed elsewhere; errors about it name the path, and whoever parsed it adds file and line."""
+    """Wrap a parsed value. Errors name only the path, so the caller adds the file and line."""
     return Field(_Value(), (), value)
 
 
 def row_field(file: str, line: int, row: dict[str, str]) -> Field:
-    """A row of a table, at ``line`` of its file."""
+    """Wrap a table row from ``line`` of a file."""
     return Field(_Rows(file, line), (), row)
 
 
 def embedded_json(host: Field) -> Field:
-    """The JSON text that ``host`` holds, read as a document of its own. Raises ManifestError."""
+    """Parse the JSON inside the string ``host``. Raise ManifestError."""
     text = host.string()
     try:
         return Field(_Embedded(host, _Json("", text)), (), parse_json(text))
@@ -355,7 +355,7 @@ def embedded_json(host: Field) -> Field:
 
 
 def embedded_yaml(host: Field, text: str | None = None) -> list[Field]:
-    """The YAML text that ``host`` holds (or ``text``, decoded from it), read as documents of their own."""
+    """Parse the YAML inside the string ``host``, or ``text`` if the caller has decoded it."""
     inner = host.string() if text is None else text
     try:
         documents = parse_yaml(inner)
@@ -365,7 +365,7 @@ def embedded_yaml(host: Field, text: str | None = None) -> list[Field]:
 
 
 def embedded_position(host: Field, inner: Position | None) -> Position | None:
-    """Where in the file a position inside a string of it stands: exact in a block scalar, else the string's own."""
+    """Map a position inside a string to the file. Outside a block scalar, use the start of the string."""
     outer = host.document.nearest(host.path)
     spot = host.document.spot(host.path)
     if outer is None or inner is None or spot is None or spot.indent is None:

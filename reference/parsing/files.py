@@ -43,9 +43,9 @@ class EmptyFileError(ManifestError):
 
 
 def find_files(paths: Sequence[Path | str]) -> list[tuple[Path, bool]]:
-    """The files that ``paths`` name, each once, and whether it was named itself or found in a directory.
+    """Return each file once, with whether the user named it. Raise ManifestError.
 
-    Directories are searched to any depth, hidden entries left out, in sorted order. Raises ManifestError.
+    Directories are searched recursively, in sorted order. Hidden entries are skipped.
     """
     found: dict[Path, tuple[Path, bool]] = {}
     for path in map(Path, paths):
@@ -82,7 +82,7 @@ def _walk(directory: Path) -> list[Path]:
 
 
 def format_of(path: Path, text: str) -> str:
-    """``json``, ``yaml`` or ``csv``, from the file's name or, where that says nothing, its first lines."""
+    """Return ``json``, ``yaml`` or ``csv``, from the file's suffix or else its first lines."""
     suffix = Path(path.name.lower().removesuffix(".gz")).suffix
     known = {".json": "json", ".yaml": "yaml", ".yml": "yaml", ".csv": "csv"}
     head = text[:1024]

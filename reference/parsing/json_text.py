@@ -76,7 +76,7 @@ class JsonPositions:
         self._children: dict[int, dict[Step, tuple[int, int]]] = {}
 
     def find(self, path: Path, of_key: bool = False) -> Position | None:
-        """Where the value at ``path`` stands (or its key, with ``of_key``); None where the path leads nowhere."""
+        """Return the position of the value at ``path`` or of its key, or None if there is no such value."""
         at = key_at = _skip(self._text, 0)
         for step in path:
             if at not in self._children:
@@ -91,7 +91,7 @@ class JsonPositions:
 
     @functools.cached_property
     def _lines(self) -> array[int]:
-        """Where each line starts. The line of every gang is asked for: counting from the top would be quadratic."""
+        """The offset of each line. Counting lines anew for every gang would take quadratic time."""
         return array("q", (found.start() for found in re.finditer("^", self._text, re.MULTILINE)))
 
     def _scan(self, at: int) -> dict[Step, tuple[int, int]]:

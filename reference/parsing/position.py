@@ -1,4 +1,4 @@
-"""Where a value stands in a text: lines and columns for error messages."""
+"""Lines, columns and paths for error messages."""
 
 from __future__ import annotations
 
@@ -50,10 +50,10 @@ class Lines:
 
 @dataclass(slots=True)
 class Spot:
-    """The position of one value, of the keys and values in it, and how it was written.
+    """The position of a value and of its keys and children.
 
-    ``text`` is a scalar as written where it is not text (``0.50``, ``true``). ``indent`` is set for a literal block
-    scalar (``|``), whose lines stand one to one below its own, indented by so much.
+    ``text`` is the spelling of a scalar that is not a string, such as ``0.50``. ``indent`` is the indentation of a
+    literal block scalar (``|``), whose lines map directly to those of the file.
     """
 
     line: int
@@ -69,7 +69,7 @@ class Spot:
         return Position(self.line, self.column)
 
     def find(self, path: Path) -> Spot | None:
-        """The spot below this one that ``path`` leads to."""
+        """Return the descendant at ``path``."""
         spot: Spot | None = self
         for step in path:
             spot = spot.children.get(step) if spot else None
@@ -101,12 +101,12 @@ class SyntaxProblem(Exception):
 
 
 def position_of(text: str, offset: int) -> Position:
-    """Line and column of a character offset."""
+    """Return the position of a character offset."""
     return Position(text.count("\n", 0, offset) + 1, offset - text.rfind("\n", 0, offset))
 
 
 def path_text(path: Path) -> str:
-    """A path as users write it: ``items[3].metadata.annotations["yunikorn.apache.org/task-groups"][0]``."""
+    """Format a path: ``items[3].metadata.annotations["yunikorn.apache.org/task-groups"][0]``."""
     text = ""
     for step in path:
         if isinstance(step, int):
@@ -123,7 +123,7 @@ _STEP: Final = re.compile(r'\.?(?P<name>[^.\[\]"]+)|\[(?P<index>\d+)\]|\[(?P<tex
 
 
 def steps_of(text: str) -> Path:
-    """The path that ``path_text`` wrote as ``text``; as far as it can be read, where someone else wrote it."""
+    """Parse the result of ``path_text``. Stop at the first step that does not parse."""
     steps: list[Step] = []
     at = 0
     while (found := _STEP.match(text, at)) is not None:

@@ -1,8 +1,8 @@
-"""YAML, read safely and with the position of every key and value.
+"""The strict YAML parser, which records the position of every key and value.
 
-Built on libyaml's event stream instead of a loader, so that nothing recurses, nothing is constructed by tag, a repeated
-key is an error, and aliases cannot grow a small file into a large one. Plain scalars are typed as in YAML 1.2's core
-schema, numbers exactly: int or Decimal. Merge keys (``<<``) are honoured, as kubectl does.
+It uses libyaml's event stream instead of a loader, so that nothing recurses, tags construct no objects, repeated keys
+are detected and alias expansion is bounded. Plain scalars are typed as in the core schema of YAML 1.2, with exact
+numbers. Merge keys (``<<``) work as in kubectl.
 """
 
 from __future__ import annotations
@@ -47,7 +47,7 @@ _TAG: Final = "tag:yaml.org,2002:"
 
 @dataclass(slots=True)
 class _Built:
-    """A finished value, where it stands, and how many values it holds with aliases expanded."""
+    """A complete value. ``size`` counts the values in it, with aliases expanded."""
 
     value: object
     spot: Spot
@@ -77,10 +77,10 @@ def parse_yaml(text: str, *, first_line: int = 1, aliases: bool = True) -> list[
     alias: an unquoted password can look like either.
     """
     builder = _Builder(text, first_line, aliases)
-    take = builder.takers
+    handlers = builder.handlers
     try:
         for event in yaml.parse(text, Loader=_LOADER):
-            if (handler := take.get(type(event))) is not None:
+            if (handler := handlers.get(type(event))) is not None:
                 handler(event)
     except yaml.MarkedYAMLError as error:
         mark = error.problem_mark or error.context_mark
@@ -96,7 +96,7 @@ def parse_yaml(text: str, *, first_line: int = 1, aliases: bool = True) -> list[
 
 
 class _Builder:
-    """Turns events into values: give each, in order, to the taker of its type."""
+    """Builds values from parser events."""
 
     def __init__(self, text: str, first_line: int, aliases: bool) -> None:
         self._lines = text.splitlines() if "|" in text else []
@@ -107,7 +107,7 @@ class _Builder:
         self._written = 0
         self._expanded = 0
 
-        self.takers: Final[dict[type, Callable[[Any], None]]] = {
+        self.handlers: Final[dict[type, Callable[[Any], None]]] = {
             yaml.ScalarEvent: self._scalar,
             yaml.MappingStartEvent: self._open_mapping,
             yaml.SequenceStartEvent: self._open_sequence,
@@ -180,7 +180,7 @@ class _Builder:
         return bool(self._stack) and isinstance(self._stack[-1].built.value, dict) and self._stack[-1].key is None
 
     def _indent(self, event: Any) -> int:
-        """By how much the file indents a literal block scalar; 0 where that cannot be seen."""
+        """Return the indentation of a literal block scalar, or 0 if it is unknown."""
         first = event.start_mark.line + 1
         for number, content in enumerate(event.value.splitlines(), first):
             if content.strip() and number < len(self._lines):

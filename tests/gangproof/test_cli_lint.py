@@ -1,4 +1,4 @@
-"""``gangproof lint``: each rule finds what it is for, in its place, and nothing where it is mended."""
+"""``gangproof lint``: each rule reports its fault with the location, and passes the corrected input."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""What a cluster refuses: values that make no sense at construction, references and names in ``problems``."""
+"""Validation of a cluster, at construction and in ``problems``."""
 
 from __future__ import annotations
 

@@ -375,7 +375,7 @@ def short_of_pods(present: int, needed: int, what: str = "pods") -> Reason:
 
 
 def _too_few(pods: Sequence[Pod], present: int, needed: int) -> Reason:
-    """Say so if the gang's controller will never create enough pods."""
+    """Return why a gang is short of pods, and whether its controller will ever create enough."""
     workload = pods[0].workload if pods else None
     if workload is None or workload.gang is None or any(pod.workload is not workload for pod in pods):
         return short_of_pods(present, needed)

@@ -120,10 +120,10 @@ def startup_deadlock(pods: Sequence[Pod], minimum: int) -> Reason | None:
 def task_groups(
     parts: Iterable[Part], total: int | None = None, composites: Sequence[CompositeGroup] = ()
 ) -> tuple[tuple[TaskGroup, ...], int | None]:
-    """The task groups of ``parts`` and the gang's own minimum, in the plainest form that says the same.
+    """Return the task groups and the gang's own minimum, in their simplest equivalent form.
 
-    ``total`` is how many pods have to run in all, None for the sum of the parts' minima. Parts without pods are left
-    out; where every pod has to run no group is elastic.
+    ``total`` is how many pods must run, by default the sum of the parts' minima. Empty parts are dropped. If every pod
+    must run, no group is elastic.
     """
     kept = [part for part in parts if part.size]
     if composites:
@@ -153,8 +153,7 @@ def task_groups(
 
 
 def levels_down_to(label: Field, topology: Topology | None, missing: str, notices: Notices) -> tuple[str, ...]:
-    """The levels of ``topology`` down to that of ``label``, which has to be one of them; without a topology the label
-    alone, and ``missing`` says in the warning what is not there."""
+    """Return the levels down to ``label``. Without a topology, use the label alone, with the caveat ``missing``."""
     name = label.name("a node label")
     if topology is None:
         notices.caveat(label, Caveat(f"Topology {name}", f"{missing}: each value of {name} counts as one domain"))
@@ -165,7 +164,7 @@ def levels_down_to(label: Field, topology: Topology | None, missing: str, notice
 
 
 def weight_of(stated: Iterable[Field | None]) -> int:
-    """What a gang is worth, from the annotations that say so: one number in all of them, 1 where there is none."""
+    """Read a gang's weight from its annotations, which must agree. The default is 1."""
     weights = [weight for weight in stated if weight]
     for weight in weights:
         text = weight.string()

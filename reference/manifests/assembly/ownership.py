@@ -69,7 +69,7 @@ def _isolated(obj: Object, index: Index) -> Iterator[None]:
 
 
 def _expected(workload: Workload, pods: Sequence[Pod], index: Index) -> Iterator[Pod]:
-    """Existing pods are the truth about their pod set. Only a pod set without any is taken from its template."""
+    """Yield a template pod for each pod set that has no existing pods."""
     present = Counter(pod.role for pod in pods if pod.state is not PodState.FAILED and not pod.is_terminating)
     source = workload.source
     if "" in present or (pods and workload.finished) or source.metadata.get("deletionTimestamp"):

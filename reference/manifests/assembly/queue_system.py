@@ -84,7 +84,7 @@ class Groups:
 
 
 def without_created(pods: Sequence[Pod]) -> list[Pod]:
-    """Drop a group's templates if it has pods without an owner: those cannot be told from the templates' own."""
+    """Drop a group's templates if it has pods without an owner, because these may have been made from them."""
     if any(not pod.is_template and not pod.owners and pod.is_active for pod in pods):
         return [pod for pod in pods if not pod.is_template]
     return list(pods)

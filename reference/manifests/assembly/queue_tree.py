@@ -1,4 +1,4 @@
-"""Queue trees of systems whose queues are objects that name their parents: Volcano, Kueue, KAI, ElasticQuotas."""
+"""Builds the tree of queues that name their parents, as those of Volcano, Kueue and KAI do."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ _MAX_DEPTH = 50
 
 @dataclass(slots=True)
 class Declared:
-    """A queue before it has a place: its own name, its settings (named ""), its parent's name, where that is said."""
+    """A queue that is not yet in a tree. ``settings`` lacks its full name and children."""
 
     name: str
     settings: Queue
@@ -28,7 +28,7 @@ class Declared:
 
 @dataclass(frozen=True, slots=True)
 class NamedQueues:
-    """A tree, and the full name of each queue by its own."""
+    """A tree, and the full name of each queue by its object's name."""
 
     tree: QueueTree
     paths: Mapping[str, str] = field(default_factory=dict)
@@ -55,15 +55,14 @@ def assumed_queue(name: str, source: Field, notices: Notices) -> Declared:
 
 
 def segment(name: str) -> str:
-    """A name as one step of a queue's path: dots, which names of objects may have, would be steps of their own."""
+    """Replace the dots in an object's name, which would separate the steps of a queue's path."""
     return name.replace(".", "_")
 
 
 def plant(declared: Mapping[str, Declared], root: Queue, notices: Notices) -> NamedQueues:
-    """The tree of queues below ``root``: those without a parent stand at the top, siblings in order of their names.
+    """Build the tree below ``root``, with siblings sorted by name. Raise ManifestError for a cycle.
 
-    ``parent`` of a queue is a key of ``declared``, and so are the names in the answer. A queue whose parent is
-    missing is a finding. Raises ManifestError for a cycle.
+    Parents and the keys of the result are keys of ``declared``. A missing parent is a finding.
     """
     children: dict[str | None, list[tuple[str, Declared]]] = {}
     detached: list[tuple[str, str]] = []
@@ -93,16 +92,16 @@ def plant(declared: Mapping[str, Declared], root: Queue, notices: Notices) -> Na
     lost = next((key for key in declared if key not in paths and key not in orphans), None)
     if lost is not None:
         seen: list[str] = []
-        while lost is not None and lost not in seen:  # it leads into a ring, if it is not in it
+        while lost is not None and lost not in seen:  # it is in a cycle, or below one
             seen.append(lost)
             lost = declared[lost].parent
-        ring = declared[lost or seen[-1]]
-        raise (ring.parent_field or ring.source).invalid(f"the parents of queue {ring.name!r} form a cycle")
+        in_cycle = declared[lost or seen[-1]]
+        raise (in_cycle.parent_field or in_cycle.source).invalid(f"the parents of queue {in_cycle.name!r} form a cycle")
     return NamedQueues(QueueTree(replace(root, name=ROOT, children=top, is_parent=True)), paths, orphans)
 
 
 def without_use_of(queue: Queue, nothing: Mapping[str, set[str]]) -> Queue:
-    """``queue`` and those below it, with a maximum of 0 for the resources that ``nothing`` lists by queue."""
+    """Return the subtree with a maximum of 0 for the resources that ``nothing`` lists for each queue."""
     names = nothing.get(queue.name, set())
     return replace(
         queue,

@@ -1,7 +1,6 @@
-"""A part of a gang that is cut into equal slices, each perhaps in a domain of its own.
+"""Divides identical pods into equal slices: Volcano's partitions and sub-groups, and Kueue's pod set slices.
 
-Volcano's partitions and sub-groups and Kueue's slices of a pod set say so. The pods are alike, so every slice is a task
-group of its own, and a composite says how many of them are needed.
+Each slice is a task group, and a composite group states how many are required.
 """
 
 from __future__ import annotations
@@ -19,7 +18,7 @@ MAX_SLICES = 10_000
 
 @dataclass(frozen=True, slots=True)
 class Slices:
-    """Slices of ``size`` pods, of which ``least`` have to be whole, each near itself."""
+    """Slices of ``size`` pods, of which ``least`` must be complete. ``near`` applies to each slice."""
 
     size: int
     least: int
@@ -27,7 +26,7 @@ class Slices:
 
 
 def slice_part(part: Part, slices: Slices, notices: Notices, place: Field) -> tuple[list[Part], CompositeGroup]:
-    """The slices as parts, and the composite of them, which keeps the name of the part and its own topology."""
+    """Return the slices, and their composite group, which has the name and topology of ``part``."""
     count = part.size // slices.size
     if count > MAX_SLICES:
         raise place.invalid(f"{count:,} slices exceed the limit of {MAX_SLICES:,}")

@@ -12,7 +12,7 @@ from reference.manifests.notices import Notices
 
 
 def read_topologies(objects: Iterable[Object], notices: Notices) -> tuple[Topology, ...]:
-    """Topology objects, sorted by name. Raises ManifestError."""
+    """Read Topology objects, sorted by name. Raise ManifestError."""
     found: list[Topology] = []
     for name, each in sorted(by_name(objects, namespaced=False).items()):
         levels: list[str] = []

@@ -1,4 +1,4 @@
-"""What the API server does with a new pod: LimitRanges, RuntimeClasses, priorities and added tolerations."""
+"""Applies the API server's admission plugins to a new pod: LimitRanges, RuntimeClasses, selectors, tolerations."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Maps of quantities in manifests, read into ``Resources``."""
+"""Reads Kubernetes resource lists."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ def amount_of(field: Field, name: str, *, is_limit: bool = False) -> int:
 
 
 def kubernetes_resources(field: Field | None, *, is_limit: bool = False) -> Resources:
-    """A Kubernetes resource list (``{cpu: 500m, memory: 1Gi}``); ``cpu`` becomes ``vcore``, absent is nothing."""
+    """Read a resource list such as ``{cpu: 500m, memory: 1Gi}``, which may be absent."""
     amounts: dict[str, int] = {}
     for name, quantity in field.members("a mapping of resources to quantities") if field else ():
         base = base_name(name)
@@ -32,5 +32,5 @@ def kubernetes_resources(field: Field | None, *, is_limit: bool = False) -> Reso
 
 
 def largest(first: Resources, second: Resources) -> Resources:
-    """The larger amount of each type."""
+    """Return the larger amount of each resource."""
     return Resources({name: max(first.amount(name), second.amount(name)) for name in {*first, *second}})

@@ -14,10 +14,7 @@ NODE_NAME: Final = "gangproof.dev/node-name"
 
 
 def read_constraints(owner: Field, notices: Notices, get: dict[str, Field] | None = None) -> Constraints:
-    """The constraints in ``owner``, a pod spec or a task group.
-
-    ``get`` gives its members by name where the caller has looked them up by rules of its own.
-    """
+    """Read the constraints of a pod spec or a task group. ``get`` replaces the members of ``owner``."""
     members = dict(owner.members()) if get is None else get
     selector = members.get("nodeSelector")
     tolerations = members.get("tolerations")
@@ -33,7 +30,7 @@ def read_constraints(owner: Field, notices: Notices, get: dict[str, Field] | Non
 
 
 def read_effect(field: Field) -> TaintEffect:
-    """A taint effect by name."""
+    """Read a taint effect."""
     names = {effect.value: effect for effect in TaintEffect}
     text = field.string()
     if text not in names:
@@ -42,7 +39,7 @@ def read_effect(field: Field) -> TaintEffect:
 
 
 def read_toleration(field: Field) -> Toleration:
-    """One element of ``tolerations``."""
+    """Read one element of ``tolerations``."""
     key, value, effect, operator = (field.get(k) for k in ("key", "value", "effect", "operator"))
     kind = operator.string() if operator else ""
     if operator and kind not in ("", "Equal", "Exists"):
@@ -82,7 +79,7 @@ def _term(term: Field) -> tuple[Requirement, ...]:
 
 
 def read_requirement(field: Field) -> Requirement:
-    """One element of ``matchExpressions``."""
+    """Read one element of ``matchExpressions``."""
     key = field.need("key", "a label").name("a label")
     operator = field.need("operator", "In, NotIn, Exists, DoesNotExist, Gt or Lt")
     names = {o.value: o for o in Operator}

@@ -1,4 +1,4 @@
-"""Nodes as ``kubectl get nodes -o json|yaml`` prints them (API: core/v1 Node)."""
+"""Reads Node objects."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from reference.parsing.document import Field
 
 
 def read_node(field: Field, notices: Notices) -> Node:
-    """One Node object: allocatable resources, labels, taints, cordon."""
+    """Read a node's allocatable resources, labels, taints and cordon."""
     metadata = field.need("metadata", "metadata with a name")
     name = metadata.need("name", "the node's name").name("the node's name")
     labels = metadata.get("labels")

@@ -57,7 +57,7 @@ def texts(metadata: Field | None, kind: str) -> Texts:
 
 
 def object_name(metadata: Field, number: int) -> str:
-    """``name``, or ``generateName`` and the object's number."""
+    """Return ``name``, or else ``generateName`` followed by ``number``."""
     generated = metadata.get("generateName")
     if metadata.get("name") is None and generated:
         return f"{generated.name()}{number}"
@@ -65,13 +65,13 @@ def object_name(metadata: Field, number: int) -> str:
 
 
 def namespace_of(metadata: Field) -> str:
-    """The namespace; ``default`` where none is named."""
+    """Return the namespace, or ``default``."""
     namespace = metadata.get("namespace")
     return (namespace.string() if namespace else "") or "default"
 
 
 def created_at(metadata: Field) -> int | None:
-    """``creationTimestamp`` in microseconds since 1970."""
+    """Return ``creationTimestamp`` in microseconds since 1970."""
     return timestamp(metadata.get("creationTimestamp"))
 
 
@@ -97,7 +97,7 @@ def is_stored(obj: Field) -> bool:
 
 @dataclass(frozen=True, slots=True)
 class Object:
-    """One object. ``group`` is its API group without the version; ``number`` its place in reading order."""
+    """One object. ``group`` is its API group, and ``number`` its position in reading order."""
 
     field: Field
     kind: str
@@ -106,7 +106,7 @@ class Object:
 
     @property
     def metadata(self) -> Field:
-        """Its metadata, which has to be there."""
+        """Its metadata, which is required."""
         return self.field.need("metadata", "metadata with a name")
 
     @property
@@ -137,28 +137,28 @@ class Object:
 
     @property
     def spec(self) -> Field:
-        """Its spec, empty where there is none."""
+        """Its spec, empty if absent."""
         return self.field.get("spec") or self.field.child("spec", {})
 
     @property
     def status(self) -> Field:
-        """Its status, empty where there is none."""
+        """Its status, empty if absent."""
         return self.field.get("status") or self.field.child("status", {})
 
     def labels(self) -> Texts:
-        """Labels that are not empty."""
+        """Return its labels."""
         return texts(self.metadata, "labels")
 
     def annotations(self) -> Texts:
-        """Annotations that are not empty."""
+        """Return its annotations."""
         return texts(self.metadata, "annotations")
 
     def name_field(self) -> Field:
-        """The place of its name, for messages."""
+        """Return the field that messages about its name point to."""
         return self.metadata.get("name") or self.field
 
     def owners(self) -> Iterator[tuple[str, str]]:
-        """Kind and name of each owner."""
+        """Yield the kind and name of each owner."""
         return owners_of(self.metadata)
 
     def condition(self, kind: str) -> Field | None:
@@ -172,7 +172,7 @@ class Object:
 
 
 def owners_of(metadata: Field) -> Iterator[tuple[str, str]]:
-    """Kind and name of each of ``ownerReferences``."""
+    """Yield the kind and name of each entry of ``ownerReferences``."""
     for owner in metadata.list_of("ownerReferences"):
         yield owner.need("kind", "the owner's kind").name(), owner.need("name", "the owner's name").name()
 
@@ -190,7 +190,7 @@ def unread(field: Field | None, notices: Notices, what: str, *used: str) -> None
 
 
 def whole_number(field: Field | None, default: int, least: int = 0) -> int:
-    """A count such as ``minMember``, ``default`` where it is absent."""
+    """Read a count such as ``minMember``, or return ``default`` if it is absent."""
     if field is not None and isinstance(field.value, Decimal) and field.value == field.value.to_integral_value():
         field = replace(field, value=int(field.value)) if 0 <= field.value < 2**31 else field  # kubectl sends 2.0 as 2
     return default if field is None else field.integer(least, 2**31 - 1, f"a whole number, {least} or more")

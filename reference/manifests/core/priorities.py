@@ -1,4 +1,4 @@
-"""PriorityClass objects (scheduling.k8s.io/v1), and the priorities that gangs name."""
+"""Reads PriorityClasses and Kueue's WorkloadPriorityClasses."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ _LARGEST: Final = 2**31
 
 
 class Priorities:
-    """What names of priority classes stand for; ``classes`` are the objects of each kind that there is."""
+    """Resolves priority classes. ``classes`` has the objects of each kind."""
 
     def __init__(self, classes: Iterable[Iterable[Object]], notices: Notices) -> None:
         self._notices = notices
@@ -45,7 +45,7 @@ class Priorities:
         return spec.optional("priorityClassName", Field.string, "") not in self._never_preempt
 
     def of(self, spec: Field) -> int | None:
-        """The priority that a spec states by number or by class, None where it states none."""
+        """Return the priority that a spec states by number or by class, if any."""
         stated = spec.get("priority")
         if stated is not None:
             return number(stated)
@@ -64,10 +64,10 @@ class Priorities:
 
     @property
     def default(self) -> int:
-        """The priority of what names none."""
+        """The priority of a pod without a class."""
         return self._default
 
 
 def number(field: Field) -> int:
-    """A priority as a number."""
+    """Read a priority."""
     return field.integer(-_LARGEST, _LARGEST, "a priority, a whole number of 32 bits")

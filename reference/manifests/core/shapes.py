@@ -1,4 +1,4 @@
-"""What a pod needs from a node. Replicas have equal specs, so each distinct value is parsed once."""
+"""Reads the request and placement rules of pods. Replicas have equal specs, so each value is parsed once."""
 
 from __future__ import annotations
 

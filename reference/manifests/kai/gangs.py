@@ -1,8 +1,8 @@
-"""KAI's gangs: PodGroups (scheduling.run.ai/v2alpha2) and the pods that name them.
+"""Reads KAI's PodGroups (scheduling.run.ai/v2alpha2).
 
-A PodGroup needs ``minMember`` of its pods. With ``subGroups``, which form trees, it needs ``minMember`` of each leaf,
-and of each other all children, or ``minSubGroup`` of them. Pods name their group by the annotation ``pod-group-name``
-and their leaf by the label ``kai.scheduler/subgroup-name``. A topology constraint names a level of a Topology.
+A PodGroup needs ``minMember`` pods. With ``subGroups``, each leaf needs its ``minMember``, and each parent needs
+``minSubGroup`` of its children, or all. Pods name their group in the annotation ``pod-group-name``, and their leaf in
+the label ``kai.scheduler/subgroup-name``.
 """
 
 from __future__ import annotations
@@ -164,7 +164,7 @@ class KaiGangs:
             self.builder.notices.caveat(source, Caveat("preemptibility", text, gang.name))
 
     def _link(self, gang: _Gang, listed: list[Field]) -> None:
-        """The children of each subgroup, "" being the PodGroup itself. Report pods that are in no leaf."""
+        """Record the children of each subgroup, with "" for the PodGroup. Report pods that are in no leaf."""
         names: set[str] = set()
         for each in listed:
             name = each.need("name", "the subgroup's name")
@@ -193,14 +193,14 @@ class KaiGangs:
                 self.builder.notices.caveat(pods[0].source, Caveat(SUB_GROUP, text, gang.source.full_name))
 
     def _top(self, gang: _Gang) -> bool:
-        """All subgroups; where a few of the upper ones are enough, they are children of a composite."""
+        """Add all subgroups, under a composite if only some are required. Return whether enough have their pods."""
         found = self._below(gang, "", gang.source.spec, 1)
         if found is not None and found[1] < len(found[0]):
             gang.composites.insert(0, CompositeGroup(f"{gang.source.name}-subgroups", *found))
         return found is not None
 
     def _below(self, gang: _Gang, name: str, owner: Field, level: int) -> tuple[tuple[str, ...], int] | None:
-        """The children of ``name`` that are ready, and how many of them have to be whole; None where too few are."""
+        """Return the children that have enough pods and how many are required, or None if they are too few."""
         children = gang.children[name]
         if level > MAX_LEVELS:
             raise children[0].invalid(f"subgroups are nested more than {MAX_LEVELS} levels deep")
@@ -210,7 +210,7 @@ class KaiGangs:
         return (ready, least) if len(ready) >= least else None
 
     def _sub_group(self, gang: _Gang, each: Field, level: int) -> str | None:
-        """Adds a subgroup and all below it; its name, or None where it has too few pods."""
+        """Add a subgroup and its descendants. Return its name, or None if it has too few pods."""
         name = each.need("name", "the subgroup's name").name()
         near = self._near(each.get("topologyConstraint"))
         if name not in gang.children:
@@ -245,6 +245,5 @@ class KaiGangs:
         return tuple(found)
 
     def _keys(self, level: Field, named: Field | None) -> tuple[str, ...]:
-        """The levels down to ``level``; the label alone where the Topology is not given."""
         topology = next((each for each in self.builder.topologies if named and each.name == named.value), None)
         return levels_down_to(level, topology, "its Topology is not in the input", self.builder.notices)

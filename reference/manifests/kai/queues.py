@@ -1,8 +1,7 @@
-"""KAI's Queue objects (scheduling.run.ai/v2): the tree that they form.
+"""Reads KAI's Queues (scheduling.run.ai/v2).
 
-Of cpu (thousandths of a core), memory (millions of bytes) and gpu (devices) a queue has a ``limit``, its maximum; a
-``quota``, which it may claim back; and ``overQuotaWeight``, its share of what is left. -1 is no limit, and a
-limit that is not set is 0.
+A queue has a ``limit``, a ``quota`` that it may reclaim, and an ``overQuotaWeight`` for each of cpu (millicores),
+memory (MB) and gpu (devices). -1 is unlimited, and a limit that is not set is 0.
 """
 
 from __future__ import annotations
@@ -32,8 +31,7 @@ _LARGEST_WEIGHT: Final = 2**31 - 1
 
 
 def read_kai_queues(objects: Iterable[Object], named: Mapping[str, Field], notices: Notices) -> NamedQueues:
-    """The tree of ``objects``. ``named`` are the queues that gangs name, each with a place: where there is no Queue
-    object at all, each of them is taken as a queue without limits. Raises ManifestError."""
+    """Return the tree. Without any Queue object, the queues ``named`` by gangs are assumed to have no limits."""
     declared = {name: _declared(each, notices) for name, each in by_name(objects, namespaced=False).items()}
     if not declared:
         declared = {name: assumed_queue(name, place, notices) for name, place in named.items()}
@@ -82,7 +80,7 @@ def _declared(each: Object, notices: Notices) -> Declared:
 
 
 def _amount(field: Field | None, unit: int) -> int | None:
-    """In base units; None for no limit."""
+    """Return an amount in base units, or None if it is unlimited or absent."""
     if field is None or field.value == UNLIMITED:
         return None
     value = field.value

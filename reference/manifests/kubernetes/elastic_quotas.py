@@ -1,7 +1,7 @@
-"""ElasticQuotas of scheduler-plugins' capacity scheduling (scheduling.x-k8s.io/v1alpha1): a queue for each namespace.
+"""Reads the ElasticQuotas of scheduler-plugins as one queue for each namespace.
 
-A namespace may use up to ``max``, and all of them together up to the sum of their ``min``. A resource that is missing
-from ``min`` is 0. So is one that is missing from ``max``, unless it is an extended resource.
+A namespace may use up to ``max``, and all together up to the sum of their ``min``. A resource that is missing from
+``min`` is 0. So is one that is missing from ``max``, unless it is an extended resource.
 """
 
 from __future__ import annotations

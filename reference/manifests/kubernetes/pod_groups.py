@@ -1,8 +1,7 @@
-"""Gangs of Kubernetes itself (scheduling.k8s.io) and of the coscheduling plugin (scheduling.x-k8s.io).
+"""Reads the PodGroups of Kubernetes (scheduling.k8s.io) and of the coscheduling plugin (scheduling.x-k8s.io).
 
-A PodGroup is a gang of at least ``minCount`` (``minMember``) of its pods; one with the policy ``basic`` needs one, and
-places what it can. A CompositePodGroup is a gang of groups. Pods name their group in ``spec.schedulingGroup``
-(v1alpha1: ``spec.workloadRef``), or by coscheduling's label.
+A PodGroup needs ``minCount`` or ``minMember`` pods, or one with the policy ``basic``. A CompositePodGroup is a gang of
+groups. Pods name their group in ``spec.schedulingGroup``, in v1alpha1's ``spec.workloadRef``, or in a label.
 """
 
 from __future__ import annotations
@@ -183,8 +182,7 @@ class PodGroups:
         self._note_order(status.name, parts)
 
     def _templates(self, workloads: Sequence[Object]) -> dict[str, Field]:
-        """Templates of groups by ``namespace/workload/template``. The groups of v1alpha1, which has no objects for
-        them, are entered at once."""
+        """Return templates by ``namespace/workload/template``, and add v1alpha1's groups, which have no objects."""
         found: dict[str, Field] = {}
         for name, each in by_name(workloads).items():
             for template in each.spec.list_of("podGroupTemplates"):
@@ -245,7 +243,7 @@ class PodGroups:
         return label.string() if label else None
 
     def _replica(self, key: str, replica: Field | None) -> str:
-        """A group of v1alpha1 for each replica key; the one without a key is the group that the Workload lists."""
+        """v1alpha1 has a separate group for each replica key."""
         if replica is None:
             return key
         name = f"{key}/{replica.string()}"
@@ -307,7 +305,7 @@ class PodGroups:
         return None
 
     def _leaf(self, group: _Group) -> tuple[list[Part], list[CompositeGroup]]:
-        """Any minCount of unequal pods will do. A composite with one child for each pod says exactly that."""
+        """Any minCount of unequal pods are enough, so they become a composite with one child for each pod."""
         parts, composites = leaf_group(group.name, group.members, group.least, group.near, self.builder.shapes)
         if not composites or not group.least < pod_count(group.members) <= MAX_SINGLE_PODS:
             return parts, composites

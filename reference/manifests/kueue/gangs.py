@@ -372,7 +372,6 @@ class KueueGangs:
         return tuple(found)
 
     def _keys(self, label: Field, flavor: Flavor) -> tuple[str, ...]:
-        """The levels down to that of ``label`` in the flavor's Topology; the label alone where that is not known."""
         topology = next((each for each in self.builder.topologies if each.name == flavor.topology), None)
         return levels_down_to(label, topology, "no Topology of the flavor is given", self.builder.notices)
 

@@ -26,12 +26,12 @@ from reference.parsing.document import Field
 
 GROUP: Final = "kueue.x-k8s.io"
 _COHORT: Final = "cohort "
-"""What the key of a Cohort begins with, so that a ClusterQueue may have its name."""
+"""The prefix of a Cohort's key, because a ClusterQueue may have the same name."""
 
 
 @dataclass(frozen=True, slots=True)
 class Flavor:
-    """What a pod set gets whichever of its eligible flavors it takes, and the name of the Topology of its nodes."""
+    """The constraints that all eligible flavors add to a pod set, and the name of their Topology."""
 
     constraints: Constraints = ANYWHERE
     topology: str | None = None
@@ -39,7 +39,7 @@ class Flavor:
 
 @dataclass(slots=True)
 class Quotas:
-    """By resource, sums over flavors: the nominal quota, what may be borrowed and lent (absent: anything)."""
+    """Quotas by resource, summed over flavors. A resource without a borrowing or lending limit is absent."""
 
     nominal: dict[str, int] = field(default_factory=dict)
     borrow: dict[str, int] = field(default_factory=dict)
@@ -136,7 +136,7 @@ def _why_inactive(
 def _declare(
     declared: dict[str, Declared], key: str, each: Object, above: Field | None, settings: Queue, leaves: set[str]
 ) -> None:
-    """Enters a queue, and the Cohort above it, which is there as soon as one names it."""
+    """Add a queue and its Cohort, which exists implicitly once it is named."""
 
     def shown(cohort: str) -> str:
         return f"{cohort}_cohort" if cohort in leaves else cohort
@@ -181,7 +181,7 @@ class _Limits:
                 self._limit(key)
 
     def _limit(self, key: str) -> tuple[dict[str, int], dict[str, int]]:
-        """Sets the limits of a queue and all below it; returns its quota with those below, and what it reserves."""
+        """Set the limits of a subtree. Return its total quota and the part that it does not lend."""
         node, own = self.declared[key], self.quotas.get(key, Quotas())
         quota, kept = dict(own.nominal), dict[str, int]()
         for child, below in self.declared.items():
@@ -189,7 +189,7 @@ class _Limits:
                 inner, inner_kept = self._limit(child)
                 _add(quota, inner)
                 _add(kept, inner_kept)
-        # what it lends is of its quota less what queues below keep already
+        # The lending limit applies to the quota that the children have not reserved.
         _add(kept, {name: max(quota[name] - kept.get(name, 0) - lent, 0) for name, lent in own.lend.items()})
         borrowed = {name: quota.get(name, 0) + more for name, more in own.borrow.items()}
         node.settings = replace(
@@ -211,7 +211,7 @@ def _add(sums: dict[str, int], more: Mapping[str, int]) -> None:
 
 
 def _weights(specs: Mapping[str, Field | None]) -> dict[str, int]:
-    """Fair sharing weights as whole numbers in the ratio that they are written in; 1 where none is written."""
+    """Return the fair sharing weights, scaled to integers. The default is 1."""
     thousandths: dict[str, int] = {}
     for key, spec in specs.items():
         sharing = spec.get("fairSharing") if spec else None

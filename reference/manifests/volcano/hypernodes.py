@@ -1,8 +1,7 @@
-"""Volcano's HyperNodes (topology.volcano.sh/v1alpha1), made labels of the nodes: one level for each tier.
+"""Turns Volcano's HyperNodes (topology.volcano.sh/v1alpha1) into node labels, one for each tier.
 
-A HyperNode of tier 1 has nodes as members, one of a higher tier has HyperNodes. "All pods in one HyperNode of at most
-tier n" is then "all on nodes with one value of tier n's label": its value is the highest HyperNode of at most that tier
-that the node is in. So a node that is below no HyperNode of tier n, but of a lower one, has a label of tier n too.
+The label of tier n names the node's highest HyperNode of tier n or lower. So "one HyperNode of at most tier n" becomes
+"one value of that label".
 """
 
 from __future__ import annotations
@@ -37,17 +36,17 @@ class HyperNodes:
     """False if the network-topology-aware plugin is not configured."""
 
     def labelled(self, node: Node) -> Node:
-        """``node`` with the labels of its HyperNodes."""
+        """Return ``node`` with the labels of its HyperNodes."""
         more = (self.labels or {}).get(node.name)
         return replace(node, labels={**node.labels, **more}) if more else node
 
     def topology(self) -> tuple[Topology, ...]:
-        """The levels, widest first; none where there is no HyperNode."""
+        """Return the levels, widest first, if there are HyperNodes."""
         levels = tuple(f"{TIER_LABEL}{tier}" for tier in reversed(self.tiers))
         return (Topology("hypernodes", levels),) if levels else ()
 
     def constraint(self, field: Field | None, notices: Notices) -> tuple[TopologyConstraint, ...]:
-        """What a ``networkTopology`` asks for."""
+        """Read a ``networkTopology``."""
         if field is None:
             return ()
         mode, tier, name = field.get("mode"), field.get("highestTierAllowed"), field.get("highestTierName")
@@ -82,8 +81,7 @@ class HyperNodes:
         return (TopologyConstraint((f"{TIER_LABEL}{below[-1]}",), required),)
 
     def _without_tier(self, place: Field, required: bool, notices: Notices) -> tuple[TopologyConstraint, ...]:
-        """Volcano takes a job as hard only if it names a tier, so that one that does not may go anywhere; a soft one
-        is best near its other pods, in the lowest tier."""
+        """Volcano ignores the hard mode without a tier. The soft mode prefers the lowest tier."""
         if required:
             notices.add(place, "Volcano ignores a hard networkTopology without highestTierAllowed", "no tier")
             return ()
@@ -91,7 +89,7 @@ class HyperNodes:
 
 
 def read_hypernodes(objects: Iterable[Object], nodes: Mapping[str, Node], notices: Notices) -> HyperNodes:
-    """The tree of HyperNodes over ``nodes``. Raises ManifestError where it is not one."""
+    """Read the HyperNodes above ``nodes``. Raise ManifestError if they do not form a tree."""
     named = by_name(objects, namespaced=False)
     tiers = {name: whole_number(each.spec.need("tier", "a number"), 0) for name, each in named.items()}
     parent: dict[tuple[bool, str], str] = {}
@@ -130,7 +128,7 @@ def read_hypernodes(objects: Iterable[Object], nodes: Mapping[str, Node], notice
 
 
 def _selected(member: Field, among: Mapping[str, Node | Object], kind: str, notices: Notices) -> list[str]:
-    """The names that a member's selector picks."""
+    """Return the names that a member's selector matches."""
     selector = member.need("selector", "a selector")
     exact, pattern, label = (selector.get(key) for key in ("exactMatch", "regexMatch", "labelMatch"))
     if exact is not None:

@@ -1,4 +1,4 @@
-"""What a workload adapter returns. Queue systems read these types and never look at a workload's kind."""
+"""The results of workload adapters, from which queue systems build gangs."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ class PodSet:
     minimum: int | None = None
     """How many of them must run. None means all."""
     selector: Mapping[str, str] = field(default_factory=dict)
-    """Labels that tell this set's pods from the other pods of the same object."""
+    """Labels that distinguish this set's pods from the other pods of the same object."""
     partition_policy: Field | None = None
     """Volcano's partitionPolicy."""
     starts_late: bool = False
@@ -109,7 +109,7 @@ def unique(pod_sets: Iterable[tuple[Field, PodSet]], what: str) -> tuple[PodSet,
 
 
 def requests_of(counts: Iterable[tuple[PodSet, int]], most: int = 2**62) -> Resources:
-    """Sum the requests of so many pods of each pod set, stopping after ``most`` pods."""
+    """Sum the requests of the given number of pods of each pod set, stopping after ``most`` pods."""
     amounts: list[Resources] = []
     for pod_set, count in counts:
         amounts.append(effective_request(pod_set.template.need("spec", "the spec of the pods")) * min(count, most))

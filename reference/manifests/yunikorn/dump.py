@@ -39,7 +39,7 @@ _DUMP: Final = ("partitions", "queues", "nodes", "applications")
 
 @dataclass(slots=True)
 class Dump:
-    """The parts of all answers, each where it stands, in file order."""
+    """The parts of all responses, in file order."""
 
     queues: list[Field] = field(default_factory=list)
     nodes: list[Field] = field(default_factory=list)
@@ -55,19 +55,19 @@ class Dump:
 
     @property
     def source(self) -> Field:
-        """Any of the parts, to point at."""
+        """Any part, as the location of a message."""
         return [*self.queues, *self.nodes, *(app for _, app in self.applications)][0]
 
     def take(self, root: Field, number: int) -> bool:
-        """Sorts an answer in; False where it is none of YuniKorn's."""
+        """Add a response. Return False if it is not one of YuniKorn's."""
         if isinstance(root.value, list):
             parts = root.elements()
-            if not all(map(_is_answer, parts)):  # an empty list is the response for no applications
+            if not all(map(_is_response, parts)):  # an empty list is the response for no applications
                 return False
             for each in parts:
                 self.take(each, number)
             return True
-        if not _is_answer(root):
+        if not _is_response(root):
             return False
         members = root.mapping()
         if "queuename" in members:
@@ -94,7 +94,7 @@ class Dump:
         return first.document is node.document
 
 
-def _is_answer(root: Field) -> bool:
+def _is_response(root: Field) -> bool:
     value = root.value
     if not isinstance(value, dict) or "kind" in value:
         return False
@@ -102,12 +102,12 @@ def _is_answer(root: Field) -> bool:
 
 
 def is_state_dump(value: dict[str, object]) -> bool:
-    """Whether this is a full state dump, which has a list of partitions as queues.yaml has."""
+    """Return whether this is a full state dump. Like queues.yaml, it has a list of partitions."""
     return "partitions" in value and "nodes" in value
 
 
 def _flat(each: Field | None) -> Iterator[Field]:
-    """The objects of a member that is one, a list of them, or a list of lists."""
+    """Yield the objects in nested lists."""
     if each is None:
         return
     if isinstance(each.value, list):
@@ -206,7 +206,7 @@ def amounts(each: Field | None) -> Resources:
 
 
 def read_dump_node(each: Field) -> Node:
-    """One node; what others than YuniKorn's applications occupy is counted by YuniKorn itself."""
+    """Read a node. ``occupied`` is YuniKorn's own sum of the pods of other schedulers."""
     attributes = each.get("attributes")
     return Node(
         each.need("nodeID", "the node's name").name(),

@@ -21,7 +21,7 @@ RECOVERY_QUEUE: Final = "root.@recovery@"
 
 @dataclass(frozen=True, slots=True)
 class Submission:
-    """What placement rules know about an application. ``queue`` is the one that it asks for, if any."""
+    """The input of the placement rules. ``queue`` is the one that the application asks for, if any."""
 
     queue: str
     user: User

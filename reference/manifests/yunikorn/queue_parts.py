@@ -44,7 +44,7 @@ class ChildTemplate:
 
 
 def queue_resources(field: Field | None, notices: Notices) -> Resources:
-    """Amounts of a queue or limit: ``{vcore: 10, memory: 4G}``."""
+    """Read the amounts of a queue or a limit, such as ``{vcore: 10, memory: 4G}``."""
     amounts: dict[str, int] = {}
     for name, quantity in field.members("a mapping of resources to quantities") if field else ():
         text = quantity.scalar("a quantity such as 10 or 4G")
@@ -61,12 +61,12 @@ def queue_resources(field: Field | None, notices: Notices) -> Resources:
 
 
 def count_of(field: Field | None) -> int:
-    """``maxapplications``: 0, the default, is no limit."""
+    """Read ``maxapplications``. The default, 0, is unlimited."""
     return field.integer(0, UINT64_MAX, "a whole number, 0 or more") if field else 0
 
 
 def flag(field: Field | None) -> bool:
-    """A boolean of the configuration, with the words that its YAML reader takes for one."""
+    """Read a boolean in any spelling that YuniKorn's YAML parser accepts."""
     if field is None:
         return False
     text = field.scalar("true or false").lower()

@@ -1,7 +1,7 @@
-"""Finds the queue configuration among the user's objects: a bare queues.yaml, or the ConfigMap that carries it.
+"""Finds queues.yaml, as a file or in a ConfigMap.
 
-YuniKorn's ConfigMaps are ``yunikorn-defaults`` and ``yunikorn-configs``, which overrides it; the data key is
-``queues.yaml``, or ``queues.yaml.gz`` with gzip data in base64.
+``yunikorn-configs`` overrides ``yunikorn-defaults``. The key is ``queues.yaml``, or ``queues.yaml.gz`` for gzip data in
+base64.
 """
 
 from __future__ import annotations
@@ -26,7 +26,7 @@ _MAX_BYTES: Final = 2**24
 
 
 def carried_config(config_map: Field) -> Field | None:
-    """The member of a ConfigMap that holds queues.yaml, or None."""
+    """Return the member of a ConfigMap that holds queues.yaml, if any."""
     group = section(config_map, "data").mapping().get("service.policyGroup")
     name = f"{group}.yaml" if group else KEY
     for part, key in itertools.product(("data", "binaryData"), (name, f"{name}.gz")):
@@ -39,10 +39,7 @@ def carried_config(config_map: Field) -> Field | None:
 
 
 def find_queues(configs: list[Field], config_maps: list[Field], notices: Notices) -> QueueConfig:
-    """The queues of bare configurations and of ConfigMaps that carry one; the stock configuration if there is none.
-
-    Raises ManifestError where there are several.
-    """
+    """Read the one configuration in the input, or the default. Raise ManifestError if there are several."""
     if configs and config_maps and all(map(is_stored, config_maps)):
         notices.add(configs[0], "this file replaces the cluster's queues.yaml")
         config_maps = []

@@ -1,8 +1,7 @@
-"""The queue hierarchy from YuniKorn's queues.yaml, bare or inside its ConfigMap.
+"""Reads and validates YuniKorn's queues.yaml.
 
-Keys, validation rules and defaults are those of core's configs package (config.go, configvalidator.go): a root queue is
-inserted where it is missing, names compare without case and are kept in lower case, properties are
-inherited, unknown keys are errors.
+The rules and defaults are those of the core's config.go and configvalidator.go. A missing root queue is inserted, names
+are lowercased, properties are inherited, and unknown keys are errors.
 """
 
 from __future__ import annotations
@@ -76,7 +75,7 @@ class _Declared:
     limits: Stated = field(default_factory=dict)
 
     def place(self, *path: str) -> Field:
-        """The innermost member of ``path`` that is there, to point at."""
+        """Return the deepest existing member of ``path``, as the location of a message."""
         here = self.source
         for step in path:
             here = here.get(step) or here
@@ -90,7 +89,7 @@ def default_queues() -> QueueConfig:
 
 
 def read_queue_config(config: Field, notices: Notices) -> QueueConfig:
-    """The content of queues.yaml: its ``default`` partition. Raises ManifestError."""
+    """Read the ``default`` partition. Raise ManifestError."""
     only_keys(config, "partitions", "checksum")
     partition = _default_partition(config.need("partitions", "a list of partitions"), notices)
     only_keys(
@@ -207,7 +206,7 @@ def _refuse_repeats(queues: list[_Declared]) -> None:
 
 
 def _check_resources(queue: _Declared, limit: Resources) -> Resources:
-    """The rules on guaranteed and max, with ``limit`` the max of the queues above; returns what is guaranteed below."""
+    """Validate guaranteed and max against the ancestors' ``limit``. Return the subtree's guarantee."""
     if not queue.guaranteed.fits_in_limit(queue.maximum):
         raise queue.place("resources", "guaranteed").invalid(
             f"guaranteed {_show(queue.guaranteed)} exceeds the queue's max {_show(queue.maximum)}"
@@ -272,7 +271,7 @@ def _build(
 
 
 def node_sort_type(kind: Field) -> str:
-    """The name of a node sort policy. Raises ManifestError for another one."""
+    """Read the type of a node sort policy. Raise ManifestError."""
     if kind.string() not in ("", "fair", "binpacking"):
         raise kind.error("fair or binpacking")
     return kind.string() or "fair"

@@ -30,10 +30,7 @@ _CANONICAL: Final = {member.lower(): member for member in _MEMBERS}
 
 
 def read_task_groups(annotation: Field, namespace: str, notices: Notices) -> tuple[TaskGroup, ...]:
-    """The groups in a task-groups annotation of a pod in ``namespace``, in order.
-
-    Raises ManifestError for what the k8shim refuses.
-    """
+    """Read a task-groups annotation. Raise ManifestError if the shim refuses it."""
     groups: list[TaskGroup] = []
     sums: dict[str, int] = {}
     for element in embedded_json(annotation).elements("a list of task groups"):
@@ -112,7 +109,7 @@ def _milli_cores(quantity: Field) -> int:
 
 
 def read_policy(annotation: Field | None, notices: Notices) -> tuple[GangStyle, int]:
-    """Style and placeholder timeout in seconds from ``schedulingPolicyParameters``; warns of what YuniKorn skips."""
+    """Read the style and the timeout in seconds from ``schedulingPolicyParameters``."""
     style, timeout = GangStyle.SOFT, DEFAULT_TIMEOUT_SECONDS
     for part in annotation.string().split(" ") if annotation else ():
         assert annotation is not None

@@ -1,7 +1,7 @@
-"""YuniKorn's users and groups: their limits in queues.yaml, and whose a pod is.
+"""Reads the user of a pod, and the limits of users and groups in queues.yaml.
 
-Source: core's configvalidator.go (checkLimit, checkLimitResource, checkLimitMaxApplications) and security package; the
-k8shim's GetUserFromPod.
+Sources: the core's configvalidator.go (checkLimit, checkLimitResource, checkLimitMaxApplications) and security package,
+and the shim's GetUserFromPod.
 """
 
 from __future__ import annotations
@@ -24,14 +24,14 @@ _USER: Final = re.compile(r"[_a-zA-Z][a-zA-Z0-9:#/_.@-]*\$?")
 _GROUP: Final = re.compile(r"[_a-zA-Z][a-zA-Z0-9:_.-]*")
 
 Stated = dict[Limit, Field]
-"""The limits of one queue in file order, each with its place."""
+"""The limits of one queue in file order, each with its source."""
 
 Inherited = Mapping[tuple[str, str], Limit]
 """By ``user`` or ``group`` and name, the tightest limit of the queues above."""
 
 
 def user_of(pod: Pod, notices: Notices) -> User:
-    """The user of the annotation, else of the label, else ``nobody``. Without groups a user is in that of its name."""
+    """Return the user of the annotation, else of the label, else ``nobody``. The default group is the user's name."""
     info, label = pod.annotations.get(USER_INFO), pod.labels.get(USER_LABEL)
     if info is None:
         return User(label.string(), (label.string(),)) if label else NOBODY
@@ -50,7 +50,7 @@ def user_of(pod: Pod, notices: Notices) -> User:
 def read_limits(
     limits: Field | None, notices: Notices, queue_max: Resources = NOTHING, queue_applications: int = 0
 ) -> Stated:
-    """Limits of users and groups in a queue, checked against the queue's own. Raises ManifestError."""
+    """Read a queue's limits, and validate them against the queue's own. Raise ManifestError."""
     found: Stated = {}
     seen: dict[str, set[str]] = {"users": set(), "groups": set()}
     for limit in limits.elements() if limits else []:
@@ -88,7 +88,7 @@ def _check_member(field: Field, name: str, kind: str, pattern: re.Pattern[str], 
 
 
 def check_nesting(limits: Stated, above: Inherited) -> Inherited:
-    """Raises ManifestError for a limit that allows more than one above it; returns what holds for the queues below."""
+    """Raise ManifestError if a limit exceeds an inherited one. Return the limits that children inherit."""
     below = dict(above)
     for limit, place in limits.items():
         for kind, name in (*(("user", n) for n in limit.users), *(("group", n) for n in limit.groups)):

@@ -1,4 +1,4 @@
-"""Kubernetes objects in a few words, for tests."""
+"""Builders of Kubernetes objects."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ YUNIKORN = "yunikorn.apache.org/"
 
 
 def node(name: str = "n1", **allocatable: Any) -> dict[str, Any]:
-    """A Node with 8 cores, 16 GiB and 110 pods unless told otherwise."""
+    """A Node, by default with 8 cores, 16 GiB and 110 pods."""
     amounts = {"cpu": "8", "memory": "16Gi", "pods": "110", **allocatable}
     return {"kind": "Node", "metadata": {"name": name}, "status": {"allocatable": amounts}}
 

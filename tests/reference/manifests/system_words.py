@@ -1,4 +1,4 @@
-"""Clusters in few words, for tables of what manifests are read as."""
+"""Short text summaries of clusters, for table-driven tests."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ TIER = "topology.volcano.sh/"
 
 
 def near(constraints: Sequence[TopologyConstraint]) -> str:
-    """``near zone rack`` for a required domain, ``near? zone`` for one that is wished for."""
+    """``near zone rack`` for a required domain, ``near? zone`` for a preferred one."""
     words = [f"near{'' if c.required else '?'} {' '.join(k.removeprefix(TIER) for k in c.keys)}" for c in constraints]
     return ", ".join(words)
 
@@ -60,7 +60,7 @@ def amounts(resources: Resources) -> str:
 
 
 def queue(each: Queue) -> str:
-    """What is set of a queue."""
+    """The settings of a queue that are not defaults."""
     parts = [
         f"{word} {amounts(value)}"
         for word, value in (
@@ -78,5 +78,5 @@ def queue(each: Queue) -> str:
 
 
 def running(pod: RunningPod) -> str:
-    """Where a pod runs, and whose it is."""
+    """A pod's node, queue and gang."""
     return " ".join(filter(None, [pod.node, pod.queue, pod.application, pod.task_group]))

@@ -179,7 +179,7 @@ def test_pods_without_an_application(load_objects: Load) -> None:
     assert "other schedulers" in {each.subject for each in result.cluster.caveats}
 
 
-def test_finished_applications_are_passed_over(load_objects: Load) -> None:
+def test_finished_applications_are_skipped(load_objects: Load) -> None:
     result = load_objects(node(), gang(), gang("old", phase="Succeeded", node="n1"))
     assert [a.name for a in result.cluster.applications] == ["job"]
     assert result.cluster.running == ()
@@ -275,7 +275,7 @@ REQUESTS: list[tuple[dict[str, Any], int]] = [
 
 
 @pytest.mark.parametrize(("spec", "milli"), REQUESTS)
-def test_what_a_pod_asks_for(spec: dict[str, Any], milli: int, load_objects: Load) -> None:
+def test_the_request_of_a_pod(spec: dict[str, Any], milli: int, load_objects: Load) -> None:
     made = pod("p", "web", node="n1")
     made["spec"] = {"nodeName": "n1", **spec}
     [running] = load_objects(node(), gang(), made).cluster.running
@@ -315,6 +315,6 @@ def test_a_gang_has_the_priority_of_its_first_pod(load_objects: Load) -> None:
 
 
 @pytest.mark.parametrize("kind", ["pod", "POD", " Pod "])
-def test_a_kind_that_is_misspelt_is_not_passed_over(load_objects: Load, kind: str) -> None:
+def test_a_kind_that_is_misspelt_is_not_skipped(load_objects: Load, kind: str) -> None:
     with pytest.raises(ManifestError, match="expected 'Pod'"):
         load_objects(node(), gang("a"), gang("b") | {"kind": kind})

@@ -181,7 +181,7 @@ def test_a_place_inside_a_quoted_string_is_that_of_the_string() -> None:
     assert "at line 2, column 3 of this text" in str(caught.value)
 
 
-def test_embedded_yaml_says_where_in_both() -> None:
+def test_embedded_yaml_reports_both_positions() -> None:
     [root] = yaml_fields("data:\n  q: |\n    a: 1\n    b: [x]\n", "f.yaml")
     [inner] = embedded_yaml(root.need("data", "").need("q", ""))
     error = inner.need("b", "").elements()[0].error("y")

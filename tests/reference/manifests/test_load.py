@@ -1,4 +1,4 @@
-"""The front door: what users point at, from kubectl dumps to files that are no manifests at all."""
+"""``load`` on files and directories, from kubectl dumps to files that are not manifests."""
 
 from __future__ import annotations
 
@@ -108,7 +108,7 @@ def test_files_in_any_mix(write: Write, tmp_path: Path) -> None:
     ]
 
 
-def test_the_content_tells_where_the_name_does_not(write: Write) -> None:
+def test_the_content_decides_the_format_without_a_suffix(write: Write) -> None:
     first = write("dump", json.dumps({"kind": "List", "items": [node(), gang()]}, indent=1))
     second = write("dump.txt", "kind: List\nitems: []\n")
     assert len(load([first, second]).cluster.nodes) == 1
@@ -181,7 +181,7 @@ def test_missing_files_and_empty_directories(tmp_path: Path) -> None:
         load("x" * 5000)
 
 
-def test_what_is_no_manifest_is_passed_over_in_a_directory(write: Write, tmp_path: Path) -> None:
+def test_other_documents_are_skipped_in_a_directory(write: Write, tmp_path: Path) -> None:
     write("objects.json", {"kind": "List", "items": [node(), gang()]})
     write("values.yaml", "replicas: 3\n")
     write("list.json", [1, 2])
@@ -208,7 +208,7 @@ def test_errors_are_plain_values() -> None:
     assert str(InputWarning("dropped")) == "dropped"
 
 
-def test_messages_stay_on_one_line_whatever_names_say(
+def test_messages_stay_on_one_line_with_any_name(
     load_objects: Callable[..., LoadResult], refuse: Callable[..., ManifestError]
 ) -> None:
     nasty = "a\nb\x1b[31m\u2028"

@@ -1,5 +1,4 @@
-"""What pods demand of where other pods are: from pod specs, templates and task groups (Kubernetes documentation:
-"Assigning Pods to Nodes", "Pod Topology Spread Constraints")."""
+"""Rules between pods in pod specs, templates and task groups, as the Kubernetes documentation defines them."""
 
 from __future__ import annotations
 
@@ -54,7 +53,7 @@ def neighbours(result: LoadResult) -> InterPodConstraints:
     return group.neighbours
 
 
-def test_labels_that_nobody_selects_leave_pods_alike(read: Read) -> None:
+def test_unselected_labels_do_not_split_a_task_group(read: Read) -> None:
     """As those that a StatefulSet numbers its pods by."""
     term = {"topologyKey": "zone", "labelSelector": {"matchLabels": {"app": "db"}}}
     wished = [{"weight": 1, "podAffinityTerm": term}]
@@ -145,7 +144,7 @@ def test_a_task_group_of_yunikorn(read: Read, tmp_path: Path) -> None:
         ),
     ],
 )
-def test_what_is_wrong_is_told(members: dict[str, Any], where: str, says: str, read: Read) -> None:
+def test_an_invalid_rule_is_reported(members: dict[str, Any], where: str, says: str, read: Read) -> None:
     with pytest.raises(ManifestError) as caught:
         read(GROUP, *(pod(f"p{i}", {}, **members) for i in range(2)))
     assert caught.value.where.endswith(where)

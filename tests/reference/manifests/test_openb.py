@@ -156,7 +156,7 @@ def test_a_bad_table_is_refused(name: str, text: str, line: int, says: str, writ
     assert (Path(caught.value.file).name, caught.value.line) == (name, line)
 
 
-def test_other_tables_in_a_directory_are_passed_over(write: Write, tmp_path: Path) -> None:
+def test_other_tables_in_a_directory_are_skipped(write: Write, tmp_path: Path) -> None:
     write("nodes.csv", NODES)
     write("pods.csv", PODS)
     write("zzz.csv", "a,b\n1,2\n")

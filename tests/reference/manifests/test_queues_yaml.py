@@ -310,7 +310,7 @@ def test_two_configurations_are_refused(refuse: Refuse) -> None:
     assert "two queue configurations" in str(error)
 
 
-def test_other_config_maps_are_passed_over(load_objects: Load) -> None:
+def test_other_config_maps_are_skipped(load_objects: Load) -> None:
     result = load_objects(node(), config_map("kube-root-ca.crt", data={"ca.crt": "x"}), gang())
     assert result.cluster == load_objects(node(), gang()).cluster
 

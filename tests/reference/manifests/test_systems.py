@@ -1,4 +1,4 @@
-"""Gangs and queues of Volcano, Kueue, Kubernetes and coscheduling: what objects are read as, in a table."""
+"""Table-driven tests of the gangs and queues of Volcano, Kueue, Kubernetes and coscheduling."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ def read(tmp_path: Path) -> Read:
 
 
 @pytest.mark.parametrize("case", CASES, ids=[case["id"] for case in CASES])
-def test_what_objects_are_read_as(case: dict[str, Any], read: Read) -> None:
+def test_objects_give_the_expected_cluster(case: dict[str, Any], read: Read) -> None:
     result = read([*NODES, *case["objects"]])
     cluster = result.cluster
     assert cluster.problems() == []
@@ -57,7 +57,7 @@ def test_what_objects_are_read_as(case: dict[str, Any], read: Read) -> None:
 
 @pytest.mark.parametrize("case", CASES, ids=[case["id"] for case in CASES])
 def test_the_order_of_documents_does_not_matter(case: dict[str, Any], read: Read) -> None:
-    """Queues and gangs are the same for every order of the objects; only pods that differ are told apart by it."""
+    """The order of objects changes only the names of unequal pods."""
 
     def facts(objects: list[Any]) -> dict[str, Any]:
         native = to_native(read(objects).cluster)
@@ -75,7 +75,7 @@ def test_the_order_of_documents_does_not_matter(case: dict[str, Any], read: Read
     flat = [item for each in objects for item in (each["items"] if each["kind"] == "List" else [each])]
     expected = facts(objects)
     if "differ" in case["id"]:
-        flat = flat[:-3]  # these pods are told apart by their order
+        flat = flat[:-3]  # their order decides their names
         expected = facts(flat)
     shuffled = random.Random(case["id"]).sample(flat, len(flat))
     assert facts([reordered(each) for each in shuffled]) == expected

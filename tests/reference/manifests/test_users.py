@@ -49,7 +49,7 @@ def test_limits_are_read_and_written(load_objects: Load, write: Callable[..., Pa
         ),
     ],
 )
-def test_what_yunikorn_refuses(refuse: Callable[..., ManifestError], text: str, where: str, says: str) -> None:
+def test_limits_that_yunikorn_refuses(refuse: Callable[..., ManifestError], text: str, where: str, says: str) -> None:
     error = refuse(node(), gang(), queues=text)
     assert error.where.endswith(where)
     assert says in str(error)

@@ -52,7 +52,7 @@ APPLICATIONS = [
 
 
 def read(tmp_path: Path, *answers: Any) -> LoadResult:
-    """What these answers are read as, a file each."""
+    """Load these responses, one file each."""
     paths = [tmp_path / f"{number}.json" for number in range(len(answers))]
     for path, answer in zip(paths, answers, strict=True):
         path.write_text(json.dumps(answer))
