@@ -160,7 +160,8 @@ class Node:
             if taint.effect is TaintEffect.PREFER_NO_SCHEDULE:
                 continue
             if not any(t.tolerates(taint) for t in constraints.tolerations):
-                return f"taint {taint.key}={taint.value}:{taint.effect.value} is not tolerated"
+                value = f"={taint.value}" if taint.value else ""
+                return f"taint {taint.key}{value}:{taint.effect.value} is not tolerated"
         return None
 
     def why_not_selected(self, constraints: Constraints) -> str | None:

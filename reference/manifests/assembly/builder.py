@@ -377,9 +377,12 @@ def short_of_pods(present: int, needed: int, what: str = "pods") -> Reason:
 def _too_few(pods: Sequence[Pod], present: int, needed: int) -> Reason:
     """Return why a gang is short of pods, and whether its controller will ever create enough."""
     workload = pods[0].workload if pods else None
-    if workload is None or workload.gang is None or any(pod.workload is not workload for pod in pods):
+    if workload is None or any(pod.workload is not workload for pod in pods):
         return short_of_pods(present, needed)
-    if (most := sum(each.count for each in workload.pod_sets)) >= needed:
+    # Spark and Ray add pods on demand. Succeeded pods of a Job count beside the next ones.
+    may_grow = workload.gang is None and workload.source.group in ("sparkoperator.k8s.io", "ray.io")
+    ended = pod_count(pod for pod in pods if pod.state is PodState.SUCCEEDED) if workload.gang is None else 0
+    if may_grow or (most := sum(each.count for each in workload.pod_sets)) + ended >= needed:
         return short_of_pods(present, needed)
     text = f"it needs {needed} pods, but its {workload.source.kind} creates only {most}"
     return Reason(text, ReasonCode.SHORT_OF_PODS, needed=needed, available=present, limit=most)

@@ -100,8 +100,10 @@ class Pod:
             return Lifetime.SERVICE if self.workload.finished else Lifetime.UNKNOWN
         if "RayCluster" in kinds:  # its pods are replaced whatever their restart policy
             return Lifetime.BATCH if "RayJob" in kinds else Lifetime.UNKNOWN
-        ends = self.spec.mapping().get("restartPolicy") in ("Never", "OnFailure")
-        return Lifetime.BATCH if ends or any(kind.endswith("Job") for kind in kinds) else Lifetime.UNKNOWN
+        policy = self.spec.mapping().get("restartPolicy")
+        if policy in ("Never", "OnFailure") or any(kind.endswith("Job") for kind in kinds):
+            return Lifetime.BATCH
+        return Lifetime.SERVICE if policy == "Always" else Lifetime.UNKNOWN
 
     @property
     def requested_system(self) -> str:

@@ -6,7 +6,7 @@ import json
 import pytest
 from objects import node
 from test_live_states import JOBS, RAY, SPEC, TEMPLATE, condition, mpi_job, ray_job, stored
-from test_untidy_clusters import VOLCANO, job, live_pod, manifest, subjects
+from test_untidy_clusters import VOLCANO, job, live_pod, manifest, subjects, template
 
 from reference.cluster import ReasonCode
 from reference.cluster.status import Lifetime
@@ -15,6 +15,7 @@ from reference.manifests import ManifestError, load, to_native
 
 KUEUE = "kueue.x-k8s.io/v1beta2"
 IN_QUEUE = {"kueue.x-k8s.io/queue-name": "lq"}
+GROUP_NAME = "scheduling.k8s.io/group-name"
 MOUNT = {"volumes": [{"name": "v", "persistentVolumeClaim": {"claimName": "data"}}]}
 
 
@@ -286,6 +287,30 @@ def test_pods_outlive_a_job_that_asks_for_no_cleanup(kind, cleanup, load_objects
 
     found = [lifetime(cleanup, {}), lifetime({}, {}), lifetime({}, kind().ended)]
     assert found == [Lifetime.BATCH, Lifetime.UNKNOWN, Lifetime.SERVICE]
+
+
+@pytest.mark.parametrize(
+    ("policy", "owner", "expected"),
+    [
+        ("Always", None, Lifetime.SERVICE),
+        ("Always", "StrimziPodSet", Lifetime.SERVICE),
+        ("Always", "TFJob", Lifetime.BATCH),
+        (None, None, Lifetime.UNKNOWN),
+    ],
+)
+def test_a_pod_that_always_restarts_is_a_service(policy, owner, expected, load_objects):
+    pod = stored("v1", "Pod", "p", owner and stored("x/v1", owner, "o"), spec=SPEC | {"restartPolicy": policy})
+    assert load_objects(node(), pod).cluster.statuses[0].lifetime is expected
+
+
+def test_a_deployment_that_is_smaller_than_its_pod_group_has_a_limit(load_objects):
+    deployment = manifest("apps/v1", "Deployment", spec={"replicas": 3, "template": template({GROUP_NAME: "g"})})
+    [hold] = (
+        load_objects(node(), deployment, manifest(VOLCANO, "PodGroup", "g", spec={"minMember": 5}))
+        .cluster.on_hold()
+        .values()
+    )
+    assert (hold.code, hold.details["needed"], hold.details["limit"]) == (ReasonCode.SHORT_OF_PODS, 5, 3)
 
 
 def test_a_new_job_that_asks_for_no_cleanup_has_a_caveat(load_objects):
