@@ -2,15 +2,16 @@
 
 from __future__ import annotations
 
+import contextlib
 import time
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from typing import Final
 
 import z3
 
 from model.prove.arithmetic import Formula
 
-_LEAST_MILLISECONDS = 1
+_NO_TIMEOUT: Final = 2**32 - 1
 INTERRUPTED: Final = "interrupted"
 
 
@@ -44,13 +45,28 @@ class Deadline:
             raise OutOfTime(f"time limit of {self.seconds:g} s ran out")
 
 
-def ask(solver: z3.Solver, deadline: Deadline, assumptions: Sequence[Formula] = ()) -> z3.ModelRef | None:
-    """A model of what ``solver`` has, where ``assumptions`` hold; None if none. OutOfTime if z3 cannot tell."""
+@contextlib.contextmanager
+def limited(context: z3.Context, deadline: Deadline) -> Iterator[None]:
+    """Make z3 give up at ``deadline`` inside the block.
+
+    The limit is set on the context. Setting any parameter of a solver changes its search, so a time limit that is never
+    reached would change the invariants.
+    """
     deadline.check()
     left = deadline.left
     if left is not None:
-        solver.set("timeout", max(_LEAST_MILLISECONDS, int(left * 1000)))
-    answer = solver.check(*assumptions)
+        z3.Z3_update_param_value(context.ref(), "timeout", str(int(min(left * 1000 + 1, _NO_TIMEOUT))))
+    try:
+        yield
+    finally:
+        if left is not None:
+            z3.Z3_update_param_value(context.ref(), "timeout", str(_NO_TIMEOUT))
+
+
+def ask(solver: z3.Solver, deadline: Deadline, assumptions: Sequence[Formula] = ()) -> z3.ModelRef | None:
+    """A model of what ``solver`` has, where ``assumptions`` hold; None if none. OutOfTime if z3 cannot tell."""
+    with limited(solver.ctx, deadline):
+        answer = solver.check(*assumptions)
     if answer == z3.unknown:
         deadline.check()
         # Ctrl-C during a question z3 takes for itself, and only says so.
@@ -95,4 +111,4 @@ def work_done(solver: z3.Solver) -> int:
     return int(statistics.get_key_value("rlimit count")) if "rlimit count" in counted else 0
 
 
-__all__ = ["INTERRUPTED", "Deadline", "OutOfTime", "ask", "ask_also", "is_refuted", "work_done"]
+__all__ = ["INTERRUPTED", "Deadline", "OutOfTime", "ask", "ask_also", "is_refuted", "limited", "work_done"]

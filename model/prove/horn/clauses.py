@@ -14,7 +14,7 @@ from model.prove.arithmetic import Formula, Integers
 from model.prove.claims import Claim, violated_in
 from model.prove.encoding import Encoding, View
 from model.prove.horn.answers import nodes_of
-from model.prove.solving import INTERRUPTED, Deadline, OutOfTime, work_done
+from model.prove.solving import INTERRUPTED, Deadline, OutOfTime, limited, work_done
 
 _FIRST_WORK = 10_000_000
 """By z3's own count, some 3 seconds: a busy machine gets the same proof."""
@@ -43,10 +43,9 @@ class Horn:
         words, work = self._encoding.words, _FIRST_WORK << turn
         z3.Z3_update_param_value(words.context.ref(), "rlimit", str(work))
         before = work_done(words.solver())
-        if deadline.left is not None:
-            engine.set("timeout", int(deadline.left * 1000) + 1)
         try:
-            answer = engine.query(words.every([*self._somewhere(known), self._violated(claim)]))
+            with limited(words.context, deadline):
+                answer = engine.query(words.every([*self._somewhere(known), self._violated(claim)]))
         except z3.Z3Exception as error:
             deadline.check()
             # z3 takes Ctrl-C for itself, and may use the same word for it as for the end of its work.

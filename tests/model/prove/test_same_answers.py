@@ -15,6 +15,7 @@ from model.prove import prove, prove_any_size
 from model.prove.arithmetic import Formula
 from model.prove.solving import Deadline, ask
 from specs.gang import gang
+from specs.kueue import kueue
 
 pytestmark = pytest.mark.no_cover
 
@@ -35,6 +36,10 @@ def test_a_second_proof_is_the_first(method: Method, build: Callable[[], Machine
     assert told(prove(build(), method=method).claimed) == told(first.claimed)
     assert any(c.lemmas for c in first.claimed)
     assert kept
+
+
+def test_a_time_limit_that_is_not_reached_changes_nothing() -> None:
+    assert told(prove(kueue(), time_limit=3600).claimed) == told(prove(kueue()).claimed)
 
 
 def test_a_second_proof_for_any_size_asks_the_same(monkeypatch: pytest.MonkeyPatch) -> None:
