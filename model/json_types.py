@@ -220,6 +220,7 @@ class ProofJson(SpecJson, TraceJson):
     length: int
     seconds: float
     any_size: AnySizeJson | None
+    warnings: list[str]
 
 
 class CertificateJson(TypedDict):

@@ -139,6 +139,7 @@ class Proof:
     length: int
     seconds: float
     any_size: AnySize | None = None
+    warnings: tuple[str, ...] = field(default=(), kw_only=True)
 
     @property
     def properties(self) -> tuple[PropertyVerdict, ...]:
@@ -179,6 +180,7 @@ class Proof:
             "length": self.length,
             "seconds": round(self.seconds, 3),
             "any_size": None if self.any_size is None else self.any_size.to_json(),
+            "warnings": list(self.warnings),
             **trace_json(self.first_violation),
         }
 

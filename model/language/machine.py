@@ -8,11 +8,12 @@ import itertools
 import sys
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
+from types import CodeType
 from typing import Any, TypeVar, overload
 
 from model.language import checks, enabling, liveness, partial
 from model.language.data.declarations import DataDeclarations
-from model.language.errors import Location, SpecError, definition, where
+from model.language.errors import Location, SpecError, definition, user_frame, where
 from model.language.expressions import Expr, Symbol
 from model.language.fairness import Fairness
 from model.language.mutation import beside, edited, written
@@ -21,6 +22,7 @@ from model.language.sorts import Sort, is_sort
 from model.language.tracing import Guard, Kind, Recording, Update, closed, record
 from model.language.traps import check_code
 from model.language.types import LARGEST, Domain, EnumType, SortType, describe_domain, domain_type
+from model.language.undeclared import warnings_about
 from model.language.variables import Initial, OneOf, Scalar, Table, Value, Variable, VariableBase
 from model.language.walking import conjunction
 from model.notebook import Displayed
@@ -97,9 +99,21 @@ class Machine(DataDeclarations, Displayed):
     _attached: dict[type, object] = field(default_factory=dict, init=False)
     _groups: list[str] = field(default_factory=list, init=False)
     _actions_fixed_at: Location | None = field(default=None, init=False)
+    _scopes: dict[int, CodeType] = field(default_factory=dict, init=False)
+    """The functions, modules and notebook cells that declare its parts, by identity."""
 
     def __repr__(self) -> str:
         return f"<Machine {self.name}>"
+
+    @property
+    def warnings(self) -> tuple[str, ...]:
+        """Likely mistakes to show with a verdict: functions that seem to lack their decorator."""
+        names = [*(v.name for v in self.variables), *(t.name for t in self.tables), *self._groups]
+        return warnings_about(self._scopes.values(), names)
+
+    def _note_scope(self) -> None:
+        code = user_frame(sys._getframe(1)).f_code
+        self._scopes[id(code)] = code
 
     # ---- declarations
 
@@ -143,6 +157,7 @@ class Machine(DataDeclarations, Displayed):
 
     def _declare(self, name: str, sorts: tuple[type[Sort], ...]) -> None:
         closed("a variable or table")
+        self._note_scope()
         if not name.isidentifier():
             raise SpecError(f"a name must be a Python identifier, not {name!r}", where())
         self._check_new(name)
@@ -253,6 +268,7 @@ class Machine(DataDeclarations, Displayed):
 
     def _check_new_action(self, name: str, at: Location) -> None:
         closed(f"action {name}")
+        self._note_scope()
         if any(a.name == name for a in self.actions):
             raise SpecError(f"two actions are named {name}", at)
         if self._actions_fixed_at is not None:
@@ -278,6 +294,7 @@ class Machine(DataDeclarations, Displayed):
     def _property(self, kind: PropertyKind, body: Callable[[], Any], into: list[Property]) -> None:
         function, at = checks.property_function(self, body)
         name = function.__name__
+        self._note_scope()
         if inspect.signature(function).parameters:
             raise SpecError(f"property {name} takes no parameters; quantify with all_(... for a in App)", at)
         check_code(function, ())

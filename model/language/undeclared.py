@@ -1,28 +1,59 @@
-"""Finds actions that lack ``@m.action``. Without it the action never fires, and a violated property may hold."""
+"""Finds functions that lack their decorator. Such an action never fires and such a property is never checked, so a
+spec with a violation may hold."""
 
 from __future__ import annotations
 
-import ast
-import inspect
-import textwrap
-from collections.abc import Callable
+from collections.abc import Callable, Collection, Iterator
+from types import CodeType
 
-from model.language.errors import Location, SpecError
+from model.language import bytecode
+from model.language.errors import SpecError, definition
 
 
 def check_declared(spec: Callable[..., object]) -> None:
     """Raise SpecError if ``spec`` defines a function that calls ``require`` but is neither decorated nor used."""
-    try:
-        lines, first = inspect.getsourcelines(spec)
-        tree = ast.parse(textwrap.dedent("".join(lines)))
-    except (OSError, TypeError, SyntaxError):  # no source is available
-        return
-    used = {node.id for node in ast.walk(tree) if isinstance(node, ast.Name)}
-    outer = tree.body[0]
-    for node in outer.body if isinstance(outer, ast.FunctionDef) else ():
-        if isinstance(node, ast.FunctionDef) and not node.decorator_list and node.name not in used:
-            if any(isinstance(inner, ast.Name) and inner.id == "require" for inner in ast.walk(node)):
-                raise SpecError(
-                    f"{node.name} calls require() but is never used; add @m.action, or remove it",
-                    Location(inspect.getfile(spec), first + node.lineno - 1),
-                )
+    code = getattr(spec, "__code__", None)
+    for function in () if code is None else _unused(code):
+        if "require" in _loaded(function):
+            message = f"{function.co_name} calls require() but is never used; add @m.action, or remove it"
+            raise SpecError(message, definition(function))
+
+
+def warnings_about(scopes: Collection[CodeType], variables: Collection[str]) -> tuple[str, ...]:
+    """Return a warning for each unused function of ``scopes``, the code that declares a machine's parts.
+
+    A module or notebook cell also defines unrelated functions, so there a function counts only if it reads one of
+    ``variables`` and no other scope uses it.
+    """
+    found = []
+    for scope in scopes:
+        for function in _unused(scope):
+            if scope.co_name == "<module>":
+                is_used = any(function.co_name in _loaded(other) for other in scopes)
+                if is_used or _loaded(function).isdisjoint(variables):
+                    continue
+            found.append(
+                f"{definition(function)}: {function.co_name} is never used, so it is not checked; add a decorator "
+                "such as @m.action or @m.always, or start its name with an underscore"
+            )
+    return tuple(found)
+
+
+def _unused(scope: CodeType) -> Iterator[CodeType]:
+    """Yield the public functions that ``scope`` defines without a decorator and never mentions."""
+    found = bytecode.instructions(scope)
+    for i, each in enumerate(found):
+        if each.opname != "MAKE_FUNCTION" or (function := found[i - 1].argval).co_name.startswith(("<", "_")):
+            continue
+        store = next(later for later in found[i + 1 :] if later.opname != "SET_FUNCTION_ATTRIBUTE")
+        if store.opname in ("STORE_LOCAL", "STORE_NAME") and store.argval not in scope.co_freevars:
+            if _loaded(scope).isdisjoint((store.argval, "locals", "globals")):
+                yield function
+
+
+@bytecode.per_code
+def _loaded(code: CodeType) -> frozenset[str]:
+    """The names that ``code`` reads, including the outer names that its nested functions read."""
+    own = (each.argval for each in bytecode.instructions(code) if each.opname in ("LOAD_LOCAL", "LOAD_GLOBAL"))
+    nested = [each for each in code.co_consts if isinstance(each, CodeType)]
+    return frozenset(own).union(*(_loaded(each).difference(each.co_varnames) for each in nested))

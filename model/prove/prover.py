@@ -88,7 +88,9 @@ def _not_begun(machine: Machine, properties: Collection[str], why: str, deadline
         Claimed(PropertyVerdict(n, kind, Outcome.UNKNOWN, why), seconds=deadline.spent) for n, kind in shown
     )
     left_out = () if properties else tuple(n for n in kinds if n not in names)
-    return Proof(machine.name, dict(machine.parameters), claimed, left_out, -1, deadline.spent)
+    return Proof(
+        machine.name, dict(machine.parameters), claimed, left_out, -1, deadline.spent, warnings=machine.warnings
+    )
 
 
 class _Prover:
@@ -164,6 +166,7 @@ class _Prover:
             self._left_out,
             self._length,
             self._deadline.spent,
+            warnings=self._machine.warnings,
         )
 
     def _provable(self) -> list[Claim]:

@@ -141,6 +141,7 @@ class _Prover:
             -1,
             self._deadline.spent,
             self._told(),
+            warnings=self._machine.warnings,
         )
 
     def _told(self) -> AnySize | None:

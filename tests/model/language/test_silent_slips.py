@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 import runpy
+import textwrap
 from pathlib import Path
 from typing import Any
 
 import pytest
 
-from model.language import Machine, SpecError
+from model.language import Machine, SpecError, require
 from model.language.undeclared import check_declared
 
 SPEC = """
@@ -178,6 +179,44 @@ def test_slips_are_found_without_source_and_in_code_that_python_has_optimised(li
             names["spec"]()
         assert caught.value.at is not None
         assert SPEC.splitlines()[caught.value.at.line - 1].strip() == "{action}"
+
+
+FORGOTTEN = """
+m = Machine("counter")
+x = m.scalar("x", range(3), init=0)
+def room(): return x < 2
+def _spare(): return x > 0
+@m.action
+def up():
+    require(room())
+    x.next += 1
+def declared_later(): return x >= 0
+m.always(declared_later)
+{}
+"""
+
+
+@pytest.mark.parametrize("in_function", [True, False], ids=["function", "notebook"])
+@pytest.mark.parametrize(
+    ("line", "name"),
+    [
+        ("def small(): return x < 2", "small"),
+        ("def reset(): x.next = 0", "reset"),
+        ("if m: \n def small(): return x < 2", "small"),
+        ("pass", None),
+        ("def small(): return x < 2\nm.attach([small])", None),
+    ],
+)
+def test_a_function_without_its_decorator_gives_a_warning(line: str, name: str | None, in_function: bool) -> None:
+    source = FORGOTTEN.format(line)
+    if in_function:
+        source = f"def spec():{textwrap.indent(source, '    ')}    return m\nm = spec()"
+    else:
+        source += "def unrelated(): return 1"
+    names: dict[str, Any] = {"Machine": Machine, "require": require}
+    exec(compile(source, "<stdin>", "exec"), names)  # noqa: S102
+    expected = [] if name is None else [f"<stdin>:{13 if line.startswith('if') else 12}: {name}"]
+    assert [text.partition(" is ")[0] for text in names["m"].warnings] == expected
 
 
 def test_an_action_without_its_decorator_is_an_error(tmp_path: Path) -> None:
