@@ -9,6 +9,7 @@ from typing import Any
 
 import pytest
 
+from model.explore import explore
 from model.language import Machine, SpecError, require
 from model.language.undeclared import check_declared
 
@@ -226,3 +227,9 @@ def test_an_action_without_its_decorator_is_an_error(tmp_path: Path) -> None:
     check_declared(runpy.run_path(str(tmp_path / "sound.py"))["spec"])
     with pytest.raises(SpecError, match=r"slip.py:\d+: act "):
         check_declared(runpy.run_path(str(tmp_path / "slip.py"))["spec"])
+
+
+def test_the_verdict_carries_the_warning_about_a_forgotten_decorator() -> None:
+    names: dict[str, Any] = {"Machine": Machine, "require": require}
+    exec(compile(FORGOTTEN.format("def small(): return x < 2"), "<stdin>", "exec"), names)  # noqa: S102
+    assert [text.partition(" is ")[0] for text in explore(names["m"]).warnings] == ["<stdin>:12: small"]
