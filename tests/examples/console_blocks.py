@@ -1,30 +1,40 @@
-"""Shell sessions in Markdown: run them, compare, and write them anew.
+"""Shell sessions in Markdown: run, compare and update them.
 
 In a fenced ``console`` block a line that starts with ``$ `` is a command; the lines up to the next one are what it
-prints, standard output and errors together. A fenced ``python NAME.py`` block is a file that stands there from then on;
-``python NAME.py FUNCTION`` takes the place of that function in it, and ``python NAME.py +`` stands at its end. All
+prints, standard output and errors together. A fenced ``python NAME.py`` block writes that file;
+``python NAME.py FUNCTION`` replaces that function in it, and ``python NAME.py +`` appends to it. All
 blocks of a document run in order, in one shell and one empty directory with the repository's ``examples`` beside it.
 
-``python tests/examples/console_blocks.py README.md`` writes what the commands print now into the document.
+``python tests/examples/console_blocks.py README.md`` updates the outputs in the document.
 """
 
 from __future__ import annotations
 
 import ast
+import contextlib
 import os
 import re
+import shlex
 import subprocess
 import sys
 import tempfile
 from dataclasses import dataclass
 from pathlib import Path
 
+from gangproof import cli
+
 ROOT = Path(__file__).resolve().parents[2]
-SECONDS = 240
 
 _BLOCK = re.compile(r"^```(?P<info>[^\n`]*)\n(?P<body>.*?)^```$", re.MULTILINE | re.DOTALL)
 _MARK = "=#= gangproof: end of command =#="
-# What a clock or an allocator decides, not the input.
+_FORWARD = r"""gangproof() {
+    local status
+    printf '%s\0' "$@" > .arguments
+    if [ /dev/fd/1 -ef /dev/fd/2 ]; then echo merged >&3; else echo separate >&3; fi
+    read -r status <&4
+    cat .err >&2; cat .out; return "$status"
+}"""
+# Output that depends on the clock or the allocator.
 _VOLATILE = (
     (re.compile(r"\b\d+\.\d+ s\b"), "0.00 s"),
     (re.compile(r"\b\d+ bytes per state"), "0 bytes per state"),
@@ -67,7 +77,7 @@ def blocks(document: str) -> list[Command | File]:
 
 
 def replaced(source: str, function: str, instead: str) -> str:
-    """``source`` with the lines of one function, decorators included, replaced. ValueError where there is not one."""
+    """Replace one function of ``source``, with its decorators. Raises ValueError unless there is exactly one."""
     found = [n for n in ast.walk(ast.parse(source)) if isinstance(n, ast.FunctionDef) and n.name == function]
     if len(found) != 1:
         raise ValueError(f"expected one function {function}, found {len(found)}")
@@ -84,56 +94,61 @@ def _commands(body: str) -> list[Command]:
 
 
 def steady(text: str) -> str:
-    """``text`` without what differs from run to run. A longer time can move a line break: those compare as spaces."""
+    """Normalise times and sizes, and also line breaks, which a longer time can move."""
     text = re.sub(r"\s+", " ", text).strip()
     for pattern, instead in _VOLATILE:
         text = pattern.sub(instead, text)
     return text
 
 
-def run(steps: list[Command | File]) -> list[str]:
-    """What each command prints; files are written on the way. TimeoutExpired past ``SECONDS`` in all."""
-    script = [f"ln -s {ROOT / 'examples'} examples"]
-    with tempfile.TemporaryDirectory() as directory:
+def run(steps: list[Command | File], *, in_process: bool = True) -> list[str]:
+    """Write the files, and return what each command prints.
+
+    With ``in_process``, this process runs the shell's ``gangproof`` commands, which spares the imports of each.
+    """
+    script = [f"ln -s {shlex.quote(str(ROOT / 'examples'))} examples", _FORWARD * in_process]
+    with tempfile.TemporaryDirectory() as directory, contextlib.chdir(directory):
         for number, step in enumerate(steps):
             if isinstance(step, File):
-                kept = Path(directory, f".file{number}")
-                kept.write_text(step.text, encoding="utf-8")
-                script.append(f"cp {kept.name} {step.name}")
+                Path(f".file{number}").write_text(step.text, encoding="utf-8")
+                script.append(f"cp .file{number} {step.name}")
             else:
-                # the exit status survives the mark, so that `echo $?` tells it
+                # The exit status survives the mark, for `echo $?`.
                 script.append(f"{step.line}\nstatus=$?; printf '\\n%s\\n' '{_MARK}'; (exit $status)")
-        environment = {key: value for key, value in os.environ.items() if not key.startswith(("COV_", "COVERAGE"))}
-        path = f"{Path(sys.executable).parent}{os.pathsep}{environment.get('PATH', '')}"
-        done = subprocess.run(
-            ["bash", "-c", "\n".join(script)],
-            cwd=directory,
-            env=environment | {"PATH": path, "COLUMNS": "80", "LC_ALL": "C.UTF-8", "TERM": "dumb"},
-            stdout=subprocess.PIPE,
-            stderr=subprocess.STDOUT,
-            text=True,
-            timeout=SECONDS,
-            check=False,
-        )
-    # the reader's directory has another name
-    *printed, rest = done.stdout.replace(f"{directory}/", "").split(f"\n{_MARK}\n")
+        _serve("exec 3>&1 4<&0 >.printed 2>&1 </dev/null\n" + "\n".join(script))
+        output = Path(".printed").read_text(encoding="utf-8")
+    *printed, rest = output.replace(f"{directory}/", "").split(f"\n{_MARK}\n")
     commands = [step for step in steps if isinstance(step, Command)]
     if len(printed) != len(commands) or rest.strip():
-        raise RuntimeError(f"the shell stopped early:\n{done.stdout}")
+        raise RuntimeError(f"the shell stopped early:\n{output}")
     return printed
 
 
-def renewed(document: str) -> str:
-    """The document with what its commands print now."""
-    answers = iter(run(blocks(document)))
+def _serve(script: str) -> None:
+    """Run the shell, and answer the requests of `_FORWARD`."""
+    environment = {key: value for key, value in os.environ.items() if not key.startswith(("COV_", "COVERAGE"))}
+    path = f"{Path(sys.executable).parent}{os.pathsep}{environment.get('PATH', '')}"
+    environment |= {"PATH": path, "COLUMNS": "80", "LC_ALL": "C.UTF-8", "TERM": "dumb"}
+    pipe = subprocess.PIPE
+    with subprocess.Popen(["bash", "-c", script], env=environment, stdin=pipe, stdout=pipe, text=True) as shell:
+        for request in shell.stdout:
+            with Path(".out").open("w", encoding="utf-8") as out, Path(".err").open("w", encoding="utf-8") as err:
+                with contextlib.redirect_stdout(out), contextlib.redirect_stderr(out if "merged" in request else err):
+                    status = cli.run(Path(".arguments").read_text(encoding="utf-8").split("\0")[:-1])
+            print(status, file=shell.stdin, flush=True)
 
-    def anew(block: re.Match[str]) -> str:
+
+def renewed(document: str) -> str:
+    """Return the document with current outputs."""
+    answers = iter(run(blocks(document), in_process=False))
+
+    def updated(block: re.Match[str]) -> str:
         if block["info"].strip() != "console":
             return block[0]
         lines = [f"$ {command.line}\n{_ended(next(answers))}" for command in _commands(block["body"])]
         return "```console\n" + "".join(lines) + "```"
 
-    return _BLOCK.sub(anew, document)
+    return _BLOCK.sub(updated, document)
 
 
 def _ended(text: str) -> str:

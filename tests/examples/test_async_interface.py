@@ -1,4 +1,4 @@
-"""The example says what its README promises: each way of delivery breaks what its row names, by the trace it tells."""
+"""The example matches its README: each kind of delivery violates the property in its row, with that trace."""
 
 from __future__ import annotations
 
@@ -58,7 +58,7 @@ def test_the_interpreter_agrees(assignment: str) -> None:
             assert Semantics(machine(assignment)).replay(p.trace) is None
 
 
-def test_a_trace_shows_what_is_under_way() -> None:
+def test_a_trace_shows_the_messages_in_flight() -> None:
     trace = verdict("order=any")["nothing_is_left_behind"].trace
     assert trace is not None
     assert [step.call for step in trace.steps][-2:] == ["on_release(app1)", "on_ask(app1)"]

@@ -14,10 +14,12 @@ PAGES = [
 ]
 
 
+@pytest.mark.no_cover
 @pytest.mark.parametrize("page", PAGES)
 def test_every_command_prints_what_the_page_shows(page) -> None:
     steps = blocks(page.read_text(encoding="utf-8"))
     commands = [step for step in steps if isinstance(step, Command)]
     assert commands
-    for command, printed in zip(commands, run(steps), strict=True):
+    outputs = run(steps, in_process=page.name not in {"README.md", *SLOW})
+    for command, printed in zip(commands, outputs, strict=True):
         assert steady(printed) == steady(command.printed), f"$ {command.line}\n{printed}"

@@ -1,8 +1,6 @@
-"""What the first pages show is what the commands print, and says what their text builds on."""
+"""The introductory pages show what the commands print, and the outputs support their text."""
 
 from __future__ import annotations
-
-from pathlib import Path
 
 import pytest
 from console_blocks import ROOT, Command, File, blocks, renewed, replaced, run, steady
@@ -15,6 +13,7 @@ def steps() -> dict[str, list[Command | File]]:
     return {page: blocks((ROOT / page).read_text(encoding="utf-8")) for page in PAGES}
 
 
+@pytest.mark.no_cover
 @pytest.mark.parametrize("page", PAGES)
 def test_every_command_prints_what_the_page_shows(steps: dict[str, list[Command | File]], page: str) -> None:
     commands = [step for step in steps[page] if isinstance(step, Command)]
@@ -23,7 +22,7 @@ def test_every_command_prints_what_the_page_shows(steps: dict[str, list[Command 
         assert steady(printed) == steady(command.printed), f"$ {command.line}\n{printed}"
 
 
-# What the text around the outputs builds on; outputs written anew must still say it.
+# The text around the outputs relies on these, so updated outputs must keep them.
 PROMISED = {
     "gangproof compare examples/spark-gangs": "the bound is 2",
     "gangproof check yunikorn |": "HOLDS: every property",
@@ -39,7 +38,7 @@ PROMISED = {
 
 
 @pytest.mark.parametrize("beginning", PROMISED)
-def test_outputs_say_what_the_text_builds_on(steps: dict[str, list[Command | File]], beginning: str) -> None:
+def test_outputs_support_the_text(steps: dict[str, list[Command | File]], beginning: str) -> None:
     (command,) = [s for page in steps.values() for s in page if isinstance(s, Command) and s.line.startswith(beginning)]
     assert PROMISED[beginning] in steady(command.printed)
 
@@ -47,7 +46,7 @@ def test_outputs_say_what_the_text_builds_on(steps: dict[str, list[Command | Fil
 @pytest.mark.parametrize("page", PAGES)
 def test_lines_fit_a_terminal(steps: dict[str, list[Command | File]], page: str) -> None:
     lines = [line for step in steps[page] if isinstance(step, Command) for line in step.printed.splitlines()]
-    # a message of an error is one line, for programs that collect them
+    # An error message is one line, for programs that collect them.
     assert [line for line in lines if len(line) > 80 and not line.startswith("error: ")] == []
 
 
@@ -87,7 +86,7 @@ def test_blocks_run_in_order_in_one_shell() -> None:
     assert printed[3] == "spark-gangs\ntook 1.25 s\n"
 
 
-def test_another_output_is_seen(tmp_path: Path) -> None:
+def test_a_changed_output_is_detected() -> None:
     wrong = DOCUMENT.replace("42\n", "41\n")
     printed = run(blocks(wrong))
     wanted = [step.printed for step in blocks(wrong) if isinstance(step, Command)]
@@ -95,12 +94,12 @@ def test_another_output_is_seen(tmp_path: Path) -> None:
     assert renewed(wrong) == DOCUMENT.replace("3.50", "1.25")
 
 
-def test_a_file_goes_on() -> None:
+def test_a_block_appends_to_a_file() -> None:
     steps = blocks("```python a.py\na = 1\n```\n```python a.py +\nprint(a)\n```\n")
     assert steps[1] == File("a.py", "a = 1\n\nprint(a)\n")
 
 
-def test_a_replacement_for_nothing_is_refused() -> None:
+def test_replacing_a_missing_function_is_an_error() -> None:
     with pytest.raises(ValueError, match="one function finish, found 0"):
         replaced("def answer():\n    pass\n", "finish", "")
 

@@ -43,7 +43,7 @@ def names(cell: str) -> set[str]:
 
 
 def known(system: str, scenario: Any) -> set[str]:
-    """What the reader would have taken in the place of the name "?"."""
+    """Return the names that the reader suggests for the name "?"."""
     with pytest.raises(InputError, match=r"'\?'") as caught:
         importlib.import_module(f"reference.schedulers.{system}.scenario").run(scenario)
     return set(caught.value.cause.rpartition("one of ")[2].split(", ")) - {"op"}

@@ -29,7 +29,7 @@ USED = {
 
 
 @pytest.mark.parametrize("name", USED)
-def test_what_it_uses_and_what_is_not_looked_at(name: str) -> None:
+def test_supported_and_ignored_rules(name: str) -> None:
     expected, warnings = USED[name]
     result = load(ROOT / "examples" / name)
     assert features(result.cluster) == expected
@@ -98,6 +98,6 @@ def test_pod_groups_as_the_readme_says() -> None:
         "simulate --policy volcano",
     ],
 )
-def test_who_leaves_out_limits_of_users_says_so(command: str, capsys: pytest.CaptureFixture[str]) -> None:
+def test_a_policy_that_ignores_user_limits_says_so(command: str, capsys: pytest.CaptureFixture[str]) -> None:
     run([*command.split(), str(ROOT / "examples" / "user-limits"), "--json"])
     assert "does not support limits of users and groups" in "".join(capsys.readouterr())

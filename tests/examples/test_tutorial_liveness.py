@@ -27,7 +27,7 @@ def spec_with(property_: str, folder: Path) -> Path:
 
 
 @pytest.mark.parametrize(("kinds", "outcome"), [("as shown", Outcome.HOLDS), ("finish only", Outcome.VIOLATED)])
-def test_the_property_says_something(kinds: str, outcome: Outcome, tmp_path: Path) -> None:
+def test_the_property_is_not_vacuous(kinds: str, outcome: Outcome, tmp_path: Path) -> None:
     (block,) = re.findall(r"^  ```python\n(.*?)^  ```$", TUTORIAL, re.MULTILINE | re.DOTALL)
     shown = textwrap.indent(textwrap.dedent(block), "    ")
     assert "weak(each(start)), " in shown

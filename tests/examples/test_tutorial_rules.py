@@ -84,5 +84,5 @@ def test_everyday_python_is_refused_with_its_line(tmp_path: Path, body: str) -> 
 
 
 @pytest.mark.parametrize("body", RIGHT)
-def test_what_the_table_says_instead_works(tmp_path: Path, body: str) -> None:
+def test_the_suggested_replacement_works(tmp_path: Path, body: str) -> None:
     assert [action.name for action in built(tmp_path, body).actions] == ["act"]

@@ -1,6 +1,6 @@
-"""Runs a notebook from top to bottom, and tells what it shows.
+"""Runs a notebook from top to bottom.
 
-``python tests/notebooks/executed.py NOTEBOOK...`` writes what the cells show now into the notebook.
+``python tests/notebooks/executed.py NOTEBOOK...`` updates the stored outputs.
 """
 
 from __future__ import annotations
@@ -8,41 +8,52 @@ from __future__ import annotations
 import copy
 import sys
 import tempfile
+from collections.abc import Iterator
+from contextlib import contextmanager
 from pathlib import Path
 from typing import Any
 
 import nbformat
+from jupyter_client import AsyncKernelManager
+from jupyter_core.utils import run_sync
 from nbclient import NotebookClient
-from traitlets.config import Config
 
 ROOT = Path(__file__).resolve().parents[2]
 SECONDS = 120
 
 
-def executed(notebook: Any) -> Any:
-    """A copy with the outputs of a run in a fresh kernel, started in notebooks/ as Jupyter does. Raises on an error."""
-    fresh = copy.deepcopy(notebook)
-    for cell in fresh.cells:
-        if cell.cell_type == "code":
-            cell.outputs, cell.execution_count = [], None
-    # sockets in the file system: no open port, also where a sandbox has no network
+@contextmanager
+def kernel() -> Iterator[AsyncKernelManager]:
+    """Start a kernel in notebooks/, as Jupyter does. Its sockets are files, so it needs no network."""
     with tempfile.TemporaryDirectory() as sockets:
-        config = Config({"KernelManager": {"transport": "ipc", "ip": f"{sockets}/kernel"}})
-        client = NotebookClient(
-            fresh,
-            timeout=SECONDS,
-            kernel_name="python3",
-            resources={"metadata": {"path": str(ROOT / "notebooks")}},
-            record_timing=False,
-            coalesce_streams=True,
-            config=config,
+        manager = AsyncKernelManager(kernel_name="python3", transport="ipc", ip=f"{sockets}/kernel")
+        run_sync(manager.start_kernel)(
+            cwd=str(ROOT / "notebooks"), extra_arguments=["--HistoryManager.hist_file=:memory:"]
         )
+        try:
+            yield manager
+        finally:
+            run_sync(manager.shutdown_kernel)()
+
+
+def executed(notebook: Any, manager: AsyncKernelManager) -> Any:
+    """Return a copy with the outputs of a run in an empty namespace. Raises if a cell fails."""
+    fresh = copy.deepcopy(notebook)
+    fresh.cells.insert(0, nbformat.v4.new_code_cell("%reset -f"))
+    client = NotebookClient(fresh, manager, timeout=SECONDS, record_timing=False, coalesce_streams=True)
+    try:
         client.execute()
+    finally:
+        client.kc.stop_channels()
+    del fresh.cells[0]
+    for number, cell in enumerate((cell for cell in fresh.cells if cell.cell_type == "code"), 1):
+        for counted in (cell, *(output for output in cell.outputs if "execution_count" in output)):
+            counted.execution_count = number
     return fresh
 
 
 def shown(notebook: Any) -> list[list[Any]]:
-    """Per code cell what a reader sees: text of streams, joined, and the data of results."""
+    """Return the joined streams and the results of each code cell."""
     cells: list[list[Any]] = []
     for cell in notebook.cells:
         if cell.cell_type != "code":
@@ -62,4 +73,5 @@ def shown(notebook: Any) -> list[list[Any]]:
 
 if __name__ == "__main__":
     for name in sys.argv[1:]:
-        nbformat.write(executed(nbformat.read(name, as_version=4)), name)
+        with kernel() as running:
+            nbformat.write(executed(nbformat.read(name, as_version=4), running), name)

@@ -10,12 +10,12 @@ from pathlib import Path
 
 import nbformat
 import pytest
-from executed import ROOT, executed, shown
+from executed import ROOT, executed, kernel, shown
 
 NOTEBOOKS = sorted((ROOT / "notebooks").glob("*.ipynb"))
 
 
-# What each notebook's text concludes from its outputs; outputs stored anew must still say it.
+# The text of each notebook relies on these, so updated outputs must keep them.
 PROMISED = {
     "greedy_against_optimal": [r"(solver 0\.0%.*){3}"],
     "kubernetes_podgroup": ["homogeneous: misses 0 ", "heterogeneous: misses [1-9]", "pods: pending.*pods: admitted"],
@@ -27,12 +27,12 @@ PROMISED = {
 }
 
 
-def test_all_are_there() -> None:
+def test_every_notebook_is_listed() -> None:
     assert [path.stem for path in NOTEBOOKS] == list(PROMISED)
 
 
 @pytest.mark.parametrize("path", NOTEBOOKS, ids=lambda path: path.stem)
-def test_outputs_and_links_bear_out_the_text(path: Path) -> None:
+def test_outputs_and_links_support_the_text(path: Path) -> None:
     stored = nbformat.read(path, as_version=4)
     assert [claim for claim in PROMISED[path.stem] if not re.search(claim, str(shown(stored)))] == []
     text = "".join(cell.source for cell in stored.cells if cell.cell_type == "markdown")
@@ -52,17 +52,24 @@ def test_notebook_uses_public_names_only(path: Path) -> None:
             assert {each.name for each in node.names} <= set(public)
 
 
+@pytest.fixture(scope="module")
+def shared_kernel():
+    """Starting a kernel and importing the engines takes longer than most notebooks."""
+    with kernel() as manager:
+        yield manager
+
+
 @pytest.mark.notebook
 @pytest.mark.parametrize("path", NOTEBOOKS, ids=lambda path: path.stem)
-def test_notebook_shows_what_is_stored(path: Path) -> None:
+def test_notebook_shows_what_is_stored(path: Path, shared_kernel) -> None:
     stored = nbformat.read(path, as_version=4)
     nbformat.validate(stored)
-    for number, (now, before) in enumerate(zip(shown(executed(stored)), shown(stored), strict=True), 1):
+    for number, (now, before) in enumerate(zip(shown(executed(stored, shared_kernel)), shown(stored), strict=True), 1):
         assert now == before, f"code cell {number}"
 
 
 @pytest.mark.parametrize("path", NOTEBOOKS, ids=lambda path: path.stem)
-def test_notebook_is_stored_whole_and_steady(path: Path) -> None:
+def test_notebook_is_stored_complete_and_deterministic(path: Path) -> None:
     stored = nbformat.read(path, as_version=4)
     code = [cell for cell in stored.cells if cell.cell_type == "code"]
     assert [cell.execution_count for cell in code] == list(range(1, len(code) + 1))
@@ -74,7 +81,7 @@ def test_notebook_is_stored_whole_and_steady(path: Path) -> None:
             assert not re.search(r"\d\.\d+ ?s\b|0x[0-9a-f]{6}", str(output))
 
 
-def test_the_review_says_what_its_prose_builds_on() -> None:
+def test_the_verdicts_on_fair_queues_support_the_text() -> None:
     (path,) = [path for path in NOTEBOOKS if path.stem == "why_fair_is_rejected"]
     cells = shown(nbformat.read(path, as_version=4))
     lines = [line for cell in cells for part in cell if isinstance(part, tuple) for line in part[1].splitlines()]
@@ -97,8 +104,7 @@ def test_the_review_says_what_its_prose_builds_on() -> None:
     assert lines.count(" " * 36 + "no_starving_gangs in 6 steps") == 3
 
 
-def test_a_stale_output_is_seen() -> None:
-    """Of the comparison above: streams are joined, another text differs."""
+def test_a_stale_output_is_detected() -> None:
     cell = nbformat.v4.new_code_cell("print(1)")
     cell.outputs = [nbformat.v4.new_output("stream", name="stdout", text=t) for t in ("1", "\n")]
     notebook = nbformat.v4.new_notebook(cells=[cell])

@@ -68,7 +68,7 @@ def test_a_machine_lists_all_its_parts(spec: str) -> None:
     assert all(part.name in html for part in (*machine.actions, *machine.properties))
 
 
-def test_what_is_left_out_is_said() -> None:
+def test_omissions_are_noted() -> None:
     assert "and 5 more" in Placement((), (), {str(i): "no room" for i in range(25)})._repr_html_()
     assert "Not every state" in gangproof.check(gangproof.machine("gang", apps=4), max_states=10)._repr_html_()
 
