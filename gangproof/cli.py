@@ -1,4 +1,4 @@
-"""The command line: ``gangproof COMMAND``. What each command answers with ``--json`` is in ``gangproof/schemas``.
+"""The command line: ``gangproof COMMAND``. ``gangproof/schemas`` describes the output of ``--json``.
 
 Nothing heavy is imported here: a command's module is loaded when the command runs, so ``--help`` is immediate.
 
@@ -118,6 +118,16 @@ class _Lazy(click.Group):
         command.epilog = _verbatim("Example", [f"{cmd_name} {each}" for each in _COMMANDS[cmd_name].examples])
         return command
 
+    def resolve_command(
+        self, ctx: click.Context, args: list[str]
+    ) -> tuple[str | None, click.Command | None, list[str]]:
+        if args[0] not in _COMMANDS and not args[0].startswith("-") and not ctx.resilient_parsing:
+            from difflib import get_close_matches
+
+            hint = "".join(f" (did you mean {name}?)" for name in get_close_matches(args[0], _COMMANDS, 1, 0.7))
+            ctx.fail(f"No such command {args[0]!r}{hint}")
+        return super().resolve_command(ctx, args)
+
     def invoke(self, ctx: click.Context) -> Any:
         """Run the command. In a usage error of the API, show argument names as options."""
         try:
@@ -149,7 +159,7 @@ def cli() -> None:
 
 
 def main(arguments: list[str] | None = None) -> None:
-    """Run the command line and leave the process with its exit status."""
+    """Run the command line and exit with its status."""
     for name, number in (("stdout", 1), ("stderr", 2)):
         if getattr(sys, name) is None:  # closed by the caller: the output is lost, but not the exit status
             os.dup2(os.open(os.devnull, os.O_WRONLY), number)
@@ -159,10 +169,9 @@ def main(arguments: list[str] | None = None) -> None:
         encoding, errors = sys.stdout.encoding, sys.stdout.errors
         sys.stdout = open(1, "w", encoding=encoding, errors=errors, closefd=False)  # noqa: SIM115 - as above
     if isinstance(sys.stdout, io.TextIOWrapper):
-        sys.stdout.reconfigure(errors="backslashreplace")  # a name that the terminal cannot show is no reason to fail
+        sys.stdout.reconfigure(errors="backslashreplace")  # do not fail on a name that the terminal cannot show
     if hasattr(signal, "SIGPIPE"):
-        # like other filters: when the reader of our output is gone (head, less), end by the signal; its status 141 is
-        # none of ours, while an exception in the middle of printing would take the verdict's status away
+        # When the reader closes the pipe (head, less), end by the signal. Its status, 141, is not that of a verdict.
         signal.signal(signal.SIGPIPE, signal.SIG_DFL)
     gc.set_threshold(200_000)  # most objects live until the command ends, so frequent collections find nothing
     status = run(arguments)
@@ -199,7 +208,7 @@ def run(arguments: list[str] | None = None) -> int:
             click.echo(f"error: {error}", err=True)
             return BAD_INPUT
         if isinstance(error, OSError) and error.filename is None and error.errno in _OUTPUT_IS_FULL:
-            _say_on_stderr(f"error: the output cannot be written: {error.strerror}")
+            _report_output_error(f"error: the output cannot be written: {error.strerror}")
             return BAD_INPUT
         if os.environ.get("GANGPROOF_DEBUG"):
             sys.excepthook(type(error), error, error.__traceback__)
@@ -214,15 +223,15 @@ def run(arguments: list[str] | None = None) -> int:
 
 def _in_one_line(error: click.ClickException) -> str:
     """Return click's message with a pointer to the command's help."""
-    said = " ".join(error.format_message().split())
+    message = " ".join(error.format_message().split())
     where = error.ctx.command_path if isinstance(error, click.UsageError) and error.ctx is not None else None
-    return said if where is None else f"{said.rstrip('.')}; see {where} --help"
+    return message if where is None else f"{message.rstrip('.')}; see {where} --help"
 
 
 _OUTPUT_IS_FULL = (errno.ENOSPC, errno.EDQUOT, errno.EFBIG, errno.EIO)
 
 
-def _say_on_stderr(text: str) -> None:
+def _report_output_error(text: str) -> None:
     """Print ``text`` on stderr, and discard the buffer of stdout so that it does not fail again at exit."""
     os.dup2(os.open(os.devnull, os.O_WRONLY), sys.stdout.fileno())
     click.echo(text, err=True)

@@ -1,4 +1,4 @@
-"""Plots of a comparison as SVG files that stand alone: no script, no font and no other file is needed."""
+"""Plots of a comparison as self-contained SVG files."""
 
 from __future__ import annotations
 
@@ -13,14 +13,14 @@ from solver_placement.comparison.compare import Comparison
 
 WIDTH, LABEL, BAR, GAP = 860, 230, 18, 8
 COLOURS = ("#4477aa", "#ee6677", "#228833", "#ccbb44", "#66ccee", "#aa3377")
-"""Tol's bright scheme, told apart by most people."""
+"""Paul Tol's bright scheme, which is colour-blind safe."""
 
 Bars = Sequence[tuple[str, Sequence[tuple[str, Fraction]]]]
 """Rows: a label, and for each bar its series and its value between 0 and 1."""
 
 
 def write_plots(folder: Path, cluster: Cluster, comparison: Comparison) -> list[Path]:
-    """``gap.svg``, ``utilisation.svg`` and ``nodes.svg`` in ``folder``, which is there."""
+    """Write ``gap.svg``, ``utilisation.svg`` and ``nodes.svg`` into an existing ``folder``."""
     placements = {p.name: p.placement for p in comparison.policies}
     placements["optimal"] = comparison.solution.placement
     gaps = [(p.name, [("gap", p.gap)]) for p in comparison.policies]
@@ -30,7 +30,7 @@ def write_plots(folder: Path, cluster: Cluster, comparison: Comparison) -> list[
     types = sorted({t for shares in allocations.values() for t in shares if t != PODS})
     used = [(name, [(t, shares[t]) for t in types]) for name, shares in allocations.items()]
     plots = {
-        "gap.svg": bars("Gap to the bound on the weight of admitted gangs", gaps),
+        "gap.svg": bars("Gap to the bound, in the first objective that has one", gaps),
         "utilisation.svg": bars("Allocated share of node capacity", used),
         "nodes.svg": node_picture(cluster, placements),
     }
@@ -53,7 +53,7 @@ def _svg(title: str, height: int, body: Sequence[str]) -> str:
 
 
 def bars(title: str, rows: Bars) -> str:
-    """Horizontal bars, one colour for each series; values are written beside them."""
+    """Draw horizontal bars with their values, in one colour for each series."""
     series = list(dict.fromkeys(name for _, values in rows for name, _ in values))
     body, y = [], 36
     if len(series) > 1:
@@ -77,7 +77,7 @@ def bars(title: str, rows: Bars) -> str:
 
 
 def node_picture(cluster: Cluster, placements: Mapping[str, Placement]) -> str:
-    """A strip for each policy, a cell for each node: the darker, the more of its fullest type is taken."""
+    """Draw a strip for each policy and a cell for each node, shaded by the usage of its fullest resource."""
     groups = {(app.name, group.name): group for app in cluster.applications for group in app.task_groups}
     free = cluster.free_by_node()
     room = WIDTH - LABEL - 16

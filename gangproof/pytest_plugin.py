@@ -16,6 +16,8 @@ from typing import Any
 
 import pytest
 
+from gangproof.errors import UserError
+
 
 def pytest_configure(config: pytest.Config) -> None:
     """Declare the markers."""
@@ -27,25 +29,21 @@ def pytest_configure(config: pytest.Config) -> None:
 
 
 def pytest_generate_tests(metafunc: pytest.Metafunc) -> None:
-    """Parametrise a marked test. A mistake in the spec is an error of collection, with its file and line."""
+    """Parametrise a marked test. An error in the spec fails the collection, with its file and line."""
     for marker, argument, cases in (
         ("gangproof_spec", "machine", _machines),
         ("gangproof_mutants", "mutant", _mutants),
     ):
         if marks := list(metafunc.definition.iter_markers(marker)):
-            from model.language import SpecError
-            from specs._support.loading import SpecLoadError
-            from specs._support.parameters import ParameterError
-
             try:
                 found = [case for mark in marks for case in cases(_spec(mark, metafunc.config), mark.kwargs)]
-            except (ParameterError, SpecError, SpecLoadError) as error:
+            except UserError as error:
                 raise pytest.Collector.CollectError(f"{metafunc.definition.name}: {marker}: {error}") from None
             metafunc.parametrize(argument, [value for _, value in found], ids=[name for name, _ in found])
 
 
 def _spec(mark: pytest.Mark, config: pytest.Config) -> str:
-    """A file is named from pytest's root directory, wherever pytest is started."""
+    """Resolve a file name against pytest's root directory."""
     match mark.args:
         case (str(spec),):
             return str(config.rootpath / spec) if ".py" in spec else spec

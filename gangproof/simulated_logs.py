@@ -15,17 +15,17 @@ from specs.yunikorn.binding import calls
 from specs.yunikorn.parameters import Edition
 
 UNOBSERVED = ("complete",)
-"""The core ends an application with its last confirmed release, the spec in a step of its own."""
+"""The core completes an application with its last confirmed release. The spec takes a separate step."""
 
 
 def looks_like(text: str) -> bool:
-    """Whether ``text``, a piece of a file, is the beginning of such a log."""
+    """Return whether ``text`` is the beginning of a simulation log."""
     first = text.partition("\n")[0]
     return '"gangproof"' in first and f'"{FORMAT}"' in first
 
 
 def read(machine: Machine, lines: Iterable[str], name: str) -> Log:
-    """The log in ``lines``; ``name`` is what messages call the file. FileError for what is none."""
+    """Read the log in ``lines``. Raises FileError, which calls the file ``name``."""
     if Edition(machine.parameters["edition"]) is not Edition.SEED:
         raise FileError(f"{name}: a log of a simulation needs edition=design")
     return Log(tuple(_records(machine, lines, name)), tuple(map(Pattern, UNOBSERVED)))
@@ -39,25 +39,25 @@ def _records(machine: Machine, lines: Iterable[str], name: str) -> Iterator[Reco
             line = json.loads(text, parse_int=whole_number)
             no_half_characters(text)
             if not isinstance(line, dict) or (number == 1 and line.get("gangproof") != FORMAT):
-                raise ValueError(f"expected an object, the first with gangproof: {FORMAT}")
-            if number == 1 and line.get("policy", "yunikorn") != "yunikorn":  # no line of it would be looked at
+                raise ValueError(f"each line must be an object, and the first must have gangproof: {FORMAT}")
+            if number == 1 and line.get("policy", "yunikorn") != "yunikorn":  # every line would be skipped
                 raise ValueError(f"the log is of the policy {line['policy']!r}, not yunikorn")
-            told = calls(record_of(line)) if line.get("by") == "yunikorn" else []
-            _check_names(told)
+            steps = calls(record_of(line)) if line.get("by") == "yunikorn" else []
+            _check_names(steps)
         except (KeyError, RecursionError, TypeError, ValueError) as error:
             raise FileError(f"{name}: {where}: not an event of a simulation: {error}") from None
-        for action, arguments in told:
+        for action, arguments in steps:
             if action not in parameters:
                 raise FileError(f"{name}: {where}: the spec with these parameters has no action {action}")
             pairs = zip(parameters[action], arguments, strict=False)
             yield Record(where, (Pattern(action, {p: (a,) for p, a in pairs}),))
 
 
-def _check_names(told: Iterable[tuple[str, tuple[object, ...]]]) -> None:
-    for action, arguments in told:
+def _check_names(steps: Iterable[tuple[str, tuple[object, ...]]]) -> None:
+    for action, arguments in steps:
         for each in arguments:
             if not isinstance(each, str):
-                raise ValueError(f"{action} of {each!r}, expected a name")
+                raise ValueError(f"the argument {each!r} of {action} is not a name")
 
 
 __all__ = ["looks_like", "read"]

@@ -6,7 +6,7 @@
         assert_holds("specs/mine.py:mine", jobs=3)
 
     @pytest.mark.parametrize("mutant", mutants_of("gang"), ids=str)
-    def test_a_fault_of_the_spec_is_caught(mutant: CaughtBy) -> None:
+    def test_mutant_is_caught(mutant: CaughtBy) -> None:
         assert_caught(mutant)
 
     TestMyScheduler = state_machine("specs/mine.py:mine", MyScheduler).TestCase
@@ -82,10 +82,10 @@ def assert_holds(
     asked = [*with_definedness(machine, only), *faults] if only else known
     failing = [p for p in verdict.properties if p.outcome is not Outcome.HOLDS and p.name in asked]
     if failing:
-        told = [f"{p.name} {p.outcome.value}: {p.how}" for p in failing]
+        reasons = [f"{p.name} {p.outcome.value}: {p.how}" for p in failing]
         shown = next((p.trace for p in failing if p.trace is not None), None)
         raise AssertionError(
-            f"{verdict.spec} does not hold\n" + "\n".join(told) + ("" if shown is None else f"\n\n{shown.table()}")
+            f"{verdict.spec} does not hold\n" + "\n".join(reasons) + ("" if shown is None else f"\n\n{shown.table()}")
         )
     if not only and verdict.outcome is not Outcome.HOLDS:
         raise AssertionError(f"{verdict.spec} does not hold\n{headline(verdict)}")
@@ -157,13 +157,13 @@ def state_machine(
                 raise ValueError(f"{machine.name}: none of {sorted(wanted)} is enabled at first, so nothing is tested")
 
         def options(self) -> list[Call]:
-            """What may happen now."""
+            """Return the enabled steps."""
             return sorted(call for call in self.walk.enabled() if call[0] in wanted)
 
         @precondition(lambda self: bool(self.options()))
         @rule(data=st.data())
         def step(self, data: st.DataObject) -> None:
-            """One of the enabled steps."""
+            """Take an enabled step."""
             action, arguments = data.draw(st.sampled_from(self.options()), label="step")
             self.walk.fire((action, arguments))
             self.system.perform(action, *arguments)
@@ -172,7 +172,7 @@ def state_machine(
         @precondition(lambda self: not self.options())
         @rule()
         def nothing_left_to_do(self) -> None:
-            """The spec may stop here; Hypothesis wants a step wherever a run is not over."""
+            """Hypothesis needs an enabled rule, also after the spec has stopped."""
 
     Beside.__name__ = Beside.__qualname__ = f"{machine.name.title().replace('_', '')}Beside"
     return Beside

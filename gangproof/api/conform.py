@@ -49,7 +49,8 @@ def conform(
     check_choice("format", format, FORMATS)
     file = Path(log)
     if not (file == Path("-") or file.is_file() or file.is_fifo()):
-        raise FileError(f"{log}: no such file; the last argument must be a log")
+        problem = "is a directory" if file.is_dir() else "no such file"
+        raise FileError(f"{log}: {problem}; the last argument must be a log")
 
     def follow(built: Machine, read: Log) -> Conformance:
         try:

@@ -31,6 +31,7 @@ def example(name: str, destination: str | Path | None = None) -> Path:
 
     Raises InputError for an unknown name, and if the folder exists or cannot be written.
     """
+    name = name.removesuffix("/")
     if name not in examples():
         raise InputError(f"unknown example {name!r}; choose one of {', '.join(examples())}", "")
     source, target = _folder() / name, Path(destination or name)

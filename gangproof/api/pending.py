@@ -1,4 +1,4 @@
-"""Explain pending gangs: the scheduler's cause, the outlook, and for one gang the constraints that block it."""
+"""Explains pending gangs: the scheduler's cause, the outlook, and for one gang the constraints that block it."""
 
 from __future__ import annotations
 
@@ -160,8 +160,9 @@ def why_infeasible(request: SchedulingRequest, gang: str | None = None) -> Pendi
     for each in pending:
         if each.gang == gang:
             return PendingReport("ray", (each,), explanation=_refused(each, "ray"))
-    names = sample([each.name for each in request.gangs]) or "there is none"
-    raise InputError(repr(gang), f"a pending placement group: {names}", where="GANG")
+    names = sample([each.name for each in request.gangs])
+    hint = f"choose one of {names}" if names else "the input has none"
+    raise InputError(f"no pending placement group is named {gang!r}; {hint}", "")
 
 
 def _fits(gang: str, placement: Placement) -> Explanation:

@@ -9,7 +9,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 from gangproof.api.arguments import StrPath, with_checked_limits
-from gangproof.api.inputs import Input, paths_of, reading
+from gangproof.api.inputs import Input, check_policy, paths_of, reading
 from gangproof.files import check_file, write_text
 from reference.cluster import PODS, Caveat, Cluster, Node
 from reference.cluster.features import reduce_to
@@ -55,6 +55,7 @@ def simulate_cluster(
     system: str | None = None,
 ) -> Simulated:
     """Simulate the jobs of ``trace``, by default random ones, under a policy."""
+    check_policy(policy)
     if log is not None:
         inputs = [] if isinstance(cluster, Cluster | LoadResult) else [f for f, _ in find_files(paths_of(cluster))]
         check_file(Path(log), [*inputs, *(Path(each) for each in (trace, settings) if each)])
@@ -77,7 +78,7 @@ def simulate_cluster(
     warnings += _missing_labels(reduced, workload, given.settings)
     scaling = given.settings.autoscaler
     if scaling and any(near.required for job in workload.jobs for near in job.application.all_topology):
-        warnings.append("the autoscaler does not know required topology: a gang may wait for nodes of one domain")
+        warnings.append("the autoscaler ignores required topology: a gang may wait for nodes of one domain")
     scheduler = make(policy, reduced, order, strict=strict, release_ms=given.release_ms, options=options)
     started = time.monotonic()
     run = simulate(reduced, workload, scheduler, given.settings, RayAutoscaler(scaling) if scaling else None)

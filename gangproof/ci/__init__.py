@@ -1,2 +1,4 @@
-"""Answers for CI systems. `suites` turns the answer of a command into the `cases` that `junit` and `sarif` write;
-`options` gives a command ``--junit`` and ``--sarif``. A report passes exactly if the command's exit status is 0."""
+"""JUnit and SARIF reports. A report passes if and only if the command's exit status is 0.
+
+`suites` turns a command's result into `cases`, `junit` and `sarif` write them, and `options` adds the flags.
+"""

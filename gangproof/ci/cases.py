@@ -19,7 +19,7 @@ class Status(enum.Enum):
 
 @dataclass(frozen=True, slots=True)
 class Place:
-    """A file, a line from 1 where it is known, and what happens there."""
+    """A file, a line (from 1) if it is known, and a note."""
 
     file: str
     line: int | None = None
@@ -27,13 +27,13 @@ class Place:
 
     @staticmethod
     def parse(text: str) -> Place:
-        """The place of ``file:line`` or ``file``."""
+        """Parse ``file:line`` or ``file``."""
         found = re.fullmatch(r"(.*):([1-9]\d*)", text, re.DOTALL)
         return Place(text) if found is None else Place(found[1], int(found[2]))
 
     @property
     def path(self) -> Path:
-        """Relative to the working directory where it is below it: CI systems match that with the repository."""
+        """The path, relative to the working directory if possible, so that CI systems find it in the repository."""
         path = Path(self.file).absolute()
         path = path.resolve() if ".." in path.parts else path
         return path.relative_to(Path.cwd()) if path.is_relative_to(Path.cwd()) else path
@@ -43,8 +43,8 @@ class Place:
 class Case:
     """One result of a ``rule``, which ``about`` describes.
 
-    ``message`` is one line, ``details`` preformatted text. ``places``: where it is, then related ones. ``steps``: the
-    counterexample, each step at its action.
+    ``message`` is one line, ``details`` preformatted text. ``places`` are the location and related ones. ``steps``
+    are the actions of the counterexample.
     """
 
     name: str

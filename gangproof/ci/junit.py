@@ -15,7 +15,7 @@ _NOT_IN_XML: Final = re.compile("[\x00-\x08\x0b\x0c\x0e-\x1f\ud800-\udfff\ufffe\
 
 
 def junit_text(command: str, suite: Suite) -> str:
-    """One test suite, with a test case for each case. Characters that XML cannot hold are written as escapes."""
+    """Return one test suite. Characters that XML does not allow are escaped."""
     counts = Counter(_ELEMENT.get(case.status) for case in suite.cases)
     totals = {
         "tests": str(len(suite.cases)),

@@ -30,7 +30,7 @@ class Reports:
         return self.junit is not None or self.sarif is not None
 
     def write(self, make: Callable[[], Suite]) -> None:
-        """Write each of them; ``make`` is not called if there is none. FileError where one cannot be written."""
+        """Write the reports. ``make`` is called only if there are any. Raises FileError."""
         if not self:
             return
         from gangproof.ci.junit import junit_text
@@ -43,7 +43,7 @@ class Reports:
 
 
 def with_reports(command: Callable[..., int]) -> Callable[..., int]:
-    """Gives the function of a command both options, as its argument ``reports``."""
+    """Add both options to a command, as its argument ``reports``."""
 
     @click.option("--junit", type=_FILE, help="Also write the answer to FILE as JUnit XML.")
     @click.option("--sarif", type=_FILE, help="Also write the failures to FILE as SARIF 2.1.0.")
@@ -61,9 +61,9 @@ def with_reports(command: Callable[..., int]) -> Callable[..., int]:
 
 
 def _remove_earlier(file: Path, mark: bytes) -> None:
-    """In ``lint --sarif *.yaml`` the name of the report is missing, and the first manifest must survive that.
+    """Delete an earlier report, which CI would mistake for this run's if the run fails or is killed.
 
-    An earlier report goes before the work: if this run fails or is killed, CI would take it for this run's.
+    Refuse any other file: in ``lint --sarif *.yaml``, the first manifest takes the place of the report's name.
     """
     if file.is_file():
         try:

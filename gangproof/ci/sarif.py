@@ -12,7 +12,7 @@ from gangproof.ci.cases import Case, Place, Status, Suite
 
 
 def sarif_text(command: str, suite: Suite) -> str:
-    """One run: every rule that was applied, and a result for each case that did not pass."""
+    """Return one run, with every rule and a result for each case that did not pass."""
     rules = {case.rule: _message(case.about) for case in suite.cases}
     driver = {
         "name": "gangproof",
@@ -53,11 +53,11 @@ def _result(case: Case) -> dict[str, Any]:
 
 def _location(place: Place) -> dict[str, Any]:
     uri = place.path.as_uri() if place.path.is_absolute() else quote(bytes(place.path))
-    # Code scanning wants a line also for what is about a whole file.
+    # Code scanning requires a line, even for a result about a whole file.
     physical = {"artifactLocation": {"uri": uri}, "region": {"startLine": place.line or 1}}
     return {"physicalLocation": physical} | ({"message": _message(place.note)} if place.note else {})
 
 
 def _message(text: str) -> dict[str, str]:
-    """Braces mark placeholders in SARIF, and ``[text](target)`` a link; names in a user's files must be neither."""
+    """Escape SARIF's placeholders (braces) and links (``[text](target)``), which a user's names could contain."""
     return {"text": re.sub(r"[{}]", r"\g<0>\g<0>", text).replace("](", "] (")}

@@ -1,4 +1,4 @@
-"""The answer of each command as cases. An engine is imported only by the function that needs it."""
+"""Turns each command's result into cases. Each function imports only the engine that it needs."""
 
 from __future__ import annotations
 
@@ -38,7 +38,7 @@ _BUILT_IN: Final = {
 
 
 def of_check(words: Sequence[str], machine: Machine, verdict: Verdict) -> Suite:
-    """A case for each property, and one for the exploration. ``words``: SPEC and its parameters, as they were given."""
+    """Return a case for each property, and one for the exploration. ``words`` are SPEC and its parameters."""
     from gangproof.render.verdict import headline
 
     rest = replace(verdict, properties=())
@@ -56,7 +56,7 @@ def of_check(words: Sequence[str], machine: Machine, verdict: Verdict) -> Suite:
 
 
 def of_proof(words: Sequence[str], machine: Machine, proof: Proof, refined_by: Machine | None = None) -> Suite:
-    """A case for each property, and the proof's assumptions. ``refined_by``: the spec whose slice ``machine`` is."""
+    """Return a case for each property, and the assumptions. ``machine`` is the slice of ``refined_by``."""
     from model.verdict import Outcome
 
     sorts = {} if proof.any_size is None else {sort: by for sort, by in proof.any_size.sorts.items() if by}
@@ -102,7 +102,7 @@ def _property(machine: Machine, p: PropertyVerdict) -> Case:
 
 
 def _declared(machine: Machine, name: str) -> tuple[Place, str]:
-    """Where a property is and what it says. A built-in one has no line: the spec's first variable stands for it."""
+    """Return a property's place and description. A built-in one gets the line of the spec's first variable."""
     from specs._support.design_rules import description
 
     for p in machine.properties:
@@ -130,7 +130,7 @@ def _defined(function: Callable[..., Machine]) -> Place:
 
 
 def of_mutants(spec: str, mutants: Mapping[tuple[str, str], Mutant], trials: Sequence[Trial]) -> Suite:
-    """A case for each mutant; one that is not caught is placed at the property that should have caught it."""
+    """Return a case for each mutant. A failure points to the property that should have caught it."""
     cases = []
     for t in trials:
         status = _STATUS[t.fate.value]
@@ -144,7 +144,7 @@ def of_mutants(spec: str, mutants: Mapping[tuple[str, str], Mutant], trials: Seq
 
 
 def of_sweep(found: Sweep, symmetry: bool) -> Suite:
-    """A case for each point."""
+    """Return a case for each point."""
     from gangproof.render.sweep import check_command
     from gangproof.sweeps.grid import assignments_of
     from specs._support.loading import find_function
@@ -159,7 +159,7 @@ def of_sweep(found: Sweep, symmetry: bool) -> Suite:
 
 
 def of_conformance(spec: str, file: str, machine: Machine, found: Conformance) -> Suite:
-    """A case for the log, and one for each property that it breaks."""
+    """Return a case for the log, and one for each property that it violates."""
     from gangproof.render.conformance import conformance_text
 
     def place(where: str) -> Place:
@@ -179,7 +179,7 @@ def of_conformance(spec: str, file: str, machine: Machine, found: Conformance) -
 
 
 def of_lint(paths: Sequence[str], linted: Linted) -> Suite:
-    """A case for each finding, and one that passes for each rule without any."""
+    """Return a case for each finding, and one that passes for each rule without any."""
     from gangproof.linting import SOURCES
 
     cases = []
@@ -201,7 +201,7 @@ _NO_REGRESSION: Final = {
 
 
 def of_changes(changed: Changes) -> Suite:
-    """A case for each regression, one that passes for each kind without any, and one for each side's answer."""
+    """Return a case for each regression, one that passes for each kind without any, and one for each side's answer."""
     cases, subject = [], changed.after.subject
     for kind, about in _NO_REGRESSION.items():
         passed = Case(kind, f"{kind}-regression", about, Status.PASSED, "", ())
@@ -224,7 +224,7 @@ def of_changes(changed: Changes) -> Suite:
 
 
 def of_scenarios(paths: Sequence[str], outcomes: Sequence[Outcome]) -> Suite:
-    """A case for each scenario."""
+    """Return a case for each scenario."""
     cases = (
         Case(
             each.scenario.id,
@@ -240,7 +240,7 @@ def of_scenarios(paths: Sequence[str], outcomes: Sequence[Outcome]) -> Suite:
 
 
 def of_certificate(file: str, answer: str, problem: str | None, certified: Certified | None = None) -> Suite:
-    """One case, and the assumptions of what is ``certified``."""
+    """Return one case, and the assumptions of the certificate."""
     about, message = "The certificate is a valid proof for the spec.", f"{answer}: {problem}" if problem else answer
     assumed = () if certified is None else (_scope(certified.spec, certified.parameters), *_no_faults(certified.claims))
     return Suite(file, (Case("certificate", "certificate", about, _STATUS[answer], message, (Place(file),)),), assumed)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 from typing import Any
 
 import click
@@ -11,6 +12,7 @@ import gangproof
 from gangproof.commands.options import Count, Seconds, policy_options, system_option
 from gangproof.commands.terminal import Bar, print_answer, warn
 from gangproof.errors import UsageError
+from specs.registry import SHIPPED
 
 _OF_WALKS = ("walks", "steps", "time_limit", "shown")
 _OF_CLUSTERS = ("trace", "order", "strict", "settings", "steps_per_second", "log", "system", "options")
@@ -67,6 +69,8 @@ def command(
             problem = "needs" if policy is None else "cannot be combined with"
             raise UsageError(f"`{name}` {problem} `policy`")
     if policy is None:
+        if target not in SHIPPED and not target.endswith(".py") and os.path.exists(target):  # noqa: PTH110 - never raises
+            raise UsageError(f"to simulate the cluster in {target}, give `policy`, such as yunikorn or first-fit")
         return _walk(target, more, as_json, **options)
     from gangproof.render.cluster_simulation import cluster_simulation_text
 

@@ -1,4 +1,4 @@
-"""A proof for any size as text for a terminal of 80 columns: what it is about, what it rests on, what blocks it."""
+"""A proof for any size as text."""
 
 from __future__ import annotations
 
@@ -6,8 +6,8 @@ from collections.abc import Iterator
 from typing import TYPE_CHECKING
 
 from gangproof.render.proof import blocked_text, lemmas_text
-from gangproof.render.text import WIDTH, paragraph, table
-from gangproof.render.verdict import also_violated, trace_text
+from gangproof.render.text import WIDTH, counted, paragraph, table
+from gangproof.render.verdict import also_violated, instance_text, trace_text
 from model.proof import AnySize, Proof
 from model.verdict import Outcome, typed
 
@@ -17,12 +17,11 @@ if TYPE_CHECKING:
 
 
 def any_size_text(family: SpecFamily, report: SliceReport | None, proof: Proof) -> str:
-    """The answer first, then each property, what the proof rests on, the lemmas, and what blocks or violates."""
-    parameters = " ".join(f"{k}={typed(v)}" for k, v in proof.parameters.items())
+    """Return the verdict, the properties, the assumptions, the lemmas, and a failed induction step or a violation."""
     same = _same_reason(proof)
     rows = [(c.verdict.name, c.verdict.kind, c.verdict.outcome.value, same or c.verdict.how) for c in proof.claimed]
     parts = [
-        paragraph(f"{proof.spec} {parameters}".strip(), indent="  "),
+        paragraph(instance_text(proof.spec, proof.parameters), indent="  "),
         paragraph(_headline(family, report, proof), indent="  "),
         *([paragraph(f"Nothing can be proved: {proof.claimed[0].verdict.how}", indent="  ")] if same else []),
         "",
@@ -31,7 +30,7 @@ def any_size_text(family: SpecFamily, report: SliceReport | None, proof: Proof) 
     if proof.left_out:
         left = f"Left out (use `gangproof check`): {', '.join(proof.left_out)}."
         parts += ["", paragraph(left, indent="  ")]
-    parts += [*_sliced(family, report), *_rests_on(proof), *lemmas_text(proof), *blocked_text(proof)]
+    parts += [*_sliced(family, report), *_basis(proof), *lemmas_text(proof), *blocked_text(proof)]
     violated = proof.first_violation
     if violated is not None:
         parts += ["", *trace_text(family.machine.with_auxiliary(), violated)]
@@ -39,7 +38,7 @@ def any_size_text(family: SpecFamily, report: SliceReport | None, proof: Proof) 
 
 
 def _same_reason(proof: Proof) -> str:
-    """What the table says where all claims are unknown for one reason, which is told above it; else nothing."""
+    """If all claims are unknown for one reason, return the text that the table has instead of it."""
     unknown = all(c.verdict.outcome is Outcome.UNKNOWN for c in proof.claimed)
     return "see above" if unknown and len(proof.claimed) > 1 == len({c.verdict.how for c in proof.claimed}) else ""
 
@@ -49,8 +48,7 @@ def _headline(family: SpecFamily, report: SliceReport | None, proof: Proof) -> s
     verdict = proof.outcome.value.upper()
     match proof.outcome:
         case Outcome.HOLDS:
-            count = len(proof.claimed)
-            what = f"{count} {'property' if count == 1 else 'properties'} {_any_number(proof.any_size)}"
+            what = f"{counted(len(proof.claimed), 'property', 'properties')} {_any_number(proof.any_size)}"
             if report is not None and family.full is not None:
                 verdict += f" for the slice of {family.full.name}"
                 what += "; refinement is checked only at the sizes below"
@@ -64,7 +62,6 @@ def _headline(family: SpecFamily, report: SliceReport | None, proof: Proof) -> s
 
 
 def _any_number(found: AnySize | None) -> str:
-    """For any number of what."""
     assert found is not None
     names = [f"{sort} ({', '.join(by)})" for sort, by in found.sorts.items() if by]
     listed = " and ".join([", ".join(names[:-1]), names[-1]] if len(names) > 1 else names)
@@ -75,7 +72,7 @@ def _any_number(found: AnySize | None) -> str:
 
 
 def _sliced(family: SpecFamily, report: SliceReport | None) -> Iterator[str]:
-    """What was proved in the place of the spec, and what it leaves out."""
+    """Describe the refinement check, and the parts of the spec that the slice leaves out."""
     if family.slice_ is None or family.full is None:
         return
     given = " ".join(f"{k}={typed(v)}" for k, v in family.full.parameters.items())
@@ -100,8 +97,8 @@ def _sliced(family: SpecFamily, report: SliceReport | None) -> Iterator[str]:
     yield table(("left out", "because"), [(n, removed[n]) for n in names if n in removed], WIDTH)
 
 
-def _rests_on(proof: Proof) -> Iterator[str]:
-    """What was looked at: sizes, and sums."""
+def _basis(proof: Proof) -> Iterator[str]:
+    """Describe the sizes that were compared and the sums that were tracked."""
     found = proof.any_size
     if found is None:
         return

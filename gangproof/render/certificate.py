@@ -2,17 +2,17 @@
 
 from __future__ import annotations
 
-from gangproof.render.text import paragraph
+from gangproof.render.text import counted, paragraph
 from model.prove.certificate.check import Answer, Checked
 
 
 def certificate_text(checked: Checked) -> str:
     """Return the verdict, and the properties that the certificate proves."""
     certified = checked.certified
-    claims = "1 property" if len(certified.claims) == 1 else f"{len(certified.claims)} properties"
+    claims = counted(len(certified.claims), "property", "properties")
     subject = f"{claims} of {' '.join([certified.spec, *certified.parameters])}"
     if checked.answer is Answer.VERIFIED:
-        lemmas = f" with {checked.lemmas} lemma{'s' * (checked.lemmas != 1)}" if checked.lemmas else ""
+        lemmas = f" with {counted(checked.lemmas, 'lemma')}" if checked.lemmas else ""
         detail = f"inductive at k = {certified.k}{lemmas}. {checked.solver} confirms all {checked.checks} checks"
     else:
         detail = str(checked.problem)

@@ -6,7 +6,7 @@ from fractions import Fraction
 
 from gangproof.api.simulate import Simulated
 from gangproof.render.placement import caveats_text, cut
-from gangproof.render.text import paragraph, percent, table
+from gangproof.render.text import counted, paragraph, percent, table
 from reference.schedulers.amounts import resource_name
 from reference.simulation import Metrics
 from reference.simulation.metrics import Times
@@ -18,7 +18,7 @@ def cluster_simulation_text(result: Simulated) -> str:
     """Return the metrics, the unfinished gangs and the caveats."""
     cluster, run = result.cluster, result.run
     m = run.metrics
-    nodes = f"{len(cluster.nodes):,} node{'s' if len(cluster.nodes) != 1 else ''}"
+    nodes = counted(len(cluster.nodes), "node")
     head = (
         f"{run.policy}: {m.admitted:,} of {m.submitted:,} gangs admitted, {m.finished:,} finished, on {nodes}, "
         f"seed {result.seed} ({result.seconds:.2f} s)"
@@ -27,7 +27,7 @@ def cluster_simulation_text(result: Simulated) -> str:
         f"{getattr(m, name):,} {name}" for name in ("failed", "rejected", "killed", "waiting") if getattr(m, name)
     ]
     if m.restarts:
-        others.append(f"{m.restarts:,} restarts")
+        others.append(counted(m.restarts, "restart"))
     rows: list[tuple[str, str]] = [("admission rate", percent(m.admission_rate))]
     if m.weighted_admission_rate is not None:
         rows.append(("weighted", percent(m.weighted_admission_rate)))
@@ -46,7 +46,7 @@ def cluster_simulation_text(result: Simulated) -> str:
     hours = sum(m.node_hours.values(), Fraction(0))
     rows.append(("cost", f"{float(m.cost):,.2f} for {float(hours):,.2f} node-hours"))
     if m.jain is not None:
-        rows.append(("Jain's index", f"{float(m.jain):.3f} of {len(m.queues)} queue{'s' * (len(m.queues) != 1)}"))
+        rows.append(("Jain's index", f"{float(m.jain):.3f} of {counted(len(m.queues), 'queue')}"))
     parts = [paragraph(head, indent="  ")]
     if others:
         parts.append(paragraph(", ".join(others)))

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import textwrap
 
-from gangproof.render.text import WIDTH, paragraph
+from gangproof.render.text import WIDTH, counted, paragraph
 from model.conform import Conformance, Divergence, Ending
 from model.language import Machine
 
@@ -35,8 +35,7 @@ def conformance_text(machine: Machine, found: Conformance, *, show_run: bool) ->
 
 
 def _verdict(machine: Machine, found: Conformance) -> str:
-    records = "1 record" if found.records == 1 else f"{found.records:,} records"
-    states = "1 state" if found.candidates == 1 else f"{found.candidates:,} states"
+    records, states = counted(found.records, "record"), counted(found.candidates, "state")
     match found.ending:
         case Ending.CONFORMS if not found.candidates:
             return f"CONFORMS to the life cycle and accounting rules of {machine.name}: {records}"
@@ -55,8 +54,7 @@ def _divergence(machine: Machine, d: Divergence) -> str:
     from gangproof.render.explain import explanation_text
     from model.explain.guards import explain_call
 
-    states = "1 state" if d.states == 1 else f"{d.states:,} states"
-    lines = [f"no run explains it; {machine.name} may be in {states} before it"]
+    lines = [f"no run explains it; {machine.name} may be in {counted(d.states, 'state')} before it"]
     if d.tied > 1:
         lines.append(f"{d.tied} records share its timestamp and were tried in every order")
     if d.fault is not None:
@@ -69,8 +67,8 @@ def _divergence(machine: Machine, d: Divergence) -> str:
     text = "\n".join(lines)
     if d.nearest is not None and not d.seen:
         call, state = d.nearest
-        told = explanation_text(None, None, explain_call(machine, call, state), "in one of these states")
-        text += f"\n\n{told}"
+        guard = explanation_text(None, None, explain_call(machine, call, state), "in one of these states")
+        text += f"\n\n{guard}"
     return text
 
 

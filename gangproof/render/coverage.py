@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from gangproof.render.text import paragraph, table
+from gangproof.render.text import counted, paragraph, table
 from model.coverage import Blocked, Conjunct, Taken, Unseen
 from model.vacuity import Vacuity
 
@@ -25,11 +25,11 @@ def unseen_text(unseen: Unseen) -> list[str]:
 
 
 def never_taken(values: Sequence[Taken]) -> str:
-    """``held = 3, 5..7; phase = LOST``, only the first of many; empty where every value was seen."""
+    """List the first unused values, as in ``held = 3, 5..7; phase = LOST``."""
     never = [taken for taken in values if taken.never]
     words = [f"{taken.variable} = {', '.join(_some(taken.never, _VALUES_SHOWN))}" for taken in never[:_VARIABLES_SHOWN]]
     more = len(never) - _VARIABLES_SHOWN
-    words += [f"and {more:,} more variable{'' if more == 1 else 's'}, see --json"] if more > 0 else []
+    words += [f"and {counted(more, 'more variable')}, see --json"] if more > 0 else []
     return "; ".join(words)
 
 
@@ -45,7 +45,7 @@ def _blocked(blocked: Blocked) -> list[str]:
         f"{blocked.action} never fired, in {blocked.cases:,} cases: states times {blocked.instances:,} {arguments}{of}."
     )
     if blocked.instances == 1:
-        head = f"{blocked.action} never fired, in {blocked.cases:,} state{'' if blocked.cases == 1 else 's'}."
+        head = f"{blocked.action} never fired, in {counted(blocked.cases, 'state')}."
     rows = [(f"{c.false:,}", f"{c.alone:,}", _condition(c)) for c in blocked.conjuncts]
     parts = [paragraph(head, indent="  "), table(["false", "only false one", "condition"], rows)]
     among = "" if blocked.looked_at == blocked.instances else f" in the first {blocked.looked_at:,} {arguments}"

@@ -1,4 +1,4 @@
-"""Explanations as text for a terminal of 80 columns."""
+"""Explanations as text."""
 
 from __future__ import annotations
 

@@ -19,7 +19,7 @@ def metrics_text(comparison: Comparison, system: str = "") -> str:
     names = comparison.solution_metrics.allocation
     types = [t for t in names if t != PODS and any(metrics.allocation[t] for _, metrics in rows)]
     parts = []
-    # three types fit a terminal; the rest follow in tables of their own
+    # Three resources fit one table.
     for start in range(0, max(len(types), 1), 3):
         some = types[start : start + 3]
         cells = [(name, *(percent(metrics.allocation[t]) for t in some), _jain(metrics)) for name, metrics in rows]
@@ -41,5 +41,5 @@ def _gpu(thousandths: int | Fraction | None) -> str:
 def compaction_text(enough: Mapping[str, tuple[int, ...]]) -> str:
     """Return the number of nodes that each policy needs."""
     rows = [(name, min(trials), trials[len(trials) // 2], max(trials)) for name, trials in enough.items()]
-    told = paragraph("Nodes that each policy needs to place the same gangs as on the whole cluster:")
-    return told + "\n\n" + table(["policy", "fewest", "median", "most"], rows)
+    title = paragraph("Nodes that each policy needs to place the same gangs as on the whole cluster:")
+    return title + "\n\n" + table(["policy", "fewest", "median", "most"], rows)

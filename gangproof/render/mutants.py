@@ -1,12 +1,11 @@
-"""Mutants and their trials as text for a terminal of 80 columns."""
+"""Mutants and their trials as text."""
 
 from __future__ import annotations
 
 from collections.abc import Sequence
 
 from gangproof.render.text import paragraph, table
-from gangproof.render.verdict import trace_text
-from model.verdict import typed
+from gangproof.render.verdict import instance_text, trace_text
 from specs._support.design_rules import cited_rules
 from specs._support.parameters import shown
 from specs._support.trials import Fate, Trial
@@ -27,10 +26,10 @@ def trials_text(trials: Sequence[Trial]) -> str:
 def _summary(trials: Sequence[Trial]) -> str:
     caught = sum(t.fate is Fate.CAUGHT for t in trials)
     reports = len({t.report for t in trials if t.report})
-    all_of_them = "all" if caught == len(trials) else f"{caught} of"
+    how_many = "all" if caught == len(trials) > 1 else f"{caught} of"
     survive = [t.name for t in trials if t.fate is Fate.SURVIVES]
     unknown = [t.name for t in trials if t.fate is Fate.UNKNOWN]
-    words = [f"{all_of_them} {len(trials)} mutants are caught ({sum(t.seconds for t in trials):.0f} s of exploration)"]
+    words = [f"{how_many} {len(trials)} mutants are caught ({sum(t.seconds for t in trials):.0f} s of exploration)"]
     words += [f"reported bugs reproduced: {reports}"]
     words += [f"SURVIVE: {', '.join(survive)}"] if survive else []
     words += [f"UNKNOWN: {', '.join(unknown)}"] if unknown else []
@@ -45,9 +44,9 @@ def _breaks(trial: Trial) -> str:
 
 def trial_text(mutant: Mutant, trial: Trial) -> str:
     """Return the source, the fault and the trace of one mutant."""
-    scope = " ".join(f"{k}={typed(shown(v))}" for k, v in mutant.parameters.items())
+    parameters = {name: shown(value) for name, value in mutant.parameters.items()}
     lines = [
-        paragraph(f"{trial.spec} {scope}".strip(), indent="  "),
+        paragraph(instance_text(trial.spec, parameters), indent="  "),
         paragraph(f"{trial.report + ': ' if trial.report else ''}{trial.source}", indent="  "),
         *(paragraph(each, indent="  ") for each in cited_rules(trial.source) if trial.spec in SHIPPED),
         paragraph(f"fault: {trial.what}", indent="  "),

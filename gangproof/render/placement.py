@@ -1,4 +1,4 @@
-"""A placement as text for a terminal of 80 columns."""
+"""A placement as text."""
 
 from __future__ import annotations
 

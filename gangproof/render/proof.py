@@ -1,11 +1,11 @@
-"""A proof as text for a terminal of 80 columns."""
+"""A proof as text."""
 
 from __future__ import annotations
 
 from collections.abc import Collection, Iterator
 
-from gangproof.render.text import paragraph, table
-from gangproof.render.verdict import also_violated, trace_text
+from gangproof.render.text import counted, paragraph
+from gangproof.render.verdict import also_violated, instance_text, properties_text, trace_text
 from model.language import Machine, PropertyKind
 from model.proof import Claimed, Proof, assumptions
 from model.trace import in_steps
@@ -16,14 +16,12 @@ _MAX_CELLS = 30
 
 
 def proof_text(machine: Machine, proof: Proof) -> str:
-    """The answer first, then each property, the lemmas, what blocks a proof, and a violation."""
-    parameters = " ".join(f"{k}={typed(v)}" for k, v in proof.parameters.items())
-    rows = [(c.verdict.name, c.verdict.kind, c.verdict.outcome.value, c.verdict.how) for c in proof.claimed]
+    """Return the verdict, the properties, the lemmas, and a failed induction step or a violation."""
     parts = [
-        paragraph(f"{proof.spec} {parameters}".strip(), indent="  "),
+        paragraph(instance_text(proof.spec, proof.parameters), indent="  "),
         paragraph(_headline(proof), indent="  "),
         "",
-        table(["property", "kind", "verdict", "because"], rows),
+        properties_text(c.verdict for c in proof.claimed),
     ]
     if proof.left_out:
         about = "liveness and reachability (use `gangproof check`)"
@@ -36,7 +34,7 @@ def proof_text(machine: Machine, proof: Proof) -> str:
 
 
 def assumed(claims: Collection[str]) -> list[str]:
-    """A warning, where proved ``claims`` leave open whether runs are cut short by a faulty step."""
+    """Return a warning if the proved ``claims`` do not rule out invalid steps, which end a run."""
     missing = " and ".join(assumptions(claims))
     return [f"this assumes {missing}, not proved here: a run ends at a faulty step"] if missing else []
 
@@ -55,7 +53,7 @@ def _headline(proof: Proof) -> str:
             what = f"{first.name}, shortest trace {in_steps(len(first.trace))}"
         case Outcome.VACUOUS:
             vacuous = [c.verdict.name for c in proof.claimed if c.verdict.outcome is Outcome.VACUOUS]
-            what = f"nothing is violated, but {', '.join(vacuous)} is vacuous: its premise is never true"
+            what = f"nothing is violated, but the premise of {', '.join(vacuous)} is never true"
         case _:
             holding += sum(c.verdict.outcome is Outcome.VACUOUS for c in proof.claimed)
             what = f"{len(proof.claimed) - holding} of {len(proof.claimed)} properties could not be proved"
@@ -63,16 +61,15 @@ def _headline(proof: Proof) -> str:
 
 
 def _holding(proof: Proof) -> str:
-    """What is proved of all runs, and what one run shows."""
     goals = [c for c in proof.claimed if c.verdict.kind == PropertyKind.SOMETIMES.value]
     count = len(proof.claimed) - len(goals)
-    told = [f"{count} safety {'property' if count == 1 else 'properties'}, in runs of any length"]
+    proved = [f"{counted(count, 'safety property', 'safety properties')}, in runs of any length"]
     reached = [f"{', '.join(c.verdict.name for c in goals)}: a witness run was found"]
-    return "; ".join([*(told if count else []), *(reached if goals else [])])
+    return "; ".join([*(proved if count else []), *(reached if goals else [])])
 
 
 def lemmas_text(proof: Proof) -> Iterator[str]:
-    """The lemmas that any of the proofs rests on, as far as they are not too many."""
+    """Yield the first lemmas of all proofs."""
     found = list(dict.fromkeys(lemma.text for c in proof.claimed for lemma in c.lemmas))
     if not found:
         return
@@ -86,16 +83,16 @@ def lemmas_text(proof: Proof) -> Iterator[str]:
 
 
 def blocked_text(proof: Proof) -> Iterator[str]:
-    """The state that blocks the first property that is blocked."""
+    """Yield the first counterexample to induction."""
     blocked = [c for c in proof.claimed if c.blocked is not None]
     for claimed in blocked[:1]:
-        yield from _what_blocks(claimed)
+        yield from _induction_failure(claimed)
     if len(blocked) > 1:
         others = ", ".join(c.verdict.name for c in blocked[1:])
         yield paragraph(f"Induction also fails for {others}; --property NAME shows why.", indent="  ")
 
 
-def _what_blocks(claimed: Claimed) -> Iterator[str]:
+def _induction_failure(claimed: Claimed) -> Iterator[str]:
     blocked = claimed.blocked
     assert blocked is not None
     does = blocked.call or "a step"
@@ -106,9 +103,7 @@ def _what_blocks(claimed: Claimed) -> Iterator[str]:
         indent="  ",
     )
     yield ""
-    cells = [
-        f"{name} = {str(value).lower() if isinstance(value, bool) else value}" for name, value in blocked.state.items()
-    ]
+    cells = [f"{name} = {typed(value)}" for name, value in blocked.state.items()]
     shown = "; ".join(cells[:_MAX_CELLS]) + (f"; and {len(cells) - _MAX_CELLS} more" if len(cells) > _MAX_CELLS else "")
     yield paragraph(f"  {shown}", indent="    ")
 

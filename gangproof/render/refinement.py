@@ -2,18 +2,20 @@
 
 from __future__ import annotations
 
-import textwrap
-
 from gangproof.api.slice import Refinement
-from gangproof.render.text import WIDTH, table
+from gangproof.render.text import WIDTH, paragraph, table
+from gangproof.render.verdict import instance_text
 
 
 def refinement_text(report: Refinement) -> str:
     """Return the verdict, and how actions and properties map to the slice."""
     slice_, full, small = report.definition, report.full, report.small
-    scope = " ".join(f"{name}={value}" for name, value in small.parameters.items())
+    abstraction = instance_text(small.name, small.parameters)
     if report.first_bad is not None:
-        return f"{_filled(f'VIOLATED: {full.name} does not refine {small.name} {scope}')}\n\n{report.first_bad.text}"
+        return (
+            paragraph(f"VIOLATED: {full.name} does not refine {abstraction}", indent="  ")
+            + f"\n\n{report.first_bad.text}"
+        )
     claims = [p.name for p in full.properties if p.name in slice_.follows]
     names = [*(v.name for v in full.variables), *(a.name for a in full.actions)]
     counts = (
@@ -21,8 +23,8 @@ def refinement_text(report: Refinement) -> str:
         f"{report.states:,} states, {report.slice_states:,} for the slice."
     )
     lines = [
-        _filled(f"HOLDS: {full.name} refines {small.name} {scope}"),
-        _filled(counts),
+        paragraph(f"HOLDS: {full.name} refines {abstraction}", indent="  "),
+        paragraph(counts, indent="  "),
         "",
         table(("action", "in the slice"), [(name, ", ".join(seen)) for name, seen in report.seen_as.items()], WIDTH),
         "",
@@ -35,7 +37,3 @@ def refinement_text(report: Refinement) -> str:
         table(("left out", "because"), [(n, slice_.removed[n]) for n in names if n in slice_.removed], WIDTH),
     ]
     return "\n".join(lines)
-
-
-def _filled(text: str) -> str:
-    return textwrap.fill(text, WIDTH, subsequent_indent="  ")

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from gangproof.render.text import WIDTH, paragraph
+from gangproof.render.text import WIDTH, counted, paragraph
 from reference.scenarios import Outcome
 
 
@@ -16,6 +16,5 @@ def scenarios_text(outcomes: Sequence[Outcome]) -> str:
         lines.append(f"{outcome.scenario.id:<{width}}  {'passed' if outcome.passed else 'failed'}")
         lines += ["  " + paragraph(difference, WIDTH - 2, indent="    ") for difference in outcome.differences]
     passed = sum(outcome.passed for outcome in outcomes)
-    several = f"{len(outcomes)} scenarios" if len(outcomes) > 1 else "1 scenario"
-    last = f"{several}: {passed} passed, {len(outcomes) - passed} failed."
+    last = f"{counted(len(outcomes), 'scenario')}: {passed} passed, {len(outcomes) - passed} failed."
     return "\n".join([*lines, "", paragraph(last)])

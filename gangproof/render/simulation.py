@@ -3,19 +3,18 @@
 from __future__ import annotations
 
 from gangproof.render.coverage import never_taken
-from gangproof.render.text import paragraph, table
-from gangproof.render.verdict import also_violated, trace_text
+from gangproof.render.text import counted, paragraph, table
+from gangproof.render.verdict import also_violated, instance_text, trace_text
 from model.language import Machine
 from model.simulation import Simulation
-from model.verdict import Outcome, typed
+from model.verdict import Outcome
 
 
 def simulation_text(machine: Machine, answer: Simulation, shown: str | None = None) -> str:
     """Return the verdict, the properties, the coverage, and the trace of ``shown`` or of the violation."""
-    parameters = " ".join(f"{k}={typed(v)}" for k, v in answer.parameters.items())
     seen = answer.seen
     parts = [
-        paragraph(f"{answer.spec} {parameters}".strip(), indent="  "),
+        paragraph(instance_text(answer.spec, answer.parameters), indent="  "),
         paragraph(_headline(answer), indent="  "),
         "",
         table(
@@ -45,14 +44,15 @@ def _verdict(kind: str, outcome: Outcome) -> str:
 def _headline(answer: Simulation) -> str:
     seen = answer.seen
     violation = answer.first_violation
-    verdict = f"UNKNOWN: no violation in {seen.walks:,} walk{'' if seen.walks == 1 else 's'}"
+    verdict = f"UNKNOWN: no violation in {counted(seen.walks, 'walk')}"
     if violation is not None:
-        verdict = f"VIOLATED: {violation.name}, seen in {seen.walks:,} walk{'' if seen.walks == 1 else 's'}"
+        verdict = f"VIOLATED: {violation.name}, seen in {counted(seen.walks, 'walk')}"
     why = f" ({answer.stopped}, {answer.walks:,} were requested)" if answer.stopped else ""
     states = f"{seen.distinct_states:,} distinct states" if seen.exact else f"about {seen.distinct_states:,} states"
     return (
         f"{verdict}{why}, seed {answer.seed}. {seen.steps:,} steps, the longest walk {seen.depth:,}, {states}, "
-        f"{seen.dead_ends:,} walks reached a dead end ({seen.seconds:.2f} s, compiled in {seen.compile_seconds:.2f} s)."
+        f"{counted(seen.dead_ends, 'walk')} reached a dead end "
+        f"({seen.seconds:.2f} s, compiled in {seen.compile_seconds:.2f} s)."
     )
 
 

@@ -7,19 +7,19 @@ import io
 import shlex
 from collections import Counter
 
-from gangproof.render.text import paragraph, table
+from gangproof.render.text import counted, paragraph, table
 from gangproof.sweeps.grid import assignments_of
 from gangproof.sweeps.points import Point
 from gangproof.sweeps.run import Sweep
 
 
 def sweep_text(found: Sweep, symmetry: bool) -> str:
-    """A row for each point, how many have each verdict, and the command that shows the worst."""
+    """Return a row for each point, the totals, and the command that checks the worst point."""
     axes = found.grid.axes
     rows = [[*(p.parameters[name] for name in axes), p.verdict.upper(), p.states_text, p.reason] for p in found.points]
     counts = ", ".join(f"{verdict} at {n:,}" for verdict, n in Counter(p.verdict for p in found.points).items())
     reused = f" {found.reused:,} reused from earlier results." if found.reused else ""
-    points = f"{len(rows):,} point{'s' * (len(rows) != 1)}"
+    points = counted(len(rows), "point")
     lines = [table([*axes, "verdict", "states", "reason"], rows), "", paragraph(f"{points}: {counts}.{reused}")]
     if found.worst.verdict != "holds":
         lines.append(f"Details: {check_command(found.spec, found.worst, symmetry)}")
@@ -27,12 +27,12 @@ def sweep_text(found: Sweep, symmetry: bool) -> str:
 
 
 def check_command(spec: str, point: Point, symmetry: bool) -> str:
-    """The command that checks ``point`` alone."""
+    """Return the command that checks ``point`` alone."""
     return shlex.join(["gangproof", "check", spec, *assignments_of(point.parameters), *["--symmetry"] * symmetry])
 
 
 def sweep_csv(found: Sweep) -> str:
-    """A row for each point: parameters, figures, and the verdict of each property that the spec has there."""
+    """Return a row for each point, with its parameters, counts and the verdict of each property."""
     figures = ("verdict", "reason", "distinct_states", "transitions", "depth", "seconds", "complete")
     properties = list(dict.fromkeys(name for point in found.points for name in point.properties))
     text = io.StringIO()

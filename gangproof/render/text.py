@@ -12,8 +12,8 @@ if TYPE_CHECKING:
 WIDTH = 80
 
 
-_LEAST = 16
-_LEAST_OF_TWO = 40
+_MIN_WIDTH = 16
+_MIN_WIDTH_OF_TWO = 40
 """The minimum width of the last column: of any table, and of one with two columns."""
 
 
@@ -22,10 +22,10 @@ def table(head: Sequence[str], rows: Sequence[Sequence[object]], width: int = WI
     cells = [[str(x) for x in row] for row in rows]
     widths = [max(map(len, column)) for column in zip(head, *cells, strict=True)]
     beside = sum(widths[1:-1]) + 2 * (len(widths) - 1)
-    room = width - beside - (min(_LEAST_OF_TWO, widths[-1]) if len(head) == 2 else _LEAST)
+    room = width - beside - (min(_MIN_WIDTH_OF_TWO, widths[-1]) if len(head) == 2 else _MIN_WIDTH)
     widths[0] = max(1, len(head[0]), *(len(row[0]) for row in cells if len(row[0]) <= room))
     indent = widths[0] + beside if len(widths) > 1 else 0
-    last = max(_LEAST, width - indent)
+    last = max(_MIN_WIDTH, width - indent)
     lines: list[str] = []
     for row in [list(head), [*("-" * w for w in widths[:-1]), "-" * min(widths[-1], last)], *cells]:
         if len(row) > 1 and len(row[0]) > widths[0]:
@@ -39,12 +39,17 @@ def table(head: Sequence[str], rows: Sequence[Sequence[object]], width: int = WI
 
 
 def paragraph(text: str, width: int = WIDTH, indent: str = "") -> str:
-    """``text`` wrapped to ``width``."""
+    """Wrap ``text``, and indent all lines but the first."""
     return textwrap.fill(text, width, subsequent_indent=indent, break_on_hyphens=False, break_long_words=False)
 
 
+def counted(number: int, noun: str, plural: str = "") -> str:
+    """Return ``1 state`` or ``1,200 states``."""
+    return f"{number:,} {noun if number == 1 else plural or noun + 's'}"
+
+
 def percent(value: Fraction) -> str:
-    """``12.5 %``; ``< 0.1 %`` rather than a rounded zero."""
+    """Return ``12.5 %``, or ``< 0.1 %`` rather than a rounded zero."""
     if 0 < value * 1000 < 1:
         return "< 0.1 %"
     return f"{float(value * 100):.1f} %"

@@ -1,11 +1,11 @@
-"""A verdict as text for a terminal of 80 columns."""
+"""A verdict as text."""
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterable, Mapping, Sequence
 
 from gangproof.render.coverage import unseen_text, vacuity_text
-from gangproof.render.text import WIDTH, paragraph, table
+from gangproof.render.text import WIDTH, counted, paragraph, table
 from model.language import Machine
 from model.trace import Trace, in_steps
 from model.verdict import Outcome, PropertyVerdict, Verdict, typed
@@ -16,16 +16,12 @@ WORTH_BYTES = 10_000
 
 
 def verdict_text(machine: Machine, verdict: Verdict, shown: str | None = None) -> str:
-    """The answer first, then each property, the actions, and the shortest counterexample (or ``shown``'s trace)."""
-    parameters = " ".join(f"{k}={typed(v)}" for k, v in verdict.parameters.items())
+    """Return the verdict, the properties, the actions, and the trace of ``shown`` or of the first violation."""
     parts = [
-        paragraph(f"{verdict.spec} {parameters}".strip(), indent="  "),
+        paragraph(instance_text(verdict.spec, verdict.parameters), indent="  "),
         paragraph(headline(verdict), indent="  "),
         "",
-        table(
-            ["property", "kind", "verdict", "because"],
-            [(p.name, p.kind, p.outcome.value, p.how) for p in verdict.properties],
-        ),
+        properties_text(verdict.properties),
         "",
         table(["action", "fired"], [(name, f"{fired:,}") for name, fired in verdict.coverage.actions.items()]),
     ]
@@ -38,18 +34,29 @@ def verdict_text(machine: Machine, verdict: Verdict, shown: str | None = None) -
     return "\n".join([*parts, *also_violated(verdict.properties, trace_of)])
 
 
+def instance_text(spec: str, parameters: Mapping[str, object]) -> str:
+    """Return ``SPEC NAME=VALUE ...``, as on a command line."""
+    return " ".join([spec, *(f"{name}={typed(value)}" for name, value in parameters.items())])
+
+
+def properties_text(properties: Iterable[PropertyVerdict]) -> str:
+    """Return a table of the verdict of each property."""
+    return table(
+        ["property", "kind", "verdict", "because"], [(p.name, p.kind, p.outcome.value, p.how) for p in properties]
+    )
+
+
 def also_violated(properties: Sequence[PropertyVerdict], told: PropertyVerdict | None) -> list[str]:
-    """Name the violated properties other than ``told``."""
+    """Name the violated properties other than ``told``, whose trace is shown."""
     others = [p.name for p in properties if p.outcome is Outcome.VIOLATED and (told is None or p.name != told.name)]
     return ["", paragraph(f"Also violated: {', '.join(others)}; --property NAME shows the trace.")] if others else []
 
 
 def headline(verdict: Verdict) -> str:
-    """The outcome with its reason, what was covered, and what it cost."""
+    """Return the outcome with its reason, the number of states, and the time."""
     c = verdict.coverage
     up_to = f" up to symmetry of {c.symmetry}" if c.symmetry else ""
-    states = "1 distinct state" if c.distinct_states == 1 else f"{c.distinct_states:,} distinct states"
-    transitions = "1 transition" if c.transitions == 1 else f"{c.transitions:,} transitions"
+    states, transitions = counted(c.distinct_states, "distinct state"), counted(c.transitions, "transition")
     covered = f"{states}{up_to}, {transitions}, depth {c.depth}"
     cost = f"{c.seconds:.2f} s, compiled in {c.compile_seconds:.2f} s"
     if c.distinct_states >= WORTH_BYTES:
@@ -58,7 +65,7 @@ def headline(verdict: Verdict) -> str:
 
 
 def reason_of(verdict: Verdict) -> str:
-    """Why the outcome is not HOLDS, in few words; empty if it is."""
+    """Return a short reason for the outcome, or nothing for HOLDS."""
     outcome = verdict.outcome
     reason = ""
     if (
@@ -93,7 +100,7 @@ def _length(trace: Trace) -> str:
 
 
 def trace_text(machine: Machine, of: PropertyVerdict) -> list[str]:
-    """What a property's trace shows, and the trace."""
+    """Return a property's description and its trace."""
     declared = next((p for p in machine.properties if p.name == of.name), None)
     claim = "" if declared is None else " ".join(declared.doc.partition("\n\n")[0].split())
     about = f": {claim}" if claim else ""

@@ -11,7 +11,7 @@ from solver_placement.comparison.witness import Witness
 
 
 def members(app: Application, system: str = "") -> str:
-    """``driver: 1 x (vcore 1), executor: 3 x (vcore 2; only zone=a)``."""
+    """Return ``driver: 1 x (cpu 1), executor: 3 x (cpu 2; only zone=a)``."""
     return ", ".join(f"{g.name}: {g.min_member} x ({_group(g, system)})" for g in app.task_groups)
 
 

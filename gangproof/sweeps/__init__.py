@@ -1,11 +1,11 @@
-"""One spec, checked at every point of a grid of parameters, on local cores or on a Ray or Dask cluster.
+"""Checks a spec at every point of a grid of parameters, on local cores or on a Ray or Dask cluster.
 
-`grid` reads the grid, `source` takes a user's spec to a worker, `points` checks it there, `backends` says where the
-workers are, `journal` keeps finished points, `run` puts these together, and `plot` draws the answer.
+`grid` reads the grid, `source` sends a user's spec to a worker, `points` checks it there, `backends` starts the
+workers, `journal` saves finished points, `run` combines these, and `plot` draws the result.
 """
 
 from gangproof.errors import UserError
 
 
 class SweepError(UserError):
-    """The workers of a sweep cannot be had, or were lost; the message says what to do."""
+    """The workers of a sweep cannot be started, or were lost."""

@@ -1,4 +1,4 @@
-"""Where points run: joblib's local processes (loky), or a Ray or Dask cluster.
+"""The workers of a sweep: joblib's local processes (loky), or a Ray or Dask cluster.
 
 A cluster that is started here listens on the loopback interface, has no dashboard, and ends with the sweep.
 """
@@ -27,7 +27,7 @@ PRIVATE_RAY: Final = {
     "RAY_USAGE_STATS_ENABLED": "0",
     # Keeps a node on loopback, on Linux too; read when Ray is imported.
     "RAY_ENABLE_WINDOWS_OR_OSX_CLUSTER": "0",
-    # Even without usage statistics Ray asks the metadata services of three clouds where it runs. That ends here.
+    # Even without usage statistics, Ray queries three cloud metadata services. The dead proxy blocks that.
     "http_proxy": f"http://{_LOOPBACK}:9",
     "no_proxy": f"{_LOOPBACK},localhost",
 }
@@ -35,9 +35,9 @@ PRIVATE_RAY: Final = {
 
 
 def workers_of(backend: str, workers: int, address: str | None) -> AbstractContextManager[None]:
-    """Within it, `joblib.Parallel` runs on ``workers`` local processes, or on the cluster at ``address``.
+    """Make `joblib.Parallel` run on ``workers`` local processes, or on the cluster at ``address``.
 
-    SweepError if the backend is not installed, the cluster does not answer, or a worker dies.
+    Raises SweepError if the backend is not installed, the cluster does not answer, or a worker dies.
     """
     backends = {"loky": _loky, "ray": _ray, "dask": _dask}
     if backend not in backends:
@@ -49,9 +49,7 @@ def _optional(module: str, extra: str) -> ModuleType:
     try:
         return importlib.import_module(module)
     except ImportError as error:
-        raise SweepError(
-            f"the backend {extra} is not installed ({error}); in a clone of gangproof, run: pip install '.[{extra}]'"
-        ) from None
+        raise SweepError(f"the backend {extra} is not installed ({error}); run: pip install {module}") from None
 
 
 @contextmanager
@@ -75,7 +73,7 @@ def _dask(workers: int, address: str | None) -> Iterator[None]:
                     n_workers=workers,
                     threads_per_worker=1,
                     host=_LOOPBACK,
-                    # Dask serves HTTP even without a dashboard, on every interface unless it is given one.
+                    # Dask serves HTTP even without a dashboard, on every interface unless it is given an address.
                     dashboard_address=None,
                     scheduler_kwargs={"dashboard": False, "dashboard_address": f"{_LOOPBACK}:0"},
                     memory_limit=0,  # the explorer keeps to a budget, and answers UNKNOWN
@@ -115,8 +113,8 @@ def _ray(workers: int, address: str | None) -> Iterator[None]:
 
 
 class _RayTasks(ParallelBackendBase):  # type: ignore[misc]
-    """A Ray task for each point. Ray's own joblib backend returns results only when all are there, so nothing could
-    be kept for a resumed sweep."""
+    """A Ray task for each point. Ray's own joblib backend returns results only when all have finished, so an
+    interrupted sweep could save none."""
 
     supports_retrieve_callback = True
 

@@ -1,4 +1,4 @@
-"""Grids of parameters. Values stay texts, as ``gangproof check`` takes them, so they can be sent and stored."""
+"""Grids of parameters. Values are strings, as ``gangproof check`` takes them, so they can be sent and stored."""
 
 from __future__ import annotations
 
@@ -28,15 +28,15 @@ class Grid:
         return [name for name, values in self.values.items() if len(values) > 1]
 
     def points(self) -> list[dict[str, str]]:
-        """Every combination; the last parameter changes fastest."""
+        """Return every combination. The last parameter changes fastest."""
         return [dict(zip(self.values, each, strict=True)) for each in itertools.product(*self.values.values())]
 
 
 def read_grid(known: Sequence[Parameter], assignments: Sequence[str]) -> Grid:
-    """The grid of ``apps=1..4``, ``quota=2..8..2``, ``policy=fifo,fair``. A name that is repeated gets more values.
+    """Parse ``apps=1..4``, ``quota=2..8..2`` or ``policy=fifo,fair``. Repeating a name adds values.
 
-    For a parameter that takes a tuple, ``3,2`` is one value. ParameterError for an unknown name, a value of the wrong
-    type, an empty range, or more than MAX_POINTS points.
+    For a parameter that takes a tuple, ``3,2`` is one value. Raises ParameterError for an unknown name, a value of the
+    wrong type, an empty range, or more than MAX_POINTS points.
     """
     by_name = {p.name: p for p in known}
     values: dict[str, tuple[str, ...]] = {}
@@ -65,7 +65,7 @@ def _expanded(name: str, text: str) -> Iterator[str]:
 
 
 def value_text(value: object) -> str:
-    """A parameter's value as it is typed on the command line."""
+    """Format a parameter's value as on the command line."""
     if isinstance(value, enum.Enum):
         return value.value if isinstance(value.value, str) else value.name.lower()
     if isinstance(value, tuple | list):
@@ -74,7 +74,7 @@ def value_text(value: object) -> str:
 
 
 def assignments_of(parameters: Mapping[str, object]) -> list[str]:
-    """``name=value`` texts; a list or a range gives one for each of its values."""
+    """Return ``name=value`` strings, one for each value of a list or a range."""
     return [
         f"{name}={value_text(value)}"
         for name, values in parameters.items()

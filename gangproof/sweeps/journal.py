@@ -1,5 +1,7 @@
-"""The finished points of sweeps, as JSON lines. Each is appended and flushed when it arrives, so a killed sweep loses
-only the points that were running, and at most leaves half a line at the end."""
+"""Saves finished points as JSON lines.
+
+Each is flushed when it arrives, so a killed sweep loses only the running points, and leaves at most one partial line.
+"""
 
 from __future__ import annotations
 
@@ -21,7 +23,7 @@ _TYPES: Final = {name: type(value) for name, value in asdict(Point({}, "", "")).
 
 
 class Journal:
-    """An open file of results. ``points``: those that it had when it was opened."""
+    """An open results file. ``points`` are those that it had when it was opened."""
 
     def __init__(self, path: Path, file: FileIO) -> None:
         self._path, self._file = path, file
@@ -35,7 +37,7 @@ class Journal:
         self._append(_HEADER[len(header) :])
 
     def add(self, point: Point) -> None:
-        """Keep ``point``. FileError if the disk does not take it."""
+        """Append ``point``. Raises FileError."""
         self._append(json.dumps(asdict(point)).encode() + b"\n")
 
     def _append(self, data: bytes) -> None:
@@ -65,7 +67,7 @@ class Journal:
 
 @contextmanager
 def open_journal(path: Path) -> Iterator[Journal]:
-    """The journal at ``path``, new if there is none. FileError if it is something else, or in use by another sweep."""
+    """Open or create a journal. Raises FileError if the file is not one, or is in use by another sweep."""
     with ExitStack() as stack:
         try:
             file = stack.enter_context(FileIO(path, "a+"))

@@ -1,4 +1,4 @@
-"""A sweep as an SVG that needs no other file: a cell for each point, with its verdict and its number of states."""
+"""A sweep as a self-contained SVG: a cell for each point, with its verdict and its number of states."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ _LEGEND: Final = "Number and bar: distinct states; the bar is logarithmic."
 
 
 def plot(spec: str, grid: Grid, points: Sequence[Point]) -> str:
-    """Columns are the values of the last axis, rows the combinations of the others. ``points``: in the grid's order."""
+    """Columns are the values of the last axis, rows combine the others. ``points`` are in the grid's order."""
     down, across = grid.axes[:-1], grid.axes[-1:]
     columns = len(grid.values[across[0]]) if across else 1
 

@@ -1,4 +1,4 @@
-"""One point of a grid: what a worker does, and what it sends back."""
+"""Checks one point of a grid, in a worker."""
 
 from __future__ import annotations
 
@@ -17,12 +17,12 @@ from model.verdict import Outcome
 from specs._support.loading import SpecLoadError
 
 EXIT_STATUS: Final = {"violated": 1, "invalid": 2, "unknown": 3, "vacuous": 4, "holds": 0}
-"""The verdicts of points, the worst first. Invalid: the spec cannot be built with these parameters."""
+"""By verdict, the worst first. Invalid means that the spec cannot be built with these parameters."""
 
 
 @dataclass(frozen=True, slots=True)
 class Options:
-    """How each point is explored: see `model.explore.explore`. Memory in bytes, time in seconds."""
+    """The options of `model.explore.explore` for each point. Memory is in bytes, and time in seconds."""
 
     symmetry: bool = False
     max_states: int | None = None
@@ -50,7 +50,7 @@ class Point:
 
     @property
     def states_text(self) -> str:
-        """The number of states; with a plus where a budget ran out, and empty where nothing was explored."""
+        """The number of states, with a plus if a limit was reached. Empty for an invalid point."""
         return "" if self.verdict == "invalid" else f"{self.distinct_states:,}{'' if self.complete else '+'}"
 
 

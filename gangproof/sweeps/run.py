@@ -1,16 +1,17 @@
-"""A sweep: the points that are known already, the others as workers finish them, and the answer."""
+"""Runs a sweep: reuses saved points, and sends the others to workers."""
 
 from __future__ import annotations
 
 import warnings
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import ExitStack, closing
-from dataclasses import asdict, dataclass, replace
+from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any
 
 from joblib import Parallel, cpu_count, delayed
 
+from gangproof.render.answers import to_json
 from gangproof.sweeps.backends import workers_of
 from gangproof.sweeps.grid import Grid, assignments_of, read_grid
 from gangproof.sweeps.journal import open_journal
@@ -24,7 +25,7 @@ from specs._support.parameters import ParameterError, parameters_of
 
 @dataclass(frozen=True, slots=True)
 class Sweep:
-    """``points`` in the order of the grid; ``reused`` of them were read from the file of results."""
+    """``points`` are in the order of the grid. ``reused`` of them were read from the results file."""
 
     spec: str
     grid: Grid
@@ -37,9 +38,8 @@ class Sweep:
         return min(self.points, key=lambda point: list(EXIT_STATUS).index(point.verdict))
 
     def to_json(self) -> dict[str, Any]:
-        """What ``gangproof sweep --json`` answers."""
-        points = [asdict(point) for point in self.points]
-        return {"spec": self.spec, "verdict": self.worst.verdict, "reused": self.reused, "points": points}
+        """Return the output of ``gangproof sweep --json``."""
+        return to_json(self)
 
     def _repr_svg_(self) -> str:
         return plot(self.spec, self.grid, self.points)
@@ -58,9 +58,9 @@ def sweep(
 ) -> Sweep:
     """Check ``spec`` at every point of the grid that `read_grid` makes of ``assignments``.
 
-    ``exploration`` are the fields of `Options`. ``workers``: local processes, by default one for each core; with
-    ``address`` the cluster there has its own. ``results``: a file that keeps each point; a complete one is not checked
-    again while its machine is the same. Raises SpecLoadError, FileError or SweepError.
+    ``exploration`` are the fields of `Options`. ``workers`` is the number of local processes, by default one for each
+    core, and is ignored with ``address``. Each point is saved in ``results``, and a complete one is reused while its
+    machine is unchanged. Raises SpecLoadError, FileError or SweepError.
     """
     options = Options(**exploration)
     try:
@@ -70,7 +70,7 @@ def sweep(
     source, wanted = source_of(spec), grid.points()
     with ExitStack() as stack:
         journal = None if results is None else stack.enter_context(open_journal(Path(results)))
-        done = {_key(p.parameters): p for p in _still_true(journal.points if journal else [], source, wanted, options)}
+        done = {_key(p.parameters): p for p in _reusable(journal.points if journal else [], source, wanted, options)}
         reused = len(done)
         progress(reused, len(wanted))
         if left := [each for each in wanted if _key(each) not in done]:
@@ -78,7 +78,7 @@ def sweep(
             if options.max_memory is None and address is None:
                 options = replace(options, max_memory=default_budget() // workers)
             stack.enter_context(workers_of(backend, workers, address))
-            # joblib warns of the cancelled points where an error ends the loop below.
+            # joblib warns of the cancelled points if an error ends the loop below.
             stack.enter_context(warnings.catch_warnings())
             warnings.filterwarnings("ignore", r"\d+ tasks ", UserWarning)
             parallel = Parallel(return_as="generator_unordered", batch_size=1)
@@ -95,7 +95,7 @@ def _key(parameters: Mapping[str, str]) -> frozenset[tuple[str, str]]:
     return frozenset(parameters.items())
 
 
-def _still_true(
+def _reusable(
     kept: Sequence[Point], source: Source, wanted: Sequence[Mapping[str, str]], options: Options
 ) -> Iterator[Point]:
     known: dict[frozenset[tuple[str, str]], dict[str, Point]] = {}

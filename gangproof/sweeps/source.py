@@ -21,14 +21,14 @@ _IMPORTING = threading.Lock()
 
 @dataclass(frozen=True, slots=True)
 class Source:
-    """A shipped name; or ``FILE.py:FUNCTION`` within ``folder``: that file first, then the neighbours it imports."""
+    """A bundled name, or ``FILE.py:FUNCTION`` in ``folder``. ``files`` are that file, then those that it imports."""
 
     spec: str
     folder: Path | None = None
     files: Mapping[str, bytes] = field(default_factory=dict)
 
     def machine(self, assignments: Sequence[str]) -> Machine:
-        """The machine, from a copy of the files where they are absent or were edited since. Raises SpecLoadError."""
+        """Build the machine, from the copies if the files are absent or have changed. Raises SpecLoadError."""
         with _IMPORTING, ExitStack() as stack:
             folder = self.folder
             if folder is not None and not self._is_in(folder):
@@ -56,7 +56,7 @@ class Source:
 
 
 def source_of(spec: str) -> Source:
-    """The source of a ``spec`` that `specs._support.loading.find_function` has found."""
+    """Return the source of a ``spec`` that `specs._support.loading.find_function` has found."""
     file, _, function = (spec, "", "") if spec.endswith(".py") else spec.rpartition(":")
     if not file.endswith(".py"):
         return Source(spec)
@@ -72,11 +72,11 @@ def source_of(spec: str) -> Source:
 
 
 def _imported(file: Path, content: bytes) -> Iterator[Path]:
-    """The files that the imports of ``file`` may mean. The standard modulefinder fails on namespace packages."""
+    """Yield the files that ``file`` may import. The standard modulefinder fails on namespace packages."""
     try:
         tree = ast.parse(content)
     except (SyntaxError, ValueError):
-        return  # importing it will say what is wrong
+        return  # the import will report the error
     for node in ast.walk(tree):
         if not isinstance(node, ast.Import | ast.ImportFrom):
             continue

@@ -36,6 +36,6 @@ def finish(process: psutil.Popen) -> tuple[int, str, str]:
 
 
 def steady_answer(text: str) -> Any:
-    """A JSON answer without what it cost."""
+    """Parse a JSON answer, without its times and sizes."""
     costs = ("seconds", "compile_seconds", "bytes_per_state", "checkpoint", "reused")
     return json.loads(text, object_hook=lambda found: {k: v for k, v in found.items() if k not in costs})

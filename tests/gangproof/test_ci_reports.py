@@ -81,7 +81,7 @@ def text_at(location: dict[str, Any]) -> str:
         "lint examples/raycluster",
     ],
 )
-def test_what_passes_has_no_result(line: str) -> None:
+def test_a_passed_case_has_no_result(line: str) -> None:
     assert reported(line) == (0, [])
 
 
@@ -100,7 +100,7 @@ def test_what_passes_has_no_result(line: str) -> None:
         ("scenario examples/scenarios/yunikorn.json", 1, "scenario", "given up too early"),
     ],
 )
-def test_what_does_not_pass_is_at_its_line(line: str, status: int, rule: str, there: str) -> None:
+def test_a_failed_case_points_to_its_line(line: str, status: int, rule: str, there: str) -> None:
     found, told = reported(line)
     assert found == status
     assert there in text_at(next(r for r in told if r["ruleId"] == rule)["locations"][0])

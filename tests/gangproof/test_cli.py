@@ -1,4 +1,4 @@
-"""The command line: exit statuses, JSON against the published schemas, and mistakes told in one line."""
+"""The command line: exit statuses, JSON against the published schemas, and mistakes reported in one line."""
 
 from __future__ import annotations
 
@@ -62,7 +62,7 @@ def test_an_exhausted_budget_is_unknown(capsys: pytest.CaptureFixture[str]) -> N
     assert "1,000" in parsed["budget"]
 
 
-def test_a_vacuous_spec_says_what_says_nothing(capsys: pytest.CaptureFixture[str], toy: str) -> None:
+def test_a_vacuous_spec_names_its_vacuous_parts(capsys: pytest.CaptureFixture[str], toy: str) -> None:
     status, parsed, _ = answer(capsys, "check", toy, "jobs=1", "slots=0")
     assert (status, parsed["verdict"]) in {(4, "vacuous"), (1, "violated")}  # nothing can start: a deadlock at once
     assert parsed["distinct_states"] == 1
@@ -75,7 +75,7 @@ def test_a_built_in_property_can_be_shown(capsys: pytest.CaptureFixture[str], to
     assert "values_in_range: there is no trace" in capsys.readouterr().out
 
 
-def test_a_goal_that_is_never_reached_is_told_so(capsys: pytest.CaptureFixture[str], tmp_path: Path) -> None:
+def test_a_goal_that_is_never_reached_is_reported(capsys: pytest.CaptureFixture[str], tmp_path: Path) -> None:
     spec = tmp_path / "unreached.py"
     goal = "    @m.sometimes\n    def all_run() -> Expr:\n        return count_(running[j] for j in Job) == 2\n\n"
     spec.write_text(TOY.replace("    return m", goal + "    return m"))
@@ -151,7 +151,7 @@ def test_a_mistake_in_a_users_spec_names_its_line(capsys: pytest.CaptureFixture[
 
 
 def test_output_that_is_not_buffered_is_whole_or_an_error(tmp_path: Path) -> None:
-    """A raw file takes of a write what fits, and says nothing of the rest."""
+    """A raw file silently drops the rest of a partial write."""
     # -B, because the limit would also truncate bytecode files.
     command = f"ulimit -f 1; exec {shlex.quote(sys.executable)} -B -m gangproof check gang --json > out.json"
     environment = {**os.environ, "PYTHONUNBUFFERED": "1", "PYTHONPATH": str(EXAMPLE.parents[1])}
@@ -203,6 +203,19 @@ def test_placements_as_text_fit_80_columns(capsys: pytest.CaptureFixture[str]) -
     for command in ("schedule", "place", "compare"):
         assert run([command, str(EXAMPLE)]) == 0
         assert max(map(len, capsys.readouterr().out.splitlines())) <= 80
+
+
+@pytest.mark.parametrize(
+    ("arguments", "hint"),
+    [
+        (["chek", "gang"], "did you mean check?"),
+        (["simulate", str(EXAMPLE)], "give --policy"),
+        (["conform", "gang", str(EXAMPLE)], "is a directory"),
+    ],
+)
+def test_a_common_mistake_gets_a_hint(arguments: list[str], hint: str, capsys: pytest.CaptureFixture[str]) -> None:
+    assert run(arguments) == 2
+    assert hint in capsys.readouterr().err
 
 
 @pytest.mark.parametrize(

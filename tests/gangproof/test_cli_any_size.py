@@ -1,4 +1,4 @@
-"""``gangproof prove --any-size``: what it tells, in text and in JSON."""
+"""``gangproof prove --any-size``: its text and JSON."""
 
 from __future__ import annotations
 
@@ -32,7 +32,7 @@ def test_a_fault_is_violated_with_a_trace(capsys: pytest.CaptureFixture[str], to
     assert len(told["trace"]) == 3
 
 
-def test_what_is_not_inductive_is_unknown_with_a_state(capsys: pytest.CaptureFixture[str], toy: str) -> None:
+def test_a_property_that_is_not_inductive_is_unknown_with_a_state(capsys: pytest.CaptureFixture[str], toy: str) -> None:
     arguments = ("prove", toy, "leak=true", "--any-size", "--property", "slots_suffice", "--samples", "1")
     status, told, _ = answer(capsys, *arguments)
     assert (status, told["verdict"]) == (3, "unknown")
@@ -90,7 +90,7 @@ def test_without_a_whole_comparison_nothing_is_shown(
     assert told["properties"][0]["how"].endswith(why)
 
 
-def test_nothing_is_shown_through_what_is_no_slice() -> None:
+def test_nothing_is_proved_through_an_invalid_slice() -> None:
     proof = prove_any_size(volcano_slice, {"queues": 1, "jobs": 1}, properties=("jobs_do_not_grow",))
     assert proof.outcome is Outcome.HOLDS
     assert without_slice(proof).outcome is Outcome.UNKNOWN

@@ -1,4 +1,4 @@
-"""``prove --certificate`` and ``verify-certificate``: exit statuses, JSON, and mistakes told in one line."""
+"""``prove --certificate`` and ``verify-certificate``: exit statuses, JSON, and mistakes reported in one line."""
 
 from __future__ import annotations
 
@@ -51,7 +51,7 @@ def test_spacer_is_a_method_of_its_own(capsys: pytest.CaptureFixture[str], toy: 
     )
 
 
-def test_nothing_proved_is_no_certificate(capsys: pytest.CaptureFixture[str], tmp_path: Path) -> None:
+def test_no_certificate_is_written_without_a_proof(capsys: pytest.CaptureFixture[str], tmp_path: Path) -> None:
     file = tmp_path / "none.smt2"
     assert run(["prove", "gang", "--time-limit", "0.001", "--certificate", str(file)]) == 3
     assert "nothing is proved by induction" in capsys.readouterr().err

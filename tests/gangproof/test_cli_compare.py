@@ -44,7 +44,7 @@ def test_a_mistake_is_one_message(capsys: pytest.CaptureFixture[str], options: l
     assert len(err.splitlines()) == 1
 
 
-def test_plots_that_cannot_be_written_are_told(capsys: pytest.CaptureFixture[str], tmp_path: Path) -> None:
+def test_plots_that_cannot_be_written_are_reported(capsys: pytest.CaptureFixture[str], tmp_path: Path) -> None:
     (tmp_path / "file").write_text("")
     assert run(["compare", str(EXAMPLE), "--plots", str(tmp_path / "file")]) == 2
     assert str(tmp_path / "file") in capsys.readouterr().err

@@ -1,4 +1,4 @@
-"""``gangproof conform``: answers by the schema, statuses, and mistakes in a log told with their line."""
+"""``gangproof conform``: answers by the schema, statuses, and mistakes in a log reported with their line."""
 
 from __future__ import annotations
 
@@ -91,7 +91,7 @@ def test_mistakes(capsys: pytest.CaptureFixture[str], tmp_path: Path, text: str,
     assert "Traceback" not in out.err
 
 
-def test_a_file_that_is_no_text(capsys: pytest.CaptureFixture[str], tmp_path: Path) -> None:
+def test_a_binary_file(capsys: pytest.CaptureFixture[str], tmp_path: Path) -> None:
     log = tmp_path / "log.jsonl"
     log.write_bytes(b"\xff\xfe\x00")
     assert run(["conform", "gang", str(log)]) == 2

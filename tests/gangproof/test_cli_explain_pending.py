@@ -54,7 +54,7 @@ def test_a_users_mistake_is_one_message(capsys: pytest.CaptureFixture[str], argu
     assert len([line for line in err.splitlines() if not line.startswith("warning:")]) == 1
 
 
-def test_what_is_not_known_is_told(capsys: pytest.CaptureFixture[str], tmp_path: Path) -> None:
+def test_unknown_answers_are_reported(capsys: pytest.CaptureFixture[str], tmp_path: Path) -> None:
     native = to_native(load(str(EXAMPLE)).cluster)
     native["node_types"] = [{"name": "spot", "capacity": {"vcore": 4000}}]
     path = tmp_path / "cluster.json"

@@ -101,7 +101,7 @@ OVER_ZONES = {"spread": [{"topology_key": "zone", "max_skew": 1, "selector": []}
         (native(neighbours=OVER_ZONES), "none of its nodes has the label zone", ["topology spread"]),
     ],
 )
-def test_what_cannot_work_has_a_reason(
+def test_invalid_options_have_a_reason(
     capsys: Capture, tmp_path: Path, cluster: Json, reason: str, blocking: list[str]
 ) -> None:
     status, said, _ = answer(capsys, "place", written(tmp_path, cluster))

@@ -59,7 +59,7 @@ def test_todays_volcano_says_that_it_has_no_weights(capsys: Capture, options: tu
     [("schedule --policy kubernetes", True), ("simulate --policy volcano", True), ("place", True),
      ("place --objective fairness", False)],
 )  # fmt: skip
-def test_nobody_ignores_weights_in_silence(capsys: Capture, command: str, warns: bool) -> None:
+def test_no_policy_ignores_weights_silently(capsys: Capture, command: str, warns: bool) -> None:
     run([*command.split(), WEIGHTED, "--json"])
     assert any("weights of namespaces" in line for line in json.loads(capsys.readouterr().out)["warnings"]) is warns
 

@@ -1,4 +1,4 @@
-"""``gangproof simulate INPUT --policy``: traces, settings and logs as users write them, mistakes told in one line."""
+"""``gangproof simulate INPUT --policy``: traces, settings and logs as users write them, mistakes reported in one line."""
 
 from __future__ import annotations
 
@@ -60,7 +60,7 @@ def test_traces_that_users_have(
     assert answer["fragmentation"] is not None
 
 
-def test_what_was_assumed_is_told(cluster: Path, capsys: pytest.CaptureFixture[str]) -> None:
+def test_assumptions_are_reported(cluster: Path, capsys: pytest.CaptureFixture[str]) -> None:
     for name, text, warning in (("a.csv", OPENB_PODS, "1 pods never ran"), ("a.tsv", GAVEL, "10 steps a second")):
         cluster.with_name(name).write_text(text)
         _, answer, err = told(capsys, cluster, "--policy", "first-fit", "--trace", cluster.with_name(name))
@@ -211,7 +211,7 @@ def changed(path: str, value: object) -> str:
         ("t.tsv", GAVEL.replace("\t2\n", "\t0\n"), "scale_factor: found '0'"),
     ],
 )
-def test_a_bad_trace_is_told_in_one_line(
+def test_a_bad_trace_is_reported_in_one_line(
     name: str, text: str, found: str, cluster: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
     cluster.with_name(name).write_text(text)
@@ -236,7 +236,7 @@ def test_a_bad_trace_is_told_in_one_line(
         ({"patience_ms": "long"}, "patience_ms: found 'long'"),
     ],
 )
-def test_bad_settings_are_told_in_one_line(
+def test_bad_settings_are_reported_in_one_line(
     settings: dict[str, object], found: str, tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
     path = tmp_path / "settings.json"
@@ -278,7 +278,7 @@ def test_no_gang_and_no_trace(cluster: Path, capsys: pytest.CaptureFixture[str])
     assert "found no gang, expected pending gangs in the cluster, or a trace" in capsys.readouterr().err
 
 
-def test_what_ray_cannot_say_is_told(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
+def test_rules_that_ray_cannot_express_are_reported(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     document = json.loads(json.dumps(NATIVE))
     group = document["jobs"][0]["application"]["task_groups"][0]
     group["constraints"] = {"affinity_terms": [[{"key": "zone", "operator": "Exists"}]]}
@@ -318,7 +318,7 @@ def test_a_gang_too_large_for_memory(cluster: Path, capsys: pytest.CaptureFixtur
 
 
 @pytest.mark.parametrize(("key", "missing"), [("rack", 0), ("rakc", 1)])
-def test_only_what_no_node_ever_has_is_warned_of(
+def test_only_resources_that_no_node_ever_has_give_a_warning(
     key: str, missing: int, cluster: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
     group = {"name": "w", "min_member": 1, "min_resource": {"fpga": 1}}

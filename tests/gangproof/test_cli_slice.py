@@ -1,4 +1,4 @@
-"""``gangproof slice``: what it tells, in text and in JSON."""
+"""``gangproof slice``: its text and JSON."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from command_line import answer
 from gangproof.cli import run
 
 
-def test_the_command_tells_of_a_slice(capsys: pytest.CaptureFixture[str]) -> None:
+def test_the_command_reports_a_refinement(capsys: pytest.CaptureFixture[str]) -> None:
     assert run(["slice", "volcano", "capacity=3"]) == 0
     text = capsys.readouterr().out
     assert text.startswith(

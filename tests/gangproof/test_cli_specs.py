@@ -67,7 +67,7 @@ def test_explain_a_state_and_an_action_there(capsys: pytest.CaptureFixture[str],
     assert (status, parsed["action"]["place"], parsed["action"]["enabled"]) == (0, "in the initial state", False)
 
 
-def test_explain_what_is_out_of_reach_and_what_is_unknown(capsys: pytest.CaptureFixture[str], toy: str) -> None:
+def test_explain_unreachable_and_unknown_states(capsys: pytest.CaptureFixture[str], toy: str) -> None:
     both = "all(running[j] for j in Job)"
     status, parsed, _ = answer(capsys, "explain", toy, "--state", both, "--action", "stop(job1)")
     assert (status, parsed["state"]["verdict"], parsed["action"]) == (4, "unreachable", None)
@@ -295,7 +295,7 @@ def test_a_mutant_that_survives_and_one_that_is_undecided(
         (["gang", "--list", "--json"], "--list cannot be combined with --json"),
     ],
 )
-def test_mutants_that_there_are_not(capsys: pytest.CaptureFixture[str], arguments: list[str], told: str) -> None:
+def test_unknown_mutants(capsys: pytest.CaptureFixture[str], arguments: list[str], told: str) -> None:
     assert run(["mutants", *arguments]) == 2
     assert told in " ".join(capsys.readouterr().err.split())
 
@@ -331,7 +331,7 @@ def loose(top: int = 3, idle: bool = False):
         (("top=2", "idle=true"), 4, "VACUOUS: values never taken of x; steps that change nothing by rest."),
     ],
 )
-def test_strict_counts_what_is_told(
+def test_strict_makes_unused_parts_vacuous(
     capsys: pytest.CaptureFixture[str], tmp_path: Path, given: tuple[str, ...], strict: int, said: str
 ) -> None:
     spec = tmp_path / "loose.py"
@@ -374,7 +374,7 @@ def test_prove_without_time_is_unknown(capsys: pytest.CaptureFixture[str]) -> No
     assert "Induction fails for no_partial_gang_runs at k = 1" in capsys.readouterr().out
 
 
-def test_what_cannot_be_proved_is_refused(capsys: pytest.CaptureFixture[str], toy: str) -> None:
+def test_an_unprovable_request_is_refused(capsys: pytest.CaptureFixture[str], toy: str) -> None:
     assert run(["prove", toy, "--property", "nothing"]) == 2
     assert "has no property 'nothing'" in capsys.readouterr().err
     assert run(["prove", "yunikorn", "--property", "every_application_can_end"]) == 2

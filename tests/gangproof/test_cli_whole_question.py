@@ -27,7 +27,7 @@ def test_an_example_of_its_system_is_answered_whole(
     assert "pods may be placed in different domains" not in told.err
 
 
-def test_yunikorn_says_what_it_does_not_know(capsys: pytest.CaptureFixture[str]) -> None:
+def test_yunikorn_names_unsupported_rules(capsys: pytest.CaptureFixture[str]) -> None:
     run(["schedule", str(EXAMPLES / "podgroup-topology"), "--policy", "yunikorn", "--json"])
     assert "yunikorn does not support required topology" in capsys.readouterr().err
 

@@ -1,4 +1,4 @@
-"""What was not seen, as text: long lists are cut and say so, and what was looked at only in part is not told of all."""
+"""Coverage as text: long lists are cut with a note, and a partial analysis claims nothing about the rest."""
 
 from __future__ import annotations
 
@@ -34,7 +34,7 @@ def test_many_values_never_taken_are_cut() -> None:
     assert "x10" not in many
 
 
-def test_what_was_looked_at_in_part_is_told_of_that_part() -> None:
+def test_a_partial_analysis_names_its_part() -> None:
     conjuncts = tuple(Conjunct(f"{name} > 0", "spec.py:1", 4, 0) for name in "xy")
     part = Blocked("go", 9, 4, 8, conjuncts, ((0, 1),))
     whole = Blocked("go", 9, 9, 18, conjuncts, ((0, 1),))

@@ -1,4 +1,4 @@
-"""Streams that close, files that are not files, specs that do what they should not: one message, the right status."""
+"""Streams that close, files that are not files, specs that misbehave: one message, the right status."""
 
 from __future__ import annotations
 
@@ -41,14 +41,14 @@ def shell(command: str) -> int:
     return subprocess.run(["bash", "-c", command.replace("GP", python)], check=False, capture_output=True).returncode
 
 
-def test_a_reader_that_goes_away_is_no_verdict() -> None:
+def test_a_reader_that_goes_away_does_not_look_like_a_verdict() -> None:
     assert shell("GP list | true; exit ${PIPESTATUS[0]}") in (0, 141)  # 0 where all was written before the reader left
     assert shell("GP check gang nosuch 2>&-") == 2
     assert shell("GP check gang --max-states 5 >&-") == 3
 
 
 @pytest.mark.skipif(not Path("/dev/full").is_char_device(), reason="needs /dev/full")
-def test_output_that_cannot_be_written_is_told() -> None:
+def test_output_that_cannot_be_written_is_reported() -> None:
     assert shell("GP check gang > /dev/full") == 2
 
 
@@ -61,7 +61,7 @@ def test_output_that_cannot_be_written_is_told() -> None:
         ("import sys; del sys.modules[__name__]; raise ValueError('gone')", "", "ValueError: gone"),
     ],
 )
-def test_whatever_a_spec_raises_is_told_with_its_line(
+def test_any_exception_of_a_spec_is_reported_with_its_line(
     tmp_path: Path, capsys: pytest.CaptureFixture[str], before: str, inside: str, told: str
 ) -> None:
     path = list(sys.path)

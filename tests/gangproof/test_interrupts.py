@@ -1,5 +1,4 @@
-"""``gangproof check`` under real signals: what is said, what is left, and that ``--resume`` ends as if nothing had
-happened."""
+"""``gangproof check`` under real signals: its messages, its checkpoints, and ``--resume``."""
 
 from __future__ import annotations
 
@@ -30,7 +29,7 @@ from model.language import Machine, require
 builds = []
 
 def large():
-    return gang(apps=5, size=2, nodes=3, capacity=4, quota=8)
+    return gang(apps=5, size=3, nodes=2, capacity=4, quota=8)
 
 def interrupted():
     builds.append(None)
@@ -39,7 +38,7 @@ def interrupted():
     return gang()
 
 def soon_interrupted():
-    threading.Timer(3, os.kill, (os.getpid(), signal.SIGINT)).start()
+    threading.Timer(1, os.kill, (os.getpid(), signal.SIGINT)).start()
     return yunikorn()
 
 def far():
@@ -61,7 +60,7 @@ def far():
 
     return m
 """
-COMMAND = [sys.executable, "-m", "gangproof.cli"]
+COMMAND = [sys.executable, "-m", "gangproof"]
 LARGE = ["gang", "apps=5", "size=2", "nodes=3", "capacity=4", "quota=8"]
 MEDIUM = ["gang", "apps=5", "size=3", "nodes=2", "capacity=4", "quota=8"]
 
@@ -108,7 +107,7 @@ def test_a_signal_leaves_a_checkpoint(tmp_path: Path, number: signal.Signals) ->
 
 
 def wait_until_caught(number: signal.Signals, process: subprocess.Popen[str]) -> None:
-    """Until the process has a handler for this signal, which by default it has not."""
+    """Wait until the process has installed a handler for this signal."""
     deadline = time.monotonic() + 60
     while process.poll() is None:
         status = Path(f"/proc/{process.pid}/status").read_text()
@@ -119,7 +118,7 @@ def wait_until_caught(number: signal.Signals, process: subprocess.Popen[str]) ->
         time.sleep(0.01)
 
 
-def test_without_a_name_it_lies_in_the_working_directory_and_is_resumed(tmp_path: Path) -> None:
+def test_the_default_checkpoint_is_in_the_working_directory_and_resumes(tmp_path: Path) -> None:
     (tmp_path / "spec.py").write_text(SPEC)
     process = start(tmp_path, "spec.py:large")
     # Python itself always catches SIGINT; both handlers are installed together, this one last.
@@ -134,7 +133,7 @@ def test_without_a_name_it_lies_in_the_working_directory_and_is_resumed(tmp_path
     status, out, err = run(tmp_path, "spec.py:large", "--json", "--resume", name)
     found = json.loads(out)
     assert (status, err, found["checkpoint"]) == (0, "", None)
-    assert (found["distinct_states"], found["transitions"], found["depth"]) == (8_180_824, 53_149_730, 30)
+    assert (found["distinct_states"], found["transitions"], found["depth"]) == (939_194, 5_192_755, 40)
 
 
 def test_a_signal_ends_the_mutants_too(tmp_path: Path) -> None:
@@ -159,7 +158,7 @@ def test_mutants_keep_to_the_memory_budget(
 
 
 def test_kill_in_the_middle_never_leaves_an_unreadable_one(tmp_path: Path) -> None:
-    """The file is written over and over; whenever the process is killed, what is there is whole."""
+    """The checkpoint is rewritten constantly, and is complete whenever the process is killed."""
     path = tmp_path / "run"
     for round_ in range(2):
         process = start(tmp_path, *MEDIUM, "--checkpoint", "run", "--checkpoint-every", "0.0001")
@@ -240,9 +239,9 @@ def test_a_budget_leaves_a_checkpoint_where_one_is_asked_for(
 
 
 def test_a_signal_leaves_no_process_behind(tmp_path: Path) -> None:
-    """The workers of `gangproof mutants` end with it, also when nothing told them to."""
+    """The workers of `gangproof mutants` end when it is killed."""
     process = subprocess.Popen(
-        [sys.executable, "-m", "gangproof.cli", "mutants", "yunikorn", "--workers", "2"],
+        [sys.executable, "-m", "gangproof", "mutants", "yunikorn", "--workers", "2"],
         cwd=tmp_path,
         env={**os.environ, "PYTHONPATH": str(ROOT)},
         stdout=subprocess.DEVNULL,
@@ -260,8 +259,8 @@ def test_a_signal_leaves_no_process_behind(tmp_path: Path) -> None:
         time.sleep(0.05)
 
 
-def test_no_checkpoint_is_not_passed_over(tmp_path: Path) -> None:
-    """Where the budget ended before all initial states there is nothing to go on from."""
+def test_a_missing_checkpoint_is_reported(tmp_path: Path) -> None:
+    """A search that stops among the initial states cannot be resumed."""
     (tmp_path / "ini.py").write_text(
         "from model.language import *\n"
         "class A(Sort): 'An element.'\n"
@@ -280,8 +279,8 @@ def test_no_checkpoint_is_not_passed_over(tmp_path: Path) -> None:
     assert not (tmp_path / "ini.ck").exists()
 
 
-def test_a_proof_tells_what_is_known_by_then(tmp_path: Path) -> None:
-    """The signal comes while the solver is at work, which takes Ctrl-C for itself."""
+def test_an_interrupted_proof_reports_its_results_so_far(tmp_path: Path) -> None:
+    """The signal arrives while the solver runs, which has its own handler."""
     (tmp_path / "spec.py").write_text(SPEC)
     status, out, err = run(tmp_path, "spec.py:soon_interrupted", "--json", command="prove")
     found = json.loads(out)

@@ -105,7 +105,7 @@ def test_they_are_cases_for_pytest(tmp_path: Path) -> None:
         ),
     ],
 )
-def test_a_mistake_in_the_list_is_told(tmp_path: Path, asked: Asked, end: str, message: str) -> None:
+def test_a_mistake_in_the_list_is_reported(tmp_path: Path, asked: Asked, end: str, message: str) -> None:
     code, text = asked(written(tmp_path, end))
     assert code == 2
     assert message in text, text

@@ -61,7 +61,7 @@ def test_loading_the_plugin_loads_no_engine() -> None:
     assert subprocess.run([sys.executable, "-c", code], check=False).returncode == 0
 
 
-def test_an_action_that_never_fires_is_no_pass(tmp_path: Path) -> None:
+def test_an_action_that_never_fires_does_not_pass(tmp_path: Path) -> None:
     idle = "    @m.action\n    def idle(j: Job) -> None:\n        require(count_(running[k] for k in Job) > 1)\n"
     (tmp_path / "idle.py").write_text(TOY.replace("    return m", f"{idle}        running[j] = False\n    return m"))
     with pytest.raises(AssertionError, match="never fired: idle"):

@@ -60,7 +60,7 @@ def test_a_point_that_the_spec_refuses_does_not_stop_the_others(capsys: Capture)
     assert (status, [p["verdict"] for p in found["points"]]) == (2, ["invalid", "holds"])
 
 
-def test_what_is_reused(toy: str, tmp_path: Path) -> None:
+def test_which_points_are_reused(toy: str, tmp_path: Path) -> None:
     def again(jobs: list[int], **options: object) -> tuple[int, str]:
         found = gangproof.sweep(toy, {"jobs": jobs}, workers=1, results=tmp_path / "results", **options)
         return found.reused, found.worst.verdict
@@ -112,7 +112,7 @@ def test_a_neighbour_in_a_folder_without_init_is_sent(tmp_path: Path) -> None:
     assert sorted(source_of(f"{tmp_path}/mine.py:f").files) == ["mine.py", "parts/a.py", "parts/b.py"]
 
 
-def test_a_worker_that_dies_is_told(toy: str, tmp_path: Path, capsys: Capture) -> None:
+def test_a_worker_that_dies_is_reported(toy: str, tmp_path: Path, capsys: Capture) -> None:
     (tmp_path / "my_spec.py").write_text(TOY.replace('"Jobs take slots."', "import os; os._exit(9)"))
     assert run(["sweep", toy, "jobs=1,2", "--workers=2"]) == 2
     assert "a worker died" in capsys.readouterr().err

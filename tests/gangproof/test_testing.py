@@ -1,4 +1,4 @@
-"""``gangproof.testing``: what users write in their tests, and what they see where something is wrong."""
+"""``gangproof.testing``: the assertions and their failure messages."""
 
 from __future__ import annotations
 
@@ -56,7 +56,7 @@ def test_a_spec_that_holds(toy: str) -> None:
     assert assert_holds(toy, jobs=3).coverage.distinct_states == 4
 
 
-def test_a_violation_is_told_with_its_trace(toy: str) -> None:
+def test_a_violation_is_reported_with_its_trace(toy: str) -> None:
     with pytest.raises(AssertionError, match=r"(?s)slots_suffice violated: .*start\(job1\)"):
         assert_holds(toy, leak=True)
     assert_holds(toy, leak=True, only=["deadlock_free"])
@@ -66,7 +66,7 @@ def test_a_violation_is_told_with_its_trace(toy: str) -> None:
         assert_holds(gang(), apps=2)
 
 
-def test_undecided_is_no_pass() -> None:
+def test_undecided_does_not_pass() -> None:
     with pytest.raises(AssertionError, match="unknown"):
         assert_holds("gang", apps=5, nodes=3, capacity=4, quota=8, time_limit=0.01)
 
@@ -76,7 +76,7 @@ def test_mutants_are_caught(mutant: CaughtBy) -> None:
     assert_caught(mutant)
 
 
-def test_a_mutant_that_survives_is_told() -> None:
+def test_a_mutant_that_survives_is_reported() -> None:
     fine = next(m for m in MUTANTS if m.name == "runs_one_early")
     (harmless,) = mutants_of("mine", [type(fine)("harmless", "nothing", "quota_never_exceeded", gang, fine.edits)])
     with pytest.raises(AssertionError, match="mine-harmless: survives: quota_never_exceeded holds with the fault"):
@@ -89,7 +89,7 @@ def run_beside(toy: str, system: Callable[[], Slots]) -> None:
     case().runTest()
 
 
-def test_code_that_does_what_the_spec_says(toy: str) -> None:
+def test_code_that_follows_the_spec(toy: str) -> None:
     run_beside(toy, Slots)
 
 
@@ -99,7 +99,7 @@ def test_a_spec_that_comes_to_an_end(tmp_path: Path) -> None:
     run_beside(f"{once}:toy", lambda: Slots(2))
 
 
-def test_code_that_shows_what_the_spec_does_not_have(toy: str) -> None:
+def test_code_that_reports_an_unknown_cell(toy: str) -> None:
     class Chatty(Slots):
         def observed(self) -> Mapping[str, Value]:
             return {"mood": 1}

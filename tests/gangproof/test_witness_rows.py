@@ -1,4 +1,4 @@
-"""What a witness shows of where a pod may run."""
+"""A witness shows its placement constraints."""
 
 from __future__ import annotations
 
