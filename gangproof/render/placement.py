@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 
 from gangproof.render.amounts import show_resources
-from gangproof.render.text import WIDTH, paragraph, table
-from reference.cluster import PODS, Caveat, Cluster, Placement
+from gangproof.render.text import WIDTH, counted, paragraph, table
+from reference.cluster import PODS, Caveat, Cluster, Placement, RunningPod
 from reference.cluster.progress import PartlyPlaced, below_minimum, partly_placed
 from reference.errors import one_line, sample
 from reference.validate import Violation
@@ -56,14 +56,10 @@ def _pending_rows(pending: Mapping[str, str]) -> list[tuple[str, str]]:
 def snapshot_text(cluster: Cluster, placement: Placement, caveats: Sequence[Caveat]) -> str:
     """Return the incomplete gangs and the caveats, each table after an empty line."""
     parts: list[str] = []
-    system = cluster.system
     if partial := partly_placed(cluster):
+        bound = cluster.pods_by_gang()
         rows = [
-            (
-                p.status.name,
-                f"{p.bound}/{p.status.minimum}",
-                f"holds {show_resources(p.holds, system)}; lacks {lacking(p, system)}",
-            )
+            (p.status.name, f"{p.bound}/{p.status.minimum}", _holding(p, bound[p.status.name], cluster.system))
             for p in partial
         ]
         parts.append(cut(["partly placed", "bound/min", "in the snapshot"], rows))
@@ -79,12 +75,23 @@ def snapshot_text(cluster: Cluster, placement: Placement, caveats: Sequence[Cave
     return "".join("\n\n" + each for each in parts)
 
 
+def _holding(gang: PartlyPlaced, pods: Sequence[RunningPod], system: str) -> str:
+    """Describe what a gang holds and lacks, and the bound pods that the lacking ones will replace."""
+    terminating = sum(pod.is_terminating for pod in pods)
+    notes = [f"{counted(terminating, 'pod')} terminating"] if terminating else []
+    if gang.placeholders and gang.bound + gang.lacks.amount(PODS) > gang.status.minimum:
+        notes.append(counted(gang.placeholders, "placeholder"))
+    held = show_resources(gang.holds, system) + (f" ({', '.join(notes)})" if notes else "")
+    return f"holds {held}; lacks {lacking(gang, system)}"
+
+
 def lacking(gang: PartlyPlaced, system: str = "") -> str:
     """Describe the pods that a partly placed gang lacks."""
     waiting = gang.lacks.amount(PODS)
     absent = gang.status.minimum - gang.bound - gang.status.succeeded - waiting
-    parts = [f"{waiting} pod{'s' * (waiting > 1)} ({show_resources(gang.lacks, system)})"] if waiting else []
-    return ", ".join(parts + [f"{absent} not created"] * (absent > 0)) or "pods of one role"
+    parts = [f"{counted(waiting, 'pod')} ({show_resources(gang.lacks, system)})"] if waiting else []
+    text = ", ".join(parts + [f"{absent} not created"] * (absent > 0)) or "pods of one role"
+    return f"{text}; {counted(gang.status.succeeded, 'pod')} already succeeded" if gang.status.succeeded else text
 
 
 def caveats_text(caveats: Sequence[Caveat]) -> str:

@@ -1,4 +1,4 @@
-"""``gangproof simulate INPUT --policy``: traces, settings and logs as users write them, mistakes reported in one line."""
+"""``gangproof simulate INPUT --policy``: traces, settings and logs, and their errors."""
 
 from __future__ import annotations
 
