@@ -17,6 +17,7 @@ A spec is the name of a bundled one, a path ``FILE.py:FUNCTION``, a function tha
 
 from __future__ import annotations
 
+import warnings
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any, Protocol, TypeAlias
@@ -73,6 +74,8 @@ def assert_holds(
     """
     __tracebackhide__ = True
     machine = machine_of(spec, **parameters)
+    for text in machine.warnings:
+        warnings.warn(text, stacklevel=2)
     verdict = explore(machine, symmetry=symmetry, time_limit=time_limit)
     known = [p.name for p in verdict.properties]
     for name in only:

@@ -9,7 +9,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 from gangproof.api.arguments import StrPath, with_checked_limits
-from gangproof.api.inputs import Input, check_policy, paths_of, reading
+from gangproof.api.inputs import Input, paths_of, reading
 from gangproof.files import check_file, write_text
 from reference.cluster import PODS, Caveat, Cluster, Node
 from reference.cluster.features import reduce_to
@@ -55,7 +55,6 @@ def simulate_cluster(
     system: str | None = None,
 ) -> Simulated:
     """Simulate the jobs of ``trace``, by default random ones, under a policy."""
-    check_policy(policy)
     if log is not None:
         inputs = [] if isinstance(cluster, Cluster | LoadResult) else [f for f, _ in find_files(paths_of(cluster))]
         check_file(Path(log), [*inputs, *(Path(each) for each in (trace, settings) if each)])

@@ -11,7 +11,7 @@ from gangproof.api.conform import FORMATS
 from gangproof.ci.options import Reports, with_reports
 from gangproof.ci.suites import of_conformance
 from gangproof.commands.options import Count, Seconds
-from gangproof.commands.terminal import Bar, print_answer
+from gangproof.commands.terminal import Bar, print_answer, warn
 
 _STATUS = {"conforms": 0, "diverges": 1, "unknown": 3, "vacuous": 4}
 
@@ -64,6 +64,7 @@ def command(spec: str, more: tuple[str, ...], show_run: bool, as_json: bool, rep
             bar.show(f"{matched:,} of {records:,} records  {candidates:,} candidates")
 
         result = gangproof.conform(instance, log, **options, progress=progress)
+    warn(result.machine.warnings)
     if as_json:
         print_answer(result)
     else:

@@ -9,7 +9,7 @@ import click
 
 import gangproof
 from gangproof.api.export import FORMATS
-from gangproof.commands.terminal import Bar
+from gangproof.commands.terminal import Bar, warn
 
 
 @click.command("export")
@@ -50,8 +50,10 @@ def command(spec: str, parameters: tuple[str, ...], to: str, **options: Any) -> 
     """
     from gangproof.api.specs import Instance
 
+    instance = Instance.parse(spec, parameters)
     with Bar() as bar:
-        result = gangproof.export(Instance.parse(spec, parameters), to, **options, progress=bar.update)
+        result = gangproof.export(instance, to, **options, progress=bar.update)
+    warn(instance.machine.warnings)
     if result.files:
         click.echo(f"Wrote {' and '.join(map(str, result.files))}.")
     elif result.configuration is None:

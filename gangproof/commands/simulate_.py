@@ -95,6 +95,7 @@ def _walk(spec: str, parameters: tuple[str, ...], as_json: bool, shown: str | No
             bar.show(f"{walks:,} of {options['walks']:,} walks  {steps:,} steps")
 
         result = gangproof.simulate(instance, **options, progress=progress)
+    warn(instance.machine.warnings)
     if as_json:
         print_answer(result, shown)
     else:

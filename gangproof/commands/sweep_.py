@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from contextlib import suppress
 from pathlib import Path
 from typing import Any
 
@@ -11,7 +12,7 @@ import gangproof
 from gangproof.ci.options import Reports, with_reports
 from gangproof.ci.suites import of_sweep
 from gangproof.commands.options import Count, Seconds
-from gangproof.commands.terminal import Bar, print_answer
+from gangproof.commands.terminal import Bar, print_answer, warn
 
 _FILE = click.Path(dir_okay=False, path_type=Path)
 
@@ -55,6 +56,9 @@ def command(spec: str, grid: tuple[str, ...], as_json: bool, reports: Reports, *
         result = gangproof.sweep(
             spec, grid, **options, progress=lambda done, of: bar.show(f"{done:,} of {of:,} points")
         )
+    if built := next((point for point in result.points if point.verdict != "invalid"), None):
+        with suppress(gangproof.UserError):  # the file may have been edited during the sweep
+            warn(gangproof.machine(spec, **built.parameters).warnings)
     if as_json:
         print_answer(result)
     else:

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING
 
 from gangproof.render.proof import blocked_text, lemmas_text
 from gangproof.render.text import WIDTH, counted, paragraph, table
-from gangproof.render.verdict import also_violated, instance_text, trace_text
+from gangproof.render.verdict import also_violated, instance_text, trace_text, warnings_text
 from model.proof import AnySize, Proof
 from model.verdict import Outcome, typed
 
@@ -31,6 +31,7 @@ def any_size_text(family: SpecFamily, report: SliceReport | None, proof: Proof) 
         left = f"Left out (use `gangproof check`): {', '.join(proof.left_out)}."
         parts += ["", paragraph(left, indent="  ")]
     parts += [*_sliced(family, report), *_basis(proof), *lemmas_text(proof), *blocked_text(proof)]
+    parts += warnings_text(family.machine.warnings)
     violated = proof.first_violation
     if violated is not None:
         parts += ["", *trace_text(family.machine.with_auxiliary(), violated)]

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator
 
 from gangproof.render.text import counted, paragraph
-from gangproof.render.verdict import also_violated, instance_text, properties_text, trace_text
+from gangproof.render.verdict import also_violated, instance_text, properties_text, trace_text, warnings_text
 from model.language import Machine, PropertyKind
 from model.proof import Claimed, Proof, assumptions
 from model.trace import in_steps
@@ -26,7 +26,7 @@ def proof_text(machine: Machine, proof: Proof) -> str:
     if proof.left_out:
         about = "liveness and reachability (use `gangproof check`)"
         parts += ["", paragraph(f"Left out, {about}: {', '.join(proof.left_out)}.", indent="  ")]
-    parts += [*lemmas_text(proof), *blocked_text(proof)]
+    parts += [*lemmas_text(proof), *blocked_text(proof), *warnings_text(proof.warnings)]
     violated = proof.first_violation
     if violated is not None:
         parts += ["", *trace_text(machine.with_auxiliary(), violated)]

@@ -27,7 +27,7 @@ def verdict_text(machine: Machine, verdict: Verdict, shown: str | None = None) -
     ]
     parts += unseen_text(verdict.unseen) if verdict.unseen is not None else []
     parts += vacuity_text(verdict.vacuity) if verdict.vacuity is not None else []
-    parts += ["", *(paragraph(f"warning: {w}", indent="  ") for w in verdict.warnings)] if verdict.warnings else []
+    parts += warnings_text(verdict.warnings)
     trace_of = verdict[shown] if shown else verdict.first_violation
     if trace_of is not None:
         parts += ["", *trace_text(machine, trace_of)]
@@ -44,6 +44,11 @@ def properties_text(properties: Iterable[PropertyVerdict]) -> str:
     return table(
         ["property", "kind", "verdict", "because"], [(p.name, p.kind, p.outcome.value, p.how) for p in properties]
     )
+
+
+def warnings_text(warnings: Sequence[str]) -> list[str]:
+    """Return an empty line and each warning, if there are any."""
+    return ["", *(paragraph(f"warning: {each}", indent="  ") for each in warnings)] if warnings else []
 
 
 def also_violated(properties: Sequence[PropertyVerdict], told: PropertyVerdict | None) -> list[str]:

@@ -96,7 +96,7 @@ def test_a_binary_file(capsys: pytest.CaptureFixture[str], tmp_path: Path) -> No
     log.write_bytes(b"\xff\xfe\x00")
     assert run(["conform", "gang", str(log)]) == 2
     assert "not a text file in UTF-8" in capsys.readouterr().err
-    assert run(["conform", "gang", str(tmp_path)]) == 2
+    assert run(["conform", "gang", str(tmp_path / "absent")]) == 2
     assert "no such file" in capsys.readouterr().err
 
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 import os
 import py_compile
+import re
 from pathlib import Path
 from types import SimpleNamespace
 
@@ -84,3 +85,28 @@ def test_a_proof_of_one_property_says_what_it_assumes(capsys: pytest.CaptureFixt
 def test_a_stateful_test_that_can_take_no_step() -> None:
     with pytest.raises(ValueError, match="nothing is tested"):
         state_machine("good/toy.py", lambda: SimpleNamespace(observed=dict), actions=["stop"])()
+
+
+@pytest.mark.parametrize(
+    "command",
+    [
+        "check forgot.py",
+        "prove forgot.py",
+        "prove forgot.py --any-size",
+        "simulate forgot.py --walks=1",
+        "export forgot.py --to=tla",
+        "conform forgot.py log.jsonl",
+        "sweep forgot.py jobs=2 --workers=1",
+    ],
+)
+def test_a_forgotten_decorator_gives_a_warning(command: str, capsys: pytest.CaptureFixture[str]) -> None:
+    Path("forgot.py").write_text(TOY.replace("    @m.always\n", ""))
+    Path("log.jsonl").write_text('{"action": "start", "args": {"j": "job1"}}')
+    run(command.split())
+    assert re.search(r"warning:\s+\S*forgot.py:\d+:\s+slots_suffice", "".join(capsys.readouterr()))
+
+
+def test_a_forgotten_decorator_warns_in_pytest() -> None:
+    Path("forgot.py").write_text(TOY.replace("    @m.always\n", ""))
+    with pytest.warns(UserWarning, match="slots_suffice"):
+        assert_holds("forgot.py")

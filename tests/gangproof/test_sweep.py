@@ -128,7 +128,7 @@ def test_a_worker_that_dies_is_reported(toy: str, tmp_path: Path, capsys: Captur
         ("apps=1,", "expected int, found ''"),
         ("apps=1..999 quota=1..999", "998,001 points"),
         ("apps=1 --address=there", "needs --backend"),
-        ("apps=1 --backend=dask", "pip install '.[dask]'"),
+        ("apps=1 --backend=dask", "pip install distributed"),
         ("apps=1 --plot=a.png", "end in .svg"),
         ("apps=1 --results=a --csv=a", "written twice"),
         ("apps=1 --results=notes", "not a results file"),

@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import copy
+import os
 import sys
 import tempfile
 from collections.abc import Iterator
@@ -25,6 +26,7 @@ SECONDS = 120
 @contextmanager
 def kernel() -> Iterator[AsyncKernelManager]:
     """Start a kernel in notebooks/, as Jupyter does. Its sockets are files, so it needs no network."""
+    os.environ.setdefault("OPENBLAS_NUM_THREADS", "1")  # its idle threads spin
     with tempfile.TemporaryDirectory() as sockets:
         manager = AsyncKernelManager(kernel_name="python3", transport="ipc", ip=f"{sockets}/kernel")
         run_sync(manager.start_kernel)(
