@@ -57,14 +57,16 @@ def _missing(module: ModuleType, name: str) -> object:
     raise AttributeError(f"module {module.__name__!r} has no attribute {name!r}")
 
 
-def _with_aliases(module: ModuleType) -> ModuleType:
-    vars(module).setdefault("__getattr__", functools.partial(_missing, module))
-    return module
-
-
 class _Loader(SourceFileLoader):
     def create_module(self, spec: ModuleSpec) -> ModuleType:
-        return _with_aliases(ModuleType(spec.name))
+        module = ModuleType(spec.name)
+        vars(module)["__getattr__"] = functools.partial(_missing, module)
+        return module
+
+    def exec_module(self, module: ModuleType) -> None:
+        super().exec_module(module)
+        if isinstance(listed := vars(module).get("__all__"), list):  # for `from reference.cluster import *`
+            listed += [old for old, new in _SPELLINGS.items() if new in listed]
 
 
 class _OldLoader(_Loader):

@@ -63,3 +63,13 @@ class RegistryView(Mapping[str, T]):
 
     def __len__(self) -> int:
         return len(self._names)
+
+    def copy(self) -> dict[str, T]:
+        """Return a dictionary. This and ``|`` are what a ``MappingProxyType`` adds to a mapping."""
+        return dict(self)
+
+    def __or__(self, other: Mapping[str, T]) -> dict[str, T]:
+        return {**self, **other}
+
+    def __ror__(self, other: Mapping[str, T]) -> dict[str, T]:
+        return {**other, **self}

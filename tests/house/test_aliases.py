@@ -51,6 +51,13 @@ def test_respelled_names():
     from reference.schedulers.volcano import KNOWS, SUPPORTED_FEATURES
 
     assert (MOST_NODES, Neighbours, KNOWS) == (MAX_NODES, InterPodConstraints, SUPPORTED_FEATURES)
+    assert "Neighbours" in import_module("reference.cluster").__all__
+
+
+def test_tables_of_policies_merge_like_dictionaries():
+    from reference.schedulers import POLICIES
+
+    assert POLICIES | {"own": print} == {"own": print} | POLICIES == {**POLICIES.copy(), "own": print}
 
 
 def test_an_unknown_module_is_not_found():
