@@ -1,7 +1,6 @@
-"""What an exploration did not see: why actions never fired, values that no state has, steps that change nothing.
+"""Coverage findings: actions that never fire, values never taken, and steps that change nothing.
 
-None of it is a violation. It tells how much a green answer says, and where a spec does less than its author thinks. A
-*case* is a state together with arguments of an action.
+These are not violations, but show where a spec does less than intended. A *case* is a state with an action's arguments.
 """
 
 from __future__ import annotations
@@ -16,10 +15,9 @@ Arguments = tuple[tuple[str, str], ...]
 
 @dataclass(frozen=True, slots=True)
 class Conjunct:
-    """A condition of a guard, over all cases: in how many it is false, and in how many only it is.
+    """A conjunct of a guard, with the number of cases in which it is false, and in which it alone is false.
 
-    ``nearest``: the arguments with which, in most states, it alone keeps the action from firing (``nearest_states`` of
-    them); None if it never does.
+    ``nearest`` has the arguments for which it alone blocks the action in the most states (``nearest_states``), or None.
     """
 
     condition: str
@@ -32,10 +30,10 @@ class Conjunct:
 
 @dataclass(frozen=True, slots=True)
 class Blocked:
-    """An action that never fired. ``cases``: how many were looked at, with ``looked_at`` of its ``instances``.
+    """An action that never fired, examined in ``cases`` cases with ``looked_at`` of its ``instances``.
 
-    ``never_together``: the smallest sets of conjuncts (by number) of which no case fulfils all; a single one is never
-    true. Empty where more than three conjuncts are needed.
+    ``never_together`` lists the smallest sets of conjuncts, by number, that no case satisfies. It is empty if such a
+    set needs more than three.
     """
 
     action: str
@@ -48,10 +46,10 @@ class Blocked:
 
 @dataclass(frozen=True, slots=True)
 class Taken:
-    """The values of one variable, over all its cells: ``taken`` of ``size`` are seen in some state.
+    """The values of one variable over all its cells: ``taken`` of ``size`` occur.
 
-    ``never`` lists the others; those of integers as "4" or "0..2". Of a very large domain only what lies outside the
-    least and the greatest value seen is known, and ``taken`` is None.
+    ``never`` lists the others, integers as "4" or "0..2". For a very large domain it has only those outside the range
+    seen, and ``taken`` is None.
     """
 
     variable: str
@@ -63,7 +61,7 @@ class Taken:
 
 @dataclass(frozen=True, slots=True)
 class Idle:
-    """An action some of whose steps leave the state as it was: ``idle`` of ``fired``."""
+    """An action of which ``idle`` of ``fired`` steps change nothing."""
 
     action: str
     idle: int
@@ -77,7 +75,7 @@ class Idle:
 
 @dataclass(frozen=True, slots=True)
 class Stuck:
-    """States that are no end and that every enabled step leaves as they were. ``trace``: a shortest run to one."""
+    """Non-terminal states in which no enabled step changes anything. ``trace`` is a shortest run to one."""
 
     states: int
     trace: Trace
@@ -85,9 +83,9 @@ class Stuck:
 
 @dataclass(frozen=True, slots=True)
 class Unseen:
-    """All of it, about one exploration. ``values`` has an entry for each variable.
+    """The coverage findings of one exploration. ``values`` has an entry for each variable.
 
-    ``unfinished``: why the rest was not looked at, if it was not; then what is not told may still be there.
+    If ``unfinished`` gives a reason, the analysis stopped early and findings may be missing.
     """
 
     blocked: tuple[Blocked, ...]
@@ -98,7 +96,7 @@ class Unseen:
 
     @property
     def warnings(self) -> tuple[str, ...]:
-        """What is probably a mistake in the spec."""
+        """The findings that are probably mistakes in the spec."""
         found = [each.text for each in self.idle]
         if self.stuck is not None:
             states = "1 state" if self.stuck.states == 1 else f"{self.stuck.states:,} states"

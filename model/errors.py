@@ -1,6 +1,6 @@
-"""Mistakes and limits that are told to whoever asks about a machine; those of a spec's text are `SpecError`.
+"""Errors about queries and graphs. A mistake in a spec is a `SpecError`.
 
-Light to import: the command line asks for it.
+The command line imports this module, so it must stay light.
 """
 
 from __future__ import annotations
@@ -9,11 +9,11 @@ from gangproof.errors import FileError, UserError
 
 
 class QueryError(UserError):
-    """What is asked cannot be: the text, and what in it has no meaning for this spec."""
+    """A query is invalid for this spec."""
 
 
 class GraphTooLarge(UserError):
-    """The graph has more states or nodes than it may; says how many, and what to do."""
+    """A graph exceeds its limit on states or nodes."""
 
 
 __all__ = ["FileError", "GraphTooLarge", "QueryError"]

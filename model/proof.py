@@ -1,4 +1,4 @@
-"""The answer of a proof: which claims hold at every depth and why, which are violated, and what blocks the others."""
+"""The result of `prove`."""
 
 from __future__ import annotations
 
@@ -35,9 +35,8 @@ class Method(enum.Enum):
 
 @dataclass(frozen=True, slots=True)
 class Lemma:
-    """One that a proof rests on: true in every state that can be reached. ``atoms``: comparisons in it, each of which
-    is counted once where it speaks of all elements. ``clauses``: for each, expressions over the cells of a state, of
-    which one holds; none where it speaks of any number of elements. ``schema``: of what those clauses are instances."""
+    """An invariant that a proof uses. ``atoms`` counts its comparisons, a quantified one once. ``clauses`` are its
+    ground instances, from ``schema`` if it is quantified; a lemma for any size has none."""
 
     text: str
     atoms: int
@@ -47,8 +46,8 @@ class Lemma:
 
 @dataclass(frozen=True, slots=True)
 class Blocked:
-    """Why an induction over ``k`` steps fails: from ``state``, which claims and lemmas allow, ``call`` leads to a
-    violation, or is one. Runs may never come to that state."""
+    """A counterexample to induction at depth ``k``: ``call`` leads from ``state``, which may be unreachable, to a
+    violation."""
 
     k: int
     state: NamedState
@@ -57,9 +56,8 @@ class Blocked:
 
 @dataclass(frozen=True, slots=True)
 class Claimed:
-    """The answer about one property. ``k`` and ``lemmas`` are those of the proof; ``helped_by``: other properties that
-    it rests on, which hold by it too, and have ``helping`` comparisons together. ``seconds`` from the start of all
-    until the answer was known."""
+    """The result for one property, with the ``k`` and ``lemmas`` of its proof. ``helped_by`` names other proved
+    properties that it uses, which have ``helping`` comparisons. ``seconds`` is the time from the start of the run."""
 
     verdict: PropertyVerdict
     method: Method | None = None
@@ -72,11 +70,10 @@ class Claimed:
 
     @property
     def atoms(self) -> int:
-        """Comparisons in all that is added to the claim to make it inductive: lemmas, and properties that help."""
+        """The number of comparisons in the lemmas and the helping properties."""
         return sum(lemma.atoms for lemma in self.lemmas) + self.helping
 
     def to_json(self) -> ClaimJson:
-        """As ``gangproof prove`` answers."""
         v, blocked = self.verdict, self.blocked
         return {
             "name": v.name,
@@ -98,13 +95,11 @@ class Claimed:
 
 @dataclass(frozen=True, slots=True)
 class AnySize:
-    """What a proof for any size speaks of, and rests on.
+    """The basis of a proof for any size.
 
-    ``sorts``: those of which there may be any number, and for each the parameters that say how many, none if it is
-    always the same. ``compared``: at so many sizes the spec's text was the same, but for actions that it does not have
-    at the sizes ``fewer``, in words; what every step keeps, fewer steps keep. ``counters``: sums that were followed.
-    ``changes``: so many changes of them were proved equal to the change of what they sum. ``explored``: at so many
-    states of small sizes, told by size, lemmas were looked for.
+    ``sorts`` gives the parameters that size each sort. The spec's text is the same at ``compared`` sizes, except for
+    actions that are absent at the sizes in ``fewer``. ``counters`` sums are tracked, with ``changes`` proved updates.
+    ``explored`` counts the states searched for lemmas at each small size.
     """
 
     sorts: Mapping[str, tuple[str, ...]]
@@ -115,7 +110,6 @@ class AnySize:
     explored: Mapping[str, int]
 
     def to_json(self) -> AnySizeJson:
-        """As ``gangproof prove --any-size`` answers."""
         return {
             "sorts": {sort: list(names) for sort, names in self.sorts.items()},
             "fewer": list(self.fewer),
@@ -128,9 +122,9 @@ class AnySize:
 
 @dataclass(frozen=True, slots=True)
 class Proof:
-    """The answer about one machine. ``left_out``: properties that are about runs, or goals, which induction does not
-    speak of. ``length``: runs of so many steps were all looked at. ``any_size``: of a proof for any size, what it
-    rests on; ``parameters`` that decide sizes are then those at which violations and lemmas were looked for."""
+    """The result for one machine. ``left_out`` names liveness properties and goals. All runs of ``length`` steps were
+    searched for counterexamples. With ``any_size``, the size ``parameters`` are only those at which violations and
+    lemmas were searched."""
 
     spec: str
     parameters: Mapping[str, Any]
@@ -148,7 +142,7 @@ class Proof:
 
     @property
     def outcome(self) -> Outcome:
-        """VIOLATED if anything is, else UNKNOWN if anything is, else VACUOUS if anything is, else HOLDS."""
+        """The worst outcome, in the order VIOLATED, UNKNOWN, VACUOUS, HOLDS."""
         found = {v.outcome for v in self.properties}
         return next((o for o in (Outcome.VIOLATED, Outcome.UNKNOWN, Outcome.VACUOUS) if o in found), Outcome.HOLDS)
 

@@ -1,7 +1,7 @@
-"""Traces that come from outside, in ITF: whether they are runs of a machine, and the first step that is none.
+"""Checks whether an ITF trace is a run of a machine.
 
-A state may be told as `model.export.itf` writes it, or variable by variable, as other tools have it that read an export
-of the machine. Where no action is told, any that leads from one state to the next will do.
+States may be in the form of `model.export.itf`, or variable by variable, as other tools write them for an exported
+machine. If the trace names no actions, any action between two states is accepted.
 """
 
 from __future__ import annotations
@@ -19,14 +19,14 @@ from model.semantics import Fault, Semantics, State
 from model.trace import NamedState, Step, Trace, named_state
 
 Told: TypeAlias = "State | NamedState"
-"""A state as the file tells it: raw, or in the words of traces."""
+"""A state from the file, raw or named."""
 
 
 @dataclass(frozen=True, slots=True)
 class Replayed:
-    """``problem`` says why it is no run, and ``step`` at which step that shows, 0 at the initial state; None if it is.
+    """``problem`` says why the trace is not a run, at ``step`` (0 is the initial state). Both are None for a run.
 
-    ``trace`` is the run, as far as it is one; None if not even its first state is.
+    ``trace`` is the valid prefix, or None if the first state is invalid.
     """
 
     steps: int
@@ -36,7 +36,7 @@ class Replayed:
 
 
 def replay_itf(machine: Machine, whole: object) -> Replayed:
-    """Whether the ITF object ``whole`` is a run of ``machine``. FileError for what is no trace of its variables."""
+    """Replay the ITF object ``whole``. Raises FileError if it is not a trace of the machine's variables."""
     if not isinstance(whole, Mapping) or not isinstance(whole.get("states"), list) or not whole["states"]:
         raise FileError("not a trace in ITF: it is an object with states")
     metas = [s.get("#meta") if isinstance(s, Mapping) else None for s in whole["states"]]
@@ -64,7 +64,7 @@ def _replay_told(machine: Machine, whole: Mapping[str, Any]) -> Replayed:
 
 
 def _check_cells(machine: Machine, state: NamedState) -> None:
-    """FileError where ``state`` tells of other cells than ``machine`` has."""
+    """Raise FileError unless ``state`` has the cells of ``machine``."""
     mine = named_state(machine, Semantics(machine).initial_states()[0])
     if state.keys() != mine.keys():
         other = sorted(state.keys() ^ mine.keys())
@@ -73,7 +73,7 @@ def _check_cells(machine: Machine, state: NamedState) -> None:
 
 
 class _Search:
-    """For a trace without actions: some that lead from each state to the next."""
+    """Finds an action between each two states of a trace that names none."""
 
     def __init__(self, machine: Machine, whole: Mapping[str, Any]) -> None:
         self.machine = machine
@@ -126,7 +126,7 @@ class _Search:
         return named_state(self.machine, state) == told if isinstance(told, Mapping) else state == told
 
     def _raw(self, told: Mapping[str, Any]) -> State:
-        """A state that is told variable by variable: functions over elements and over tuples of them."""
+        """Convert a state that is given variable by variable."""
         values: list[int] = []
         for cell in self.machine.cells():
             names = [self.machine.sorts[s].names[i] for s, i in zip(cell.variable.sorts, cell.indices, strict=True)]
@@ -137,7 +137,7 @@ class _Search:
         return tuple(values)
 
     def _value(self, domain: Any, value: Any, cell: str) -> int:
-        """The raw form; a value outside the domain is one that no state has."""
+        """The raw value. One outside the domain matches no state."""
         plain = plain_value(value)
         kind = domain_type(domain)
         if kind in (BOOL, INT):

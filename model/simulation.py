@@ -1,4 +1,4 @@
-"""The answer of a simulation: what random walks saw. It never says that a claim about all states holds."""
+"""The result of random walks, which is never HOLDS."""
 
 from __future__ import annotations
 
@@ -13,11 +13,11 @@ from model.verdict import Outcome, PropertyVerdict, properties_json, property_na
 
 @dataclass(frozen=True, slots=True)
 class Seen:
-    """What the walks saw.
+    """Statistics of the walks.
 
-    ``steps`` were taken in all, ``actions`` says by which action; ``depth`` is the longest walk's; ``dead_ends`` walks
-    came to a state without a step. ``distinct_states`` is exact or, as ``exact`` says, an estimate within about one
-    percent. ``values`` has an entry for each variable.
+    ``steps`` is the total, split by action in ``actions``. ``depth`` is the longest walk, and ``dead_ends`` walks
+    reached a state without a step. Unless ``exact``, ``distinct_states`` is an estimate within about one percent.
+    ``values`` has an entry for each variable.
     """
 
     walks: int
@@ -34,7 +34,7 @@ class Seen:
 
 @dataclass(frozen=True, slots=True)
 class Simulation:
-    """The answer about one machine. ``walks`` and ``steps`` are what was asked for; ``stopped`` says why there were
+    """The result for one machine. ``walks`` and ``steps`` are the requested numbers; ``stopped`` says why there were
     fewer."""
 
     spec: str

@@ -1,4 +1,4 @@
-"""The one trace type: a run in the spec's own words, as a table for people and as JSON for programs."""
+"""A run in the spec's names, as a table or JSON."""
 
 from __future__ import annotations
 
@@ -20,9 +20,9 @@ NamedState: TypeAlias = Mapping[str, Value]
 
 
 def named_state(machine: Machine, raw: Sequence[int]) -> NamedState:
-    """A raw state (one integer per cell, in the order of ``machine.cells()``) in the spec's words.
+    """Convert a raw state, in the order of ``machine.cells()``, to names.
 
-    A set or a channel has one value, ``{app1, app2}``, in the place of its first cell.
+    A set or channel becomes one value, such as ``{app1, app2}``, at the position of its first cell.
     """
     cells = machine.cells()
     named: dict[str, Value] = {}
@@ -71,8 +71,8 @@ class Step:
 class Trace(Displayed):
     """A run from an initial state. Its length is its number of steps.
 
-    With ``loop_start`` it goes on forever: after the last step it is again in the state after step ``loop_start`` (0:
-    the initial state), and goes round from there. If that is the last step, the run stays in its last state.
+    With ``loop_start`` it is a lasso: the last state equals the one after step ``loop_start`` (0 is the initial state).
+    If that is the last step, the run stutters forever.
     """
 
     initial: NamedState

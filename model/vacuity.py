@@ -1,4 +1,4 @@
-"""Which mutants break which property: one that none breaks may hold because it says nothing."""
+"""Mutation analysis: a property that no mutant violates may be vacuous."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from model.json_types import VacuityJson
 
 @dataclass(frozen=True, slots=True)
 class Broken:
-    """A property, and the mutant that broke it first. ``trace_length``: None for a goal that is not reached then."""
+    """A property and the first mutant that broke it. ``trace_length`` is None for a goal that became unreachable."""
 
     property: str
     mutant: str
@@ -18,13 +18,12 @@ class Broken:
 
 @dataclass(frozen=True, slots=True)
 class Vacuity:
-    """What the mutants of one machine's actions break.
+    """The result of mutating a machine's actions.
 
-    ``unbroken``: properties that none of all mutants breaks. ``undecided``: those that none had broken when ``budget``
-    ran out, be it that of all mutants or that of some, which were not explored to the end. ``not_asked``: those that
-    do not hold without a fault. ``unchanged``: mutants with the states of the machine itself and as many steps of each
-    action; what they drop or change seems to decide nothing. Of ``mutants`` in all ``tried`` were explored: the rest
-    was not needed, or is no spec.
+    ``unbroken`` properties survive every mutant. ``undecided`` ones had survived when ``budget`` ran out, overall or
+    for some mutant. ``not_asked`` ones fail without any mutation. ``unchanged`` mutants have the same states and step
+    counts as the machine, so the mutated part seems to be redundant. ``tried`` of ``mutants`` were explored; the rest
+    were unnecessary or invalid.
     """
 
     mutants: int

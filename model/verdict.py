@@ -1,4 +1,4 @@
-"""The one answer type: what was asked, what holds, what is violated and how, what is not known and why."""
+"""The result of `check`."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from model.vacuity import Vacuity
 
 
 class Outcome(enum.Enum):
-    """HOLDS, VIOLATED and UNKNOWN; VACUOUS is a holding claim that says nothing, or a goal that is never reached."""
+    """The verdicts. VACUOUS means a property that holds without being exercised, or a goal that is never reached."""
 
     HOLDS = "holds"
     VIOLATED = "violated"
@@ -24,7 +24,7 @@ class Outcome(enum.Enum):
 
     @property
     def exit_status(self) -> int:
-        """What the command line exits with."""
+        """The exit status of the command line."""
         return {Outcome.HOLDS: 0, Outcome.VIOLATED: 1, Outcome.UNKNOWN: 3, Outcome.VACUOUS: 4}[self]
 
 
@@ -33,13 +33,12 @@ _WORST_FIRST = (Outcome.VIOLATED, Outcome.UNKNOWN, Outcome.VACUOUS)
 
 @dataclass(frozen=True, slots=True)
 class PropertyVerdict:
-    """One property's answer.
+    """The verdict of one property.
 
-    ``how`` is the ground in words: "all 1,037 states", "state budget of 10,000 ran out", "premise never true".
-    ``trace`` is a shortest trace to the violation, or to the state where a `sometimes` holds; for a liveness property,
-    a shortest way to a loop, and the loop: the shortest of those that fairness allows there, as far as few demands, or
-    a small part of the states, let that be found, else a short one. Of several shortest ones it is one that changes few
-    cells; ``note`` says where no such was looked for, and why.
+    ``how`` gives the reason, such as "all 1,037 states" or "premise never true". ``trace`` is a shortest run to the
+    violation, or to the goal of a `sometimes`. For liveness it is a lasso with a shortest stem; its loop is the
+    shortest fair one if the search for that is small enough. Among shortest traces, one that changes few cells is
+    chosen; ``note`` says why if that was skipped.
     """
 
     name: str
@@ -88,11 +87,11 @@ def trace_json(told: PropertyVerdict | None) -> TraceJson:
 
 @dataclass(frozen=True, slots=True)
 class Coverage:
-    """What an exploration covered. ``complete`` is false when a budget ran out; ``budget`` says which, in words.
+    """The extent of an exploration. If it is not ``complete``, ``budget`` names the budget that ran out.
 
-    ``transitions`` counts enabled action instances over all expanded states; ``depth`` is the steps to the farthest
-    state; ``bytes_per_state`` is all memory of the exploration over the states; times in seconds. ``symmetry``: which
-    elements were exchanged ("5 App x 3 Node"); one state of each orbit is then counted, with its steps.
+    ``transitions`` counts the enabled instances in all expanded states. ``depth`` is the distance of the farthest
+    state. ``bytes_per_state`` includes all memory of the exploration. With ``symmetry`` ("5 App x 3 Node"), one state
+    of each orbit is counted.
     """
 
     distinct_states: int
@@ -109,10 +108,10 @@ class Coverage:
 
 @dataclass(frozen=True, slots=True)
 class Verdict(Displayed):
-    """The answer about one machine. ``parameters`` are the spec function's, as JSON values.
+    """The result for one machine. ``parameters`` are the spec function's, as JSON values.
 
-    ``unseen``: what was not seen, if that was asked for; ``vacuity``: which mutants break what, the same. ``strict``:
-    whether a value that is never taken, or a step that changes nothing, is vacuous too.
+    ``unseen`` and ``vacuity`` have the coverage findings and the mutation analysis, if requested. With ``strict``, a
+    value that is never taken or a step that changes nothing makes the verdict VACUOUS.
     """
 
     spec: str
@@ -131,7 +130,7 @@ class Verdict(Displayed):
 
     @property
     def loose_ends(self) -> tuple[str, ...]:
-        """If ``strict``, what was not seen that the spec speaks of, in words."""
+        """The coverage findings that make a ``strict`` verdict VACUOUS."""
         if not self.strict or self.unseen is None:
             return ()
         never, idle = self.unseen.never_taken, tuple(each.action for each in self.unseen.idle)
@@ -152,10 +151,9 @@ class Verdict(Displayed):
 
     @property
     def first_violation(self) -> PropertyVerdict | None:
-        """The violated property to show first: the shortest trace, but a bad state or step before what never happens.
+        """The violated property to show first: the one with the shortest trace, safety before liveness.
 
-        The trace of a `possible` ends where its goal is lost, which by itself shows nothing bad yet; that of a liveness
-        property shows a run without end.
+        The trace of a `possible` or liveness property does not end in an evidently bad state.
         """
         later = ("possible", "eventually", "leads_to")
         violated = [p for p in self.properties if p.outcome is Outcome.VIOLATED and p.trace is not None]
@@ -172,11 +170,11 @@ class Verdict(Displayed):
         return property_named(self.spec, self.properties, name)
 
     def to_json(self, shown: str | None = None) -> VerdictJson:
-        """What ``gangproof check`` answers in JSON, but for its checkpoint.
+        """The JSON of ``gangproof check``, without the checkpoint.
 
-        ``trace`` is that of the property ``shown``, else the shortest counterexample; empty if there is none.
-        ``loop_start`` is null, or the step after which the trace goes round forever. ``trace_note`` is null, or says
-        why a simpler trace of this length was not looked for.
+        ``trace`` belongs to the property ``shown``, or is the shortest counterexample, or is empty. ``loop_start`` is
+        the step at which a lasso's loop starts, or null. ``trace_note`` says why the trace was not simplified, or is
+        null.
         """
         told = self.first_violation if shown is None else self[shown]
         return {

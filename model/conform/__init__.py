@@ -1,9 +1,8 @@
-"""Does a recorded run belong to a spec?
+"""Checks whether a log is a run of a spec. Start at `conform`.
 
-`log` says what a log tells, `jsonl` reads it from JSON lines; `naming` gives the log's names to the spec's elements;
-`candidates` holds every state that the spec may be in, and `conform` follows the log with them; `answer` is what comes
-out. A log tells of a run in parts only, so there is no single state to follow: the steps that it does not record may
-have been taken or not, arguments may be unknown, and several records may have one time.
+A log may omit steps and arguments, and may give several records one time. The check therefore tracks every state that
+the spec may be in (`candidates`). `log` and `jsonl` define the input, `naming` maps the log's names to the spec's
+elements, and `answer` has the result.
 """
 
 from model.conform.answer import Broken, Conformance, Divergence, Ending

@@ -1,4 +1,4 @@
-"""The answer of a conformance check: whether a log is a run of a spec, and where it stops to be one."""
+"""The result of a conformance check."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from model.trace import NamedState, Trace
 
 
 class Ending(enum.Enum):
-    """The verdict. UNKNOWN: a budget ran out. VACUOUS: the log tells of nothing that could have been refused."""
+    """The verdict. UNKNOWN: a budget ran out. VACUOUS: no record could have been refused."""
 
     CONFORMS = "conforms"
     DIVERGES = "diverges"
@@ -32,12 +32,11 @@ class Broken:
 class Divergence:
     """The first record that no run explains.
 
-    ``record`` is number ``number`` of the log, from 1; ``tied`` says how many records of the same time were tried in
-    every order. ``expected``: observed steps that the spec enables there, in the log's names, in order of their names;
-    ``seen``: where a step fits and the state told after it does not, the values that the cell has instead. ``fault``: a
-    step that fits leaves a domain or writes a cell twice, so the spec calls it a violation.
-    ``nearest``: a step that the record tells of and the state where the fewest conjuncts of its guard fail. ``run``: of
-    the runs that explain all records before, one of the shortest; ``states``: how many states they end in.
+    ``number`` is its position, from 1. ``tied`` records of the same time were tried in every order. ``expected`` lists
+    the observed steps that the spec enables there. ``seen`` has the spec's values if a step matches but the logged
+    state does not. ``fault`` describes a matching step that is a fault. ``nearest`` is a matching step and the state in
+    which the fewest conjuncts of its guard fail. ``run`` is a shortest run that explains the earlier records, and
+    ``states`` counts the states in which such runs end.
     """
 
     number: int
@@ -67,10 +66,10 @@ class Divergence:
 
 @dataclass(frozen=True, slots=True)
 class Conformance:
-    """``matched`` of ``records`` records are explained. ``candidates``: states that the spec may be in after them.
+    """``matched`` of ``records`` records are explained by ``run``, and leave ``candidates`` possible states.
 
-    ``names`` says which element each name of the log stands for, where all candidates agree. ``run`` explains what is
-    matched; ``budget`` says what ran out. ``most``: candidates at the widest place.
+    ``names`` maps the log's names to elements, where all candidates agree. ``budget`` names an exhausted budget.
+    ``most`` is the greatest number of candidates at any point.
     """
 
     ending: Ending

@@ -1,4 +1,4 @@
-"""Runs that do not violate one property: which states and which steps they have."""
+"""Restricts the search to runs that satisfy one property."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from model.semantics import Semantics
 
 
 class Avoiding:
-    """Keeps to ``wanted``, an always or a step property."""
+    """Filters states or steps by ``wanted``, an always or step property."""
 
     def __init__(self, program: PackedProgram, native: Native, semantics: Semantics, wanted: Property) -> None:
         self._program: Final = program
@@ -28,7 +28,7 @@ class Avoiding:
             self._violated = native.predicates_of([dict(program.state_events)[number]])
 
     def states(self, states: Packed) -> NDArray[np.bool_]:
-        """For each of the packed ``states`` whether a run may come to it."""
+        """For each packed state, whether it satisfies the property."""
         if self._violated is None or not len(states):
             return np.ones(len(states), np.bool_)
         states = np.ascontiguousarray(states)
@@ -37,7 +37,7 @@ class Avoiding:
         return np.asarray(bits & np.uint64(1) == 0)
 
     def steps(self, sources: Packed, targets: Packed) -> NDArray[np.bool_]:
-        """For each pair of a source and a target whether a run may take the step between them."""
+        """For each source and target, whether the step between them satisfies the property."""
         if self._property.kind is PropertyKind.ALWAYS:
             return self.states(targets)
         unpack, evaluate = self._program.layout.unpack, self._semantics.evaluate

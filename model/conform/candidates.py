@@ -1,7 +1,7 @@
-"""Every state that a spec may be in at one place of a log, and how it came there.
+"""The states that a spec may be in at one point of a log.
 
-A candidate is a packed state, the number of its world, and which of the records of one time were matched already.
-Candidates are numbered over the whole log; each knows the one before it and the step between, so that runs can be told.
+A candidate is a packed state, a world, and the set of tied records matched so far. Candidates are numbered over the
+whole log, and each stores its predecessor and step, so that runs can be reconstructed.
 """
 
 from __future__ import annotations
@@ -24,9 +24,8 @@ class BudgetSpent(Exception):
 
 @dataclass(frozen=True, slots=True)
 class Layer:
-    """Candidates, a row each: packed ``states``, ``worlds``, ``matched`` (a bit for each record of one time), the
-    number of the candidate before (``parents``, `NO_STEP` for none) and the ``instances`` of the step between
-    (`NO_STEP` where it is the same state). The first one is number ``first``."""
+    """Candidates as rows, numbered from ``first``. ``matched`` has a bit for each tied record. ``parents`` and
+    ``instances`` give the predecessor and the step, or `NO_STEP`."""
 
     first: int
     states: Packed
@@ -49,7 +48,7 @@ class Steps:
 
 
 class Builder:
-    """Collects the candidates of a layer, each once; the first way to come to one is the one that is told."""
+    """Collects the distinct candidates of a layer, each with the first path that reaches it."""
 
     def __init__(self, first: int, words: int, most: int) -> None:
         self._first: Final = first
@@ -60,7 +59,7 @@ class Builder:
         self._states: Final[list[bytes]] = []
 
     def add(self, state: bytes, world: int, matched: int, parent: int, instance: int) -> bool:
-        """Whether it is a new one. BudgetSpent past the most."""
+        """Return whether the candidate is new. Raises BudgetSpent beyond the limit."""
         key = (world, matched, state)
         if key in self._index:
             return False
@@ -90,8 +89,7 @@ def expand(stepper: Stepper, layer: Layer) -> Steps:
 
 
 class History:
-    """All layers so far, for runs. Of a long log the oldest are dropped, when they hold more than ``most`` candidates
-    together: a run then begins later."""
+    """The layers so far. Beyond ``most`` candidates the oldest are dropped, and a reconstructed run starts later."""
 
     def __init__(self, most: int) -> None:
         self._most: Final = most
@@ -131,7 +129,7 @@ class History:
 
 
 def both(layer: Layer, new: Layer) -> Layer:
-    """Two layers of which the second follows the first, as one."""
+    """Concatenate two consecutive layers."""
     assert new.first == layer.first + len(layer), "the second follows the first"
     parts = zip(
         (layer.states, layer.worlds, layer.matched, layer.parents, layer.instances),

@@ -1,10 +1,8 @@
-"""Follows a log that tells how the state changes, not which steps are taken.
+"""Follows a log of state changes instead of steps.
 
-Such a log observes some variables whole: what it does not tell of them does not change. One step may change several
-cells, and a source writes a record for each; so a step takes one record or several that follow each other, and after
-it the observed cells are what they were but for what these records tell. Steps that change no observed cell have no
-record. Records of one step do not contradict each other, unless the earlier is transient: else any value, however
-wrong, could hide before the right one.
+The observed variables change only as the records say. One step may change several cells, so it consumes one or more
+consecutive records. A step that changes no observed cell consumes none. Records of one step must not contradict each
+other unless the earlier one is transient; otherwise any wrong value could hide before the right one.
 """
 
 from __future__ import annotations
@@ -23,10 +21,10 @@ from model.errors import FileError
 from model.language import Property
 
 MAX_MERGED: Final = 16
-"""So many records may be of one step."""
+"""The most records that one step can consume."""
 
 _Bucket: TypeAlias = dict[tuple[bytes, int], tuple[int, int]]
-"""Of candidates, by state and world: the candidate before, and the instance between."""
+"""The predecessor and step of each candidate, by state and world."""
 
 
 class Changes(Follower):
@@ -47,12 +45,12 @@ class Changes(Follower):
                 self._mask[field.word] |= np.uint64(field.mask)
 
     def _quiet(self, layer: Layer, steps: Steps) -> NDArray[np.bool_]:
-        """Steps that may be taken without a record: those that change nothing that is observed."""
+        """The steps that change no observed cell, and so need no record."""
         changed = (layer.states[steps.rows] ^ steps.targets) & self._mask
         return np.asarray(~changed.any(axis=1))
 
     def after(self, layer: Layer, group: Sequence[Record]) -> Layer | Place:
-        """The candidates after the records of ``group``, all that stand between two gaps."""
+        """The candidates after ``group``, the records between two gaps."""
         if group[0].forget or group[0].gap or group[0].end:
             return super().after(layer, group)
         self.checked += sum(r.says_something for r in group)
@@ -85,7 +83,7 @@ class Changes(Follower):
     def _take_some(
         self, closed: Layer, steps: Steps, window: Sequence[Record], world: int, after: Sequence[_Bucket]
     ) -> None:
-        """Put into ``after`` where the first records of ``window`` lead, one of them or more."""
+        """Add to ``after`` the candidates that consume one or more of the first records of ``window``."""
         here = np.flatnonzero(closed.worlds[steps.rows] == world)
         sources, targets = closed.states[steps.rows[here]], steps.targets[here]
         changed = (sources ^ targets) & self._mask
@@ -112,7 +110,7 @@ class Changes(Follower):
                 bucket.setdefault((target.tobytes(), world), (closed.first + row, instance))
         if window[0].new:
             return
-        # a record may tell what is so already
+        # A record may repeat the current value.
         same = np.flatnonzero(closed.worlds == world)
         same = same[self.states.fitting(closed.states[same], window[0], self.worlds[world])]
         for row in same.tolist():
@@ -120,7 +118,7 @@ class Changes(Follower):
 
 
 def stretches(records: Sequence[Record]) -> list[list[Record]]:
-    """Records that follow each other; a gap, an end or names that are forgotten stand by themselves."""
+    """Group consecutive records. A gap, an end or a forget record is a group by itself."""
     found: list[list[Record]] = []
     for record in records:
         alone = record.gap or record.end or bool(record.forget)

@@ -1,4 +1,4 @@
-"""Whether a log is a run of a spec: the pass over it, and what is said at its end."""
+"""Follows a log through a spec and computes the verdict."""
 
 from __future__ import annotations
 
@@ -22,13 +22,13 @@ from model.trace import named_state
 _SAMPLES: Final = 10
 
 Progress: TypeAlias = Callable[[int, int, int], None]
-"""Called with the records that are explained, those there are, and the candidates."""
+"""Called with the numbers of explained records, of all records and of candidates."""
 
 
 def conform(machine: Machine, log: Log, limits: Limits | None = None, progress: Progress | None = None) -> Conformance:
-    """Whether ``log`` is a run of ``machine``, or where it stops to be one.
+    """Check whether ``log`` is a run of ``machine``, and find the first divergence.
 
-    FileError where the log names what the machine does not have; SpecError if the machine cannot be compiled.
+    Raises FileError for a name that the machine lacks, and SpecError if the machine cannot be compiled.
     """
     naming = Naming(machine, log)
     program = pack(machine)
@@ -90,9 +90,9 @@ class _Pass:
         return self._told(Ending.DIVERGES, place.closed, divergence=divergence, broken=broken)
 
     def _broken(self, records: Sequence[Sequence[Record]]) -> tuple[Broken, ...]:
-        """Properties that all runs violate which explain ``records``.
+        """The properties that every run explaining ``records`` violates.
 
-        Only those can be that the compiled code saw violated somewhere: each of them is avoided in a pass of its own.
+        Each property that was violated in some candidate gets a pass restricted to runs that satisfy it.
         """
         events = self._work.program.events
         kinds = (EventKind.ALWAYS, EventKind.STEP)

@@ -1,4 +1,4 @@
-"""What is told of the record that no run explains: what the spec would have allowed there, and what comes nearest."""
+"""Explains a divergence: the steps that the spec allows there, and the nearest miss."""
 
 from __future__ import annotations
 
@@ -20,13 +20,13 @@ from model.language.types import SortType, domain_type
 from model.semantics import Fault, Instance, Semantics, State
 
 _MAX_STATES: Final = 200
-"""So many candidates are looked at, of those that came first, for what comes nearest."""
+"""The number of candidates searched for the nearest miss."""
 
 
 @dataclass(frozen=True, slots=True)
 class Place:
-    """Where a log stops to be a run: the candidates there with the observed steps from them, and the records of one
-    time of which ``matched`` could be explained and no more."""
+    """The point of divergence: its candidates, their observed steps, and the tied records, of which ``matched`` could
+    be explained."""
 
     closed: Layer
     steps: Steps
@@ -87,8 +87,7 @@ class Teller:
         return f"{instance.action.name}({', '.join(told)})"
 
     def _seen(self, place: Place, record: Record) -> Mapping[str, tuple[str, ...]]:
-        """What the told cells are instead, in those states after a step that fits which differ in the fewest of them;
-        by the log's own cells."""
+        """The actual values of the logged cells, in the matching successors that differ in the fewest of them."""
         by_distance: dict[int, dict[str, set[str]]] = {}
         for world in sorted(set(place.closed.worlds.tolist())):
             targets, told = self._targets(place, record, world), self._states.told(record, place.worlds[world])
@@ -115,8 +114,8 @@ class Teller:
         return fitting
 
     def _near(self, place: Place, record: Record) -> Iterator[tuple[str | None, tuple[int, str, State]]]:
-        """For steps that the record tells of: what is wrong with one that is a fault, and how many conjuncts of its
-        guard fail, its call and the state."""
+        """For the steps that match the record: any fault, and the number of failing conjuncts with the call and
+        state."""
         layer, unpack = place.closed, self._program.layout.unpack
         fitting = {
             world: np.flatnonzero(self._steps.fitting(record.patterns, place.worlds[world], record.where)).tolist()

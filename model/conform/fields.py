@@ -1,4 +1,4 @@
-"""Typed members of the JSON objects in a log, with errors that say where."""
+"""Typed access to the JSON objects in a log, with positions in errors."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ _KINDS: Final = {int: "an integer", str: "a string", bool: "true or false", list
 
 
 class Fields:
-    """An object at ``where`` in ``file``. FileError if ``value`` is none."""
+    """The object at ``where`` in ``file``. Raises FileError if ``value`` is not an object."""
 
     def __init__(self, value: object, file: str, where: str) -> None:
         if not isinstance(value, dict):
@@ -35,7 +35,7 @@ class Fields:
         return value
 
     def name(self, key: str) -> str:
-        """A text that has to be there."""
+        """A required string."""
         if not (text := self.get(key, str)):
             raise self.error(key, "a name")
         return text

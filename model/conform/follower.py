@@ -1,4 +1,4 @@
-"""Takes a log record by record through a spec, with every state that the spec may be in."""
+"""Advances the candidate states through a log, record by record."""
 
 from __future__ import annotations
 
@@ -29,8 +29,8 @@ _BATCH: Final = 1 << 14
 
 @dataclass(frozen=True, slots=True)
 class Limits:
-    """Budgets. ``candidates``: states that the spec may be in at one place of the log; ``seconds``: of the whole check;
-    ``kept``: candidates of the whole log that are remembered to tell runs."""
+    """Budgets: ``candidates`` at one point of the log, ``seconds`` for the whole check, and candidates ``kept`` for
+    reconstructing runs."""
 
     candidates: int = 200_000
     seconds: float | None = None
@@ -39,7 +39,7 @@ class Limits:
 
 @dataclass(frozen=True, slots=True)
 class Work:
-    """What one check, and the checks that avoid a property, share."""
+    """State shared by the main pass and the passes for single properties."""
 
     program: PackedProgram
     native: Native
@@ -50,9 +50,9 @@ class Work:
 
 
 class Follower:
-    """One pass over the log. With ``avoid``, over runs that do not violate that property.
+    """One pass over the log, restricted to runs that satisfy ``avoid`` if it is given.
 
-    ``tell`` is called with the records of a group that are explained, and the candidates, where a group is long.
+    ``tell`` reports progress within a long group of records.
     """
 
     def __init__(self, work: Work, avoid: Property | None = None, deadline: float | None = None) -> None:
@@ -95,9 +95,11 @@ class Follower:
         return self._silent[steps.instances]
 
     def _closed(self, layer: Layer, *, gap: bool = False, at_once: bool = False) -> tuple[Layer, Steps]:
-        """``layer`` (kept already) with all that steps without a record lead to from it, in a gap all steps: the new
-        candidates, not yet kept, and of old and new ones all steps, with rows counted over both. With ``at_once``
-        there are no new ones."""
+        """Close ``layer`` under unobserved steps, or under all steps in a gap.
+
+        Returns the new candidates, which are not yet in the history, and the steps of the old and new ones, with rows
+        counted over both. With ``at_once`` there are no new candidates.
+        """
         builder = self._builder_after(layer)
         frontier = layer
         every: list[Steps] = []
@@ -131,7 +133,7 @@ class Follower:
         return builder
 
     def _sound(self, layer: Layer, steps: Steps) -> Steps:
-        """Those that keep to the property that is to be avoided, if there is one."""
+        """The steps that satisfy the property in ``avoid``, if there is one."""
         if self._avoiding is None:
             return steps
         kept = self._avoiding.steps(layer.states[steps.rows], steps.targets)
@@ -144,7 +146,7 @@ class Follower:
     # -- records
 
     def after(self, layer: Layer, group: Sequence[Record]) -> Layer | Place:
-        """The candidates after the records of ``group``, in any order; or the place where there are none."""
+        """The candidates after the records of ``group`` in any order, or the point of divergence."""
         if group[0].forget:
             return self._moved(layer, [[(w.forget(group[0].forget))] for w in self.worlds])
         if group[0].gap:
@@ -183,7 +185,7 @@ class Follower:
         return self.history.keep(builder.layer()) if len(builder) else self._place(closed, steps, group, 0)
 
     def _named(self, layer: Layer, group: Sequence[Record]) -> Layer:
-        """The candidates in every world in which the names of ``group`` stand for something."""
+        """Split the candidates over all ways to bind the new names in ``group``."""
         keys = list(dict.fromkeys(key for record in group for key in self._work.naming.names_of(record)))
         there = sorted(set(layer.worlds.tolist()))
         if all(self.worlds[w].element(*key) is not None for w in there for key in keys):
@@ -195,7 +197,7 @@ class Follower:
         return self._moved(layer, worlds)
 
     def _moved(self, layer: Layer, worlds: Sequence[Sequence[World]]) -> Layer:
-        """The candidates of each world in those that come of it."""
+        """Move the candidates of each world to its successor worlds."""
         numbers = [[self._number(w) for w in some] for some in worlds]
         builder = self._builder()
         for state, world, _, number in rows_of(layer):
@@ -210,7 +212,7 @@ class Follower:
         return number
 
     def _joined(self, layer: Layer, new: Layer | None, *, matched: bool) -> Layer:
-        """One layer of both, each candidate once; all records of one time are done."""
+        """Merge two layers without duplicates, after all tied records are consumed."""
         builder = self._builder()
         for part in (layer, *(() if new is None else (new,))):
             for state, world, _, number in rows_of(part):
@@ -237,7 +239,7 @@ class Follower:
         here: NDArray[np.bool_],
         alone: bool,
     ) -> None:
-        """Add what ``record`` makes of the candidates that are ``here``."""
+        """Add the successors under ``record`` of the candidates selected by ``here``."""
         if record.patterns:
             fits = self.steps.fitting(record.patterns, self.worlds[world], record.where)
             taken = here[steps.rows] & fits[steps.instances]
@@ -251,10 +253,10 @@ class Follower:
             done = 0 if alone else int(matched[row]) | bit
             builder.add(target.tobytes(), world, done, closed.first + row, instance)
 
-    # -- what is said at the end
+    # ---- the final answer
 
     def first_refused(self, records: Sequence[Sequence[Record]]) -> Record | None:
-        """The first of ``records`` (those of one time together) that no run explains which keeps to the property."""
+        """The first group of ``records`` that no run satisfying the property explains."""
         layer = self.initial()
         for group in records:
             place = self.after(layer, group) if len(layer) else None
@@ -264,7 +266,7 @@ class Follower:
         return None
 
     def names(self, layer: Layer) -> dict[str, str]:
-        """The names that stand for one element in all worlds of ``layer``, and which."""
+        """The bindings on which all worlds of ``layer`` agree."""
         first, *others = sorted(set(layer.worlds.tolist()))
         shared = set(self.worlds[first].elements)
         for world in others:

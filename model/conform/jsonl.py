@@ -32,7 +32,7 @@ _MAX_CHARACTERS: Final = 1 << 20
 
 
 def parse_log(lines: Iterable[str], name: str) -> Log:
-    """The log in ``lines``; ``name`` is what messages call the file. FileError with the line for what is none."""
+    """Parse ``lines`` of the file ``name``. Raises FileError with the line for invalid input."""
     header: Mapping[str, Any] = {}
     records: list[Record] = []
     for number, text in enumerate(lines, 1):
@@ -71,7 +71,7 @@ def _object(text: str) -> Mapping[str, Any]:
 
 
 def _once(pairs: list[tuple[str, Any]]) -> dict[str, Any]:
-    """An object of these; of a key that stands twice nobody can tell which value is meant."""
+    """Build an object, rejecting duplicate keys as ambiguous."""
     found = dict(pairs)
     if len(found) < len(pairs):
         keys = [key for key, _ in pairs]

@@ -1,4 +1,4 @@
-"""What a log tells of a run: records in order, and which steps it leaves out."""
+"""A log: ordered records, and the steps that it omits."""
 
 from __future__ import annotations
 
@@ -11,17 +11,17 @@ from model.errors import FileError
 from model.trace import Value
 
 Told: TypeAlias = "Value | list[object] | dict[str, object] | None"
-"""A value as a log has it: as in the JSON of traces, where sets and channels are lists. None: nobody knows."""
+"""A logged value, as in the JSON of traces: sets and channels are lists. None means unknown."""
 
 
 MAX_TIED: Final = 16
-"""So many records of one time are tried in every order."""
+"""The most records of one time that are tried in every order."""
 
 
 @dataclass(frozen=True, slots=True)
 class Pattern:
-    """Steps of one action. ``arguments``: the values that one may have, by the parameter's name; those not named may
-    have any. A value is the name of an element (the log's own), or a value of another domain as traces show it."""
+    """Matches steps of one action. ``arguments`` has the allowed values of some parameters: the log's names for
+    elements, or other values as traces show them."""
 
     action: str
     arguments: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
@@ -33,17 +33,14 @@ class Pattern:
 
 @dataclass(frozen=True, slots=True)
 class Record:
-    """One line of a log. ``where`` names it, as in "line 7".
+    """One line of a log, at ``where`` ("line 7"), with its original text in ``told``.
 
-    ``patterns``: a step happened that fits one of them; without any, no step is told. ``state``: what was seen
-    afterwards, by cell. ``gap``: records were lost here, and any steps may have been taken. ``forget``: names that now
-    stand for nothing; when they come again they stand for something else. ``end``: the run ended here, as the spec's
-    terminal states say. Records of equal ``time`` may have happened in any order; None is a time of its own. ``told``:
-    the source's own words.
+    ``patterns``: a step that matches one of them happened. ``state``: cell values seen afterwards. ``gap``: records
+    were lost, so any steps may have happened. ``forget``: these names are released for reuse. ``end``: the run ended in
+    a terminal state. Records with the same ``time``, other than None, may have happened in any order.
 
-    ``at_once``: no unobserved step lies between the record before and this one, which has no ``time``. ``transient``,
-    in a log of changes: the values may have lasted for less than a step, so a later record of that step may differ.
-    ``new``, there too: the source writes this record only for a change, so it cannot tell what is so already.
+    ``at_once``: no unobserved step precedes this record, which has no ``time``. In a log of changes, ``transient`` lets
+    a later record of the same step overwrite the values, and ``new`` means that the values really changed.
     """
 
     where: str
@@ -76,13 +73,13 @@ class Record:
 
 @dataclass(frozen=True, slots=True)
 class Log:
-    """``unobserved``: steps that fit one of these may happen without a record; all others have one.
+    """A log. Steps that match ``unobserved`` may happen without a record; all others have one.
 
-    With ``observed``, variables by what traces call them, the log tells of changes: of these variables nothing changes
-    but what records tell, no record names an action, and one step may have several records that follow each other.
+    With ``observed`` it is a log of changes: these variables change only as the records say, no record names an action,
+    and one step may have several consecutive records.
 
-    ``names``: which element a name stands for, by sort; a name that is an element's own stands for it, and any other
-    for one that has no name yet.
+    ``names`` binds names to elements, by sort. An element's own name means that element, and any other name is bound to
+    an element that is still unnamed.
     """
 
     records: tuple[Record, ...]
@@ -94,8 +91,8 @@ class Log:
 
 
 def groups(records: Sequence[Record]) -> list[list[Record]]:
-    """Records of one time together, where they may have happened in any order; others by themselves, and so are a gap,
-    an end and names that are forgotten. FileError where there are more than can be tried."""
+    """Group the records that may have happened in any order. A gap, an end or a forget record is a group by itself.
+    Raises FileError for more than `MAX_TIED`."""
     found: list[list[Record]] = []
     numbered = enumerate(records)
     for _, pairs in itertools.groupby(numbered, lambda pair: pair[0] if pair[1].time is None else pair[1].time):

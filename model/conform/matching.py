@@ -1,4 +1,4 @@
-"""Which steps and which states fit what a record tells, in one world."""
+"""Matches steps and states against a record, in one world."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ from model.trace import named_state
 
 
 class Steps:
-    """Steps by the numbers of their instances."""
+    """Matches action instances against patterns."""
 
     def __init__(self, semantics: Semantics, naming: Naming) -> None:
         self._naming: Final = naming
@@ -66,7 +66,7 @@ class Steps:
 
 
 class States:
-    """States by what they show."""
+    """Matches packed states against logged values."""
 
     def __init__(self, program: PackedProgram, naming: Naming) -> None:
         self._machine: Final[Machine] = program.machine
@@ -80,7 +80,7 @@ class States:
         }
 
     def fitting(self, states: Packed, record: Record, world: World) -> NDArray[np.bool_]:
-        """For each of the packed ``states`` whether it shows what ``record`` tells of it."""
+        """For each packed state, whether it has the values in ``record``."""
         return self.showing(states, self.told(record, world), record.where)
 
     def showing(self, states: Packed, cells: Mapping[str, Told], where: str) -> NDArray[np.bool_]:
@@ -97,7 +97,7 @@ class States:
         return fits
 
     def field(self, cell: str, where: str) -> Field:
-        """Where ``cell`` lies. FileError for a set or a channel, which is many cells."""
+        """The position of ``cell`` in a packed state. Raises FileError for a set or a channel."""
         if cell not in self._places:
             raise FileError(
                 f"{where}: {cell} is a set or a channel, but a log of changes supports only plain variables"
@@ -105,7 +105,7 @@ class States:
         return self._layout.fields[self._places[cell][0]]
 
     def told(self, record: Record, world: World) -> Mapping[str, Told]:
-        """What ``record`` tells of the state after it, in the spec's words."""
+        """The state in ``record``, with the spec's names."""
         found: dict[str, Told] = {}
         for cell, value in record.state.items():
             name = self._naming.cell_in(world, cell, record.where)
@@ -145,7 +145,7 @@ class States:
 
 
 def _same(value: object, told: Told) -> bool:
-    """Whether a value of several cells is what was told: as text, or as JSON has it, a set in any order."""
+    """Whether a compound value equals the logged one, given as text or as JSON. Sets may be in any order."""
     if isinstance(told, str):
         return str(value) == told
     mine = in_json(value)  # type: ignore[arg-type]

@@ -1,8 +1,7 @@
-"""Which element of the spec a name of the log stands for.
+"""Binds the names in a log to the spec's elements.
 
-A name that is an element's own stands for it. Any other is given an element when it comes first, and there may be
-several ways: each is a `World`. Where elements can be exchanged, those that no name ever stood for are alike: what the
-log told so far, and all steps that it did not tell, are as true with any two of them exchanged. So one of them will do.
+An element's own name means that element. Any other name is bound when it first appears, and each way to bind it is a
+`World`. Interchangeable elements that never had a name are equivalent, so only one of them is tried.
 """
 
 from __future__ import annotations
@@ -21,14 +20,14 @@ from model.language.types import SortType, domain_type
 
 @dataclass(frozen=True, slots=True)
 class World:
-    """``elements``: for each name the element that it stands for now; ``used``: those that a name ever stood for."""
+    """The current bindings of names, and the elements that were ever ``used``."""
 
     elements: tuple[tuple[Key, int], ...] = ()
     used: frozenset[tuple[str, int]] = frozenset()
     _by_name: dict[Key, int] = field(default_factory=dict, compare=False, hash=False, repr=False)
 
     def element(self, sort: str, name: str) -> int | None:
-        """The element, or None if the name stands for nothing."""
+        """The element, or None if the name is unbound."""
         if not self._by_name and self.elements:
             self._by_name.update(self.elements)
         return self._by_name.get((sort, name))
@@ -38,14 +37,13 @@ class World:
         return World(tuple(sorted((*self.elements, (key, element)))), self.used | {(key[0], element)})
 
     def forget(self, names: Iterable[str]) -> World:
-        """The world in which ``names`` stand for nothing."""
+        """The world in which ``names`` are unbound."""
         gone = set(names)
         return World(tuple((key, e) for key, e in self.elements if key[1] not in gone), self.used)
 
 
 class Naming:
-    """The names of one log, for one machine. FileError for a name of a sort, an action, a parameter or a cell that the
-    machine does not have."""
+    """The names of one log. Raises FileError for a sort, action, parameter or cell that the machine lacks."""
 
     def __init__(self, machine: Machine, log: Log) -> None:
         self.machine: Final = machine
@@ -57,7 +55,7 @@ class Naming:
         self.start: Final = self._start(log)
 
     def _start(self, log: Log) -> World:
-        """Names that are told, and those that are an element's own, stand for it from the start."""
+        """Bind the names in the log's header, and the elements' own names."""
         world = World()
         given: dict[Key, int] = {}
         for sort, names in log.names.items():
@@ -117,7 +115,7 @@ class Naming:
         return list(found)
 
     def _cell(self, text: str, where: str) -> tuple[str, tuple[str, ...], tuple[str, ...]]:
-        """What a cell is called, and the sorts and names in its brackets."""
+        """A cell's variable, and the sort and name of each index."""
         label, _, inner = text.partition("[")
         names = tuple(part.strip() for part in inner.removesuffix("]").split(",")) if inner else ()
         sorts = self._labels.get(label)
@@ -139,7 +137,7 @@ class Naming:
         return f"{label}[{', '.join(shown)}]" if shown else label
 
     def worlds(self, world: World, keys: Iterable[Key], where: str) -> list[World]:
-        """The worlds in which ``keys`` stand for something too. FileError where the spec has too few elements."""
+        """The extensions of ``world`` that bind ``keys``. Raises FileError if the spec has too few elements."""
         worlds = [world]
         for key in keys:
             worlds = [new for old in worlds for new in self._bound(old, key, where)]
@@ -178,7 +176,7 @@ class Naming:
         return self._names(sort)[element]
 
     def of_value(self, world: World, cell: str, told: Told, where: str) -> Told:
-        """What was told of ``cell`` in the spec's words: names within it are those of their elements."""
+        """The logged value of ``cell``, with the spec's names for elements."""
 
         def element(sort: str | None, name: str) -> str:
             found = [(s, e) for (s, n), e in world.elements if n == name and sort in (None, s)]
@@ -188,7 +186,7 @@ class Naming:
 
 
 def _labels(machine: Machine) -> dict[str, tuple[str, ...]]:
-    """The sorts in the brackets of what traces call a variable, a set or a channel."""
+    """The index sorts of each variable, set and channel, by display name."""
     found: dict[str, tuple[str, ...]] = {}
     values = {(c.variable.name, c.indices): machine.values(c.variable.domain)[0] for c in machine.cells()}
     held = {id(v) for view in machine.views for v in view.variables}
@@ -204,7 +202,7 @@ def _labels(machine: Machine) -> dict[str, tuple[str, ...]]:
 
 
 def _exchangeable(machine: Machine) -> dict[str, list[int]]:
-    """For each sort and element a number; elements with one number can be exchanged, all else being equal."""
+    """The class of each element. Elements of one class are interchangeable."""
     numbers = {s.__name__: list(range(d.size)) for s, d in machine.sorts.items()}
     try:
         classes = symmetry_of(machine).classes

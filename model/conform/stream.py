@@ -1,4 +1,4 @@
-"""JSON values one after the other, as streams and watches write them."""
+"""Reads concatenated JSON values, as streams and watches write them."""
 
 from __future__ import annotations
 
@@ -11,18 +11,18 @@ from model.errors import FileError
 
 _MAX_DIGITS: Final = 4000
 _HALF: Final = re.compile(r"\\u[dD][89a-fA-F]")
-"""How JSON writes half of a character beyond the first 65,536."""
+"""The JSON escape of a surrogate."""
 
 
 def whole_number(text: str) -> int:
-    """The number; ValueError for one that is longer than Python reads."""
+    """Parse an integer. Raises ValueError if it exceeds Python's limit on digits."""
     if len(text) > _MAX_DIGITS:
         raise ValueError(f"a number has {len(text):,} digits; the limit is {_MAX_DIGITS:,}")
     return int(text)
 
 
 def no_half_characters(text: str) -> None:
-    """ValueError where a piece of JSON has one half of a character without the other: no text that can be printed."""
+    """Raise ValueError for a lone surrogate, which cannot be printed."""
     if _HALF.search(text):
         for word in re.findall(r'"(?:[^"\\]|\\.)*"', text):
             try:
@@ -32,7 +32,8 @@ def no_half_characters(text: str) -> None:
 
 
 def values(text: str, name: str, first: int = 1) -> Iterator[object]:
-    """The values in ``text``, which begins on line ``first`` of the file ``name``. FileError where one is none."""
+    """The values in ``text``, which starts on line ``first`` of the file ``name``. Raises FileError for invalid
+    JSON."""
     decoder, at = json.JSONDecoder(parse_int=whole_number), 0
     while True:
         while at < len(text) and text[at].isspace():

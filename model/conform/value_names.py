@@ -1,7 +1,6 @@
-"""Names within the values that a log tells: of a variable whose values are elements, of an element or none, of a set.
+"""Translates element names inside logged values.
 
-Only where the spec has elements is a text a name. A log may have a job that is called RUNNING, and another sort's names
-may be the same.
+A string is a name only where the spec expects an element: a job may be called RUNNING, and two sorts may share a name.
 """
 
 from __future__ import annotations
@@ -19,15 +18,15 @@ Key: TypeAlias = tuple[str, str]
 """A sort and a name."""
 
 Element: TypeAlias = Callable[[str | None, str], str]
-"""What a name of a sort, or of any, is in the spec's words."""
+"""Translates a name of a given sort, or of any sort, to the spec's name."""
 
 _NONE: Final = "none"
 
 
 @dataclass(frozen=True, slots=True)
 class _Kind:
-    """Values of one variable: elements of ``sorts``, of which a set has many; with ``any``, messages of a channel, in
-    which a text may be the name of anything."""
+    """The values of one variable: elements or sets of ``sorts`` or, with ``any``, messages that may name any
+    element."""
 
     sorts: tuple[str, ...] = ()
     many: bool = False
@@ -35,14 +34,14 @@ class _Kind:
 
 
 class ValueNames:
-    """Which texts in told values are names; ``labels``: the sorts in the brackets of what traces call a variable."""
+    """Finds the names in logged values. ``labels`` has the index sorts of each variable."""
 
     def __init__(self, machine: Machine, labels: Mapping[str, tuple[str, ...]]) -> None:
         self._kinds: Final = _kinds(machine, labels)
 
     def keys(self, label: str, told: Told, where: str) -> Iterator[Key]:
-        """The names in a value of the variable ``label``, but for those in messages. FileError for a value of a kind
-        that the variable never has."""
+        """The names in a value of the variable ``label``, except in messages. Raises FileError for a value of the wrong
+        type."""
         kind = self._kinds[label]
         if told is None or not (kind.sorts or kind.any):
             return
@@ -77,7 +76,7 @@ class ValueNames:
 
 
 def _parts(told: object, sorts: tuple[str, ...]) -> list[str] | None:
-    """The names in one member of a set; a number may be a name. None where it is no such member."""
+    """The names in one member of a set, or None if it is malformed. A number may be a name."""
     parts = told if isinstance(told, list) and len(sorts) > 1 else [told]
     names = [str(p) for p in parts if isinstance(p, str | int) and not isinstance(p, bool)]
     return names if len(names) == len(parts) == len(sorts) else None

@@ -1,1 +1,1 @@
-"""Answers to why: why is this state reachable, why is this action not enabled here."""
+"""Explains why a state is reachable, or why an action is enabled or not."""

@@ -10,10 +10,7 @@ from model.query import parsed
 
 
 def read_call(machine: Machine, text: str) -> tuple[str, tuple[str, ...]]:
-    """``allocate(app1, node2)`` as the action's name and its arguments as people write them.
-
-    QueryError where the machine has no such action, or the text is no call.
-    """
+    """Parse ``allocate(app1, node2)`` into the action's name and arguments. Raises QueryError for anything else."""
     tree = parsed(text)
     name, arguments = (tree.func, tree.args) if isinstance(tree, ast.Call) else (tree, [])
     if not isinstance(name, ast.Name) or (isinstance(tree, ast.Call) and tree.keywords):

@@ -1,4 +1,4 @@
-"""Why an action is enabled in a state or not: each conjunct of its guard, whether it holds, and what values say so."""
+"""Explains an action's guard in a state, conjunct by conjunct."""
 
 from __future__ import annotations
 
@@ -22,9 +22,8 @@ _MAX_PARTS = 12
 
 @dataclass(frozen=True, slots=True)
 class Part:
-    """An expression and its value in the state; ``parts`` are what that value comes from: of a sum what is not zero, of
-    a conjunction that fails what fails. ``left_out``: how many more there are. ``compared``: of a comparison the values
-    that it compares, as in ``2 < 2``."""
+    """An expression, its value, and the ``parts`` that determine it, such as the nonzero terms of a sum. ``left_out``
+    counts further parts. ``compared`` shows a comparison's values, as in ``2 < 2``."""
 
     text: str
     value: Value
@@ -54,10 +53,10 @@ class Conjunct:
 
 @dataclass(frozen=True, slots=True)
 class Enabling:
-    """Whether ``call`` is enabled in ``state``, by each ``conjunct``.
+    """Whether ``call`` is enabled in ``state``, by conjunct.
 
-    If it is, ``effect`` has the cells that it changes, from and to, and ``fault`` what is wrong with the step, if
-    something is. ``choices``: of how many values of the choices that the question left open how many are enabled.
+    If it is, ``effect`` has the old and new values of the changed cells, and ``fault`` any fault. ``choices`` counts
+    the enabled and the total values of the choices that the call leaves open.
     """
 
     call: str
@@ -137,7 +136,7 @@ def _instances(machine: Machine, semantics: Semantics, call: str) -> tuple[list[
 
 
 class _Teller:
-    """Tells what expressions come from in one state."""
+    """Explains the values of expressions in one state."""
 
     def __init__(self, machine: Machine, semantics: Semantics, state: State) -> None:
         self._machine: Final = machine
@@ -153,7 +152,7 @@ class _Teller:
                 yield Conjunct(part, bool(part.value), str(guard.at))
 
     def part(self, expr: Expr, env: Environment) -> Part:
-        """``expr`` with its value and what that comes from."""
+        """``expr`` with its value and the parts that determine it."""
         inside = [self.part(e, inner) for e, inner in self._below(expr, env)]
         shown = tuple(inside[:_MAX_PARTS])
         value = self._wording.value(expr, self._raw(expr, env))
@@ -172,7 +171,7 @@ class _Teller:
         return self._semantics.evaluate(expr, self._state, env)
 
     def _below(self, expr: Expr, env: Environment) -> list[tuple[Expr, Environment]]:
-        """What the value of ``expr`` comes from: what is not plain to see, and of parts only those that decide."""
+        """The non-trivial subexpressions that determine the value of ``expr``."""
         match expr:
             case Op(op="&" | "|" as op, args=args):
                 parts = [x for a in args for x in operands(a, op)]
@@ -202,7 +201,7 @@ class _Teller:
             case "all" | "any":
                 decides = int(kind == "any")
                 deciding = [e for e, v in zip(inner, values, strict=True) if v == decides]
-                # What holds for all comes from nothing in particular.
+                # No single element explains a result that needs all of them.
                 return [(body, e) for e in deciding or ([] if kind == "all" else inner)]
             case "sum" | "count":
                 return [(body, e) for e, v in zip(inner, values, strict=True) if v]

@@ -23,10 +23,9 @@ _GOAL = "asked_for"
 
 @dataclass(frozen=True, slots=True)
 class Reached:
-    """The answer: HOLDS with a ``trace`` to the nearest such state, VACUOUS if no state is one, or UNKNOWN.
+    """HOLDS with a ``trace`` to the nearest matching state, VACUOUS if there is none, or UNKNOWN.
 
-    ``how`` says it in words; ``states`` were found until it was known. ``note``: why ``trace`` is not the simplest of
-    the shortest.
+    ``how`` gives the reason, and ``states`` counts the states searched. ``note`` says why the trace was not simplified.
     """
 
     outcome: Outcome

@@ -1,6 +1,6 @@
-"""Expressions in words: with the elements that an action's arguments name, and no more parentheses than needed.
+"""Formats expressions with element names and minimal parentheses.
 
-What is written here `model.query` can read, where elements have plain names.
+`model.query` can parse the result if the names are identifiers.
 """
 
 from __future__ import annotations
@@ -25,7 +25,7 @@ _ATOM = 8
 
 
 class Wording:
-    """Writes expressions of one machine as a person would read them aloud from the spec."""
+    """Formats the expressions of one machine."""
 
     def __init__(self, machine: Machine) -> None:
         self._machine = machine
@@ -41,7 +41,7 @@ class Wording:
         return bool(raw) if expr.type == BOOL else raw
 
     def _text(self, expr: Expr, env: Mapping[int, int]) -> tuple[str, int]:
-        """The text, and how strongly it holds together."""
+        """The text and its precedence."""
         match expr:
             case Const(value=value):
                 shown = getattr(value, "name", None) or (str(value).lower() if isinstance(value, bool) else str(value))

@@ -1,4 +1,4 @@
-"""What ``after`` means to targets that cannot nest it."""
+"""Removes nested ``after`` for targets that do not support it."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ from model.language.walking import walk
 
 
 def without_after(expr: Expr) -> Expr:
-    """``expr``, which is read in the state after: it is the same with ``after`` inside, and primes do not nest."""
+    """``expr`` without inner ``after``, which has no effect in the state after the step."""
     if not any(isinstance(part, After) for part in walk(expr)):
         return expr
     match expr:

@@ -1,4 +1,4 @@
-"""The value of an expression in many states at once, with numpy; what it means is said by `model.semantics`."""
+"""Evaluates an expression in many states at once, with numpy."""
 
 from __future__ import annotations
 

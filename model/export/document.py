@@ -1,5 +1,4 @@
-"""A spec's life cycles as a page of Markdown: of each entity the picture and the table of its transitions, then what
-the actions and the properties are, in the words of their docstrings."""
+"""A spec as a Markdown page: each entity's life cycle as a diagram and a table, then the actions and properties."""
 
 from __future__ import annotations
 

@@ -1,7 +1,6 @@
-"""The state graph of a machine: all of it for networkx, or merged by a projection so that a life cycle can be read.
+"""The state graph of a machine, whole for networkx or merged by a projection.
 
-Nodes of a merged graph are the values that the projection takes, an edge stands for all steps between states of its
-ends, and bears the names of their actions.
+A merged graph has a node for each value of the projection. Its edges are labelled with action names.
 """
 
 from __future__ import annotations
@@ -30,10 +29,10 @@ from model.semantics import Semantics
 from model.trace import Value, named_state
 
 MAX_STATES = 100_000
-"""Of a graph for networkx, which takes some kilobytes a state."""
+"""The limit for networkx, which needs several kilobytes per state."""
 MAX_MERGED_STATES = 20_000_000
 MAX_NODES = 400
-"""Of a merged graph: what is larger nobody can read."""
+"""A larger merged graph is unreadable."""
 _PART = 1 << 16
 
 
@@ -70,7 +69,7 @@ def state_graph(machine: Machine, max_states: int = MAX_STATES) -> nx.MultiDiGra
         for source, target, instance in listed:
             action, arguments, call = calls[instance]
             graph.add_edge(source, target, key=call, action=action, arguments=dict(arguments))
-    # A state whose only steps are faulty is no end: something is enabled there.
+    # A state whose steps are all faults is not an end, because an action is enabled.
     for number, out in list(graph.out_degree()):
         raw = graph.nodes[number]["raw"]
         graph.nodes[number]["end"] = not out and not any(semantics.is_enabled(i, raw) for i in semantics.instances)
@@ -85,8 +84,7 @@ def whole_search(
     seconds: float | None = None,
     stop: Callable[[], bool] | None = None,
 ) -> Search:
-    """A finished search of all states of ``machine``. GraphTooLarge past ``max_states``, after ``seconds`` of search,
-    and when ``stop``, asked now and then, says to stop."""
+    """Explore all states. Raises GraphTooLarge beyond ``max_states`` or ``seconds``, or when ``stop`` returns true."""
     program = pack(machine)
     search = Search(
         program, Native(program), Limits(states=max_states, seconds=seconds), progress, threads=workers(None), stop=stop
@@ -130,7 +128,7 @@ class Edge:
 
 @dataclass(frozen=True, slots=True)
 class Merged:
-    """A state graph merged by ``projection``; ``title`` is what it is of. ``states`` and ``steps`` count all of it."""
+    """A state graph merged by ``projection``. ``states`` and ``steps`` count the unmerged graph."""
 
     title: str
     projection: tuple[str, ...]
@@ -161,7 +159,7 @@ def merged_graphs(
 
 
 def without_repeats(graphs: Sequence[Merged]) -> list[Merged]:
-    """``graphs`` with those that look alike, but for steps within a node, shown once under the titles of all."""
+    """Combine the graphs that are equal apart from self-loops, joining their titles."""
     found: dict[object, Merged] = {}
     for graph in graphs:
         values = [n.values for n in graph.nodes]
@@ -175,10 +173,9 @@ def without_repeats(graphs: Sequence[Merged]) -> list[Merged]:
 
 
 def life_cycles(machine: Machine) -> list[list[Query]]:
-    """The default projections: for each entity its enum-valued variables; of those that are symmetric one is enough.
+    """The default projections: each entity's enum variables, with one element for each class of symmetric ones.
 
-    Scalars make one projection of their own; what a set or a channel consists of makes none. QueryError where no
-    variable is enum-valued.
+    Scalars form one more projection; sets and channels form none. Raises QueryError if there is no enum variable.
     """
     found: dict[tuple[object, int], list[Query]] = {}
     inside = {id(variable) for view in machine.views for variable in view.variables}
@@ -197,7 +194,7 @@ def life_cycles(machine: Machine) -> list[list[Query]]:
 
 
 def _different(machine: Machine, sort: type[Sort]) -> list[int]:
-    """Elements of ``sort`` that stand for all."""
+    """One representative for each class of elements of ``sort``."""
     declared = machine.sorts[sort]
     return [each[0] for each in alike(machine, sort)] if declared.symmetric else list(range(declared.size))
 
@@ -230,8 +227,7 @@ class _Merging:
         self._able: NDArray[np.bool_] = np.zeros(steps.count, np.bool_)
 
     def _classified(self, max_nodes: int) -> tuple[NDArray[np.int64], Numbers]:
-        """The distinct values of the projection, by depth and then by value, and the number of its values for each
-        state."""
+        """The distinct values of the projection, by depth and then by value, and each state's index among them."""
         columns = Columns(self._machine)
         known: dict[tuple[int, ...], int] = {}
         classes = np.empty(self._steps.count, np.int64)
@@ -259,7 +255,6 @@ class _Merging:
         return np.array(rows, np.int64).reshape(len(rows), len(self._queries)), renumbered[classes]
 
     def add(self, batch: Batch) -> None:
-        """Take in the steps of ``batch``."""
         nodes = len(self._values)
         sources, targets = self._classes[batch.sources], self._classes[batch.targets]
         coded = (sources * nodes + targets) * len(self._actions) + self._action_of[batch.instances]
@@ -268,7 +263,7 @@ class _Merging:
         self._count += len(coded)
 
     def merged(self) -> Merged:
-        """The graph, all steps taken in."""
+        """The graph, after all steps were added."""
         nodes, actions = len(self._values), len(self._actions)
         between: dict[tuple[int, int], list[str]] = {}
         for code in sorted(self._edges):

@@ -1,10 +1,8 @@
-"""Traces in the Informal Trace Format of Apalache (its ADR 015), which Quint and other tools read as well.
+"""Traces in Apalache's Informal Trace Format (ADR 015), which Quint and other tools also read.
 
-A variable that is indexed is a map from element names, or from pairs of them; integers are written as ``#bigint``, enum
-members as strings. Sets are sets; the fields of a record are a record; a channel is a list of records, or, where it has
-no order, a map from records to how many there are. What the format has no place for stands where it lets tools keep
-their own, in ``#meta``: the action and its arguments in that of the state after the step; and what a value says besides
-its parts, by cells, as ``besides``. So a trace can be read back as it was.
+An indexed variable is a map from element names or tuples of them. Integers are ``#bigint``, and enum members are
+strings. A FIFO channel is a list of records, and an unordered one a map from records to counts. A state's ``#meta`` has
+the action that led to it and, as ``besides``, any malformed contents, so a trace can be read back exactly.
 """
 
 from __future__ import annotations
@@ -21,9 +19,9 @@ _FORMAT = "https://apalache-mc.org/docs/adr/015adr-trace.html"
 
 
 def itf(machine: Machine, trace: Trace, about: str = "") -> dict[str, Any]:
-    """``trace`` as a JSON object in ITF. ``loop`` is the state that the last state, which equals it, goes on from.
+    """``trace`` as an ITF object. ``loop`` is the index of the state that the last one repeats.
 
-    A faulty step has no state after it; its ``#meta`` says ``fault``, and the state before is repeated.
+    A faulty step repeats the state before it, with ``fault`` in its ``#meta``.
     """
     states = [_state(trace.initial, {"index": 0})]
     for number, step in enumerate(trace.steps, 1):
@@ -63,7 +61,7 @@ def _types(states: Sequence[NamedState]) -> dict[str, str]:
     for cell in states[0]:
         name, field, at = _split(cell)
         indices[name] = len(at)
-        # What a set or a channel holds is known once it holds something.
+        # The element type of a set or channel is known only in a state where it is not empty.
         found = [_type(s[cell]) for s in states]
         known = next((t for t in found if _UNKNOWN not in t), found[0])
         if _UNKNOWN in fields.setdefault(name, {}).get(field, _UNKNOWN):
@@ -182,7 +180,7 @@ def _fields(name: str, at: str, value: Any) -> dict[str, Value]:
 
 
 def _is_indexed(pairs: Any) -> bool:
-    """Whether these are cells, by elements; a bag is a map too, by messages, or one without any."""
+    """Whether a map is an indexed variable. A bag is also a map, keyed by messages or empty."""
     return bool(pairs) and (isinstance(pairs[0][0], str) or "#tup" in pairs[0][0])
 
 
@@ -191,7 +189,7 @@ def _message(fields: Mapping[str, Any]) -> Message:
 
 
 def plain_value(value: Any) -> Value:
-    """A value of ITF; TypeError for what no cell holds."""
+    """Convert an ITF value. Raises TypeError if no cell can hold it."""
     if isinstance(value, list):
         return QueueText(map(_message, value))
     if isinstance(value, dict):

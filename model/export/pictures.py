@@ -1,6 +1,6 @@
-"""Merged state graphs as text for Graphviz (DOT) and Mermaid (``stateDiagram-v2``).
+"""Merged state graphs for Graphviz (DOT) and Mermaid.
 
-Steps that stay within a node are left out unless they are asked for: in a life cycle they are what all others do.
+Self-loops are omitted by default: in a life cycle they are the steps of other entities.
 """
 
 from __future__ import annotations
@@ -100,7 +100,7 @@ def _quoted(text: str, newline: bool = False) -> str:
 
 
 def _text(words: str) -> str:
-    """``words`` without what Mermaid would take for syntax: written as character codes."""
+    """Escape Mermaid's syntax in ``words``."""
     return _SPECIAL.sub(lambda found: f"#{ord(found[0])};", words)
 
 

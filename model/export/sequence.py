@@ -27,7 +27,7 @@ class _Diagram:
         named = {name for step in trace.steps for name in self._elements(step)}
         every = [(s, name) for s, declared in machine.sorts.items() for name in declared.names]
         shown = [(f"{s.__name__} {name}", (s.__name__, name)) for s, name in every if (s.__name__, name) in named]
-        # Ids of our own: names may hold what Mermaid takes for syntax.
+        # Generated ids, because names may contain Mermaid syntax.
         self._ids = {element: f"p{i}" for i, (_, element) in enumerate(shown)}
         self._labels = [label for label, _ in shown]
         if not shown:
@@ -77,7 +77,7 @@ class _Diagram:
         return f"{step.action}({', '.join(rest)})" if rest else step.action
 
     def _named(self, step: Step) -> list[tuple[str, tuple[str, str]]]:
-        """The arguments that are elements: parameter, and the element as its sort's name and its own."""
+        """The arguments that are elements, as the parameter and the pair of sort and element names."""
         action: Action = self._actions[step.action]
         found = []
         for symbol, (name, value) in zip(action.symbols, step.arguments, strict=True):
@@ -91,7 +91,7 @@ class _Diagram:
 
 
 def _text(words: str) -> str:
-    """``words`` without what Mermaid would take for syntax: written as character codes."""
+    """Escape Mermaid's syntax in ``words``."""
     return _SPECIAL.sub(lambda found: f"#{ord(found[0][0])};{found[0][1:]}", " ".join(words.split()))
 
 

@@ -1,8 +1,7 @@
-"""What Python's own names do in a ``for`` statement over a sort and in a ``when`` block.
+"""Rejects Python variables that carry a value out of a ``for`` statement over a sort or a ``when`` block.
 
-Both bodies run once while the spec is read, whatever the size of the sort and whatever the condition. A name that such
-a body sets, and that is read afterwards (or, in a loop, at the start of the next round), would have one value where the
-author means many: it is an error. A name that only serves inside the block is fine.
+Both bodies run exactly once, whatever the size of the sort or the condition. A variable that is set there and read
+afterwards, or in the next iteration, would have one value where the author means several.
 """
 
 from __future__ import annotations
@@ -18,20 +17,19 @@ _ABSENT = object()
 
 
 class Names:
-    """The Python names that a block can see, with what they hold when it starts."""
+    """A snapshot of the Python variables at the start of a block."""
 
     def __init__(self, frame: FrameType, stop: CodeType) -> None:
-        """``frame`` runs the block; ``stop`` is the function that reads bodies: its caller declares the action."""
+        """``frame`` runs the block. ``stop`` is the code of `record`, whose caller declares the action."""
         self.frame = frame
         self.frames = list(_user_frames(frame, stop))
         self.before = [_contents(f.f_locals) for f in self.frames]
         self.globals = _contents(frame.f_globals)
 
     def changed(self, *, new_ones: bool) -> str | None:
-        """A name that the block set and that is read after it; None if there is none.
+        """The name of a variable that the block set and that is read afterwards, or None.
 
-        ``new_ones``: also names that the block gave their first value. Names of outer functions, and lists, dicts, sets
-        and objects whose contents the block changed, count as read.
+        ``new_ones`` includes variables first assigned in the block. Outer variables and mutated objects count as read.
         """
         own = {*self.frame.f_code.co_varnames, *self.frame.f_code.co_cellvars}
         for frame, before in zip(self.frames, self.before, strict=True):
@@ -67,7 +65,7 @@ def _user_frames(frame: FrameType, stop: CodeType) -> Iterator[FrameType]:
 
 
 def _contents(names: dict[str, Any]) -> dict[str, tuple[object, object]]:
-    """For each name its value, and the identities of what a container or an object of the user's holds."""
+    """For each name, its value and the identities of the value's contents."""
     return {name: (value, _inside(value)) for name, value in names.items() if not name.startswith("__")}
 
 

@@ -1,4 +1,4 @@
-"""What is checked of a machine's parts when they are declared, beyond what each expression checks itself."""
+"""Checks of declarations, beyond the type checks in expressions."""
 
 from __future__ import annotations
 
@@ -34,7 +34,7 @@ _COUNTED = re.compile(r" x\d+$")
 
 
 def element_names(sort: type[Sort], size: object, names: Sequence[object] | None) -> tuple[str, ...]:
-    """The names of a sort's elements, checked: all different, and such that a cell's name can be read back."""
+    """The names of a sort's elements. They must be distinct, and unambiguous inside the name of a cell."""
     if names is None:
         if type(size) not in (int, Size) or not within((size,), 1, MAX_ELEMENTS):
             raise SpecError(f"{sort.__name__}: size must be an integer from 1 to {MAX_ELEMENTS}, not {size!r}", where())
@@ -61,7 +61,7 @@ def element_names(sort: type[Sort], size: object, names: Sequence[object] | None
 
 
 def is_function(body: object, use: str) -> FunctionType:
-    """``body`` as the function it must be: declared by ``def``, with a name."""
+    """Return ``body`` if it is an ordinary named function, or raise SpecError."""
     if not isinstance(body, FunctionType) or not body.__name__.isidentifier():
         raise SpecError(f"{use} must be declared by a named function, not {body!r}", where())
     if inspect.isgeneratorfunction(body) or inspect.iscoroutinefunction(body) or inspect.isasyncgenfunction(body):
@@ -71,7 +71,7 @@ def is_function(body: object, use: str) -> FunctionType:
 
 
 def handles(machine: Machine, frame: FrameType) -> set[str]:
-    """The names by which ``frame``'s user, or the machine, knows variables and what is made of them."""
+    """The names of the machine's variables, and the caller's Python names for them."""
     caller = user_frame(frame).f_locals
     known = {name for name, value in caller.items() if isinstance(value, (VariableBase, Table, Handle))}
     return known | {v.name for v in machine.variables}
@@ -104,7 +104,7 @@ def parameters(
 
 
 def check_action(machine: Machine, action: Action) -> None:
-    """The expressions of an action, its writes, and how many instances it has."""
+    """Check an action's expressions, writes and number of instances."""
     for symbol in action.choices:
         _check_sort(machine, action.name, symbol, symbol.at)
     count = 1
@@ -127,7 +127,7 @@ def check_action(machine: Machine, action: Action) -> None:
 
 
 def _check_conflicts(machine: Machine, action: Action) -> None:
-    """Writes that clash in every instance. Others are told apart per instance, by the engines."""
+    """Reject writes that clash in every instance. The engines detect the other clashes."""
     plain = [u for u in action.updates if isinstance(u.condition, Const) and u.condition.raw]
     for update in plain:
         used = {id(i) for i in update.indices}
@@ -201,7 +201,7 @@ def _check_sort(machine: Machine, owner: str, symbol: Symbol, at: Location) -> N
 
 
 def property_function(machine: Machine, body: object) -> tuple[FunctionType, Location]:
-    """``body`` as a property of ``machine``, with a name of its own; and where it is defined."""
+    """Check that ``body`` can be a new property of ``machine``. Return it and its location."""
     function = is_function(body, "a property")
     name, at = function.__name__, definition(function.__code__)
     closed(f"property {name}")
@@ -214,7 +214,7 @@ def property_function(machine: Machine, body: object) -> tuple[FunctionType, Loc
 
 
 def claim(machine: Machine, name: str, result: object, bound: frozenset[int], at: Location) -> Expr:
-    """What property ``name`` returned, as a boolean expression; ``bound`` are the uids of the property's parameters."""
+    """The result of property ``name`` as a boolean expression. ``bound`` has the uids of its parameters."""
     if result is None:
         raise SpecError(f"{name} returns nothing; it must return a boolean expression", at)
     if not isinstance(result, (Expr, bool, int, enum.Enum)) or (expr := lift(result)).type != BOOL:
@@ -224,7 +224,7 @@ def claim(machine: Machine, name: str, result: object, bound: frozenset[int], at
 
 
 def check_whole(machine: Machine) -> None:
-    """What only the whole machine shows."""
+    """The checks that need the whole machine."""
     if not machine.variables:
         raise SpecError(f"{machine.name}: a spec needs at least one variable", None)
     if not machine.actions:
@@ -255,7 +255,7 @@ def check_initial(machine: Machine, variable: VariableBase) -> None:
 
 
 def check_cells(machine: Machine, name: str, sorts: tuple[type[Sort], ...]) -> None:
-    """A variable with these sorts still leaves a state of a size that engines can hold."""
+    """Check that a new variable over ``sorts`` keeps the state within `MAX_CELLS`."""
     cells = sum(_size(machine, v.sorts) for v in machine.variables) + _size(machine, sorts)
     if cells > MAX_CELLS:
         raise SpecError(f"{name}: a state of {cells:,} values, more than {MAX_CELLS:,}", where())

@@ -1,7 +1,4 @@
-"""A machine as the text of a spec: what a spec function has built, with parameters filled in and helpers written out.
-
-The text is Python that builds the same machine: it can be run, compared, and kept as a test.
-"""
+"""Prints a machine as Python source that builds it again, with parameters substituted and helpers inlined."""
 
 from __future__ import annotations
 
@@ -23,7 +20,7 @@ from model.language.variables import OneOf, Table, VariableBase
 from model.language.walking import children, free_symbols, substitute, walk
 
 Names = dict[int, str]
-"""Python names in scope: of symbols by uid, of expressions that were read earlier by ``id``."""
+"""The Python names in scope: of symbols by uid, and of hoisted reads by ``id``."""
 
 _INDENT = "    "
 
@@ -156,8 +153,8 @@ class _Writer:
         return {v.name for v in self.machine.variables} | set(self.handles.values())
 
     def updates(self, updates: list[Update], early: dict[int, list[Expr]], depth: int, names: Names) -> Iterator[str]:
-        """Writes that share their first ``depth`` loops. What a later write reads of an earlier one's variable is read
-        at the start of the loop that binds its symbols."""
+        """Print the writes that share their first ``depth`` loops. A read of a variable that is written earlier is
+        hoisted to the start of the loop that binds its symbols."""
         bound = {s.uid for u in updates for s in u.binders[depth:]}
         for update in updates:
             for expr in early[id(update)]:
@@ -213,7 +210,7 @@ class _Writer:
             yield f"{_INDENT}return {', '.join(self.bare(part, names) for part in parts)}"
 
     def fairness(self, fairness: Fairness) -> str:
-        """What a liveness property assumes, as source."""
+        """A liveness property's fairness, as source."""
         if not fairness.progress:
             return str(fairness)
         others = [a.name for a in self.machine.actions if not any(a is b for b in fairness.actions)]
@@ -269,7 +266,7 @@ class _Writer:
         return self.handles[id(array)] + (f"[{inside}]" if indices else "")
 
     def _quantified(self, expr: Quantified, names: Names) -> str:
-        """Choices of an action that ``enabled`` asks about have no sort: their values are written out."""
+        """Choices inside ``enabled`` have no sort, so their values are unrolled."""
         plain = next((s for s in expr.symbols if not isinstance(s, Sort)), None)
         if plain is not None:
             rest = tuple(s for s in expr.symbols if s is not plain)
@@ -285,7 +282,7 @@ class _Writer:
 
 
 def _early(updates: Iterable[Update]) -> dict[int, list[Expr]]:
-    """For each update (by id) what it reads of variables that earlier updates write."""
+    """For each update, by id, its reads of variables that earlier updates write."""
     written: set[int] = set()
     result: dict[int, list[Expr]] = {}
     for update in updates:
@@ -322,7 +319,7 @@ def _values(symbol: Symbol) -> list[int | bool | enum.Enum]:
 
 
 def _fresh(name: str, taken: set[str]) -> str:
-    """``name``, or the first of name2, name3, ... that is not taken; it is taken then."""
+    """Reserve ``name``, or the first free one of name2, name3, ..."""
     found = next(n for n in itertools.chain([name], (f"{name}{i}" for i in itertools.count(2))) if n not in taken)
     taken.add(found)
     return found

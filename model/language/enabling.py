@@ -33,7 +33,7 @@ def any_enabled(actions: Sequence[Action]) -> Expr:
 
 
 def _note_reads(guard: Expr) -> None:
-    """An action that asks for a guard reads what the guard reads."""
+    """Record the reads of ``guard`` in the open action."""
     if OPEN.recording is not None and OPEN.recording.kind is Kind.ACTION:
         for part in walk(guard):
             if isinstance(part, Read):

@@ -1,4 +1,4 @@
-"""Where in the user's file something stands, and the error that says so."""
+"""Source locations, and the error for a mistake in a spec."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ class Location:
 
     @property
     def shown_file(self) -> str:
-        """The file as a user in the working directory would name it: relative where it is below."""
+        """The file's path, relative to the working directory if it is below it."""
         path = Path(self.file)
         try:
             here = Path.cwd()
@@ -44,7 +44,7 @@ _location = functools.lru_cache(maxsize=4096)(Location)
 
 
 class SpecError(UserError):
-    """A mistake in a spec, told with the line where it was made."""
+    """A mistake in a spec, with its line."""
 
     def __init__(self, message: str, at: Location | None) -> None:
         self.message = message
@@ -53,7 +53,7 @@ class SpecError(UserError):
 
 
 def is_language(code: CodeType) -> bool:
-    """Whether ``code`` is of this package, and so not the user's."""
+    """Whether ``code`` belongs to this package."""
     return code.co_filename.startswith(LANGUAGE)
 
 
@@ -77,7 +77,7 @@ def line_of(frame: FrameType) -> Location:
 
 
 def spec_line(frame: FrameType) -> Location:
-    """The line that the nearest caller executes that is neither of this package nor of Python's library."""
+    """The current line of the nearest caller outside this package and the standard library."""
     found: FrameType | None = frame
     while found is not None and (is_language(found.f_code) or found.f_code.co_filename.startswith(_LIBRARY)):
         found = found.f_back
@@ -89,7 +89,7 @@ _standing: list[Location] = []
 
 @contextlib.contextmanager
 def standing_at(at: Location) -> Iterator[None]:
-    """What is built inside belongs to line ``at``: writes that are put together at the end of a body."""
+    """Attribute expressions built inside the block to the line ``at``."""
     _standing.append(at)
     try:
         yield
@@ -103,7 +103,7 @@ def where() -> Location:
 
 
 def definition(code: CodeType) -> Location:
-    """The line of ``def``: that of the code object is the line of its first decorator."""
+    """The line of ``def``. A code object starts at its first decorator."""
     line = code.co_firstlineno
     for number in range(line, line + 20):
         if linecache.getline(code.co_filename, number).lstrip().startswith(("def ", "async def ")):
@@ -112,7 +112,7 @@ def definition(code: CodeType) -> Location:
 
 
 def raised_at(traceback: TracebackType | None) -> Location | None:
-    """The innermost of the user's lines in ``traceback``: none of this package, and none of Python's library."""
+    """The innermost line of ``traceback`` outside this package and the standard library."""
     found = None
     while traceback is not None:
         code = traceback.tb_frame.f_code
@@ -123,7 +123,7 @@ def raised_at(traceback: TracebackType | None) -> Location | None:
 
 
 def explained(error: BaseException) -> str:
-    """What ``error`` says, in words: for a misspelt member of an enum, which members there are."""
+    """The message for ``error``. For a misspelt enum member it lists the members."""
     if isinstance(error, AttributeError) and isinstance(error.obj, enum.EnumType):
         members: list[enum.Enum] = list(error.obj)
         names = ", ".join(member.name for member in members)

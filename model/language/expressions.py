@@ -269,7 +269,7 @@ class After(Expr):
 
 
 def lift(value: object) -> Expr:
-    """``value`` as an expression. SpecError for what a spec cannot hold (floats, strings, ...)."""
+    """``value`` as an expression. Raises SpecError for other types, such as floats and strings."""
     if isinstance(value, Expr):
         return value.operand()
     if isinstance(value, (bool, int, enum.Enum)):
@@ -337,7 +337,7 @@ def implies(premise: Operand, conclusion: Operand) -> Expr:
 
 
 def among(value: Expr, *options: Operand) -> Expr:
-    """Whether ``value`` equals one of ``options``: what ``in`` would say."""
+    """Whether ``value`` equals one of ``options``. Use it instead of ``in``."""
     if not options:
         raise SpecError("among() takes at least one option", where())
     result = compare("==", value, options[0])

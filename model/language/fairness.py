@@ -1,4 +1,4 @@
-"""Which runs a liveness property speaks of: those that are fair to the actions that it names.
+"""Fairness assumptions, which select the runs that a liveness property is about.
 
 A run may stop at any moment and stay in its state forever, unless a fairness forbids it: a spec says what can happen,
 fairness says what must. Without any fairness no progress can be claimed, as in TLA+.
@@ -6,7 +6,7 @@ fairness says what must. Without any fairness no progress can be claimed, as in 
     weak(finish)                  finish, with some arguments, is taken again and again, unless it is disabled again
                                   and again
     strong(finish)                finish is taken again and again if it is enabled again and again
-    weak(each(finish))            the same for every combination of arguments separately: no application is passed over
+    weak(each(finish))            the same for every combination of arguments separately: no application starves
     strong(each(allocate, "a"))   for every a separately, with some n
     weak(each(ask), each(enter))  a group: for every argument separately, one of the two is taken
     m.progress()                  some action is taken as long as any is enabled: a run stops only where it must
@@ -31,7 +31,7 @@ if TYPE_CHECKING:
 
 @dataclass(frozen=True, slots=True, eq=False, repr=False)
 class Each:
-    """An action with parameters of which every combination of values is meant separately; see `each`."""
+    """An action whose fairness applies to each combination of arguments separately; see `each`."""
 
     action: Action
     parameters: tuple[Symbol, ...]
@@ -44,10 +44,10 @@ class Each:
 
 @dataclass(frozen=True, slots=True, eq=False, repr=False)
 class Fairness:
-    """What runs are assumed to do about any of ``actions``, for each combination of values of ``apart`` separately.
+    """A fairness assumption about ``actions``, for each combination of values of ``apart``.
 
-    ``apart`` are parameters of the first action. ``strong``: taken infinitely often if enabled infinitely often; else
-    (weak): if enabled from some point on.
+    ``apart`` are parameters of the first action. An action is taken infinitely often if it is enabled infinitely often
+    (``strong``), or continuously from some point on (weak).
     """
 
     strong: bool
@@ -135,7 +135,7 @@ def _declared(use: str, function: object) -> Action:
 
 
 def check_fairness(given: object, actions: Sequence[Action], use: str, at: Location) -> tuple[Fairness, ...]:
-    """``given`` as the fairness of a property, of a machine with ``actions``. SpecError that names ``use``."""
+    """Validate ``given`` as fairness over ``actions``. Raises a SpecError that names ``use``."""
     example = f"@m.{use}(fairness=[weak(finish)])"
     if given is None or callable(given):
         raise SpecError(

@@ -1,9 +1,7 @@
-"""Mutants of any spec: every small fault of a few kinds that an action can have.
+"""Generic mutants: every small fault of the kinds in `Fault`, for any spec.
 
-A conjunct of a guard is dropped, a write is dropped or made whatever its ``when`` says, the branches of an ``ite`` are
-swapped, a comparison is off by one, a member of an enum or a number is another, an action never fires. Each is an edit
-of one action at one place; the place is a number, so that the edit finds it again when the spec is built anew. Where
-two conjuncts hold the same thing, neither is missed alone: `paired_guards` drops two.
+Each edits one action at one position. Positions are numbers, so an edit applies again when the spec is rebuilt. Two
+redundant conjuncts hide each other's removal, so `paired_guards` drops two at once.
 """
 
 from __future__ import annotations
@@ -27,7 +25,7 @@ Path = tuple[int, ...]
 
 
 class Fault(enum.Enum):
-    """Kinds of faults, those first that break most."""
+    """Kinds of faults, the most disruptive first."""
 
     GUARD = "a conjunct of a guard is dropped"
     UPDATE = "a write is dropped"
@@ -46,7 +44,7 @@ _OFF_BY_ONE = {"<": "<=", "<=": "<", ">": ">=", ">=": ">", "==": "!=", "!=": "==
 
 @dataclass(frozen=True, slots=True)
 class GenericMutant:
-    """One fault. ``touches``: the variables that the action then writes otherwise, or at other times."""
+    """One fault. ``touches`` names the variables whose writes it affects."""
 
     edit: Edit
     fault: Fault
@@ -54,15 +52,14 @@ class GenericMutant:
 
     @property
     def order(self) -> int:
-        """The place of its fault among the kinds."""
+        """The rank of its kind of fault."""
         return _ORDER.index(self.fault)
 
 
 def generic_mutants(machine: Machine) -> tuple[GenericMutant, ...]:
-    """All of them, action by action.
+    """All generic mutants, action by action.
 
-    Where an expression occurs again and again, as what a helper returns does, only the first place is changed: the
-    others would be told in the same words.
+    If an expression occurs several times, only the first is mutated, because the descriptions would be identical.
     """
     found: dict[str, GenericMutant] = {}
     for action in machine.actions:
@@ -72,7 +69,7 @@ def generic_mutants(machine: Machine) -> tuple[GenericMutant, ...]:
 
 
 def paired_guards(machine: Machine) -> tuple[GenericMutant, ...]:
-    """Two conjuncts of one action's guard dropped together, for each two of an action."""
+    """A mutant for each pair of conjuncts in an action's guard, without both."""
     found: list[GenericMutant] = []
     for action in machine.actions:
         for (one, first), (two, second) in itertools.combinations(_conjuncts_of(action), 2):
@@ -118,7 +115,7 @@ _At = Callable[["Action", Path, Callable[[Expr], Expr]], "Action"]
 def _inside(
     action: Action, touches: frozenset[str], expr: Expr, at: _At, *, adds: bool = False
 ) -> Iterator[GenericMutant]:
-    """The faults inside one expression of ``action``; ``at`` changes what stands at a path of it."""
+    """The faults inside one expression of ``action``. ``at`` applies a change at a path in it."""
     for path, part in places(expr):
         for fault, what, change in _faults(part, whole=not path):
             if fault is Fault.NUMBER and adds and isinstance(part, Const) and not path:
@@ -142,7 +139,7 @@ def _faults(part: Expr, *, whole: bool) -> Iterator[tuple[Fault, str, Callable[[
                 what = f"{members[raw].name} instead of {members[part.raw].name}"
                 yield Fault.MEMBER, what, _constant(members[raw])
         case Const(value=bool()):
-            # A condition that is TRUE is no place of its own.
+            # Only a boolean literal that is the whole expression is mutated.
             if whole and part.raw in (0, 1):
                 yield Fault.MEMBER, f"{not part.value} instead of {part.value}", _constant(not part.value)
         case Const(value=int() as value):
@@ -160,7 +157,7 @@ def conjuncts(expr: Expr, path: Path = ()) -> Iterator[tuple[Path, Expr]]:
 
 
 def places(expr: Expr, path: Path = ()) -> Iterator[tuple[Path, Expr]]:
-    """``expr`` and everything below it, each with its path; indices are left out, which are elements, and divisors."""
+    """Yield ``expr`` and its subexpressions with their paths, except indices and divisors."""
     yield path, expr
     if not isinstance(expr, (Read, Lookup)):
         for number, child in enumerate(children(expr)):
@@ -169,7 +166,7 @@ def places(expr: Expr, path: Path = ()) -> Iterator[tuple[Path, Expr]]:
 
 
 def replaced(expr: Expr, path: Path, change: Callable[[Expr], Expr]) -> Expr:
-    """``expr`` with what stands at ``path`` changed."""
+    """``expr`` with the subexpression at ``path`` changed."""
     if not path:
         return change(expr)
     below = list(children(expr))

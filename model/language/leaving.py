@@ -1,7 +1,7 @@
-"""``return``, ``break`` and ``continue`` inside a ``when`` block.
+"""Rejects ``return``, ``break`` and ``continue`` inside a ``when`` block.
 
-Python leaves the block at once, whatever the condition, and what comes after it is never recorded. Nothing can be seen
-of that while the block runs, so the block's source is read before it does.
+Python leaves the block whatever the condition, so the code after it would never be recorded. This cannot be observed at
+run time, so the block's source is inspected.
 """
 
 from __future__ import annotations
@@ -18,8 +18,7 @@ _OWN_SCOPE = (ast.FunctionDef, ast.AsyncFunctionDef, ast.ClassDef)
 
 
 def way_out_of_block(frame: FrameType) -> str | None:
-    """The statement that leaves the ``with`` block that ``frame`` enters; None if there is none, or no source to
-    read."""
+    """The keyword that leaves the ``with`` block which ``frame`` is entering, or None if there is none or no source."""
     code = frame.f_code
     last = max(line or 0 for _, _, line in code.co_lines())
     rest = "".join(linecache.getlines(code.co_filename)[frame.f_lineno - 1 : last])

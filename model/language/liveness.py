@@ -1,4 +1,4 @@
-"""Declaring `eventually` and `leads_to`: claims about what happens at last, in every fair run."""
+"""Declares the liveness properties `eventually` and `leads_to`."""
 
 from __future__ import annotations
 
@@ -22,9 +22,9 @@ F = TypeVar("F", bound=Callable[..., Any])
 
 
 def declaration(machine: Machine, kind: PropertyKind, misplaced: object, fairness: object) -> Callable[[F], F]:
-    """The decorator that declares a property of ``kind``, which assumes ``fairness``.
+    """The decorator for a property of ``kind`` that assumes ``fairness``.
 
-    SpecError for what is no fairness, and for what is ``misplaced``: the function itself, if the fairness is missing.
+    Raises SpecError for invalid fairness. ``misplaced`` is the decorated function if the decorator was not called.
     """
     assumed = check_fairness(fairness if misplaced is None else misplaced, machine.actions, kind.value, where())
 

@@ -1,4 +1,4 @@
-"""`Machine`: a state machine as data. See the package docstring for how to write one, `semantics` for what it means."""
+"""`Machine`: a state machine as data. `model.semantics` defines its meaning."""
 
 from __future__ import annotations
 
@@ -36,7 +36,7 @@ H = TypeVar("H")
 
 @dataclass(frozen=True, slots=True)
 class SortDeclaration:
-    """How a machine uses a sort. ``names`` are what people see, one per element."""
+    """A sort of one machine, with a display name for each element."""
 
     sort: type[Sort]
     names: tuple[str, ...]
@@ -75,7 +75,7 @@ class Action:
 
 @dataclass(frozen=True, slots=True, eq=False)
 class Cell:
-    """One place of the state: a variable at concrete element positions."""
+    """A variable at concrete element positions."""
 
     variable: VariableBase
     indices: tuple[int, ...]
@@ -140,12 +140,12 @@ class Machine(DataDeclarations, Displayed):
         self.sorts[sort] = SortDeclaration(sort, checks.element_names(sort, size, names), symmetric, ordered, where())
 
     def attach(self, words: object) -> None:
-        """Keep the object in which a spec has its variables, and what it says of them, for `attached`."""
+        """Store the object that holds a spec's variables and helpers, for `attached`."""
         if self._attached.setdefault(type(words), words) is not words:
             raise SpecError(f"{self.name} has two {type(words).__name__} attached", where())
 
     def attached(self, kind: type[H]) -> H:
-        """The object of class ``kind`` that was attached: mutants speak of a spec's variables by it."""
+        """The attached object of class ``kind``. Mutants use it to reach a spec's variables."""
         if not isinstance(found := self._attached.get(kind), kind):
             raise SpecError(f"{self.name} has no {kind.__name__} attached", where())
         return found
@@ -231,7 +231,8 @@ class Machine(DataDeclarations, Displayed):
     def _per_element(
         self, name: str, sorts: tuple[type[Sort], ...], values: Any
     ) -> Iterator[tuple[tuple[int, ...], Any]]:
-        """Pairs of position and value from lists nested as the sorts are; anything else is one value for all below."""
+        """Yield positions and values from lists nested like ``sorts``. Any other value applies to all positions below
+        it."""
         if not isinstance(values, (list, tuple)):
             for position in itertools.product(*(range(self.sorts[s].size) for s in sorts)):
                 yield position, values
@@ -348,7 +349,7 @@ class Machine(DataDeclarations, Displayed):
         """The property returns a pair: whenever the first holds, the second holds then or later, in every fair run.
 
         @m.leads_to(fairness=[strong(each(allocate, "a")), weak(each(finish))])
-        def whoever_waits_is_served(a: App) -> tuple[Expr, Expr]: return waiting[a], served[a]
+        def waiting_apps_are_served(a: App) -> tuple[Expr, Expr]: return waiting[a], served[a]
         """
         return liveness.declaration(self, PropertyKind.LEADS_TO, body, fairness)
 
@@ -393,7 +394,7 @@ class Machine(DataDeclarations, Displayed):
     # ---- the machine as engines see it
 
     def finish(self) -> Machine:
-        """Check what only the whole machine shows; engines call it. Returns the machine."""
+        """Run the checks that need the whole machine, and return it. Every engine calls this."""
         checks.check_whole(self)
         return self
 
@@ -414,7 +415,7 @@ class Machine(DataDeclarations, Displayed):
         return range(len(kind.members)) if isinstance(kind, EnumType) else range(2)
 
     def show(self, domain: Domain, raw: int) -> str:
-        """``raw`` of ``domain`` as people read it: element names, member names, true/false, numbers."""
+        """The display form of ``raw``: an element's or member's name, true, false or a number."""
         kind = domain_type(domain)
         if isinstance(kind, SortType):
             return self.sorts[kind.sort].names[raw]

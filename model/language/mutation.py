@@ -40,9 +40,9 @@ def _unchanged(action: Action) -> Action:
 
 @dataclass(frozen=True, slots=True)
 class Edit:
-    """A change of one action. ``what`` says it in words: "allocate without (total < 7)".
+    """A change of one action, described by ``what``: "allocate without (total < 7)".
 
-    ``instead`` writes the action anew, ``beside`` writes one more; ``change`` edits what was written.
+    ``instead`` replaces the action, ``beside`` adds another, and ``change`` edits the recorded action.
     """
 
     action: str
@@ -53,24 +53,24 @@ class Edit:
 
     @property
     def lines(self) -> int:
-        """Lines of a spec that it changes: statements of the functions it brings along, or one."""
+        """The size of the edit: the lines of its replacement functions, or 1."""
         return sum(_lines(write) for write in (self.instead, self.beside) if write) or 1
 
 
 @dataclass
 class _Build:
-    """The mutant that is being built: its edits, and those that were made."""
+    """The edits of the mutant under construction, and those applied so far."""
 
     edits: tuple[Edit, ...] = ()
     made: list[Edit] = field(default_factory=list)
 
 
-# For each thread its own: what another one builds meanwhile is no mutant.
+# Per thread, so that a concurrent build is not mutated.
 _OPEN: ContextVar[_Build] = ContextVar("the mutant that is being built", default=_Build())  # noqa: B039 - never changed
 
 
 def edited(action: Action) -> Action:
-    """``action`` as the mutant that is being built has it; `Machine.action` calls this."""
+    """Apply the current mutant's edits to ``action``."""
     build = _OPEN.get()
     for edit in build.edits:
         if edit.action == action.name:
@@ -80,7 +80,7 @@ def edited(action: Action) -> Action:
 
 
 def written(machine: Machine, name: str, body: Body) -> Body:
-    """The function that declares action ``name``: ``body``, or what an edit has in its place."""
+    """The function that declares action ``name``: ``body`` or its replacement."""
     for edit in _OPEN.get().edits:
         if edit.action == name and edit.instead is not None:
             return edit.instead(machine)
@@ -93,7 +93,7 @@ def beside(machine: Machine, name: str) -> list[Body]:
 
 
 def mutated(build: Callable[[], Machine], *edits: Edit) -> Machine:
-    """The machine that ``build`` makes, with ``edits`` made. SpecError if an edit finds nothing or too much."""
+    """Build a machine with ``edits`` applied. Raises SpecError unless each edit matches exactly once."""
     if _OPEN.get().edits:
         raise SpecError("a mutant is built inside another", where())
     anew = [edit.action for edit in edits if edit.instead is not None]
@@ -124,7 +124,7 @@ def without_guard(action: str, text: str) -> Edit:
 
 
 def with_guard(action: str, text: str, by: Callable[[Expr], Operand]) -> Edit:
-    """Replaces the one conjunct whose printed form contains ``text`` by what ``by`` makes of it."""
+    """Replaces the one conjunct whose printed form contains ``text`` with ``by(conjunct)``."""
 
     def change(old: Action) -> Action:
         found = _guard(old, text)
@@ -145,7 +145,7 @@ def without_update(action: str, variable: str) -> Edit:
 
 
 def with_update(action: str, variable: str, by: Callable[[Expr], Operand]) -> Edit:
-    """Replaces what the one write of ``variable`` assigns (or adds) by what ``by`` makes of it."""
+    """Replaces the value that the one write of ``variable`` assigns or adds with ``by(value)``."""
 
     def change(old: Action) -> Action:
         found = _update(old, variable)
@@ -158,7 +158,7 @@ def with_update(action: str, variable: str, by: Callable[[Expr], Operand]) -> Ed
 
 
 def rewritten(action: str, write: Write, what: str) -> Edit:
-    """The action as the function that ``write`` returns declares it; ``what`` is the difference in words."""
+    """Replaces the action with the function that ``write`` returns. ``what`` describes the difference."""
     return Edit(action, what, instead=write)
 
 

@@ -13,15 +13,15 @@ from model.language.types import BOOL
 from model.language.walking import children, conjunction, disjunction
 
 BUILT_IN = ("deadlock_free", "values_in_range", "one_write_per_cell")
-"""Properties that every machine has: no state without a step but the terminal ones, no value outside its domain, and no
-cell written twice in a step."""
+"""The properties of every machine: only terminal states lack a step, values stay in their domains, and no step writes a
+cell twice."""
 
 NO_FAULT = BUILT_IN[1:]
-"""A step that violates one of these leads to no state, so other properties say nothing of what would follow it."""
+"""A step that violates one of these has no successor, so other properties do not cover what would follow."""
 
 
 class PropertyKind(enum.Enum):
-    """What a property claims; see the decorators of `Machine`."""
+    """The kinds of properties; see the decorators of `Machine`."""
 
     ALWAYS = "always"
     STEP = "step"
@@ -39,16 +39,16 @@ class PropertyKind(enum.Enum):
 
     @property
     def is_liveness(self) -> bool:
-        """Whether it claims that something happens at last, so that only an endless run can violate it."""
+        """Whether only an infinite run can violate it."""
         return self in (PropertyKind.EVENTUALLY, PropertyKind.LEADS_TO)
 
 
 @dataclass(frozen=True, slots=True, eq=False)
 class Property:
-    """A named claim. ``premises``: conditions that must hold somewhere, else the claim says nothing.
+    """A named claim. It is vacuous unless each of ``premises`` holds somewhere.
 
-    Of a liveness property, ``condition`` is what must happen at last: in every fair run, or after ``trigger`` held. It
-    is claimed for all values of ``parameters``.
+    For a liveness property, ``condition`` must eventually hold in every fair run, or after each ``trigger``, for all
+    values of ``parameters``.
     """
 
     name: str

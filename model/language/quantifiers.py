@@ -42,7 +42,7 @@ _OF_TWO = {
 
 
 def _of_one_generator(quantifier: F) -> F:
-    """``quantifier``, which tells a call with several values what to write instead."""
+    """Wrap ``quantifier`` to suggest an alternative if it is called with several values."""
 
     @functools.wraps(quantifier)
     def checked(*values: Any) -> Expr:

@@ -1,6 +1,6 @@
-"""What Python asks of any object and an expression cannot answer: its truth, its hash, its number, its elements.
+"""Rejects using an expression as a Python truth value, hash key, number or container.
 
-Each is an error with the line. To a type checker these operators do not exist, so that it keeps reporting them.
+The operators are hidden from type checkers, so that they report such uses too.
 """
 
 from __future__ import annotations
@@ -35,7 +35,7 @@ def _compared_by(frame: FrameType) -> str | None:
 
 
 class NoPythonValue:
-    """Base of expressions: they stand for values that only a state has."""
+    """Base of objects whose value depends on the state."""
 
     __slots__ = ()
 
@@ -53,7 +53,7 @@ class NoPythonValue:
         raise SpecError(f"{self!r}: {_NO_TRUTH}", where())
 
     def __hash__(self) -> int:
-        # x in {A, B} and {A: 1}[x] look for the object, not for its value
+        # x in {A, B} and {A: 1}[x] would look up the object instead of its value.
         from model.language.tracing import OPEN
 
         if OPEN.recording is not None:

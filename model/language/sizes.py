@@ -1,10 +1,10 @@
-"""A size that records its use: a number of elements that a spec function is called with, to see what it does with it.
+"""Sizes that record how a spec function uses them, for proofs about any size.
 
-It may be given to `Machine.sort`, and to a check that refuses what is too small or too large (`within`). A comparison
-with an integer is recorded with that integer. Anything else, be it arithmetic, ``range``, ``int``, a text, a key of a
-dictionary or an index, is a use that could make the spec another one at each size; it is recorded with its line.
+A size may be passed to `Machine.sort` and to `within`. A comparison with an integer is recorded with that integer. Any
+other use, such as arithmetic, ``range`` or formatting, could change the spec with its size, and is recorded with its
+line.
 
-It is no subclass of int: what Python itself does with one, such as ``range(n)`` or ``names[n]``, does not ask it.
+`Size` is not a subclass of int, because Python would then bypass it in ``range(n)`` and ``names[n]``.
 """
 
 from __future__ import annotations
@@ -22,7 +22,7 @@ from model.language.errors import Location, is_language, spec_line
 
 @dataclass(frozen=True, slots=True)
 class Use:
-    """What a spec does with the size ``name``, in words, and where."""
+    """A use of the size ``name``, with a description and a location."""
 
     name: str
     what: str
@@ -34,11 +34,11 @@ class Use:
 
 @dataclass(slots=True)
 class Record:
-    """What one call of a spec function does with its sizes.
+    """The uses of sizes in one call of a spec function.
 
-    ``compared``: by size and integer the first comparison of the two. ``uses``: whatever else is done with a size, but
-    for ``told``: what became a text once a check had failed, or in a ``raise``. ``bounds``: how many checks there
-    were. Check number ``refused``, from 0, fails whatever the size; none if it is negative.
+    ``compared`` has the first comparison of each size with each integer. ``told`` has formatting after a failed check
+    or in a ``raise``, and ``uses`` everything else. ``bounds`` counts the checks. Check number ``refused``, from 0, is
+    made to fail; a negative number means none.
     """
 
     refused: int = -1
@@ -166,13 +166,12 @@ for _name in ("int", "index", "float"):
 
 
 def number_of(size: Any) -> Any:
-    """The number of a size, without a record: for what refuses a size, and says which. Anything else as it is."""
+    """The number behind a `Size`, unrecorded, for error messages. Other values are returned unchanged."""
     return size._number if isinstance(size, Size) else size
 
 
 class Names(tuple[str, ...]):
-    """The names of the elements that a `Size` gave a sort: how many there are is recorded where a spec asks for it,
-    of these, of the declaration, or of the machine."""
+    """The element names of a sort declared with a `Size`. A spec that asks for their number makes a recorded use."""
 
     size: Size
 
@@ -201,11 +200,11 @@ class Names(tuple[str, ...]):
 
 
 _ASKERS: Final = ("", "size", "values", "show", "cells", "initial_choices")
-"""What a spec asks a machine for how many elements there are; none if it looks at the names."""
+"""The attributes of a machine that reveal a number of elements. "" stands for the names themselves."""
 
 
 def _is_engine(module: str) -> bool:
-    """Whether this is a module of the engines, which read a machine that is built."""
+    """Whether ``module`` is an engine, which only reads a finished machine."""
     return module.startswith("model.")
 
 
@@ -220,8 +219,8 @@ def names_of(sort: str, size: Any) -> tuple[str, ...]:
 
 
 def within(sizes: Collection[Any], least: int, most: int) -> bool:
-    """Whether the product of ``sizes`` is from ``least`` to ``most``. The caller has to raise an error if it is not,
-    and to go on alike for every size if it is."""
+    """Whether the product of ``sizes`` is between ``least`` and ``most``. The caller must raise an error if not, and
+    otherwise must not depend on the sizes."""
     numbers = [number_of(size) for size in sizes]
     record = next((size._record for size in sizes if isinstance(size, Size)), None)
     fits: bool = least <= prod(numbers) <= most

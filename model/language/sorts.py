@@ -1,8 +1,7 @@
-"""Sorts: the kinds of entities a spec quantifies over (applications, nodes, ...).
+"""Sorts: the kinds of entities that a spec quantifies over, such as applications and nodes.
 
-A sort is a class; how many elements it has is said per machine. ``for a in App`` yields ONE bound variable, whatever
-the size: inside ``sum_(...)`` and its kin it is quantified over, in a ``for`` statement of an action the writes are for
-all elements. The checks here refuse, with the line, every way to iterate that would silently mean something else.
+A sort is a class, and each machine sets its size. ``for a in App`` yields one bound variable: a quantifier ranges over
+it, and a ``for`` statement in an action writes for all its values. Any other iteration is an error.
 """
 
 from __future__ import annotations
@@ -28,11 +27,11 @@ _MEANT = (
 
 
 class SortMeta(type):
-    """Makes a sort class iterable, in the two ways that mean something."""
+    """Makes a sort class iterable in quantifiers and ``for`` statements."""
 
     def __iter__(cls: type[S]) -> Iterator[S]:  # type: ignore[misc]
         frame = sys._getframe(1)
-        # list(App), enumerate(App), *App, zip(App, ...) reach this by other instructions than a for loop's GET_ITER
+        # list(App), enumerate(App), *App and zip(App, ...) do not come from GET_ITER.
         instructions, i = bytecode.executing(frame)
         if instructions[i].opname != "GET_ITER":
             raise _no_elements(cls, frame)
@@ -96,7 +95,7 @@ def _one_symbol(cls: type[S]) -> Iterator[S]:
 
 
 def _loop_name(frame: FrameType) -> str | None:
-    """The name that the loop which ``frame`` runs gives its values: the author's own word for the symbol."""
+    """The variable name of the loop that ``frame`` is running."""
     instructions, i = bytecode.executing(frame)
     store = instructions[i + 1]
     return str(store.argval) if store.opname == "STORE_LOCAL" else None

@@ -1,4 +1,4 @@
-"""What a body says beside plain writes: ``require``, ``when``, ``choose``; in a step property ``after``."""
+"""``require``, ``when`` and ``choose`` for actions, and ``after`` for step properties."""
 
 from __future__ import annotations
 
@@ -69,7 +69,7 @@ def choose(domain: type[S], name: str = ...) -> S: ...
 @overload
 def choose(domain: type[enum.Enum] | range | type[bool], name: str = ...) -> Expr: ...
 def choose(domain: Any, name: str = "choice") -> Expr:
-    """Any value of ``domain``: the action has an instance for each. ``name`` is what traces call it."""
+    """Any value of ``domain``: the action has an instance for each. Traces show it as ``name``."""
     current = recording("choose()", Kind.ACTION)
     if current.loops or current.conditions:
         raise SpecError("choose() inside a for statement or a when block; choose once, before it", where())

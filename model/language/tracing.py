@@ -1,7 +1,6 @@
-"""What is being read right now: the open action or property, its loops, quantifiers and conditions.
+"""Records an action or property while its body runs once, on symbols.
 
-A body runs once, on symbols, and leaves data behind. Everything it calls (variables, sorts, ``require``) reports to the
-one `Recording` that is open. Nothing here survives the end of the body.
+Variables, sorts and statements report to the one open `Recording`.
 """
 
 from __future__ import annotations
@@ -24,7 +23,7 @@ if TYPE_CHECKING:
 
 
 class Kind(enum.Enum):
-    """What a body may do: an action writes; a property only reads; a step property also reads the state after."""
+    """The kind of a body. An action writes, a property only reads, and a step property also reads the next state."""
 
     ACTION = "action"
     PROPERTY = "property"
@@ -71,7 +70,7 @@ class Pending(Protocol):
     """Writes of one body that depend on each other, such as several messages sent into one channel."""
 
     def settle(self, recording: Recording) -> None:
-        """Record them: the body is at its end."""
+        """Record the writes, at the end of the body."""
 
 
 @dataclass(slots=True)
@@ -124,7 +123,7 @@ class Recording:
                 yield from walk(root)
 
     def finish(self) -> None:
-        """Put together what waits for the end of the body; raise what can only be seen there."""
+        """Settle the pending writes, and raise the errors that show only at the end of the body."""
         for each in self.pending.values():
             each.settle(self)
         if self.left_early is not None:
@@ -136,7 +135,7 @@ class Recording:
 
 
 class _Open:
-    """The recording and the quantifiers that are open; a stack would hide mistakes, bodies do not nest."""
+    """The open recording and quantifiers. Bodies do not nest, so a stack of recordings would only hide mistakes."""
 
     recording: Recording | None = None
     quantifiers: list[Quantifier]
@@ -151,7 +150,7 @@ OPEN = _Open()
 def record(
     name: str, kind: Kind, body: Any, arguments: tuple[Symbol, ...], machine: Machine | None = None
 ) -> tuple[Recording, object]:
-    """Run ``body`` on ``arguments``; what it recorded, and what it returned. Whatever it raises becomes a SpecError."""
+    """Run ``body`` on ``arguments``, and return its recording and result. Any exception becomes a SpecError."""
     recording = Recording(name, kind, arguments, machine=machine)
     OPEN.recording = recording
     statements = Statements(sys._getframe())
@@ -172,13 +171,13 @@ def record(
 
 
 def closed(use: str) -> None:
-    """SpecError, naming ``use``, if a body is being read: declarations do not nest."""
+    """Raise a SpecError that names ``use`` if a body is open."""
     if OPEN.recording is not None:
         raise SpecError(f"{use} is declared inside {OPEN.recording.name}; declare it before", where())
 
 
 def recording(use: str, *kinds: Kind) -> Recording:
-    """The open recording, which must be one of ``kinds``; else SpecError that names ``use``."""
+    """The open recording. Raises a SpecError that names ``use`` unless it is one of ``kinds``."""
     current = OPEN.recording
     if current is None or current.kind not in kinds:
         found = "outside of any action and property" if current is None else f"in {current.kind.with_article}"

@@ -1,8 +1,7 @@
-"""What Python decides without asking the operands, found in the bytecode of a body before it runs.
+"""Finds slips that operator overloading cannot catch, in the bytecode of a body.
 
-``state[a] is State.NEW`` is False and ``total == 3`` (where ``total`` is a function that was not called) is False,
-whatever the state; ``state = State.NEW`` (where ``state`` is a variable of the machine) only sets a local name. No
-operator of an expression can catch these, and each would make a spec that says something else than it seems to say.
+``state[a] is State.NEW`` is always False, and so is ``total == 3`` if ``total`` is an uncalled function. ``state =
+State.NEW`` only sets a local name.
 """
 
 from __future__ import annotations
@@ -23,7 +22,7 @@ _NAMES = {"LOAD_LOCAL", "LOAD_GLOBAL"}
 
 
 def check_code(body: FunctionType, variables: Collection[str]) -> None:
-    """SpecError for a trap in ``body`` or in a helper that it names; ``variables`` are names that hold variables."""
+    """Raise SpecError for a slip in ``body`` or its helpers. ``variables`` are the names of the machine's variables."""
     for instruction in _assignments(body.__code__):
         if (name := instruction.argval) in variables:
             raise SpecError(
@@ -122,7 +121,7 @@ def _suspects(code: CodeType) -> list[int]:
 
 
 class _Code:
-    """The instructions of one function, and what the names in it hold as far as that is known."""
+    """The instructions of one function, and the known values of its names."""
 
     def __init__(self, code: CodeType, values: Mapping[str, object], is_body: bool) -> None:
         self.code = code
@@ -201,7 +200,7 @@ class _Code:
         return constant and last.opname in ("CALL", "BINARY_OP", "COMPARE_OP", "UNARY_INVERT")
 
     def _held(self, operand: range) -> tuple[object, int]:
-        """What ``name.attribute...`` at the start of ``operand`` holds, and how many instructions that takes."""
+        """The value of the ``name.attribute...`` that starts ``operand``, and its number of instructions."""
         first = self.instructions[operand.start]
         if first.opname not in _NAMES:
             return None, 0

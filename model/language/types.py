@@ -17,7 +17,7 @@ if TYPE_CHECKING:
     from model.language.sorts import Sort
 
 LARGEST: Final = 2**40
-"""Bounds of ranges and constants: far beyond what is explored, and sums of many still fit into 64 bits."""
+"""The bound on ranges and constants, which leaves room for sums in 64 bits."""
 
 Domain: TypeAlias = "type[bool] | type[enum.Enum] | range | type[Sort]"
 

@@ -1,4 +1,4 @@
-"""Variables and constant tables: what a state consists of, and what never changes."""
+"""State variables and constant tables."""
 
 from __future__ import annotations
 
@@ -38,7 +38,7 @@ Initial: TypeAlias = "Value | OneOf | list[Any] | tuple[Any, ...]"
 
 
 class Addition(Expr):
-    """What ``x[i] += e`` hands to ``__setitem__``; it has no other use."""
+    """The value that ``x[i] += e`` passes to ``__setitem__``."""
 
     __slots__ = ("amount", "read", "selection")
 
@@ -85,7 +85,7 @@ class _SelectedCell(Expr):
 
 
 class _NoValue:
-    """What has no value before it is indexed: each use of it as one is an error while a spec is read."""
+    """Base of indexed objects. Using one without an index is an error while a body is open."""
 
     name: str
 
@@ -111,7 +111,7 @@ class _NoValue:
 
 
 def _frozen(initial: Any) -> Any:
-    """``initial`` as it is now: a list that its author goes on to change does not change the machine."""
+    """An immutable copy of ``initial``, so that later changes to a list do not affect the machine."""
     return tuple(map(_frozen, initial)) if isinstance(initial, (list, tuple)) else initial
 
 
@@ -130,9 +130,9 @@ class _Next(Read):
 
 
 class VariableBase:
-    """A named array of cells over 0 to 3 sorts, each in ``domain``; ``initial`` has a value for each.
+    """A named array of cells over 0 to 3 sorts, each in ``domain`` and with a value in ``initial``.
 
-    ``label`` is what people see in place of the name: ``pod.phase`` for a field of a record.
+    ``label`` is its display name, such as ``pod.phase`` for a field of a record.
     """
 
     def __init__(self, name: str, sorts: tuple[type[Sort], ...], domain: Domain, initial: Initial) -> None:

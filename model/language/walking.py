@@ -1,4 +1,4 @@
-"""Walking over expressions: what stands below one, its free symbols, its depth; and building one of many parts."""
+"""Traversal, substitution and balanced combination of expressions."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ def children(expr: Expr) -> tuple[Expr, ...]:
 
 
 def walk(expr: Expr) -> Iterator[Expr]:
-    """``expr`` and everything below it, parents first; what is used in several places comes once."""
+    """Yield each distinct subexpression of ``expr``, parents first."""
     seen: set[int] = set()
     todo = [expr]
     while todo:
@@ -72,7 +72,7 @@ def substitute(expr: Expr, by: dict[int, Expr]) -> Expr:
 
 
 def operands(expr: Expr, op: str) -> list[Expr]:
-    """The operands of a chain of ``op``, left to right, without recursion: chains written by machines grow long."""
+    """The operands of a chain of ``op``, left to right. Generated chains are too long for recursion."""
     found: list[Expr] = []
     todo = [expr]
     while todo:
@@ -85,7 +85,7 @@ def operands(expr: Expr, op: str) -> list[Expr]:
 
 
 def in_text(expr: Expr) -> str:
-    """``expr`` as people read it, without the outermost parentheses."""
+    """The text of ``expr`` without its outer parentheses."""
     text = repr(expr)
     return text[1:-1] if isinstance(expr, Op) and len(expr.args) == 2 else text
 
@@ -101,7 +101,7 @@ def disjunction(parts: Sequence[Expr]) -> Expr:
 
 
 def _joined(op: str, parts: Sequence[Expr]) -> Expr:
-    """``parts`` under one operator, in halves: thousands of them stay a dozen levels deep."""
+    """Combine ``parts`` in a balanced tree."""
     if len(parts) == 1:
         return parts[0]
     half = len(parts) // 2
@@ -109,7 +109,7 @@ def _joined(op: str, parts: Sequence[Expr]) -> Expr:
 
 
 def levels(expr: Expr) -> int:
-    """How many expressions stand one inside the other, at the deepest place."""
+    """The nesting depth of ``expr``."""
     depth: dict[int, int] = {}
     todo = [expr]
     while todo:

@@ -1,7 +1,6 @@
-"""The arithmetic that formulas are written in: machine words, which solvers decide by far the fastest.
+"""Arithmetic for formulas. The default is bit vectors, which solvers decide fastest.
 
-They are wide enough for every expression of the machine, so nothing overflows: the lowering knows the least and the
-greatest value of each.
+Nothing overflows, because their width comes from the bounds that the lowering computes for each expression.
 """
 
 from __future__ import annotations
@@ -14,15 +13,14 @@ import z3
 from model.lowering.ground import Node
 
 LOGIC = "QF_BV"
-"""What SMT-LIB calls it, without quantifiers."""
 
 Formula: TypeAlias = Any
 """A term or a formula of z3, which ships no types."""
 
 
 class Terms:
-    """Formulas in a context of their own. z3 numbers terms in the order in which a context comes to have them, and what
-    it answers depends on the numbers: in the context that all share it would depend on what was asked before."""
+    """Builds formulas in a private z3 context. The search depends on the order in which a context numbers its terms, so
+    a shared context would make a result depend on earlier queries."""
 
     def __init__(self) -> None:
         self.context: Final = z3.Context()
@@ -36,15 +34,13 @@ class Terms:
         return z3.Bool(name, self.context)
 
     def every(self, parts: Sequence[Formula]) -> Formula:
-        """All of ``parts``. z3 takes a conjunction of nothing for something unknown."""
+        """The conjunction. z3 does not treat an empty one as true."""
         return z3.And(parts) if parts else self.truth(True)
 
     def some(self, parts: Sequence[Formula]) -> Formula:
-        """One of ``parts``, at least."""
         return z3.Or(parts) if parts else self.truth(False)
 
     def solver(self, logic: str | None = None) -> z3.Solver:
-        """A new one, for formulas of ``logic``, or of any."""
         return z3.Solver(ctx=self.context) if logic is None else z3.SolverFor(logic, self.context)
 
 
@@ -81,7 +77,7 @@ class Words(Terms):
 
 
 class Integers(Terms):
-    """Integers, in place of `Words`: for engines that reason about inequalities."""
+    """Integers instead of `Words`, for engines that reason about inequalities."""
 
     def variable(self, name: str) -> Formula:
         """An unknown integer."""
@@ -105,8 +101,7 @@ class Integers(Terms):
 
 
 def words_for(nodes: Iterable[Node], domains: Iterable[range] = ()) -> Words:
-    """Words in which every value fits that one of ``nodes`` can take, or that is in one of ``domains``: of cells that
-    nothing reads."""
+    """Words wide enough for all values of ``nodes`` and ``domains``. The domains cover cells that nothing reads."""
     low, high = 0, 0
     for domain in domains:
         low, high = min(low, domain.start), max(high, domain.stop - 1)

@@ -1,7 +1,7 @@
-"""Bounded model checking: is there a run of so many steps at whose end a claim is violated?
+"""Bounded model checking.
 
-Lengths are tried one by one, so the first run found is a shortest. Runs are replayed by `model.semantics`, which
-has to find the claim violated as well.
+Lengths are tried in order, so the first counterexample is a shortest one. `model.semantics` replays it and must confirm
+the violation.
 """
 
 from __future__ import annotations
@@ -23,8 +23,8 @@ from model.trace import Trace
 
 @dataclass(slots=True)
 class Bounded:
-    """What was found in runs of at most ``length`` steps, all of which were looked at: -1 if none were. ``why``: what
-    ended it before the length asked for. ``ended``: no run is longer."""
+    """The result for all runs of up to ``length`` steps, or -1 if none was searched. ``why`` is the reason for stopping
+    early. ``ended``: there is no longer run."""
 
     traces: dict[str, Trace] = field(default_factory=dict)
     length: int = -1
@@ -46,7 +46,7 @@ def bounded(
 
 
 class Search:
-    """A search that can go on where it ended: ``found`` so far, and the claims that are ``left``."""
+    """A resumable search, with the results ``found`` so far and the claims ``left``."""
 
     def __init__(self, encoding: Encoding, claims: Sequence[Claim], deadline: Deadline) -> None:
         self.found: Final = Bounded()
@@ -56,12 +56,12 @@ class Search:
         self._unrolling = Unrolling(encoding)
 
     def drop(self, claim: Claim) -> None:
-        """``claim`` is decided, and need not be looked at any more."""
+        """Stop searching for ``claim``, which is decided."""
         if claim in self.left:
             self.left.remove(claim)
 
     def run(self, most: int, progress: Callable[[int, int], None] | None = None) -> None:
-        """Look at all runs of at most ``most`` steps that were not looked at yet. Once time ran out it is over."""
+        """Extend the search to runs of up to ``most`` steps. It cannot resume after a timeout."""
         found = self.found
         assert found.why is None, "a length that was looked at in part cannot be gone on from"
         try:
@@ -76,12 +76,12 @@ class Search:
             found.why = str(out)
 
     def _look(self, length: int, traces: dict[str, Trace]) -> bool:
-        """Look at runs of ``length`` steps: at their last states, and at their last steps. False if there are none."""
+        """Check the last state and step of all runs of ``length`` steps. Return False if there is no such run."""
         unrolling, last = self._unrolling, length - 1
         if not length:
             unrolling.begin(self._deadline.check)
         else:
-            # What ends in a fault is asked for before the step is asserted, as no fault.
+            # Query for faults first, because asserting the step excludes them.
             self._those([c for c in self.left if c.leads_nowhere], last, traces)
             unrolling.step()
             self._those([c for c in self.left if c.of_steps and not c.leads_nowhere], last, traces)
@@ -91,7 +91,8 @@ class Search:
         return True
 
     def _those(self, claims: list[Claim], number: int, traces: dict[str, Trace]) -> None:
-        """Look for violations of ``claims`` at ``number``; all at once first, as mostly there is none."""
+        """Find violations of ``claims`` at step ``number``. One query for all comes first, since there is usually
+        none."""
         unrolling = self._unrolling
         while claims:
             violations = [unrolling.violation(c, number) for c in claims]

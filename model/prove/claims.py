@@ -1,7 +1,6 @@
-"""What can be proved of a machine: that no state, or no step, is bad.
+"""Provable claims, each given by its bad states or bad steps.
 
-Built-in claims, `always` and `step` properties are all of that form; a `sometimes` is a state that is looked for. What
-is claimed of all runs, or of what remains possible, is not.
+These are the built-in, `always` and `step` properties. A `sometimes` property is a goal state to search for.
 """
 
 from __future__ import annotations
@@ -15,13 +14,13 @@ from model.prove.arithmetic import Formula
 from model.prove.encoding import Encoding, View
 
 NOT_PROVED = (PropertyKind.POSSIBLE, PropertyKind.EVENTUALLY, PropertyKind.LEADS_TO)
-"""Kinds of properties that are about runs: exploring decides them."""
+"""The kinds of properties that only exploration decides."""
 
 
 @dataclass(frozen=True, slots=True)
 class Claim:
-    """A claim as what would violate it: a state in which ``state`` holds, or a step of an instance in which its
-    condition does. A step that is a fault ``leads_nowhere``. ``is_goal``: such a state is looked for instead."""
+    """A claim, given by its violations: a condition on a ``state``, or one for each instance's step. ``leads_nowhere``:
+    the violating step is a fault. ``is_goal``: the state is wanted instead."""
 
     name: str
     kind: str
@@ -32,7 +31,6 @@ class Claim:
 
     @property
     def of_steps(self) -> bool:
-        """Whether it speaks of steps."""
         return self.state is None
 
 
@@ -67,7 +65,7 @@ def _claim(program: Program, number: int, event: Event) -> Claim | None:
 
 
 def premise_name(name: str, number: int) -> str:
-    """What a premise is called as a claim: of the property ``name``, counted from 0."""
+    """The claim name for premise ``number`` (from 0) of the property ``name``."""
     return f"premise {number + 1} of {name}"
 
 
@@ -94,12 +92,12 @@ def violated_in(encoding: Encoding, claim: Claim, view: View) -> Formula:
 
 
 def violated_by(encoding: Encoding, claim: Claim, view: View, chosen: Formula) -> Formula:
-    """The chosen step violates ``claim``. For a claim that leads nowhere that is all that is said of the step."""
+    """The chosen step violates ``claim``. For a fault, this is the only constraint on the step."""
     bad = []
     for place, condition in claim.steps:
         instance = encoding.program.instances[place]
         this = [encoding.is_chosen(chosen, place), encoding.holds(condition, view)]
-        # Of other claims the step is asserted beside this.
+        # For other claims the caller asserts the step.
         bad.append(encoding.words.every([*this, encoding.is_enabled(instance, view)] if claim.leads_nowhere else this))
     return encoding.words.some(bad)
 

@@ -1,8 +1,7 @@
 """A machine's states and steps as formulas.
 
-A state is one unknown for each cell. A step is chosen by its number: that of an instance of the `Program`. What the
-formulas say is what `model.semantics` does: a step needs every conjunct of its instance's guard, is no fault, writes
-what the instance writes, and leaves every other cell as it was.
+A state has one unknown per cell, and a step is chosen by the number of its instance in the `Program`. As in
+`model.semantics`, a step satisfies its guard, is not a fault, makes its writes and leaves other cells unchanged.
 """
 
 from __future__ import annotations
@@ -25,7 +24,7 @@ State = Sequence[Formula]
 
 @dataclass(frozen=True, slots=True)
 class View:
-    """What ground expressions read: a state, and the state after the step. Each expression is written once."""
+    """The state before and after a step, with a cache of the expressions encoded over them."""
 
     before: State
     after: State | None = None
@@ -36,7 +35,7 @@ class Encoding:
     """The formulas of ``program``."""
 
     def __init__(self, program: Program, words: Words | Integers | None = None) -> None:
-        """``words``: what numbers are; else machine words that are wide enough."""
+        """``words`` is the arithmetic; the default is bit vectors of sufficient width."""
         self.program: Final = program
         self.machine: Final = program.machine
         self.cells: Final = program.machine.cells()
@@ -47,7 +46,7 @@ class Encoding:
     # ---- states
 
     def state(self, mark: str) -> State:
-        """New unknowns for one state, told from others by ``mark``."""
+        """New unknowns for one state, with ``mark`` in their names."""
         return [self._unknown(f"{self.machine.show_cell(c)}@{mark}", c.variable.domain) for c in self.cells]
 
     def _unknown(self, name: str, domain: Domain) -> Formula:
@@ -66,7 +65,7 @@ class Encoding:
         return self.words.every(bounds)
 
     def initial(self, state: State) -> Formula:
-        """It is one of the initial states."""
+        """``state`` is an initial state."""
         choices = [o for v in self.machine.variables for _, o in self.machine.initial_choices(v)]
         starts = [
             self.words.some([unknown == self.raw(unknown, Const(value).raw) for value in one_of.values])
@@ -75,7 +74,7 @@ class Encoding:
         return self.words.every([*starts, self.holds(self.program.initially, View(state))])
 
     def raw(self, unknown: Formula, value: int) -> Formula:
-        """``value`` as something that ``unknown`` can equal."""
+        """``value`` as a constant of the sort of ``unknown``."""
         return self.words.truth(bool(value)) if z3.is_bool(unknown) else self._constant(value)
 
     def _constant(self, value: int) -> Formula:
@@ -84,8 +83,8 @@ class Encoding:
     # ---- expressions
 
     def holds(self, node: Node, view: View) -> Formula:
-        """``node`` as ``view`` has it."""
-        # Without recursion: a chain of thousands of operands is as deep.
+        """Encode ``node`` over the states of ``view``."""
+        # No recursion, because chains can have thousands of operands.
         stack = [node]
         while stack:
             top = stack[-1]
@@ -130,7 +129,7 @@ class Encoding:
         return z3.BitVecVal(number, self._chosen_bits, self.words.context)
 
     def is_step(self, view: View, chosen: Formula) -> Formula:
-        """From the state before to the state after there is the step of the chosen instance, and it is no fault."""
+        """The chosen instance leads from the state before to the state after, without a fault."""
         assert view.after is not None
         program = self.program
         parts = [z3.ULT(chosen, self._place(len(program.instances)))]
@@ -163,7 +162,7 @@ class Encoding:
     # ---- back to raw values
 
     def value(self, model: z3.ModelRef, state: State) -> tuple[int, ...]:
-        """The raw values that ``model`` gives to ``state``; what it leaves open is the least value of the domain."""
+        """The raw values of ``state`` in ``model``. An unconstrained cell gets the least value of its domain."""
         found = []
         for cell, unknown in zip(self.cells, state, strict=True):
             value = model.eval(unknown)

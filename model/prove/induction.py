@@ -1,8 +1,7 @@
-"""k-induction: claims that hold in the first k states of every run, and after any k states in which they hold.
+"""k-induction.
 
-Claims help each other: all that are left are assumed together, those that then fail are dropped, and the rest is tried
-again, until none fails. What is left holds at every depth, if bounded model checking found no violation in the runs
-that are shorter. Lemmas are assumed in every state; they hold by themselves.
+All claims are assumed together, and those that fail are dropped until none does. The rest hold at every depth if
+bounded model checking found no violation in shorter runs. Lemmas are proved elsewhere and assumed in every state.
 """
 
 from __future__ import annotations
@@ -23,9 +22,8 @@ from model.trace import NamedState, named_state
 
 @dataclass(frozen=True, slots=True)
 class Blocked:
-    """Why an induction step fails: after ``k`` states in which the claims hold, of which ``state`` is the last, the
-    instance number ``instance`` leads to a violation. No run that is known comes to ``state``; it may be one that
-    nothing reaches, and a lemma that excludes it is then what is missing."""
+    """A counterexample to induction: after ``k`` states that satisfy the claims and end in ``state``, ``instance``
+    leads to a violation. If ``state`` is unreachable, a lemma must exclude it."""
 
     k: int
     raw: tuple[int, ...]
@@ -56,12 +54,12 @@ class _Run:
         return [self.unrolling.view(number) for number in range(self.held)]
 
     def assumed(self, claim: Claim) -> Formula:
-        """A literal by which ``claim`` holds there, and for the steps between."""
+        """A literal that assumes ``claim`` in those states and the steps between them."""
         known = self._assumed.get(claim.name)
         if known is None:
             words = self.unrolling.encoding.words
             known = self._assumed[claim.name] = words.condition(f"{claim.name} holds")
-            # No step that is asserted is a fault.
+            # An asserted step is never a fault.
             last = 0 if claim.leads_nowhere else self.held - claim.of_steps
             holds = [z3.Not(self.unrolling.violation(claim, number)) for number in range(last)]
             self.unrolling.solver.add(z3.Implies(known, words.every(holds)))
@@ -69,7 +67,7 @@ class _Run:
 
 
 class Induction:
-    """Induction over ``k`` steps. ``lemma`` writes what is known of every state that can be reached."""
+    """Induction over ``k`` steps. ``lemma`` encodes an invariant that is already proved."""
 
     def __init__(
         self, encoding: Encoding, k: int, deadline: Deadline, lemma: Callable[[View], Formula] | None = None
@@ -77,7 +75,7 @@ class Induction:
         self._encoding: Final = encoding
         self._k: Final = k
         self._deadline: Final = deadline
-        # A step is looked at where the claims hold before it; a fault is one that no run has.
+        # Faults need a run without its last step, because asserting a step excludes them.
         self._whole: Final = _Run(encoding, k, k)
         self._faults: Final = _Run(encoding, k - 1, k)
         if lemma is not None:
@@ -85,7 +83,7 @@ class Induction:
                 run.unrolling.solver.add(*map(lemma, run.views()))
 
     def inductive(self, claims: Sequence[Claim]) -> tuple[dict[str, Inductive], dict[str, Blocked]]:
-        """Which of ``claims`` are inductive together, and what blocks each of the others."""
+        """The claims that are inductive together, and a counterexample to induction for each other one."""
         left = list(claims)
         blocked: dict[str, Blocked] = {}
         found: dict[str, Inductive] = {}
@@ -104,7 +102,7 @@ class Induction:
             left = [c for c in left if c not in failing]
 
     def _fails(self, claim: Claim, others: Sequence[Claim]) -> Blocked | list[str]:
-        """What blocks ``claim`` where all ``others`` are assumed, or the names of those that it needs."""
+        """A counterexample to induction for ``claim`` assuming ``others``, or the names of those that it needs."""
         run = self._faults if claim.leads_nowhere else self._whole
         unrolling, last = run.unrolling, self._k - 1
         literals = {run.assumed(c): c.name for c in others}

@@ -1,4 +1,4 @@
-"""What proofs rest on, and how long one may be to count as one."""
+"""The dependencies of proofs, and the limits on their size."""
 
 from __future__ import annotations
 
@@ -42,18 +42,17 @@ USUAL: Final = Limits()
 
 
 def claim_atoms(machine: Machine, name: str) -> int:
-    """How many comparisons the claim ``name`` has, one that speaks of all elements counted once: what it costs where
-    it is a part of another claim's invariant."""
+    """The number of comparisons in the claim ``name``, which is its cost in another claim's invariant."""
     for p in machine.properties:
         if p.name == name:
             return atoms_in(p.condition)
-    # That some action can happen, or that it is an end.
+    # Deadlock freedom.
     guards = [g.condition for action in machine.actions for g in action.guards]
     return sum(map(atoms_in, [*guards, *(p.condition for p in machine.terminals)]))
 
 
 def all_below(names: Iterable[T], needs: Callable[[T], Iterable[T]]) -> set[T]:
-    """``names``, and all that they rest on, where each rests on what ``needs`` gives directly."""
+    """The transitive closure of ``names`` under ``needs``."""
     found: set[T] = set()
     open_ = list(names)
     while open_:

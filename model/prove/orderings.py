@@ -1,11 +1,10 @@
-"""Of runs that end in the same way, or in the same way but for names, one that need be looked at.
+"""Partial-order and symmetry constraints for bounded model checking.
 
-Take of all such runs the one whose instances, as numbers, come first in the order of words. Two neighbouring steps of
-which neither writes what the other reads or writes are in order there, as they could change places. And of elements
-that may be exchanged, none is an argument before those that precede it were: exchanging it with the one before would
-make the run smaller, as instances of an action are numbered by their arguments. So both can be demanded at once.
+Among equivalent runs, the one with the lexicographically least instance numbers satisfies two constraints at once.
+Adjacent independent steps are in order, or they could be swapped. Interchangeable elements first appear as arguments in
+order, or they could be renamed, since instances are numbered by their arguments.
 
-The last step of a run may be what violates a claim, so it does not change places.
+The last step is never swapped, because it may be the violation.
 """
 
 from __future__ import annotations
@@ -25,11 +24,11 @@ from model.prove.encoding import Encoding
 from model.semantics import Semantics
 
 MAX_PAIRS: Final = 20_000
-"""Of instances that could change places; where there are more, none is demanded to."""
+"""With more pairs of independent instances, their order is not constrained."""
 
 
 class Orderings:
-    """What is demanded of the runs of ``encoding``'s machine, from their first state on. ``check`` may raise."""
+    """The constraints on runs from an initial state. ``check`` may raise to stop the work."""
 
     def __init__(self, encoding: Encoding, check: Callable[[], None]) -> None:
         self._encoding: Final = encoding
@@ -38,7 +37,7 @@ class Orderings:
         self._before: Final = _before(self._program, check)
 
     def of(self, chosen: Sequence[Formula]) -> list[Formula]:
-        """What the last of these choices adds: that its elements are in order, and that the two before it are."""
+        """The constraints that the last choice adds: on its elements, and on the order of the two steps before it."""
         found = [self._elements(chosen)] if self._before else []
         if len(chosen) > 2 and self._independent:
             first, second = chosen[-3:-1]
@@ -52,7 +51,7 @@ class Orderings:
         return self._encoding.words.some([self._encoding.is_chosen(chosen, place) for place in places])
 
     def _elements(self, chosen: Sequence[Formula]) -> Formula:
-        """Each element that comes with the last step comes after those that it must come after."""
+        """Each argument of the last step appears after its predecessor."""
         parts = []
         for places, users in self._before:
             before = [self._is_one_of(c, users) for c in chosen[:-1]]
@@ -61,7 +60,7 @@ class Orderings:
 
 
 def _independent(program: Program, check: Callable[[], None]) -> dict[int, list[int]]:
-    """By place, the later places that could as well come after it."""
+    """For each instance, the later instances that are independent of it."""
     writes = [frozenset(w.cell for w in i.writes) for i in program.instances]
     reads = []
     for instance in program.instances:
@@ -87,7 +86,7 @@ def _reads(instance: Instance) -> frozenset[int]:
 
 
 def _before(program: Program, check: Callable[[], None]) -> list[tuple[list[int], list[int]]]:
-    """Places whose instances bring an element that needs the one before it, and places that bring that one."""
+    """Pairs of instance sets: those that use an element, and those that use its predecessor."""
     machine = program.machine
     symmetry = _symmetry(machine)
     if symmetry is None:

@@ -36,7 +36,7 @@ _PREMISE_LEMMAS = 48
 """Lemmas tried to show that premises are never true: a count, so that the verdict is the same on a busy machine."""
 _FIRST_K = 2
 _FIRST_LENGTH = 2
-"""Runs that are looked at before lemmas are learned; exploring looks at longer ones, and faster."""
+"""The longest runs searched before learning lemmas. Exploration covers longer ones faster."""
 
 Tell = Callable[[str], None]
 
@@ -77,7 +77,7 @@ def prove(
 
 
 def _not_begun(machine: Machine, properties: Collection[str], why: str, deadline: Deadline) -> Proof:
-    """Nothing is known, as time ran out when the machine was made ground."""
+    """The result if time runs out during lowering."""
     kinds = {p.name: p.kind for p in machine.properties}
     about_states = (PropertyKind.ALWAYS, PropertyKind.STEP)
     names = [n for n, kind in kinds.items() if (n in properties if properties else kind in about_states)]
@@ -134,7 +134,7 @@ class _Prover:
         )
 
     def prove(self, most_k: int, length: int, samples: int) -> Proof:
-        """All phases, as far as time allows."""
+        """Run all phases until the deadline."""
 
         def phases() -> None:
             self._search(min(length, most_k, _FIRST_LENGTH))
@@ -150,7 +150,7 @@ class _Prover:
         return self.prove_by(phases)
 
     def prove_by(self, phases: Callable[[], None]) -> Proof:
-        """What ``phases`` find until they end or time does."""
+        """Run ``phases`` until they end or time out, and return the results."""
         try:
             phases()
             if self._looked is None:
@@ -175,7 +175,7 @@ class _Prover:
     # ---- the phases
 
     def _search(self, length: int, among: Collection[Claim] | None = None) -> None:
-        """Look at all runs of up to ``length`` steps for violations of what is open, or of those ``among`` it."""
+        """Search runs of up to ``length`` steps for violations of the open claims, or only of ``among``."""
         search = self._runs if among is None else Search(self._encoding, list(among), self._deadline)
         found = search.found
         search.run(length, lambda steps, left: self._tell(f"runs of {steps} steps  {left} properties open"))
@@ -199,7 +199,7 @@ class _Prover:
         self._answers[name] = replace(claimed, seconds=self._deadline.spent)
 
     def _holding(self) -> list[Claim]:
-        """Claims that are proved or may be: what can be assumed in an induction step."""
+        """The proved and open claims, which an induction step may assume."""
         return [
             c
             for c in self._claims
@@ -207,7 +207,7 @@ class _Prover:
         ]
 
     def _induction(self, ks: range) -> None:
-        """Claims that are inductive over k steps; runs that are shorter were looked at."""
+        """Try k-induction at each depth whose base case has been searched."""
         for k in ks:
             if k > self._length + 1 or not self._provable():
                 return
@@ -227,7 +227,7 @@ class _Prover:
         return Claimed(verdict, Method.INDUCTION, found.k, helped_by=found.helped_by, helping=helping)
 
     def _strengthen(self, most: int) -> None:
-        """Learn lemmas from states that runs come to."""
+        """Learn lemmas from reachable states."""
         self._tell(f"exploring up to {most:,} states for lemmas")
         explored = Exploration(self._machine, max_states=most, time_limit=self._deadline.left, stop=self._deadline.stop)
         for name in [n for n in self._open if explored.verdict[n].outcome is Outcome.VIOLATED]:
@@ -261,8 +261,8 @@ class _Prover:
             raise OutOfTime(short.why)
 
     def _drop_initial_premises(self) -> None:
-        """Drop premises that are true in an initial state, of which samples have some only: the base of the induction
-        by which they are never true."""
+        """Drop premises that are true in some initial state. This is the base case, and the samples may miss such a
+        state."""
         search = Search(self._encoding, list(self._premises.values()), self._deadline)
         search.run(0)
         for event in [e for e, c in self._premises.items() if c.name in search.found.traces]:
@@ -271,7 +271,7 @@ class _Prover:
             raise OutOfTime(search.found.why)
 
     def _look_for_premises(self) -> None:
-        """In short runs, where no states were explored."""
+        """Search short runs for the premises, if no states were explored."""
         search = Search(self._encoding, list(self._premises.values()), self._deadline)
         length = max(self._length, _FIRST_LENGTH)  # Spacer may have answered before any run was looked at
         search.run(length)
@@ -279,7 +279,7 @@ class _Prover:
             self._not_seen(f"runs of up to {length} steps", lambda e: self._premises[e].name in search.found.traces)
 
     def _not_seen(self, where: str, seen: Callable[[Event], bool]) -> None:
-        """Premises that were ``seen`` need no more; of the others it is told ``where`` they were looked for."""
+        """Drop the premises that were ``seen``, and record ``where`` the others were searched."""
         self._looked = where
         for event in [e for e in self._premises if seen(e)]:
             self._premises.pop(event)
@@ -300,8 +300,8 @@ class _Prover:
         return Claimed(verdict, Method.LEMMAS, 1, lemmas, helped, helping=helping)
 
     def by_spacer(self, length: int) -> None:
-        """Ask Spacer for an invariant for each claim. A violation that it says can be reached is searched for;
-        of claims for which it has no answer, in runs of up to ``length`` steps."""
+        """Ask Spacer for an invariant for each claim, and find a trace for each violation that it reports. Undecided
+        claims get a search of up to ``length`` steps."""
         spacer = BySpacer(self._machine, self._encoding, self._deadline)
         for turn, claim in ((turn, claim) for turn in range(TURNS) for claim in self._provable()):
             self._tell(f"running Spacer on {claim.name}  {len(self._open)} properties open")
@@ -316,7 +316,7 @@ class _Prover:
             self._search(length)
 
     def _with_premises(self, claimed: Claimed) -> Claimed:
-        """What is proved but says nothing is VACUOUS; where a premise was only not seen, that is said."""
+        """Mark a claim VACUOUS if a premise is proved never true, and mention a premise that was merely not seen."""
         verdict = claimed.verdict
         if verdict.outcome is not Outcome.HOLDS or self._looked is None:
             return claimed

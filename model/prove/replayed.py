@@ -1,4 +1,4 @@
-"""Whether a run that a solver found violates the claim that it was found for: as `model.semantics` sees it."""
+"""Confirms a solver's counterexample in `model.semantics`."""
 
 from __future__ import annotations
 
@@ -10,8 +10,8 @@ from model.semantics import Fault, FaultKind, Semantics, State
 
 
 def assert_violated(semantics: Semantics, claim: Claim, start: State, numbers: Sequence[int]) -> None:
-    """AssertionError, with the claim's name, unless the run from ``start`` by the instances with these numbers, each
-    enabled, begins in an initial state, and its last state or step violates ``claim``, or is the goal looked for."""
+    """Assert that the run from ``start`` by the instances ``numbers`` is valid, and ends in a violation of ``claim`` or
+    at its goal."""
     assert _is_initial(semantics, start), f"{claim.name}: the run that violates it does not begin in an initial state"
     before, last = start, start
     for place, number in enumerate(numbers, 1):
@@ -45,7 +45,7 @@ def _is_violated(semantics: Semantics, claim: Claim, before: State, last: State)
 
 
 def _condition(semantics: Semantics, claim: Claim) -> tuple[Expr, bool]:
-    """What decides ``claim``, and what it is where the claim is violated."""
+    """The condition of ``claim``, and its value at a violation."""
     for p in semantics.machine.properties:
         if p.name == claim.name:
             return p.condition, claim.is_goal

@@ -1,4 +1,4 @@
-"""Questions to z3 within a budget."""
+"""z3 queries within a time limit."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ class OutOfTime(Exception):
 
 
 class Deadline:
-    """Seconds that all questions together may take; None for no limit. ``stop``: whether to stop at once."""
+    """A time limit in seconds for all queries together, or None. ``stop`` returns true to stop at once."""
 
     def __init__(self, seconds: float | None, stop: Callable[[], bool] | None = None) -> None:
         self.started: Final = time.perf_counter()
@@ -38,7 +38,7 @@ class Deadline:
         return None if self.seconds is None else max(0.0, self.seconds - self.spent)
 
     def check(self) -> None:
-        """OutOfTime if nothing is left, or it is to stop."""
+        """Raise OutOfTime if the time is up or a stop is requested."""
         if self.stop():
             raise OutOfTime(INTERRUPTED)
         if self.left == 0:
@@ -64,12 +64,12 @@ def limited(context: z3.Context, deadline: Deadline) -> Iterator[None]:
 
 
 def ask(solver: z3.Solver, deadline: Deadline, assumptions: Sequence[Formula] = ()) -> z3.ModelRef | None:
-    """A model of what ``solver`` has, where ``assumptions`` hold; None if none. OutOfTime if z3 cannot tell."""
+    """A model under ``assumptions``, or None if unsatisfiable. Raises OutOfTime if undecided."""
     with limited(solver.ctx, deadline):
         answer = solver.check(*assumptions)
     if answer == z3.unknown:
         deadline.check()
-        # Ctrl-C during a question z3 takes for itself, and only says so.
+        # z3 handles Ctrl-C itself during a query, and only reports it.
         if "interrupted" in solver.reason_unknown():
             raise OutOfTime(INTERRUPTED)
         raise OutOfTime(f"z3 gave up after {deadline.spent:.1f} s: {solver.reason_unknown()}")
@@ -79,11 +79,8 @@ def ask(solver: z3.Solver, deadline: Deadline, assumptions: Sequence[Formula] = 
 def ask_also(
     solver: z3.Solver, formula: Formula, deadline: Deadline, assumptions: Sequence[Formula] = ()
 ) -> tuple[z3.ModelRef | None, tuple[Formula, ...]]:
-    """A model in which ``formula`` holds as well, as `ask` finds one; where there is none, which of ``assumptions``
-    exclude it.
-
-    Nothing of the question stays in ``solver``, also when time runs out: it would make later ones unsatisfiable.
-    """
+    """Like `ask`, with ``formula`` added for this query only, even after a timeout. Also returns the unsatisfiable
+    core."""
     solver.push()
     try:
         solver.add(formula)
@@ -94,7 +91,8 @@ def ask_also(
 
 
 def is_refuted(solver: z3.Solver, deadline: Deadline) -> bool:
-    """Whether what ``solver`` has cannot be; False too where z3 gives up. OutOfTime past ``deadline``, or by Ctrl-C."""
+    """Whether the solver's assertions are unsatisfiable; False if z3 gives up. Raises OutOfTime at ``deadline`` or on
+    Ctrl-C."""
     try:
         return ask(solver, deadline) is None
     except OutOfTime as why:
@@ -105,7 +103,7 @@ def is_refuted(solver: z3.Solver, deadline: Deadline) -> bool:
 
 
 def work_done(solver: z3.Solver) -> int:
-    """What all solvers of this one's context have done, in z3's resource units, which do not depend on the clock."""
+    """The work of all solvers in this context, in z3's resource units, which do not depend on the clock."""
     statistics = solver.statistics()
     counted = statistics.keys()
     return int(statistics.get_key_value("rlimit count")) if "rlimit count" in counted else 0

@@ -1,4 +1,4 @@
-"""States 0, 1, 2, ... of one run as unknowns, with the steps between them, in one solver that keeps what it learns."""
+"""A run as states 0, 1, 2, ... and the steps between them, in one incremental solver."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from model.prove.orderings import Orderings
 
 
 class Unrolling:
-    """``steps`` steps are asserted so far: states 0 to ``steps`` follow one another. Every state is in its domains."""
+    """States 0 to ``steps`` are asserted to form a run. Every state is within its domains."""
 
     def __init__(self, encoding: Encoding) -> None:
         self.encoding: Final = encoding
@@ -40,7 +40,7 @@ class Unrolling:
         self._states.append(state)
 
     def begin(self, check: Callable[[], None] = lambda: None) -> None:
-        """State 0 is an initial state. Of runs that end alike one need be looked at. ``check`` may raise."""
+        """Assert that state 0 is initial, and add the ordering constraints. ``check`` may raise."""
         self.solver.add(self.encoding.initial(self._states[0]))
         self._orderings = Orderings(self.encoding, check)
 
@@ -52,7 +52,7 @@ class Unrolling:
         self._add_state()
 
     def view(self, number: int) -> View:
-        """State ``number`` and the one after it, which need not follow yet."""
+        """State ``number`` and the next, whose step need not be asserted yet."""
         return self._views[number]
 
     def violation(self, claim: Claim, number: int) -> Formula:

@@ -1,4 +1,4 @@
-"""Ground expressions in the words of the spec, as lemmas are told."""
+"""Formats ground expressions in the spec's syntax."""
 
 from __future__ import annotations
 
@@ -20,13 +20,13 @@ class Words:
     """Writes expressions over the cells of ``machine``."""
 
     def __init__(self, machine: Machine, names: Mapping[tuple[type[Sort], int], str] | None = None) -> None:
-        """``names``: elements that are called otherwise than in ``machine``."""
+        """``names`` overrides the names of some elements."""
         self._machine: Final = machine
         self._cells: Final = machine.cells()
         self._names: Final = names or {}
 
     def lemma(self, clauses: Sequence[tuple[Node, ...]], schema: Schema | None) -> str:
-        """Its only clause, or what it says of all elements."""
+        """Format a single clause, or a quantified lemma."""
         if schema is None:
             return self.clause(clauses[0])
         return f"{schema.of_all}: {Words(self._machine, schema.names).clause(schema.clause)}"
@@ -45,7 +45,6 @@ class Words:
         return " | ".join(self.of(each) for each in literals)
 
     def of(self, node: Node) -> str:
-        """``node`` as a spec would have it."""
         match node.op:
             case "const":
                 return ("false", "true")[node.value] if node.boolean else str(node.value)
@@ -76,7 +75,7 @@ class Words:
         if name is not None:
             return f"{self.of(node.args[0])} {sign} {name(node.args[1].value)}"
         last = node.args[-1]
-        # Integers: x < 3 reads better as x <= 2 where it says "not more than 2", which is what bounds are.
+        # A bound reads better as x <= 2 than as x < 3.
         if sign in ("<", ">=") and last.op == "const":
             sign, bound = ("<=", last.value - 1) if sign == "<" else (">=", last.value)
             return f"{self._inside(node.args[0])} {sign} {bound}"

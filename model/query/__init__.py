@@ -54,7 +54,7 @@ class Query:
 
     @property
     def condition(self) -> Expr:
-        """A boolean query without free symbols: named elements are bound to their only value."""
+        """A boolean query without free symbols, in which named elements are bound to their values."""
         symbols = tuple(_only(uid, raw) for uid, raw in self.elements.items())
         return Quantified("any", symbols, self.expr) if symbols else self.expr
 
@@ -67,7 +67,7 @@ def _only(uid: int, raw: int) -> Symbol:
 
 
 def read_condition(machine: Machine, text: str) -> Query:
-    """``text`` as a condition on states. QueryError if it is none."""
+    """Parse a condition on states. Raises QueryError if it is invalid."""
     query = read_query(machine, text)
     if query.type != BOOL:
         raise QueryError(f"{text!r} is {query.type}, expected a condition")
@@ -75,12 +75,12 @@ def read_condition(machine: Machine, text: str) -> Query:
 
 
 def read_query(machine: Machine, text: str) -> Query:
-    """``text`` as an expression over states. QueryError if it is none."""
+    """Parse an expression over states. Raises QueryError if it is invalid."""
     return _query(machine, text, parsed(text))
 
 
 def read_queries(machine: Machine, text: str) -> list[Query]:
-    """Expressions with commas between them."""
+    """Parse comma-separated expressions."""
     tree = parsed(text)
     parts = tree.elts if isinstance(tree, ast.Tuple) else [tree]
     if not parts:
@@ -89,7 +89,7 @@ def read_queries(machine: Machine, text: str) -> list[Query]:
 
 
 def parsed(text: str) -> ast.expr:
-    """The tree of ``text``, which is not executed. QueryError if it is none."""
+    """The syntax tree of ``text``, which is never executed. Raises QueryError for a syntax error."""
     if len(text) > _MAX_CHARACTERS:
         raise QueryError(f"an expression has at most {_MAX_CHARACTERS:,} characters, found {len(text):,}")
     try:
@@ -119,7 +119,7 @@ def _query(machine: Machine, text: str, tree: ast.expr) -> Query:
 
 @dataclass(frozen=True, slots=True)
 class _Word:
-    """A word that may mean an element or a member, or several of them: what stands beside it decides."""
+    """A name that may be an element or an enum member. Its context decides which."""
 
     word: str
 
@@ -146,7 +146,7 @@ class _Reader:
     # ---- words whose meaning depends on what they stand beside
 
     def settled(self, found: _Read, type_: Type | None) -> Expr:
-        """``found`` as a value; of several meanings that of ``type_``, or the only one."""
+        """Resolve ``found`` to its meaning of ``type_``, or to its only one."""
         if isinstance(found, Expr):
             return found
         meanings = self._meanings(found.word)
@@ -223,11 +223,11 @@ class _Reader:
         raise QueryError(f"{ast.unparse(node)} has no meaning here")
 
     def value(self, node: ast.expr, scope: _Scope, type_: Type | None = None) -> Expr:
-        """The meaning of ``node``, which stands by itself or where ``type_`` is expected."""
+        """The meaning of ``node``, optionally with an expected type."""
         return self.settled(self.read(node, scope), type_)
 
     def _pair(self, left: ast.expr, right: ast.expr, scope: _Scope) -> tuple[Expr, Expr]:
-        """Two expressions that stand beside each other: of a word's meanings that of the other's type."""
+        """Two operands, each resolved by the other's type."""
         a, b = self.read(left, scope), self.read(right, scope)
         if isinstance(a, Expr):
             return a, self.settled(b, a.type)
@@ -291,7 +291,7 @@ class _Reader:
         return self._all("&", parts)
 
     def _emptiness(self, left: ast.expr, op: ast.cmpop, right: ast.expr, scope: _Scope) -> Expr | None:
-        """``inbox == []``: what is compared with nothing in it is a set or a channel."""
+        """``inbox == []``: a set or channel compared with an empty literal."""
         if is_empty(left) and isinstance(op, (ast.Eq, ast.NotEq)):
             left, right = right, left
         name, given = subscripted(left)
@@ -304,7 +304,7 @@ class _Reader:
         return compare(_COMPARISON[type(op)], self._size(name, given, scope), 0)
 
     def _size(self, name: str, given: list[ast.expr], scope: _Scope) -> Expr:
-        """How much is in the set or channel ``name``, at ``given`` if there are several."""
+        """The size of the set or channel ``name``, at the indices ``given``."""
         held = self._holders.at(name, given)
         at = [self._index(i, s, scope) for i, s in zip(given, held.over, strict=True)]
         return held.size(tuple(each for each in at if isinstance(each, Symbol)))

@@ -24,7 +24,7 @@ class Holders:
         self._known = {view.holder.name: view.holder for view in machine.views if view.holder is not None}
 
     def at(self, name: str, given: Sequence[ast.expr]) -> Holder:
-        """The set or channel ``name``, of which one is named by ``given``. QueryError if there is none."""
+        """The set or channel ``name`` at the indices ``given``. Raises QueryError if there is none."""
         held = self._known.get(name)
         if held is None:
             known = ", ".join(self._known)
@@ -42,12 +42,12 @@ class Holders:
             raise QueryError(f"{name} is no value; {self._can_be_asked(name)}")
 
     def check_no_channel(self, name: str) -> None:
-        """QueryError if ``name`` is a channel: what it holds cannot be asked."""
+        """Raise QueryError if ``name`` is a channel, whose contents cannot be queried."""
         if name in self._known and self._known[name].channel:
             raise QueryError(f"what is in {name} cannot be asked; {self._can_be_asked(name)}")
 
     def check_comparison(self, name: str, given: Sequence[ast.expr], other: ast.expr) -> None:
-        """QueryError if ``name`` is a set or channel as a whole, which only nothing is compared with."""
+        """Raise QueryError if a whole set or channel is compared with anything but an empty literal."""
         if name in self._known and len(given) == len(self._known[name].over):
             raise QueryError(f"{name} is not compared with {ast.unparse(other)}; {self._can_be_asked(name)}")
 
@@ -63,7 +63,7 @@ def is_empty(node: ast.expr) -> bool:
 
 
 def subscripted(node: ast.expr) -> tuple[str, list[ast.expr]]:
-    """``members[q]`` as the name and what stands in brackets."""
+    """Split ``members[q]`` into the name and the indices."""
     if isinstance(node, ast.Subscript):
         return ast.unparse(node.value), listed(node.slice)
     return ast.unparse(node), []

@@ -39,7 +39,7 @@ class Instance:
 
 
 class FaultKind(enum.Enum):
-    """Why a step has no state after it; the values name the built-in properties that it violates."""
+    """Why a step has no successor. Each value names the built-in property that it violates."""
 
     RANGE = "values_in_range"
     WRITE = "one_write_per_cell"
@@ -47,7 +47,7 @@ class FaultKind(enum.Enum):
 
 @dataclass(frozen=True, slots=True)
 class Fault:
-    """A step that has no state after it: what it did to which cell, and the line that wrote."""
+    """A step without a successor, with the line of the offending write."""
 
     kind: FaultKind
     message: str
@@ -55,7 +55,7 @@ class Fault:
 
 
 class Semantics:
-    """One machine, ready to be asked."""
+    """The interpreter for one machine."""
 
     def __init__(self, machine: Machine) -> None:
         self.machine = machine.finish()
@@ -74,7 +74,7 @@ class Semantics:
         return self._meanings.of(expr)(state, env, after)
 
     def initial_states(self) -> list[State]:
-        """Every initial state, in order. SpecError if there is none: then every claim would hold of nothing."""
+        """Every initial state, in order. Raises SpecError if there is none, since every claim would be vacuous."""
         choices = [
             sorted({Const(v).raw for v in one_of.values})
             for variable in self.machine.variables
@@ -151,7 +151,7 @@ class Semantics:
         return f"{instance.action.name}({', '.join(value for _, value in self.arguments(instance))})"
 
     def step(self, instance: Instance, state: State, fault: Fault | None = None) -> Step:
-        """The step of ``instance`` as traces tell it; ``state`` is the one after it, or before it if it is a fault."""
+        """The trace step for ``instance``. ``state`` is the state after it, or before it for a fault."""
         named, message = named_state(self.machine, state), None if fault is None else fault.message
         return Step(instance.action.name, self.arguments(instance), named, message)
 
@@ -216,14 +216,12 @@ class Semantics:
 
 @dataclass(slots=True)
 class Explored:
-    """Every reachable state, found the slow way.
+    """The result of `explore`.
 
-    ``distance``: steps from an initial state, in the order found. ``violated``: for each property that is violated,
-    the length of a shortest trace to the violation, built-in properties included (``deadlock_free``, `FaultKind`);
-    for a liveness property that of a shortest stem, see `model.semantics.liveness`;
-    ``reached``: the shortest trace to each `sometimes`. ``unreached_premises``: properties of which a premise never
-    holds. A step that leaves the state as it was is a step like others, also to `deadlock_free`: ``idle`` counts such
-    steps by action, ``stuck`` has the distance of each state that is no end and has no other steps.
+    ``distance`` has each state's depth, in order of discovery. ``violated`` has the length of a shortest counterexample
+    to each violated property, built-in ones included; for liveness, that of a shortest stem. ``reached`` has the same
+    for each `sometimes`. ``unreached_premises`` names properties with a premise that never holds. ``idle`` counts the
+    steps that change nothing, by action, and ``stuck`` has the depth of each non-terminal state with only such steps.
     """
 
     distance: dict[State, int] = field(default_factory=dict)

@@ -32,7 +32,7 @@ Steps: TypeAlias = "Mapping[State, Sequence[tuple[int, State]]]"
 
 @dataclass(frozen=True, slots=True)
 class Demand:
-    """What fairness asks for one set of instances (by number); ``label`` says it: "weak fairness of finish(app1)"."""
+    """A fairness condition on a set of instances, with a ``label`` such as "weak fairness of finish(app1)"."""
 
     label: str
     strong: bool
@@ -40,7 +40,7 @@ class Demand:
 
 
 def demands(machine: Machine, instances: Sequence[Instance], fairness: Sequence[Fairness]) -> tuple[Demand, ...]:
-    """What ``fairness`` asks, for each combination of the arguments that are meant separately."""
+    """The conditions of ``fairness``, one for each combination of its separate arguments."""
     found: list[Demand] = []
     for each in fairness:
         groups: dict[tuple[int, ...], set[int]] = {}
@@ -60,9 +60,9 @@ def demands(machine: Machine, instances: Sequence[Instance], fairness: Sequence[
 
 
 def violations(s: Semantics, distance: Mapping[State, int]) -> dict[str, int]:
-    """For each violated liveness property the least number of steps to where a violating run can go round forever.
+    """For each violated liveness property, the length of a shortest stem to a violating fair cycle.
 
-    ``distance`` has all reachable states, with the steps to them.
+    ``distance`` has the depth of every reachable state.
     """
     found: dict[str, int] = {}
     steps: Steps = {state: moves(s, state) for state in distance}
@@ -101,7 +101,7 @@ def _nearest(
     distance: Mapping[State, int],
     asked: Sequence[Demand],
 ) -> int | None:
-    """The least number of steps to a state where a violating run can go round forever; None if there is none."""
+    """The length of a shortest stem to a violating fair cycle, or None."""
     without = {state for state in distance if not s.evaluate(p.condition, state, env)}
     if p.trigger is None:
         starts = [state for state in without if distance[state] == 0]
@@ -110,7 +110,7 @@ def _nearest(
     reached: dict[State, int] = {}
     for length in range(max(distance.values()) + 1):
         for state in (x for x in starts if distance[x] == length):
-            # Of the ways to a state, the shortest counts: later starts are farther away.
+            # Keep the shortest path to a state; later starts are farther away.
             queue = deque([(state, length)])
             while queue:
                 here, far = queue.popleft()
@@ -121,7 +121,7 @@ def _nearest(
 
 
 def fair_states(region: Set[State], steps: Steps, asked: Sequence[Demand]) -> set[State]:
-    """The states among which a fair run that never leaves ``region`` can go round forever, or stay."""
+    """The states of ``region`` that lie on a fair cycle inside it, stuttering included."""
     found: set[State] = set()
     todo = [set(region)]
     while todo:
@@ -140,7 +140,7 @@ def fair_states(region: Set[State], steps: Steps, asked: Sequence[Demand]) -> se
 
 
 def components(region: set[State], steps: Steps) -> Iterator[set[State]]:
-    """The sets of states of ``region`` that can reach each other inside it; each state is in one of them."""
+    """The strongly connected components of ``region``."""
     after = {state: [target for _, target in steps[state]] for state in region}
     before: dict[State, list[State]] = {}
     for state, targets in after.items():
@@ -165,7 +165,7 @@ def _reach(start: State, inside: set[State], follow: Mapping[State, Sequence[Sta
 
 
 def refutes(s: Semantics, p: Property, trace: Trace) -> str | None:
-    """None if ``trace``, with its loop gone round forever, is a fair run that violates ``p``; else why not."""
+    """None if the lasso ``trace`` is a fair run that violates ``p``; otherwise the reason."""
     problem = s.replay(trace)
     if problem is not None:
         return problem
@@ -182,7 +182,7 @@ def refutes(s: Semantics, p: Property, trace: Trace) -> str | None:
             return f"the loop is not fair: {d.label}"
     for env in arguments(s.machine, p):
         lacks = [not s.evaluate(p.condition, state, env) for state in states]
-        # After a state of the loop comes the whole loop again.
+        # Every state of the loop is followed by the whole loop.
         if p.trigger is None:
             begins = [0]
         else:

@@ -59,7 +59,7 @@ def _add(decorator: Any, name: str, parameters: dict[str, type[Sort]], term: Ter
 
 
 def _goal(scope: Scope) -> Term:
-    """Often something that is not so at first, and that may come and go."""
+    """A goal that is often false at first, and may change back and forth."""
     if scope.chance(25):
         return boolean(scope, 2)
     variable = scope.pick(scope.variables)

@@ -86,7 +86,7 @@ def machines(draw: DrawFn, most_states: int = 1_000) -> Machine:
 
 
 def _draw_action(scope: Scope, number: int, percent: int) -> bool:
-    """Draw the action of this number, from 0; the first always, others with this chance. Whether it was drawn."""
+    """Draw action ``number`` (the first always, others with this chance), and return whether it was drawn."""
     if number and not scope.chance(percent):
         return False
     further = scope.pick(range(5)) if scope.chance(30) else 0

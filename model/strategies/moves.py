@@ -14,7 +14,7 @@ from model.language import Const, Operand, choose, ite, require, when
 from model.strategies.terms import Declared, Scope, Symbols, Term, boolean, integer, is_kind, read_of
 
 Write = Callable[[Symbols], Callable[[], None]]
-"""Called with the symbols in scope it reads what it needs; what it returns writes."""
+"""Does its reads when called with the symbols in scope, and returns a function that does the writes."""
 
 PARAMETERS = ("p", "q")
 
@@ -37,7 +37,7 @@ class Draft:
     """The variable that the next move writes, if it can."""
 
     def may_assign(self, variable: Declared, names: tuple[str, ...]) -> bool:
-        """Whether ``variable[names] = ...`` clashes with nothing for certain; guards keep apart what may clash."""
+        """Whether ``variable[names] = ...`` avoids a certain clash. Guards rule out the possible ones."""
         others = self.assigned.get(id(variable), [])
         if id(variable) in self.added or names in others or (others and not names):
             return False
@@ -253,7 +253,7 @@ def _for_all(draft: Draft) -> None:
     draft.assigned[id(variable)] = [("*",) * len(variable.sorts)]
     sort, bound = variable.sorts[position], scope.fresh()
     names = tuple(bound if i == position else scope.pick(scope.named(s)) for i, s in enumerate(variable.sorts))
-    # what an earlier loop writes must not be read inside this one: it would be a read after a write
+    # Reading here what an earlier loop writes would be a read after a write.
     unwritten = tuple(v for v in scope.variables if id(v) not in draft.looped)
     inner = replace(scope.inside(bound, sort), variables=unwritten)
     draft.looped.add(id(variable))
@@ -278,12 +278,12 @@ def _for_all(draft: Draft) -> None:
 
 
 def _first_raw(scope: Scope, variable: Declared) -> int:
-    """What the variable's first cell may start with, in raw form."""
+    """The raw initial values of the variable's first cell."""
     return Const(scope.machine.initial_choices(variable.handle)[0][1].values[0]).raw
 
 
 def _value(draft: Draft, scope: Scope, variable: Declared) -> Term:
-    """A value for a variable: most often one that is in its domain whatever the state, and another than the first."""
+    """A value for ``variable``, usually one that is always in its domain and differs from the initial one."""
     domain = variable.domain
     values = list(scope.machine.values(domain))
     others = [v for v in values if v != _first_raw(scope, variable)] or values

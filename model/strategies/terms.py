@@ -1,7 +1,7 @@
-"""Random expressions over what a random machine has declared.
+"""Random expressions over a random machine's declarations.
 
-A term is drawn first and built later: drawing knows names and types only; building (``Term``, called with the symbols
-in scope) goes through the public language, inside the body that the language reads.
+Drawing a term needs only names and types. The resulting ``Term`` is built later, through the public language, inside an
+action or property.
 """
 
 from __future__ import annotations
@@ -46,7 +46,7 @@ _LOOP_NAMES = ("u", "v", "w", "u2", "v2", "w2", "u3", "v3", "w3")
 
 @dataclass(frozen=True, eq=False)
 class Declared:
-    """A variable, and what drawing needs to know of it."""
+    """A declared variable with its sorts and domain."""
 
     handle: Any
     name: str
@@ -54,7 +54,7 @@ class Declared:
     domain: Any
 
     def read(self, symbols: Symbols, names: Sequence[str]) -> Any:
-        """The cell that the symbols of these names tell."""
+        """The cell indexed by the symbols with these names."""
         return self.handle.now if not names else self.handle[_index(symbols, names)]
 
     def write(self, symbols: Symbols, names: Sequence[str], value: Operand) -> None:
@@ -90,7 +90,7 @@ def _below(count: int) -> st.SearchStrategy[int]:
 
 @dataclass(frozen=True, eq=False)
 class Scope:
-    """What a term may speak of: the machine's declarations, and the symbols of sorts and of ranges in scope."""
+    """The declarations and symbols that a term may use."""
 
     draw: DrawFn
     machine: Machine
@@ -117,7 +117,7 @@ class Scope:
         return self.draw(_PERCENT) >= 100 - percent
 
     def span(self, make: Callable[[], T]) -> T:
-        """What ``make`` draws, marked as one piece: Hypothesis shrinks a list of pieces by leaving some out."""
+        """Draw with ``make`` as one span, which Hypothesis can delete as a whole."""
         return self.draw(st.builds(make))
 
     def fresh(self) -> str:

@@ -1,4 +1,4 @@
-"""A machine as a model for Spin, of which it stores exactly the machine's states."""
+"""Exports a machine to Promela, so that Spin stores exactly the machine's states."""
 
 from model.export.promela.model import Model, promela
 

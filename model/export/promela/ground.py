@@ -1,6 +1,6 @@
-"""From a spec's expressions to terms: symbols become elements, quantifiers are written out.
+"""Unrolls a spec's expressions into Promela terms.
 
-This is apart from what the explorer does with a spec on purpose: Spin shall contradict it where it is wrong.
+It shares no code with the explorer's lowering, so that Spin can expose a fault there.
 """
 
 from __future__ import annotations
@@ -23,7 +23,8 @@ _LONGEST = 1_000_000
 
 
 class Grounder:
-    """Of one machine. ``cells``: how each cell is written; ``members``: the names of enum members, by class."""
+    """Unrolls the expressions of one machine. ``cells`` has each cell's term, and ``members`` the names of enum
+    members."""
 
     def __init__(self, machine: Machine, cells: list[str], members: Mapping[type, list[str]]) -> None:
         self.machine = machine
@@ -51,7 +52,7 @@ class Grounder:
         return found
 
     def after(self, expr: Expr, env: Environment, new: Mapping[int, Term]) -> Term:
-        """``expr``, in which ``after`` reads the cells of ``new`` as they are there, and others as they are."""
+        """``expr``, in which ``after`` reads the written cells from ``new``."""
         if not any(isinstance(part, After) for part in walk(expr)):
             return self.ground(expr, env)
         return self._checked(self._build(expr, env, new), expr)
@@ -145,7 +146,7 @@ def _fold(kind: str, parts: list[Term]) -> Term:
 
 
 def _as_number(part: Term) -> Term:
-    """A truth value is 0 or 1 in Promela; only constants are written another way."""
+    """Booleans are 0 or 1 in Promela; only constants need converting."""
     return terms.number(part.low) if part.text in ("true", "false") else part
 
 

@@ -1,7 +1,7 @@
-"""A machine as a model for Spin: one process that takes one step at a time, and looks at every state it is in.
+"""A machine as one Promela process with one loop.
 
-Spin's stored states are the machine's: whatever else the model has is hidden. An option of the loop is an instance of
-an action; those at its end can be taken where a claim does not hold, and then fail.
+Each option of the loop is an action instance, or a failing assertion that is enabled where a property is false. Helper
+variables are hidden, so Spin stores only the machine's states.
 """
 
 from __future__ import annotations
@@ -33,7 +33,7 @@ _WORDS = """
     rand uchar uint ulong ushort wasnew errno machine
 """
 _RESERVED = frozenset(_WORDS.split())
-"""Words of Promela and of C, and what Spin's verifier defines; that in capitals no variable is called."""
+"""Names reserved by Promela, C and Spin's verifier. No variable has an upper-case name."""
 _MAX_STARTS = 5_000
 _WIDTH = 100
 _NOT_SAID = {
@@ -47,8 +47,8 @@ _NOT_SAID = {
 class Model:
     """The ``text`` of a model.
 
-    ``starts``: Spin stores one state more than the machine has where there are several initial states, from which it
-    begins. ``left_out``: properties of which Spin cannot speak, each with the reason.
+    ``starts``: there are several initial states, so Spin stores one extra state before them. ``left_out`` gives the
+    reason for each omitted property.
     """
 
     name: str
@@ -58,8 +58,8 @@ class Model:
 
 
 def promela(machine: Machine, claims: Collection[str] | None = None) -> Model:
-    """``machine`` in Promela; with ``claims`` only these properties are looked at, and of these also a ``sometimes``,
-    whose assertion fails where it is reached. SpecError for what is too large."""
+    """``machine`` in Promela. ``claims`` selects properties; a selected ``sometimes`` fails when it is reached. Raises
+    SpecError if the machine is too large."""
     return _Model(machine.finish(), claims).model()
 
 
@@ -89,7 +89,7 @@ class _Model:
         self.steps = Steps(machine, self.grounder, flags_of_steps, self.fresh("new_"))
 
     def fresh(self, name: str) -> str:
-        """``name`` or, where that is taken or not Promela, one like it; it is taken then."""
+        """Reserve ``name``, or a similar one if it is taken or invalid in Promela."""
         plain = re.sub(r"[^A-Za-z0-9_]", "_", name)
         plain = plain if re.match("[A-Za-z]", plain) else f"v{plain}"
         found = next(
@@ -139,7 +139,7 @@ class _Model:
     # ---- declarations
 
     def head(self) -> Iterator[str]:
-        """What it is, and how to run it."""
+        """The opening comment, with the commands to run the model."""
         name = self.machine.name
         given = " ".join(f"{k}={v}" for k, v in self.machine.parameters.items())
         yield from comment(f"The spec {name}{f' with {given}' if given else ''}, written by gangproof.", "")
@@ -192,7 +192,7 @@ class _Model:
         return "short" if values.start >= -(2**15) and values.stop <= 2**15 else "int"
 
     def hidden(self) -> Iterator[str]:
-        """What is no part of the state."""
+        """The hidden variables, which are not part of the state."""
         yield "/* A failed assertion names the violated property. */"
         used = [f for f in self.flags.values() if f in self.steps.used]
         yield from (f"bool {flag} = true;" for flag in used)
@@ -269,7 +269,7 @@ def _statements(parts: list[str]) -> list[str]:
 
 
 def _lines(text: str, first: str, others: str) -> list[str]:
-    """``text`` on several lines, which break after ``&&`` and ``||``: after a name Spin reads a ``;`` there."""
+    """Wrap ``text`` only after ``&&`` and ``||``, because Spin reads a line break after a name as ``;``."""
     parts = re.split(r"(?<=&&) |(?<=\|\|) ", text)
     lines = [first + parts[0]]
     for part in parts[1:]:

@@ -14,13 +14,13 @@ from model.language import Action, Machine, Property
 
 @dataclass(slots=True)
 class Written:
-    """What happens to one cell: assignments and additions, each under its condition."""
+    """The conditional assignments and additions to one cell."""
 
     assigned: list[tuple[Term, Term]] = field(default_factory=list)
     added: list[tuple[Term, Term]] = field(default_factory=list)
 
     def value(self, before: Term) -> Term:
-        """The cell after the step; assignments come alone, or it is a fault."""
+        """The cell's new value. An assignment combined with another write is a fault."""
         value = before
         for condition, amount in self.added:
             value = terms.add(value, terms.choice(condition, amount, terms.number(0)))
@@ -44,7 +44,7 @@ class Flags:
 
 
 class Steps:
-    """Writes instances. ``temporary`` is what the names of hidden variables for new values begin with."""
+    """Writes action instances. ``temporary`` is the prefix of the hidden variables for new values."""
 
     def __init__(self, machine: Machine, grounder: Grounder, flags: Flags, temporary: str) -> None:
         self.machine = machine
@@ -81,12 +81,12 @@ class Steps:
         return dict(sorted(found.items()))
 
     def _changes(self, values: Mapping[int, Term], env: Environment) -> Iterator[str]:
-        """New values into hidden variables where something else has to be said before they are stored."""
+        """Compute new values into hidden variables if they cannot be stored at once."""
         new: dict[int, Term] = {}
         checks: list[str] = []
         named = 0
         claimed = list(self._claims(values))
-        # Alone and without claims a cell can be written at once; of several each reads the others as they were.
+        # A single write without step properties can be direct. Several must all read the old values.
         needs_names = bool(claimed) or len(values) > 1
         for cell, value in values.items():
             before = self.grounder.cells[cell]
@@ -117,7 +117,7 @@ class Steps:
             yield "skip"
 
     def _claims(self, values: Mapping[int, Term]) -> Iterator[str]:
-        """The claims on steps that are not true of this one as a matter of form."""
+        """The step properties that are not trivially true of this step."""
         for claim, flag in self.flags.steps:
             if self.grounder.after(claim.condition, {}, values).constant != 1:
                 yield flag

@@ -1,4 +1,4 @@
-"""Expressions of Promela without quantifiers: text, folded as far as constants decide, with bounds of its value."""
+"""Promela expressions as text, with constant folding and value bounds."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ class Term:
         return self.low if self.low == self.high else None
 
     def inside(self, level: int) -> str:
-        """The text, in parentheses where what stands around it binds as tightly."""
+        """The text, in parentheses unless it binds more tightly than ``level``."""
         return self.text if self.level > level else f"({self.text})"
 
 
@@ -46,12 +46,12 @@ def truth(value: bool) -> Term:
 
 
 def cell(text: str, position: int, low: int, high: int) -> Term:
-    """A cell of the state; what can have one value only is read all the same."""
+    """A read of a cell, even if it has only one possible value."""
     return Term(text, _ATOM, low, high, frozenset({position}))
 
 
 def variable(text: str, low: int, high: int) -> Term:
-    """Something that is no cell."""
+    """A variable that is not a cell."""
     return Term(text, _ATOM, low, high)
 
 
@@ -179,7 +179,7 @@ def negation(a: Term) -> Term:
 
 
 def both(parts: Sequence[Term]) -> Term:
-    """All of ``parts``; what stands beside its own negation makes it false."""
+    """The conjunction, which is false if it contains a part and its negation."""
     return _joined(parts, "&&", False)
 
 

@@ -1,4 +1,4 @@
-"""What a module claims: invariants, properties of steps, what happens at last; and the configuration."""
+"""The properties of a TLA+ module, and its TLC configuration."""
 
 from __future__ import annotations
 
@@ -13,12 +13,12 @@ from model.language.walking import walk
 
 _DEADLOCK, _RANGE, _WRITE = BUILT_IN
 _MAX_STRONG = 6
-"""TLC looks at two cases for each strong fairness: with more than these it would not come to an end."""
+"""TLC's work doubles with each strong fairness condition, so it would not finish with more."""
 _NO_POSSIBLE = "TLA+ cannot express that a state stays reachable"
 
 
 class Claims:
-    """Writes them. ``calls``: name and parameters of each action's operator, by id."""
+    """Writes the properties. ``calls`` has the name and parameters of each action's operator, by id."""
 
     def __init__(
         self, machine: Machine, writer: Writer, vars_: str, next_: str, calls: Mapping[int, tuple[str, list[str]]]
@@ -77,12 +77,12 @@ class Claims:
                     yield from ("", *self.liveness(p))
 
     def initial(self) -> Iterator[str]:
-        """What narrows the initial states."""
+        """The constraints on initial states."""
         for each in self.machine.initial_constraints:
             yield from ("", *self._definition(each.doc, self.name(each), self._block(each)))
 
     def built_in(self, faulty: str | None) -> Iterator[str]:
-        """What every machine claims."""
+        """The built-in properties."""
         fresh, naming = self.writer.naming.fresh, self.writer.naming
         if faulty is not None:
             name = fresh(_WRITE)
@@ -134,15 +134,14 @@ class Claims:
         return [*trigger, *hanging("  ~> ", goal)]
 
     def _of_states(self, expr: Expr, names: Names) -> list[str]:
-        """``expr`` in parentheses. One that reads no variable TLC takes for a constant, of which it draws wrong
-        conclusions inside ``~>``: it is made to read some."""
+        """``expr`` in parentheses, made to read a variable: TLC mishandles constants inside ``~>``."""
         lines = _closed(self.writer.block(expr, names, WIDTH - 10))
         if any(isinstance(part, Read) for part in walk(expr)):
             return lines
         return _closed([*lines[:-1], f"{lines[-1]} /\\ {self.vars} = {self.vars}"])
 
     def fairness(self, fairness: Fairness) -> str:
-        """One demand: for each combination of what is meant separately, some instance of the action."""
+        """One fairness assumption, quantified over its separate parameters."""
         sign = "SF" if fairness.strong else "WF"
         if fairness.progress and len(fairness.actions) == len(self.machine.actions):
             return f"WF_{self.vars}({self.next})"
@@ -161,7 +160,7 @@ class Claims:
         return demand
 
     def _demands(self, fairness: Fairness) -> int:
-        """How many combinations of values it means separately."""
+        """The number of combinations of the separate parameters."""
         return math.prod(len(self.machine.values(s.domain)) for s in fairness.apart)
 
     def _block(self, p: Property) -> list[str]:

@@ -1,7 +1,7 @@
-"""What a spec computes in several places, as definitions with names: ``used(n)``, ``total``.
+"""Names repeated subexpressions, such as ``used(n)``.
 
-A spec's helper functions leave no trace in a machine but the lines on which their expressions were built. Expressions
-that are the same but for the symbols in them become one definition, which is called after the function that built it.
+Expressions that are equal up to their symbols become one definition. It is named after the helper function that built
+it, which is found by source line.
 """
 
 from __future__ import annotations
@@ -34,7 +34,7 @@ class Definition:
 
 
 class Derived:
-    """The definitions of a machine, in an order in which each follows what it needs."""
+    """The definitions of a machine, in dependency order."""
 
     def __init__(self, machine: Machine, naming: Naming) -> None:
         self._keys: dict[int, tuple[Expr, Key, tuple[Symbol, ...]]] = {}
@@ -64,7 +64,7 @@ class Derived:
         return None if found is None else (found, free)
 
     def _count(self, expr: Expr, counts: dict[Key, int], examples: dict[Key, Expr]) -> None:
-        """References to each expression, what is below a repeated one counted once."""
+        """Count the references to each expression, without descending into a repeated one."""
         todo = [expr]
         while todo:
             each = todo.pop()
@@ -86,7 +86,7 @@ class Derived:
         return size >= _SMALL and size * (count - 1) >= worth
 
     def _key(self, expr: Expr) -> tuple[Key, tuple[Symbol, ...]]:
-        """What ``expr`` is apart from the symbols in it; and these, in the order in which they come."""
+        """A key for ``expr`` up to its symbols, and those symbols in order."""
         known = self._keys.get(id(expr))
         if known is None:
             free: dict[int, Symbol] = {}
@@ -110,7 +110,7 @@ def _claims(machine: Machine) -> list[Any]:
 
 
 def _below(expr: Expr) -> Sequence[Expr]:
-    """What ``expr`` is made of; a chain of one operator is one expression."""
+    """The operands of ``expr``, with chains of one operator flattened."""
     if isinstance(expr, Op) and expr.op in ("&", "|", "+"):
         return operands(expr, expr.op)
     return children(expr)
@@ -168,7 +168,7 @@ def _helper(expr: Expr, own: set[str]) -> str | None:
 
 
 def _name(expr: Expr, own: set[str]) -> str:
-    """What it is called: as the function that built it, or after what it is made of."""
+    """A name from the function that built ``expr``, or from its parts."""
     helper = _helper(expr, own)
     if helper is not None:
         return helper

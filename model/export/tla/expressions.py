@@ -1,4 +1,4 @@
-"""Expressions in TLA+: on one line where they fit, else over several, as people lay them out."""
+"""Formats expressions in TLA+, over several lines if necessary."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ _LEVELS |= dict.fromkeys(("==", "!=", "<", "<=", ">", ">="), 5)
 _REMAINDER = 6  # TLA+ does not say whether it or + comes first: whatever is computed from it has it in parentheses
 _OPEN = 0
 _ATOM = 20
-"""How tightly what is written binds: that of an operator, of ``IF`` and quantifiers, of what needs no parentheses."""
+"""Precedence levels."""
 
 
 class Writer:
@@ -38,9 +38,9 @@ class Writer:
     # ---- on one line
 
     def flat(self, expr: Expr, names: Names, above: int = _OPEN, *, definition: bool = False) -> str:
-        """``expr`` on one line, in parentheses if what stands around it binds more tightly than it does.
+        """``expr`` on one line, in parentheses if its context binds more tightly.
 
-        ``definition``: it is the body of a definition, whose name does not stand for it.
+        ``definition``: write it out even though it has a name.
         """
         text, level = self._flat(expr, names, definition)
         return f"({text})" if level < above else text
@@ -110,7 +110,7 @@ class Writer:
         return f"{opening}{self.flat(expr.body, inner)}{closing}", level
 
     def _around(self, expr: Quantified, inner: Names) -> tuple[str, str, int]:
-        """What stands before and after the body of a quantifier, and how tightly the whole binds."""
+        """The text before and after a quantifier's body, and the precedence of the whole."""
         bounds = self.bounds(expr.symbols, inner)
         match expr.kind:
             case "all":
@@ -234,7 +234,7 @@ def indented(lines: list[str]) -> list[str]:
 
 
 def hanging(prefix: str, lines: list[str]) -> list[str]:
-    """``lines`` after ``prefix``: the others stand under the first."""
+    """``lines`` after ``prefix``, aligned with the first."""
     return [(prefix if i == 0 else " " * len(prefix)) + line for i, line in enumerate(lines)]
 
 

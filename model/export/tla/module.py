@@ -21,9 +21,9 @@ from model.language.walking import operands, walk
 
 @dataclass(frozen=True)
 class Module:
-    """``text`` belongs into ``name``.tla, which TLC demands, and ``configuration`` into ``name``.cfg.
+    """A module's ``text`` for ``name``.tla and its ``configuration`` for ``name``.cfg.
 
-    ``left_out``: properties of which TLA+ cannot speak, each with the reason.
+    ``left_out`` gives the reason for each omitted property.
     """
 
     name: str
@@ -33,7 +33,7 @@ class Module:
 
 
 def tla(machine: Machine, name: str | None = None) -> Module:
-    """``machine`` in TLA+, as a module called ``name``. SpecError for numbers that TLC has no room for."""
+    """``machine`` as the TLA+ module ``name``. Raises SpecError for numbers beyond 32 bits."""
     return _Module(machine.finish(), name).module()
 
 
@@ -86,7 +86,7 @@ class _Module:
         found = []
         for sort, declared in self.machine.sorts.items():
             elements = f"{{{', '.join(map(quoted, declared.names))}}}"
-            # A configuration has no way to write a quote in a name: it points to a definition then.
+            # A configuration cannot contain a quote in a name, so it refers to a definition instead.
             here = self.elements.get(sort)
             found.append((self.naming.sorts[id(sort)], f"<- {here}" if here else f"= {elements}"))
         return found
@@ -137,7 +137,7 @@ class _Module:
         """The operators that sums and extremes need."""
         f, whole, over, x, y = (self.naming.local(n, {}) for n in ("f", "S", "over", "x", "y"))
         if "Sum" in self.writer.needed:
-            # A recursive function: TLC evaluates its argument once, and that of an operator at each use.
+            # TLC evaluates a recursive function's argument once, but an operator's at each use.
             yield from (
                 "\\* The sum of the values of a function.",
                 f"{self.writer.helpers['Sum']}({f}) ==",
@@ -152,7 +152,7 @@ class _Module:
                 yield f"{self.writer.helpers[kind]}({whole}) == {least}"
 
     def definitions(self) -> Iterator[str]:
-        """What the spec computes in several places."""
+        """The definitions of repeated subexpressions."""
         for each in self.derived.definitions:
             names = self.naming.bind(each.parameters, {})
             head = f"{self.writer.call(each.name, [names[s.uid] for s in each.parameters])} =="

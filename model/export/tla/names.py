@@ -1,4 +1,4 @@
-"""Names that TLA+ can read: those of the spec wherever it can."""
+"""Valid TLA+ names, as close to the spec's as possible."""
 
 from __future__ import annotations
 
@@ -26,11 +26,11 @@ _RESERVED = frozenset(_WORDS.split())
 _IDENTIFIER = re.compile(r"(?!WF_|SF_)[A-Za-z0-9_]*[A-Za-z][A-Za-z0-9_]*")
 
 Names = Mapping[int, str]
-"""What symbols in scope are called, by uid."""
+"""The names of the symbols in scope, by uid."""
 
 
 class Naming:
-    """One name for everything at the top of a module. What the spec names comes first; ours make way."""
+    """Unique top-level names of a module. The spec's names take precedence over generated ones."""
 
     def __init__(self, machine: Machine, module: str | None) -> None:
         self.machine = machine
@@ -49,13 +49,13 @@ class Naming:
         return {id(each): self.fresh(name(each)) for each in things}
 
     def fresh(self, name: str) -> str:
-        """``name`` or, where that is taken or not TLA+, one like it; it is taken then."""
+        """Reserve ``name``, or a similar one if it is taken or invalid in TLA+."""
         found = _free(name, self._taken)
         self._taken.add(found)
         return found
 
     def bind(self, symbols: Iterable[Symbol], names: Names) -> dict[int, str]:
-        """``names`` and, for ``symbols``, names that mean nothing else here: TLA+ lets none hide another."""
+        """Extend ``names`` with unused names for ``symbols``. TLA+ forbids shadowing."""
         inner = dict(names)
         for symbol in symbols:
             inner[symbol.uid] = self.local(symbol.name, inner)

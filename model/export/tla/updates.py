@@ -1,7 +1,6 @@
-"""The writes of an action: the new value of each variable, and whether a cell is written twice.
+"""An action's writes in TLA+: each variable's new value, and whether a cell is written twice.
 
-All that is read is read before the step. Additions to one cell add up; a cell that is assigned twice, or assigned and
-added to, is a fault of the spec, which the module tells by ``written_twice``.
+Additions to one cell are summed. Assigning a cell twice, or assigning and adding, sets ``written_twice``.
 """
 
 from __future__ import annotations
@@ -23,9 +22,10 @@ _IS_ATOM = re.compile(r"\w+(\[[^\[\]]*\])?|~\w+(\[[^\[\]]*\])?")
 
 @dataclass(frozen=True, slots=True)
 class Place:
-    """One update as a cell sees it that has names for its indices: under which conditions it is written.
+    """An update as it applies to a cell with named indices.
 
-    ``where``: equations between names; ``left``: loops that do not say which cell; ``names``: of all symbols.
+    ``where`` has equations between names, ``left`` the loops that do not index the cell, and ``names`` all symbols'
+    names.
     """
 
     update: Update
@@ -35,7 +35,7 @@ class Place:
 
 
 class Updates:
-    """Writes those of one action."""
+    """Writes the updates of one action."""
 
     def __init__(self, writer: Writer, action: Action, names: Names) -> None:
         self.writer = writer
@@ -102,7 +102,7 @@ class Updates:
         return [*lines[:-1], lines[-1] + "]"]
 
     def _place(self, update: Update, indices: Sequence[str], names: Names) -> Place:
-        """``update`` as the cell at ``indices`` sees it: a loop that names the cell has only one value for it."""
+        """``update`` at ``indices``. A loop that indexes the cell is fixed to that index."""
         inner = dict(names)
         where = []
         placed: set[int] = set()
@@ -118,7 +118,7 @@ class Updates:
     # ---- the value of a cell
 
     def _value(self, places: Sequence[Place], before: str, room: int) -> list[str]:
-        """What the cell is after the step, if ``before`` is what it was."""
+        """The cell's new value, given its value ``before``."""
         added = [self._amount(p, room - len(before) - 5) for p in places if p.update.adds]
         lines = [before]
         for amount in added:
@@ -137,7 +137,7 @@ class Updates:
             if condition is None:
                 return writer.block(update.value, place.names, room)
             return _if(condition, writer.block(update.value, place.names, room - 7), otherwise, room)
-        # Of the loop's values one assigns, or none: two would be a fault.
+        # At most one value of the loop assigns; two would be a fault.
         inner = writer.naming.bind(place.left, place.names)
         holds = self._flat_condition(replace(place, names=inner))
         found = writer.naming.local("chosen", inner)
@@ -148,7 +148,7 @@ class Updates:
         return _if([exists], [chosen], otherwise, room)
 
     def _amount(self, place: Place, room: int) -> list[str]:
-        """What an addition adds to the cell."""
+        """The amount added to the cell."""
         update, writer = place.update, self.writer
         names = writer.naming.bind(place.left, place.names) if place.left else place.names
         condition = self._condition(replace(place, names=names), room - 4)
@@ -191,7 +191,7 @@ class Updates:
     # ---- faults
 
     def clashes(self) -> list[str]:
-        """Conditions under which a cell is written twice; none if no step can do that, as far as one sees."""
+        """The conditions under which a cell is written twice, except those that are evidently false."""
         found = []
         for number, update in enumerate(self.action.updates):
             if not update.adds and not all(any(i is b for i in update.indices) for b in update.binders):
@@ -232,12 +232,12 @@ def _is_true(expr: Expr) -> bool:
 
 
 def _says_where(update: Update) -> bool:
-    """Whether a loop of the update says which cells are written."""
+    """Whether a loop of the update indexes the written cell."""
     return any(i is b for i in update.indices for b in update.binders)
 
 
 def _contradict(conditions: Sequence[Expr], equal: Sequence[tuple[Expr, Expr]]) -> bool:
-    """Whether the conditions are seen not to hold together where the pairs in ``equal`` are the same."""
+    """Whether the conditions evidently contradict each other, given the pairs in ``equal``."""
     by: dict[int, Expr] = {}
     for left, right in equal:
         if isinstance(right, Symbol) and left is not right:

@@ -1,6 +1,6 @@
-"""A channel without order: for each content that a message can have, how many such messages there are, and a length.
+"""An unordered channel: a length, and a count for each possible message.
 
-Fields over a sort are indices of the counts; of the other fields each combination of values has a variable of its own.
+Fields over a sort index the counts. Each combination of the other fields has its own variable.
 """
 
 from __future__ import annotations
@@ -58,7 +58,7 @@ class Bag(Store):
         sorts, domain = tuple(of.elements.values()), range(self.capacity + 1)
         self.counts: list[tuple[tuple[Const, ...], VariableBase]] = []
         for number, content in enumerate(contents(of), start=1):
-            # Words joined may be the same for two contents, numbers are not.
+            # Joined names could collide; numbers cannot.
             label = "_".join(map(self._word, content)) if content else "messages"
             self.counts.append((content, self.variable(str(number), sorts, domain, 0, label)))
 
@@ -80,7 +80,7 @@ class Bag(Store):
     # ---- which counts a message is among
 
     def _matching(self, given: dict[str, Expr]) -> list[tuple[VariableBase, Expr]]:
-        """The counts that messages with the plain fields ``given`` may be among, and when."""
+        """The count variables that can match the plain fields ``given``, each with its condition."""
         found = []
         for content, variable in self.counts:
             conditions: list[Expr] = []
@@ -96,7 +96,7 @@ class Bag(Store):
         return found
 
     def _elements(self, given: dict[str, Expr]) -> tuple[Indices, Indices]:
-        """The indices of a count beside ``over``: those ``given``, and new symbols, which are returned apart, too."""
+        """The indices of a count after ``over``, and the new symbols used for those not ``given``."""
         indices: list[Symbol] = []
         new: list[Symbol] = []
         for field, sort in self.type.elements.items():
@@ -118,7 +118,7 @@ class Bag(Store):
     # ---- writing
 
     def _take(self, current: Recording, over: Indices, given: dict[str, Expr], removal: Expr) -> None:
-        """A message with all the fields ``given`` leaves."""
+        """Remove a message with the fields ``given``."""
         indices, _ = self._elements(given)
         matching = self._matching(given)
         present = [both([when, compare(">", read(v, (*over, *indices)), 0)]) for v, when in matching]
@@ -140,7 +140,7 @@ class Bag(Store):
         self._take(recording("lose", Kind.ACTION), over, fields, Const(True))
 
     def amount(self, values: Any) -> Expr:
-        """A number outside its field's range is a fault, never a message that is not counted."""
+        """A number outside its field's range must be a fault, not an uncounted message."""
         fits: list[Expr] = []
         for field, domain in self.type.plain.items():
             value = values[field]

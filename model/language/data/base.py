@@ -1,7 +1,7 @@
-"""What the data constructs share: handles that Python cannot misuse, the primitives under them, how they are shown.
+"""Shared parts of the data constructs.
 
-A construct (a set, a channel, a timer, ...) is a handle on ordinary variables. Its methods build ordinary expressions,
-guards and updates, so that no engine and no export needs to know of it.
+A set, channel or timer is a handle on ordinary variables. Its methods build ordinary expressions, guards and updates,
+so engines and exports need no knowledge of it.
 """
 
 from __future__ import annotations
@@ -32,7 +32,7 @@ TRUE = Const(True)
 
 @dataclass(frozen=True, slots=True, eq=False)
 class Holder:
-    """A set or a ``channel``, or one for each element of ``over``: ``size`` is how much is in it."""
+    """A set or ``channel``, or one per element of ``over``. ``size`` gives its number of items."""
 
     name: str
     over: tuple[type[Sort], ...]
@@ -42,10 +42,9 @@ class Holder:
 
 @dataclass(frozen=True, slots=True, eq=False)
 class View:
-    """How the cells of ``variables`` are shown together: ``show`` gives names and values in their place.
+    """Shows the cells of ``variables`` as compound values, with the names and values that ``show`` returns.
 
-    ``words``: what people call a variable, by name, where that is not its label. ``holder``: the set or channel that
-    they are.
+    ``words`` overrides the labels of variables. ``holder`` is the set or channel that they represent.
     """
 
     variables: tuple[VariableBase, ...]
@@ -55,7 +54,7 @@ class View:
 
 
 class Handle:
-    """What a spec's Python name may hold that is no plain variable: setting the name in an action is a mistake."""
+    """A data construct. Assigning to its Python name in an action is an error."""
 
     __slots__ = ()
 
@@ -68,7 +67,7 @@ class Handle:
 
 
 class Derived(Handle):
-    """Base of handles. ``name`` is what people see; no Python operator has a meaning for a handle itself."""
+    """A handle with a display ``name``. Python's operators are errors on it."""
 
     name: str
     at: Location
@@ -139,7 +138,7 @@ def sorts_of(machine: Machine, name: str, index: object, most: int) -> tuple[typ
 def variable_over(
     machine: Machine, name: str, sorts: tuple[type[Sort], ...], domain: Domain, init: Initial, label: str | None = None
 ) -> VariableBase:
-    """A new variable over ``sorts``, or a single cell; ``label`` is what people see."""
+    """A new variable over ``sorts``, or a single cell, shown as ``label``."""
     declare: Any = machine.variable
     made: VariableBase = declare(name, sorts, domain, init) if sorts else machine.scalar(name, domain, init)
     made.label = label or name
@@ -160,18 +159,18 @@ def fresh(sorts: tuple[type[Sort], ...]) -> Indices:
 
 
 def read(variable: VariableBase, indices: Indices) -> Expr:
-    """A cell's value before the step; an action that wrote the variable before is told so."""
+    """A cell's value before the step. Reading after a write is an error."""
     return variable._read(indices)
 
 
 def note(variable: VariableBase) -> None:
-    """The variable is read here; an action that wrote it before is told so."""
+    """Record a read of ``variable``, which is an error after a write."""
     if OPEN.recording is not None and OPEN.recording.kind is Kind.ACTION:
         OPEN.recording.note_read(Read(variable, ()), variable)
 
 
 def before(variable: VariableBase, indices: Indices) -> Expr:
-    """A cell's value before the step, wherever in the body this is built: for writes of the constructs themselves."""
+    """A cell's value before the step, without the check for reads after writes. For the constructs' own updates."""
     return Read(variable, indices)
 
 
@@ -185,17 +184,17 @@ def write(
     binders: Indices = (),
     condition: Expr = TRUE,
 ) -> None:
-    """Record an update as it stands: no loop or when block around it is added."""
+    """Record an update, ignoring the enclosing loops and when blocks."""
     current.updates.append(Update(variable, indices, adds, value, binders, condition, where()))
 
 
 def in_action(use: str) -> Recording:
-    """The action that is being read; SpecError that names ``use`` if there is none."""
+    """The open action. Raises a SpecError that names ``use`` if there is none."""
     return recording(use, Kind.ACTION)
 
 
 def at_top(use: str) -> Recording:
-    """The action that is being read, outside of its loops, when blocks and generators: a part of its guard."""
+    """The open action, which must be outside any loop, when block or generator."""
     current = in_action(use)
     if current.loops or current.conditions or OPEN.quantifiers:
         raise SpecError(f"{use} inside a for statement, a when block or a generator; move it before the block", where())
@@ -203,7 +202,7 @@ def at_top(use: str) -> Recording:
 
 
 def both(parts: Sequence[Expr]) -> Expr:
-    """All of ``parts``, those that are plainly true left out."""
+    """The conjunction of ``parts``, without literal True."""
     kept = [p for p in parts if not is_true(p)]
     return _joined("&", kept) if kept else TRUE
 

@@ -164,7 +164,7 @@ def declare_channel(
     duplicates: bool,
     lossy: bool,
 ) -> Any:
-    """What ``m.channel(...)`` returns."""
+    """Implements `Machine.channel`."""
     of = record_type(name, fields)
     if type(capacity) is not int or not 1 <= capacity <= Store.most:
         raise SpecError(f"{name}: capacity must be a number from 1 to {Store.most}, not {capacity!r}", where())

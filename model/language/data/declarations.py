@@ -1,4 +1,4 @@
-"""What a `Machine` offers beyond plain variables: sets, elements, records, channels, timers and clocks."""
+"""The methods of `Machine` that declare sets, elements, records, channels, timers and clocks."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ S = TypeVar("S", bound=Sort)
 
 @dataclass(eq=False)
 class DataDeclarations:
-    """Base of `Machine`. ``views`` say how the cells of a construct are shown; timers must get a clock."""
+    """Base of `Machine`. ``views`` define how constructs are shown. Every timer needs a clock."""
 
     views: list[View] = field(default_factory=list, init=False)
     timers_without_clock: dict[str, Location] = field(default_factory=dict, init=False)
@@ -162,7 +162,7 @@ class DataDeclarations:
         return cast("Machine", self)
 
     def environment_action(self, name: str, doc: str, body: Callable[[], None]) -> Callable[[], None]:
-        """Declare an action that a construct brings along; it stands on the user's line that declares the construct."""
+        """Declare a construct's own action, located at the line that declares the construct."""
         at, machine = where(), self._machine
         if not name.isidentifier():
             raise SpecError(f"an action's name must be a Python identifier, not {name!r}", at)

@@ -59,7 +59,7 @@ class ElementValue(ComputedElement[S]):
         return self._holds(element_of(self._name, self._sort, element))
 
     def consistent(self) -> Expr:
-        """That it is not two elements at once: true in every reachable state, for provers that do not explore."""
+        """The invariant that it holds at most one element, for use in proofs."""
         (symbol,) = fresh((self._sort,))
         return compare("<=", quantified("count", (symbol,), self._holds(symbol)), 1)
 
@@ -133,7 +133,7 @@ class ElementArray(Derived, Generic[I, S]):
 def declare_element(
     machine: Machine, name: str, sort: object, over: object, label: str | None = None, init: int | None = None
 ) -> Any:
-    """What ``m.element(...)`` returns."""
+    """Implements `Machine.element`."""
     sorts = sorts_of(machine, name, over, 2)
     of = sorts_of(machine, name, sort, 1)
     if not of:
@@ -154,7 +154,7 @@ def declare_element(
 
 
 def held_elements(machine: Machine, variable: VariableBase, index: tuple[int, ...], values: CellValues) -> list[str]:
-    """The names of the elements that are held at ``index``: none or one, but in a spec that was edited."""
+    """The names of the elements held at ``index``. Only a mutant can hold more than one."""
     names = machine.sorts[variable.sorts[-1]].names
     return [n for i, n in enumerate(names) if values[variable.name, (*index, i)]]
 

@@ -35,7 +35,7 @@ from model.language.variables import VariableBase
 
 @dataclass(frozen=True, slots=True, eq=False)
 class _Removal:
-    """What a step takes out: slot i gets what slot i + 1 held where ``shifts(i)``."""
+    """A removal: slot i takes the contents of slot i + 1 if ``shifts(i)``."""
 
     shifts: Callable[[int], Expr]
 
@@ -61,7 +61,7 @@ class Fifo(Store):
             self.slots.append(slot)
 
     def _nothing(self, field: str) -> Const:
-        """What a field holds in a slot without a message."""
+        """The value of ``field`` in an empty slot."""
         return Const(False) if field in self.type.elements else self.type.values(field)[0]
 
     def variables(self) -> list[VariableBase]:
@@ -70,7 +70,7 @@ class Fifo(Store):
     # ---- reading
 
     def _matches(self, slot: int, over: Indices, given: dict[str, Expr]) -> list[Expr]:
-        """That the message in ``slot`` has these fields; meaningful if there is one."""
+        """Whether the message in ``slot``, if there is one, has these fields."""
         parts = []
         for field, value in given.items():
             variable = self.slots[slot][field]
@@ -133,7 +133,8 @@ class Fifo(Store):
                 write(recording, variable, (*over, *extra), value, binders=binders, condition=happens)
 
     def _arrivals(self, traffic: Traffic) -> list[list[tuple[Sent, Expr]]]:
-        """For each slot what may arrive in it, and when: behind what is left, in the order of the sends."""
+        """For each slot, the messages that may arrive in it and their conditions. Messages keep the order of the
+        sends."""
         result: list[list[tuple[Sent, Expr]]] = [[] for _ in self.slots]
         length = before(self.length, traffic.over)
         certain = 0

@@ -38,7 +38,7 @@ class RecordType:
         return f"record({', '.join(self.fields)})"
 
     def unknown(self, use: str, field: str) -> NoReturn:
-        """SpecError: no such field."""
+        """The error for an unknown field."""
         raise SpecError(f"{use} has no field {field}; it has {', '.join(self.fields)}", where())
 
     def values(self, field: str) -> list[Const]:

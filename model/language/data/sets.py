@@ -204,7 +204,7 @@ class BoundedSet(SetValue[T], Handle):
 
 
 class SetHandle(Derived):
-    """Declares the variable behind one set or one per element of ``over``, and how it is shown."""
+    """Declares the variable and the view of a set, or of one set per element of ``over``."""
 
     def __init__(self, machine: Machine, name: str, of: object, over: object, full: bool) -> None:
         super().__init__(machine, name)
@@ -258,6 +258,6 @@ class SetFamily(Derived, Generic[I, T]):
 
 
 def declare_set(machine: Machine, name: str, of: object, over: object, full: bool) -> Any:
-    """What ``m.set(...)`` returns."""
+    """Implements `Machine.set`."""
     handle = SetHandle(machine, name, of, over, full)
     return SetFamily(handle) if handle.over else BoundedSet(name, handle.variable, ())

@@ -1,7 +1,4 @@
-"""Values that stand for several cells: a text for people, which knows its parts for formats that have a place for them.
-
-A set has elements (or tuples of them), a queue its messages in order, a bag messages with how many there are of each.
-"""
+"""Display values for sets, queues and bags: strings that also expose their parts for structured formats."""
 
 from __future__ import annotations
 
@@ -14,11 +11,10 @@ Element: TypeAlias = str | tuple[str, ...]
 
 
 class Compound(str):
-    """The text of such a value. Equal texts are equal values.
+    """The text of a compound value. Equal texts mean equal values.
 
-    ``besides`` is its end, if that says what no part of it does: only a spec that was edited gets to such values, and
-    its states are still told apart. A copy, also in another process, is made of the parts: `str` would take them from
-    the text.
+    ``besides`` is a suffix for malformed contents, which only mutants reach, so that their states stay distinct. Copies
+    and pickles are rebuilt from the parts.
     """
 
     besides: str = ""
@@ -47,7 +43,7 @@ class QueueText(Compound):
     messages: tuple[Message, ...]
 
     def __new__(cls, messages: Iterable[Message], besides: str = "") -> QueueText:
-        """The text of these, the first to come out first."""
+        """The messages are in order of delivery."""
         some = tuple(messages)
         made = super().__new__(cls, f"[{', '.join(map(message_text, some))}]{besides}")
         made.messages, made.besides = some, besides
@@ -63,7 +59,7 @@ class BagText(Compound):
     counts: tuple[tuple[Message, int], ...]
 
     def __new__(cls, counts: Iterable[tuple[Message, int]], besides: str = "") -> BagText:
-        """The text of messages and how many there are of each, at least one."""
+        """``counts`` pairs each message with its positive count."""
         some = tuple(counts)
         words = (message_text(m) + (f" x{n}" if n > 1 else "") for m, n in some)
         made = super().__new__(cls, "{" + ", ".join(words) + "}" + besides)
@@ -81,8 +77,8 @@ def message_text(fields: Message) -> str:
 
 
 def in_json(value: Plain | Compound) -> Plain | Sequence[object]:
-    """``value`` with its parts, if it has any: a list of elements, of messages as objects, or of messages with their
-    ``count``. With something besides its parts it is the text."""
+    """``value`` for JSON: a list of elements, of messages, or of messages with their ``count``. A malformed value stays
+    text."""
     if isinstance(value, Compound) and value.besides:
         return str(value)
     match value:

@@ -1,4 +1,4 @@
-"""How a channel holds its messages, and the writes of one action to it, which are put together at the action's end."""
+"""Channel storage. An action's operations on a channel are collected, and become writes at the end of its body."""
 
 from __future__ import annotations
 
@@ -44,7 +44,7 @@ if TYPE_CHECKING:
 
 
 class Delivery(enum.Enum):
-    """What a channel with duplicates does with a message that is received."""
+    """Whether a channel with duplicates keeps a received message."""
 
     TAKEN = 0
     KEPT = 1
@@ -52,7 +52,7 @@ class Delivery(enum.Enum):
 
 @dataclass(frozen=True, slots=True, eq=False)
 class Sent:
-    """One ``send()``: the values, under which loops and conditions, and the line."""
+    """One ``send()``, with its values, enclosing loops and conditions, and line."""
 
     values: Mapping[str, Expr]
     loops: Indices
@@ -62,7 +62,7 @@ class Sent:
 
 @dataclass(slots=True, eq=False)
 class Taken:
-    """A message that leaves: which (in the store's own terms), where ``condition`` holds, and the line."""
+    """The removal of a message, identified in the store's own terms, if ``condition`` holds."""
 
     what: Any
     condition: Expr
@@ -71,7 +71,7 @@ class Taken:
 
 @dataclass(slots=True, eq=False)
 class Traffic:
-    """What one action does to one channel. ``over``: the elements that name the channel."""
+    """One action's operations on the channel indexed by ``over``."""
 
     store: Store
     over: Indices
@@ -91,7 +91,7 @@ class Traffic:
         self.sent.append(Sent(values, loops, conjunction(tuple(current.conditions)), where()))
 
     def take(self, what: Any, condition: Expr) -> None:
-        """Note that a message leaves; one in a step."""
+        """Record a removal. A step can make only one."""
         if self.taken is not None:
             raise SpecError(
                 f"{self.store.name} is received from at line {self.taken.at.line} and again here; an action "
@@ -133,8 +133,8 @@ class Traffic:
                 write(recording, store.length, self.over, amount, adds=True, binders=binders, condition=sent.condition)
 
     def _assign_length(self, recording: Recording) -> None:
-        """If the action writes this very queue by another name, two values for its length are the fault that is told:
-        in which order the messages come is not said."""
+        """If the action writes the same queue through another index, the order of the messages is undefined. Assigning
+        the length makes that a write conflict."""
         conditions = [s.condition for s in self.sent]
         value = arithmetic("+", before(self.store.length, self.over), total([number(c) for c in conditions]))
         if self.taken is not None:
@@ -144,9 +144,9 @@ class Traffic:
             write(recording, self.store.length, self.over, value, binders=self.loops, condition=either(conditions))
 
     def _has_room(self, others: Sequence[Traffic]) -> Expr:
-        """Whether all that is sent fits, once what is received is out; nothing sent fits always.
+        """Whether the sent messages fit after any removal. Sending nothing always fits.
 
-        What ``others`` do to the same store counts where their elements name the same channel.
+        The operations in ``others`` count if their indices equal this channel's.
         """
         every = (self, *others)
         sent = total([each for traffic in every for each in traffic._sent_to(self)])
@@ -161,7 +161,7 @@ class Traffic:
         return logic("=>", any_sent, fits)
 
     def _sent_to(self, target: Traffic) -> list[Expr]:
-        """For each ``send()`` how many messages it puts into the channel of ``target``."""
+        """For each ``send()``, the number of messages that it adds to the channel ``target``."""
         if target is self:
             return [quantified("sum", s.loops, number(s.condition)) for s in self.sent]
         result = []
@@ -174,7 +174,7 @@ class Traffic:
         return result
 
     def _names(self, target: Traffic, by: dict[int, Expr]) -> list[Expr]:
-        """That the elements, with symbols replaced, name the channel of ``target``."""
+        """Whether the indices, after substitution, equal ``target``."""
         pairs = zip(self.over, target.over, strict=True)
         return [compare("==", by.get(mine.uid, mine), its) for mine, its in pairs if mine is not its or mine.uid in by]
 
@@ -223,7 +223,7 @@ class Store(ABC):
         return variable_over(self.machine, f"{self.name}_{name}", every, domain, init, f"{self.name}.{label}")
 
     def pending(self, current: Recording, over: Indices) -> Traffic:
-        """What the action that is being read does to the channel of ``over``."""
+        """The open action's operations on the channel ``over``."""
         key = (id(self), tuple(id(s) for s in over))
         loops = tuple(s for s in current.loops if any(s is o for o in over))
         found = current.pending.setdefault(key, Traffic(self, over, loops))
@@ -231,7 +231,7 @@ class Store(ABC):
         return found
 
     def check_reads(self) -> None:
-        """SpecError if the action that is being read has sent into the store before: reads come first."""
+        """Raise SpecError if the open action has already sent to this store."""
         current = OPEN.recording
         if current is None or current.kind is not Kind.ACTION:
             return
@@ -254,11 +254,11 @@ class Store(ABC):
         return compare("==", choose(Delivery, "delivery"), Delivery.TAKEN)
 
     def choose_over(self) -> Indices:
-        """A channel of the store, any of them."""
+        """Choose any channel of the store."""
         return tuple(choose(sort, sort.__name__.lower()) for sort in self.over)
 
     def amount(self, values: Mapping[str, Expr]) -> Expr:
-        """What a ``send()`` adds to the length."""
+        """The amount that a ``send()`` adds to the length."""
         return Const(1)
 
     # ---- showing
@@ -277,10 +277,10 @@ class Store(ABC):
 
     @abstractmethod
     def declare(self) -> None:
-        """Declare the variables beside ``length``."""
+        """Declare the variables other than ``length``."""
 
     def words(self) -> dict[str, str]:
-        """What people call the variables, by name; others have their labels."""
+        """Display names that override the labels of variables."""
         return {}
 
     @abstractmethod
@@ -289,11 +289,11 @@ class Store(ABC):
 
     @abstractmethod
     def receive(self, current: Recording, over: Indices, given: dict[str, Expr]) -> dict[str, Any]:
-        """Add the guard for a message with the fields ``given``, note that it leaves; the values of all fields."""
+        """Add the guard and the removal for a message with the fields ``given``. Return all its fields."""
 
     @abstractmethod
     def settle(self, recording: Recording, traffic: Traffic) -> None:
-        """Record the writes beside those of ``length``."""
+        """Record the writes other than those of ``length``."""
 
     @abstractmethod
     def count(self, over: Indices, given: dict[str, Expr]) -> Expr:
@@ -309,7 +309,7 @@ class Store(ABC):
 
     @abstractmethod
     def text(self, index: tuple[int, ...], values: CellValues) -> str:
-        """What the channel at ``index`` holds, as people read it."""
+        """The contents of the channel at ``index``, for display."""
 
 
 def guard(current: Recording, condition: Expr) -> None:

@@ -133,7 +133,7 @@ class Timer(Derived, Generic[I]):
 
 
 def declare_clock(machine: Machine, timers: tuple[Any, ...], name: str, unless: Callable[[], Operand] | None) -> Any:
-    """What ``m.clock(...)`` returns: the action by which a unit of time passes."""
+    """Implements `Machine.clock`."""
     if not timers:
         raise SpecError(f"clock {name} needs the timers that it advances, as in m.clock(timeout)", where())
     for timer in timers:

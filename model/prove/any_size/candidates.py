@@ -1,8 +1,7 @@
-"""Lemmas that might help, in the words of the spec: what all states of small machines of the family have in common.
+"""Candidate lemmas, guessed from the states of small instances.
 
-A template is a condition, a number and a bound: where an application is pending, the sum of its pods over all nodes is
-at most 0. Conditions and numbers are read off the spec, bounds off the states; whether it holds for any size is not
-for this module to say.
+A template has a condition, a term and a bound: if an application is pending, its pods over all nodes sum to at most 0.
+Conditions and terms come from the spec, bounds from the states. `invariant` decides which candidates hold.
 """
 
 from __future__ import annotations
@@ -54,7 +53,7 @@ def variables_in(expr: Expr) -> frozenset[str]:
 
 
 class Vocabulary:
-    """Numbers and conditions of a spec, each for elements that stand for any: by the elements that they speak of."""
+    """The terms and conditions of a spec, grouped by their free element symbols."""
 
     def __init__(self, exprs: Iterable[Expr]) -> None:
         self._symbols: Final[dict[tuple[type[Sort], int], Sort]] = {}
@@ -107,7 +106,7 @@ class Vocabulary:
         into.setdefault(tuple(scope), {}).setdefault(key_of(renamed), renamed)
 
     def symbol(self, sort: type[Sort], number: int, name: str = "") -> Sort:
-        """The element of this number of ``sort``; ``name`` is what it is called if it is new."""
+        """The symbol with this number for ``sort``. A new one is called ``name``."""
         if (sort, number) not in self._symbols:
             used = {s.name for s in self._symbols.values()}
             wanted = name or sort.__name__.lower()
@@ -119,11 +118,11 @@ class Vocabulary:
 
     @property
     def scopes(self) -> list[Scope]:
-        """All of them, and the empty one."""
+        """All scopes, including the empty one."""
         return list(dict.fromkeys([(), *self.atoms, *self.terms, *self.members, *self.flags]))
 
     def within(self, of: dict[Scope, dict[str, Expr]], scope: Scope) -> list[Expr]:
-        """What speaks of elements of ``scope`` only."""
+        """The expressions whose free symbols are all in ``scope``."""
         return [e for other, found in of.items() if set(other) <= set(scope) for e in found.values()]
 
 
@@ -144,10 +143,10 @@ def candidates(vocabulary: Vocabulary, samples: Samples) -> list[Candidate]:
 
 
 def ordered_sums(vocabulary: Vocabulary, samples: Samples, sums: Sums) -> Iterator[Candidate]:
-    """For two sums of which one is the smaller element by element: that it is, and what their difference counts.
+    """For two sums that are ordered element by element, yield that order and a count that equals their difference.
 
-    "No more run than are admitted" is not inductive, since nothing says that a job that is admitted and does not run
-    makes the two differ. "Admitted minus running is the number of such jobs" is, and needs no further law of sums.
+    "running <= admitted" is not inductive by itself. "admitted - running is the number of admitted jobs that do not
+    run" is, and needs no further law of sums.
     """
     for scope, atoms in vocabulary.atoms.items():
         counters = [a for a in atoms.values() if isinstance(a, Quantified)][:_MAX_ATOMS]
@@ -180,7 +179,6 @@ class _InScope:
         self._kept: Final[list[Expr]] = []
 
     def bodies(self) -> Iterator[Expr]:
-        """Each as a condition over the elements of the scope."""
         v, scope = self._vocabulary, self._scope
         atoms = list(v.atoms.get(scope, {}).values())[:_MAX_ATOMS]
         pairs = [e for a, b in itertools.combinations(atoms, 2) for e in (plus(a, b), minus(a, b))]
@@ -271,7 +269,7 @@ def _one_of(member: Expr, raws: set[int]) -> Expr:
 
 
 def _alone(vocabulary: Vocabulary, samples: Samples) -> Iterator[tuple[Expr, Scope]]:
-    """At most one element, or one pair of them, has a flag or is in a case."""
+    """Candidates that say that at most one element, or pair, has a flag or satisfies a case."""
     of_one = [*vocabulary.flags.items()]
     cases = [(scope, {key_of(c): c for c in _cases(found.values())}) for scope, found in vocabulary.members.items()]
     for scope, found in [*of_one, *cases]:
@@ -289,7 +287,7 @@ def _alone(vocabulary: Vocabulary, samples: Samples) -> Iterator[tuple[Expr, Sco
 
 
 def values_in(expr: Expr, scope: Scope, samples: Samples) -> Column:
-    """What ``expr`` is in all states, for all elements of ``scope``."""
+    """The values of ``expr`` in all sample states, for all elements of ``scope``."""
     parts = []
     for machine, states in samples:
         columns = Columns(machine)

@@ -1,7 +1,6 @@
-"""What a step does, said in the state before it: every expression after the step is one over the state before.
+"""Weakest preconditions: an expression after a step, rewritten over the state before it.
 
-So a claim that has to hold after a step is a claim about the state before it, its weakest precondition, and no state
-after is ever written down. Starting is a step, too, from an arbitrary state of which nothing is left.
+Initialisation is modelled as a step that overwrites an arbitrary state.
 """
 
 from __future__ import annotations
@@ -36,10 +35,10 @@ from model.prove.any_size.terms import (
 
 @dataclass(eq=False)
 class Step:
-    """An action with any arguments; or the start, which is no action and comes after no state; or staying in a state.
+    """An action with arbitrary arguments, initialisation, or stuttering.
 
-    ``guards`` are in normal form; ``written`` are the variables that it may change; ``known`` is what holds of the
-    state before beside them.
+    ``guards`` are in normal form. ``written`` are the variables that it may change, and ``known`` are further facts
+    about the state before it.
     """
 
     action: Action | None
@@ -53,7 +52,7 @@ class Step:
 
     @property
     def name(self) -> str:
-        """As people say it: ``allocate(a, n)``."""
+        """Such as ``allocate(a, n)``."""
         if self.action is None:
             return "the start" if self.is_start else "a state"
         return f"{self.action.name}({', '.join(s.name for s in self.action.symbols)})"
@@ -64,7 +63,7 @@ class Step:
         return () if self.action is None else self.action.symbols
 
     def after(self, expr: Expr) -> Expr:
-        """What ``expr`` is after the step, in normal form."""
+        """The value of ``expr`` after the step, in normal form."""
         if id(expr) not in self._after:
             self._after[id(expr)] = (expr, self._of(expr))
         return self._after[id(expr)][1]
@@ -79,7 +78,7 @@ class Step:
         return rebuilt(expr, parts) if below else expr
 
     def across(self, expr: Expr) -> Expr:
-        """A claim about the step, in normal form: what stands under `After` is of the state after it."""
+        """A step property in normal form, with `After` eliminated."""
         if isinstance(expr, After):
             return self.after(expr.body)
         below = children(expr)
@@ -117,7 +116,7 @@ class _Write:
             raise Unreadable(f"{update.variable.name} is assigned in the same cell once for each {names}", update.at)
 
     def of(self, value: Expr, indices: tuple[Expr, ...]) -> Expr:
-        """What the cell at ``indices`` has afterwards; ``value`` is what other writes leave."""
+        """The new value of the cell at ``indices``, given the ``value`` that other writes leave."""
         update = self._update
         by: dict[int, Expr] = {}
         hits: Expr = TRUE
@@ -137,7 +136,7 @@ class _Write:
 
 
 def start_of(machine: Machine, sums: Sums) -> Step:
-    """The start as a step. Unreadable where elements of a sort start differently."""
+    """Initialisation as a step. Raises Unreadable if the elements of a sort start differently."""
     values: dict[str, OneOf] = {}
     known: list[tuple[tuple[Sort, ...], Expr]] = []
     for variable in machine.variables:
@@ -160,7 +159,7 @@ def start_of(machine: Machine, sums: Sums) -> Step:
 
 
 def staying(sums: Sums) -> Step:
-    """No step at all: for what has to hold in every state, and is kept by no step."""
+    """The stuttering step, for conditions that must follow from the invariant alone."""
     return Step(None, sums, lambda read: read, frozenset())
 
 
@@ -172,7 +171,7 @@ def is_value(read: Expr, value: object) -> Expr:
 
 
 def uniform_start(machine: Machine, variable: VariableBase) -> OneOf:
-    """What every cell of ``variable`` may start with. Unreadable if that differs from cell to cell."""
+    """The initial values of each cell of ``variable``. Raises Unreadable if they differ between cells."""
     choices = [one_of for _, one_of in machine.initial_choices(variable)]
     if any(set(each.values) != set(choices[0].values) for each in choices):
         raise Unreadable(
@@ -184,7 +183,7 @@ def uniform_start(machine: Machine, variable: VariableBase) -> OneOf:
 
 @dataclass(frozen=True, slots=True)
 class Goal:
-    """Something that a step must keep: for all ``symbols``, ``condition``, in normal form over the state before."""
+    """A condition that a step must establish for all ``symbols``, in normal form over the state before it."""
 
     symbols: tuple[Sort, ...]
     condition: Expr
@@ -238,13 +237,13 @@ def write_goals(step: Step) -> list[Goal]:
 
 
 def _renamed(update: Update) -> tuple[tuple[Sort, ...], dict[int, Expr]]:
-    """Symbols of its own for each binder of ``update``, so that two of them may differ."""
+    """Fresh symbols for the binders of ``update``, so that two of its writes can be compared."""
     fresh = tuple(type(b)(b.name) for b in update.binders if isinstance(b, Sort))
     return fresh, {b.uid: f for b, f in zip(update.binders, fresh, strict=True)}
 
 
 def parts_of(condition: Expr) -> list[tuple[tuple[Sort, ...], Expr]]:
-    """``condition`` as claims for all elements: conjunctions and outer quantifiers taken apart."""
+    """Split ``condition`` at conjunctions and outer universal quantifiers."""
     match condition:
         case Op(op="&", args=(left, right)):
             return [*parts_of(left), *parts_of(right)]

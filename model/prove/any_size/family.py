@@ -1,8 +1,7 @@
-"""A family of machines: one spec function, at all sizes of its sorts.
+"""A family of machines: one spec function at all sizes of its sorts.
 
-A spec is a Python function, and could say something else at each size. So it is called with sizes that record what it
-does with them (`uses`), at so many that its answer at any other is known; and what it says must be the same text each
-time, up to how many elements the sorts have.
+A Python function could describe a different machine at each size. `uses` finds a finite set of sizes that covers all
+its behaviours. At each of them the machine must have the same text, apart from the number of elements.
 """
 
 from __future__ import annotations
@@ -22,7 +21,7 @@ from model.prove.any_size.terms import Unreadable
 from model.prove.any_size.uses import Build, points
 
 SIZES: Final = (1, 2, 3, 5)
-"""Values of a parameter that a machine is built with, to see what it decides and whether the text stays the same."""
+"""The values tried for a parameter, to find the sorts that it sizes and to compare the texts."""
 
 _FEW: Final = 2
 _LEAST_COMPARED: Final = 2
@@ -33,9 +32,9 @@ _ACTION: Final = "m.action"
 
 @dataclass(frozen=True, slots=True)
 class Family:
-    """``machine`` has every action that any of them has. ``sizes``: for each parameter that decides how many elements
-    some sorts have, those sorts by name. ``compared``: at so many sizes the text was the same; ``fewer``: sizes, in
-    words, at which actions are missing, so that what holds of all of them holds there too."""
+    """``machine`` has the actions of all sizes. ``sizes`` maps each size parameter to the names of its sorts.
+    ``compared`` counts the sizes compared. ``fewer`` describes the sizes that lack some actions, which preserves
+    safety."""
 
     machine: Machine
     sizes: Mapping[str, tuple[str, ...]]
@@ -44,7 +43,7 @@ class Family:
 
 
 def resized(machine: Machine, sizes: Mapping[str, int]) -> Machine:
-    """The same machine with other numbers of elements; it must have no tables, and its elements all start alike."""
+    """``machine`` with other numbers of elements. It must have no tables, and its elements must all start alike."""
     other = copy.copy(machine)
     other.sorts = {
         sort: replace(d, names=names_of(sort.__name__.lower(), sizes[sort.__name__])) if sort.__name__ in sizes else d
@@ -54,13 +53,13 @@ def resized(machine: Machine, sizes: Mapping[str, int]) -> Machine:
 
 
 def family_of(build: Build, parameters: Mapping[str, Any]) -> Family:
-    """The family of ``build`` around ``parameters``. Unreadable if the machine is another one at other sizes."""
+    """The family of ``build`` at ``parameters``. Raises Unreadable if the machine differs at another size."""
     machine = build(**parameters).finish()
     if len({sort.__name__ for sort in machine.sorts}) < len(machine.sorts):
         raise Unreadable("two sorts have the same name")
     numbers = [name for name, value in parameters.items() if type(value) is int]
     sizes = {name: found for name in numbers if (found := _decides(build, parameters, name, machine))}
-    # Of one element there may be less to say: the text to compare with is that of a few.
+    # A spec may be simpler with one element, so the reference text has several.
     larger = {name: max(parameters[name], _FEW) for name in sizes}
     widest = built(build, {**parameters, **larger})
     machine = machine if widest is None else widest
@@ -94,7 +93,7 @@ def family_of(build: Build, parameters: Mapping[str, Any]) -> Family:
 
 
 def _check_alike(values: dict[str, int], recorded: tuple[str, ...] | str, plain: tuple[str, ...] | None) -> None:
-    """Unreadable if the spec is another one where its uses of sizes are recorded."""
+    """Raise Unreadable if recording the uses of sizes changes the spec."""
     if plain == (None if isinstance(recorded, str) else recorded):
         return
     why = f": {recorded}" if isinstance(recorded, str) else ""
@@ -106,7 +105,7 @@ def _told(values: Mapping[str, int]) -> str:
 
 
 def _others(parameters: Mapping[str, Any], sizes: Mapping[str, Any]) -> list[dict[str, int]]:
-    """Sizes to compare at: those asked for; for each parameter several; and a few for all together."""
+    """The sizes to compare: the given ones, several for each parameter, and a few for all parameters together."""
     found = [{name: parameters[name] for name in sizes}]
     found += [{**found[0], name: value} for name in sizes for value in SIZES]
     together = itertools.islice(itertools.product((1, 3), repeat=len(sizes)), 2**_MAX_TOGETHER)
@@ -115,7 +114,7 @@ def _others(parameters: Mapping[str, Any], sizes: Mapping[str, Any]) -> list[dic
 
 
 def _in_words(found: list[dict[str, int]]) -> tuple[str, ...]:
-    """What all these sizes have in common, if they do, else each of them: ``nodes=1``."""
+    """Describe these sizes by what they have in common, such as ``nodes=1``, or else list them."""
     common = [item for item in found[0].items() if all(item in each.items() for each in found)] if found else []
     told = [dict(common)] if common else found
     return tuple(map(_told, told))
@@ -143,7 +142,7 @@ def built(build: Build, values: Mapping[str, Any]) -> Machine | None:
 
 
 def _text(machine: Machine) -> tuple[str, ...]:
-    """What ``machine`` says but for the number of elements: declarations line by line, then actions and claims."""
+    """The text of ``machine`` without the numbers of elements: declarations, actions and properties."""
     lines = describe(machine).splitlines()
     rest = [
         line for line in lines if not any(f"m.{kind}(" in line for kind in ("sort", "constant", "variable", "scalar"))
@@ -162,7 +161,7 @@ def _start(machine: Machine, variable: VariableBase) -> list[str]:
 
 
 def _difference(mine: tuple[str, ...], theirs: tuple[str, ...]) -> str | None:
-    """What of ``theirs`` is not in ``mine``, or missing and no action; or None."""
+    """The first difference other than a missing action, or None."""
     number = 0
     for part in theirs:
         while number < len(mine) and mine[number] != part and mine[number].startswith(_ACTION):

@@ -1,8 +1,8 @@
-"""Formulas without quantifiers, for any number of elements.
+"""Quantifier instantiation.
 
-What holds for all elements is written down for the elements that are there: the arguments of a step, those for which a
-goal fails, and what a quantifier says to exist. That is less than what is known, so what is proved of it is proved; a
-model of it is a state that the solver cannot exclude, and need not be one.
+Universal formulas are instantiated only for known elements: a step's arguments, the elements for which a goal fails,
+and witnesses of existential formulas. This weakens the assumptions, so proofs are sound, but a model need not be a real
+state.
 """
 
 from __future__ import annotations
@@ -24,15 +24,16 @@ from model.prove.arithmetic import Formula
 from model.prove.solving import is_refuted
 
 Env = Mapping[int, Formula]
-"""What symbols stand for, by uid."""
+"""The terms of symbols, by uid."""
 
 MAX_GENERATIONS: Final = 2
-"""How often an element that is said to exist may make for others that are said to exist."""
+"""The longest chain of witnesses that are introduced for other witnesses."""
 
 
 @dataclass(frozen=True, slots=True)
 class Universal:
-    """``body`` for all ``symbols``, where ``condition`` holds; ``generation`` of what else is in ``env``."""
+    """``condition`` implies ``body`` for all ``symbols``. ``generation`` is the latest among the elements of
+    ``env``."""
 
     condition: Formula
     symbols: tuple[Symbol, ...]
@@ -41,16 +42,16 @@ class Universal:
     generation: int
     negated: bool = False
     bound: Formula | None = None
-    """For a least or greatest value: what is not more, or not less, than ``body``."""
+    """For min or max, the term that bounds ``body``."""
     greatest: bool = False
 
 
 class Ground:
-    """Formulas over one state. ``clauses`` hold in it: they say what names of parts mean, and what is known of reads
-    and counters. `close` has to be called when all is written.
+    """Formulas over one state. ``clauses`` define named subformulas and state facts about reads and counters. Call
+    `close` after the last formula.
 
-    ``opaque``: sums and quantifiers are functions of which nothing is known. ``witnesses``: where a counter of what is
-    never negative is more than 0, some element is named that has more than 0.
+    ``opaque``: treat sums and quantifiers as uninterpreted functions. ``witnesses``: give each positive sum of
+    non-negative terms an element whose term is positive.
     """
 
     def __init__(self, words: Words, opaque: bool = False, witnesses: bool = False) -> None:
@@ -70,7 +71,7 @@ class Ground:
         self._generation = 0
 
     def extended(self, witnesses: bool = False) -> Ground:
-        """One that knows what this one, which is closed, does; ``clauses`` has only what comes to that."""
+        """An extension of this closed instance. Its ``clauses`` are only the additional ones."""
         other = Ground(self.words, self._opaque, witnesses)
         other.elements.update({sort: list(found) for sort, found in self.elements.items()})
         other.reads.update(self.reads)
@@ -86,7 +87,7 @@ class Ground:
     # ---- elements
 
     def element(self, sort: type[Sort], name: str, generation: int = 0) -> Formula:
-        """A new element, which may be one of those that are there."""
+        """A new element, which may equal an existing one."""
         found = self.words.element(name, sort)
         self.elements[sort].append((found, generation))
         return found
@@ -101,8 +102,8 @@ class Ground:
     # ---- expressions
 
     def truth(self, expr: Expr, env: Env, sign: str = "+") -> Formula:
-        """``expr``, a condition. ``sign`` says how it is used: ``+`` as something that is known to hold, ``-`` as
-        something that is known not to, ``=`` as both; it is as strong as that needs."""
+        """Encode a condition for its polarity ``sign``: ``+`` if it is asserted, ``-`` if it is denied, ``=`` for
+        both."""
         return self._kept(expr, env, sign)
 
     def number(self, expr: Expr, env: Env) -> Formula:
@@ -222,7 +223,7 @@ class Ground:
     def _says(
         self, where: Formula, expr: Quantified, env: Env, generation: int, holds_for_all: bool, negated: bool
     ) -> None:
-        """Where ``where`` holds the body does, or does not, for all elements, or for one."""
+        """Assert that ``where`` implies the body, or its negation, for all elements or for a witness."""
         if holds_for_all:
             self._universal(Universal(where, expr.symbols, expr.body, env, generation, negated))
             return
@@ -243,11 +244,11 @@ class Ground:
         self._done.append(set())
 
     def holds_for_all(self, symbols: tuple[Symbol, ...], body: Expr, where: Formula, env: Env) -> None:
-        """``body`` holds for all ``symbols``, where ``where`` does."""
+        """Assert that ``where`` implies ``body`` for all ``symbols``."""
         self._universal(Universal(where, symbols, body, env, 0))
 
     def close(self) -> None:
-        """Write down what holds for all elements for those that are there, and what is known of the counters."""
+        """Instantiate the universal formulas for the known elements, and add the facts about counters."""
         while self._instances() or self._counted():
             pass
         self._vanishing()
@@ -280,9 +281,8 @@ class Ground:
         self.clauses.append(z3.Implies(universal.condition, z3.Not(body) if universal.negated else body))
 
     def _counted(self) -> bool:
-        """Facts about counters of what is never negative: one is at least what any different elements have together,
-        and at least what their own counters have together, if it sums over several sorts."""
-        # What a summand says to exist is no summand itself, or there would be no end of them.
+        """A sum of non-negative terms is at least the total of any distinct elements or, over several sorts, rows."""
+        # A witness inside a summand does not become a summand, or instantiation would not terminate.
         self._generation = MAX_GENERATIONS - 1
         counted, size = self._counted_at, sum(map(len, self.elements.values()))
         fresh = [key for key in self.counters if counted.get(key) != size]
@@ -303,7 +303,7 @@ class Ground:
         return bool(fresh)
 
     def _vanishing(self) -> None:
-        """Where something holds for all elements, and makes each summand of a counter 0, the counter is 0."""
+        """A counter is 0 if a universal fact makes each of its summands 0."""
         for where, expr, env in self._everywhere:
             for found, counter, inside in list(self.counters.values()):
                 if tuple(map(_sort, expr.symbols)) == tuple(map(_sort, counter.symbols)):

@@ -1,7 +1,6 @@
-"""An inductive invariant for any size: of many candidates those that hold at the start and that every step keeps.
+"""Houdini: the largest subset of the candidates that is inductive at any size.
 
-Houdini: all candidates are assumed before a step, and those that may not hold after it are dropped, until nothing is
-dropped any more. What is left holds in every state that can be reached, whatever the sizes of the sorts.
+All candidates are assumed before a step. Those that may fail after it are dropped, until none fails.
 """
 
 from __future__ import annotations
@@ -26,8 +25,7 @@ from model.trace import NamedState
 
 @dataclass(eq=False)
 class Candidate:
-    """A claim about states: for all ``symbols``, ``body``, in normal form. ``claims`` are the properties that it is a
-    part of; without any it is a lemma, if it holds."""
+    """``body``, in normal form, for all ``symbols``. It is part of the property ``claim``, or else a lemma."""
 
     symbols: tuple[Sort, ...]
     body: Expr
@@ -37,15 +35,14 @@ class Candidate:
 
 @dataclass(frozen=True, slots=True)
 class Blocking:
-    """A state, as far as it was looked at, that all candidates allow and after which something is not kept: values by
-    the name of the cell or counter."""
+    """A partial counterexample to induction: values by the name of the cell or counter."""
 
     step: Step
     state: NamedState
 
 
 class Assumed:
-    """Candidates written down for some elements of each sort: as many as any step or goal speaks of."""
+    """The candidates, instantiated for as many elements of each sort as any step or goal needs."""
 
     def __init__(self, words: Words, candidates: Sequence[Candidate], elements: Mapping[type[Sort], int]) -> None:
         self.words: Final = words
@@ -65,7 +62,7 @@ class Assumed:
 def elements_for(
     steps: Sequence[Step], candidates: Sequence[Candidate], goals: Sequence[Mapping[str, Sequence[Goal]]]
 ) -> dict[type[Sort], int]:
-    """How many elements of each sort some step, and what may fail after it, speak of."""
+    """The number of elements of each sort that a step and a failing goal can mention."""
     asked = [c.symbols for c in candidates] + [g.symbols for each in goals for found in each.values() for g in found]
     most: Counter[type[Sort]] = Counter()
     for symbols in asked:
@@ -77,8 +74,7 @@ def elements_for(
 
 
 class Keeping:
-    """One step, and what it keeps of the candidates. ``goals`` are others that it has to keep, by
-    the name of the claim."""
+    """Checks which candidates one step preserves. ``goals`` are its other obligations, by property name."""
 
     def __init__(self, step: Step, assumed: Assumed, goals: Mapping[str, Sequence[Goal]]) -> None:
         self.step: Final = step
@@ -111,7 +107,7 @@ class Keeping:
         for symbols, body in step.known:
             ground.holds_for_all(symbols, body, ground.words.terms.truth(True), env)
         for candidate in candidates:
-            # What reads nothing that is written stays as it is; but at the start it has to hold, whatever it reads.
+            # A candidate that reads no written variable is preserved, but it must still hold initially.
             if step.is_start or candidate.reads & step.written:
                 after = step.after(candidate.body)
                 if step.is_start or after is not candidate.body:
@@ -128,20 +124,20 @@ class Keeping:
 
     @property
     def counters(self) -> set[str]:
-        """The counters that were looked at, by name."""
+        """The counters in the formulas, by name."""
         return {term.decl().name() for term, _, _ in self._ground.counters.values()}
 
     def _elements(self, symbols: tuple[Sort, ...]) -> dict[int, Formula]:
         counted: Counter[type[Sort]] = Counter()
         found = {}
-        # Which elements fail is the same question for all goals: those that are no arguments of the step.
+        # All goals share the failing elements, which are separate from the step's arguments.
         for symbol in symbols:
             found[symbol.uid] = self._left[type(symbol)][counted[type(symbol)]]
             counted[type(symbol)] += 1
         return found
 
     def _in_domains(self, env: Env) -> None:
-        """A step that leads out of a domain is a fault, which leads nowhere: so what it leads to is in them all."""
+        """A step that leaves a domain is a fault and has no successor, so successors are within the domains."""
         if self.step.action is None:
             return
         for variable in self._machine.variables:
@@ -173,7 +169,7 @@ class Keeping:
         return [self._assumed[id(c)] for c in candidates if id(c) in self._assumed]
 
     def core(self, goal: Candidate | str, holding: Sequence[Candidate], deadline: Deadline) -> list[Candidate] | None:
-        """Those of ``holding`` that the proof of ``goal`` rests on; None if there is none."""
+        """The part of ``holding`` that proves ``goal``, or None if there is no proof."""
         failing, assumed = self._question(goal)
         if failing is None:
             return []
@@ -186,8 +182,7 @@ class Keeping:
     def _small(
         self, failing: Formula, assumed: Sequence[Formula], core: Sequence[Formula], deadline: Deadline
     ) -> set[int]:
-        """The ids of a part of ``core`` of which nothing can be left out. z3 could look for one itself, but recurs
-        without end on some (5.4.1), and takes the process with it."""
+        """The ids of a minimal subset of ``core``. z3's own core minimisation can overflow the stack (5.4.1)."""
         always = {f.get_id() for f in assumed}
         kept = {f.get_id(): f for f in core if f.get_id() not in always}
         for each in sorted(kept, reverse=True):
@@ -201,12 +196,12 @@ class Keeping:
     def _question(self, goal: Candidate | str) -> tuple[Formula | None, list[Formula]]:
         if isinstance(goal, str):
             wrong = self._goals.get(goal, [])
-            # A claim that no step is a fault may not assume it.
+            # The proof that no step is a fault must not assume it.
             return (z3.Or(wrong) if wrong else None), [] if goal in NO_FAULT else [self._no_fault]
         return self._failing.get(id(goal)), [self._no_fault]
 
     def blocking(self, goal: Candidate | str, holding: Sequence[Candidate], deadline: Deadline) -> Blocking | None:
-        """A state that blocks ``goal``."""
+        """A counterexample to induction for ``goal``."""
         failing, assumed = self._question(goal)
         if failing is None:
             return None
@@ -220,7 +215,7 @@ Tell = Callable[[str], None]
 def houdini(
     keeping: Sequence[Keeping], candidates: Sequence[Candidate], deadline: Deadline, tell: Tell
 ) -> list[Candidate]:
-    """Those of ``candidates`` that are inductive together: the most that are."""
+    """The largest subset of ``candidates`` that is inductive."""
     left = list(candidates)
     again = True
     while again:

@@ -1,4 +1,4 @@
-"""Integers as linear combinations: of reads, sums, and of whatever else is not linear."""
+"""Integer expressions as linear combinations of reads, sums and nonlinear terms."""
 
 from __future__ import annotations
 
@@ -17,20 +17,18 @@ class Linear:
     parts: dict[str, tuple[int, Expr]] = field(default_factory=dict)
 
     def add(self, coefficient: int, atom: Expr) -> None:
-        """Add so many times ``atom``."""
         key = key_of(atom)
         before = self.parts.pop(key, (0, atom))[0]
         if before + coefficient:
             self.parts[key] = (before + coefficient, atom)
 
     def __iter__(self) -> Iterator[tuple[int, Expr]]:
-        """Coefficients and atoms; the constant comes last, as that many ones."""
+        """Yield coefficients and atoms. The constant comes last, with the atom 1."""
         yield from self.parts.values()
         if self.constant:
             yield self.constant, ONE
 
     def expr(self) -> Expr:
-        """The combination as an expression."""
         found: Expr = ZERO
         for coefficient, atom in self.parts.values():
             found = (

@@ -1,7 +1,7 @@
-"""What the computations with sums rest on, proved by z3: for every element, a summand is what its parts say.
+"""Proves the rewritings of `sums`: for every element, a summand equals its pieces.
 
-A sum of equals is equal: so the sums are, too, by the laws that `sums` names. The formulas have one unknown for each
-element, read variables at them, and take other sums for functions of which nothing is known.
+The sums are then equal by the laws listed in `sums`. The formulas have one unknown per element, and treat other sums as
+uninterpreted functions.
 """
 
 from __future__ import annotations
@@ -31,7 +31,7 @@ class Obligations:
         words.never_negative = self.never_negative
 
     def prove(self, obligation: Obligation) -> None:
-        """Unreadable if it does not hold; OutOfTime if it is not known whether."""
+        """Raise Unreadable if the obligation is false, or OutOfTime if it is undecided."""
         ground = Ground(self._words, opaque=True)
         exprs = [obligation.summand]
         for piece in obligation.pieces:

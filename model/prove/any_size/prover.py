@@ -1,4 +1,4 @@
-"""`prove_any_size`: which claims of a spec hold for any number of elements of its sorts, in runs of any length."""
+"""`prove_any_size`: proves safety properties for any number of elements, in runs of any length."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ from model.trace import in_steps
 from model.verdict import Outcome, PropertyVerdict
 
 SAMPLES: Final = 20_000
-"""At each small size lemmas are looked for in so many states."""
+"""The number of states explored for lemmas at each small size."""
 _DEADLOCK: Final = "deadlock_free"
 _SMALL: Final = (1, 2, 3)
 
@@ -46,13 +46,12 @@ def prove_any_size(
     progress: Tell | None = None,
     deadline: Deadline | None = None,
 ) -> Proof:
-    """Prove the claims of the spec function ``build``, or those among ``properties`` only, for any number of elements.
+    """Prove the safety properties of the spec function ``build``, or only ``properties``, for any number of elements.
 
-    ``parameters`` are all that ``build`` takes; those that decide how many elements a sort has say only where to look
-    for violations and for lemmas, the others stay as they are. UNKNOWN, with the reason, is what cannot be read or is
-    not inductive, and what ``time_limit`` (seconds), or instead of it a ``deadline``, left open; VIOLATED
-    is what a machine of the family violates. No claim is made that some size is enough. SpecError for a property that
-    is about runs. KeyError for an unknown one.
+    ``parameters`` has all arguments of ``build``. Size parameters only set where violations and lemmas are searched;
+    the others stay fixed. A property is VIOLATED if some machine of the family violates it. It is UNKNOWN if it is
+    unsupported, not inductive, or open after ``time_limit`` seconds or at ``deadline``. Raises SpecError for a liveness
+    property and KeyError for an unknown one.
     """
     deadline = deadline or Deadline(time_limit)
 
@@ -65,9 +64,9 @@ def prove_any_size(
 
 @dataclass(eq=False)
 class _Read:
-    """A machine as steps and claims: ``candidates`` are parts of claims about states, ``goals`` has for each step
-    others by name; ``unread`` are claims that could not be read, with the reason. ``some_step``: that a step is
-    possible, or the state an end."""
+    """A machine as steps and obligations. ``candidates`` are the parts of state invariants, and ``goals`` has each
+    step's other obligations. ``unread`` gives the reason for each unsupported property. ``some_step`` is deadlock
+    freedom."""
 
     words: Words
     sums: Sums
@@ -95,7 +94,7 @@ class _Prover:
         self._shown: Final = self._machine.parameters or self._parameters
         self._wanted: Final = self._claims(with_definedness(self._machine, properties))
         about_runs = [p.name for p in self._machine.properties if not p.kind.is_universal]
-        # That some step is possible takes much longer than the rest, and follows from no step.
+        # Deadlock freedom takes much longer than the rest, so it is proved only on request.
         self._left_out: Final = () if properties else (*about_runs, _DEADLOCK)
         self._answers: Final[dict[str, Claimed]] = {}
         self._explored: Final[dict[str, int]] = {}
@@ -105,7 +104,7 @@ class _Prover:
         self._counters = 0
 
     def _claims(self, properties: Collection[str]) -> dict[str, str]:
-        """Names and kinds of the claims that are asked about."""
+        """The names and kinds of the selected properties."""
         kinds = {p.name: p.kind.value for p in self._machine.properties if p.kind.is_universal}
         kinds |= dict(zip(BUILT_IN, ("deadlock", "range", "write"), strict=True))
         for name in properties:
@@ -121,7 +120,7 @@ class _Prover:
     # ---- the phases
 
     def prove(self, samples: int) -> Proof:
-        """All phases, as far as time allows."""
+        """Run all phases until the deadline."""
         try:
             self._explore(self._parameters, samples)
             self._tell("building the spec at several sizes")
@@ -156,7 +155,7 @@ class _Prover:
         return AnySize(sorts, self._family.fewer, self._family.compared, self._counters, changes, self._explored)
 
     def _explore(self, values: Mapping[str, Any], samples: int) -> None:
-        """States of the machine at ``values``: violations, and samples for lemmas."""
+        """Explore the machine at ``values`` for violations and sample states."""
         machine = built(self._build, values)
         if machine is None:
             return
@@ -186,7 +185,7 @@ class _Prover:
     # ---- reading
 
     def _read(self) -> _Read:
-        """The machine's steps and claims. Unreadable if a step is not; a claim that is not is UNKNOWN."""
+        """Translate the machine. An unsupported step raises Unreadable; an unsupported property is UNKNOWN."""
         machine = self._machine
         words = Words(machine, self._deadline)
         self._obligations = Obligations(words, self._deadline)
@@ -232,7 +231,7 @@ class _Prover:
             samples = self._in_its_words()
             tried = [*usable, *candidates(vocabulary, samples)]
             support = self._kept(read, tried)
-            # These bring new counters, which slow down every question: only where the others do not suffice.
+            # These add counters, which slow down every query, so they are a last resort.
             if self._open(support, usable) and (ordered := list(ordered_sums(vocabulary, samples, read.sums))):
                 support = self._kept(read, [*tried, *ordered])
             self._tell("looking for the lemmas that are needed")
@@ -250,12 +249,11 @@ class _Prover:
 
     @property
     def _provable(self) -> list[str]:
-        """Claims that a step has to keep, and that are open."""
+        """The open properties that steps must preserve."""
         return [name for name in self._wanted if name not in self._answers and name != _DEADLOCK]
 
     def _deadlock(self, read: _Read, support: Support, usable: Sequence[Candidate]) -> None:
-        """No step has to keep that a step is possible: it follows, or does not, from what holds in every state. First
-        from what the other proofs rest on."""
+        """Deadlock freedom must follow from the invariant. Try the lemmas of the other proofs first."""
         assert read.some_step is not None
         self._tell("proving deadlock freedom")
         goals = {_DEADLOCK: [Goal((), read.some_step)]}
@@ -273,7 +271,7 @@ class _Prover:
         return [*exprs, *(g for step in read.steps for g in step.guards)]
 
     def _in_its_words(self) -> Samples:
-        """The samples, as states of the machine that was read."""
+        """The samples as states of the translated machine."""
         if self._machine.tables:
             return self._samples[:1]
         return [
@@ -282,7 +280,7 @@ class _Prover:
         ]
 
     def _kept(self, read: _Read, tried: Sequence[Candidate]) -> Support:
-        """Of ``tried`` what is inductive."""
+        """The inductive subset of ``tried``."""
         self._tell(f"{len(tried)} properties and candidate lemmas")
         assumed = Assumed(read.words, tried, elements_for(read.steps, tried, read.goals))
         keeping = [Keeping(step, assumed, goals) for step, goals in zip(read.steps, read.goals, strict=True)]
@@ -317,7 +315,7 @@ class _Prover:
 
 
 def _some_step(machine: Machine) -> Expr:
-    """Some action can fire, or the state is an end."""
+    """Some action is enabled, or the state is terminal."""
     options: list[Expr] = [t.condition for t in machine.terminals]
     for action in machine.actions:
         guard = all_of(g.condition for g in action.guards)

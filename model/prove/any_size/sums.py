@@ -1,14 +1,10 @@
-"""Sums over sorts of any size, as linear combinations of sums that cannot be taken apart further: the ghost counters.
+"""Rewrites sums over sorts as linear combinations of irreducible sums, the ghost counters.
 
-What a sum is after a step is *computed* here from what it is before. Four laws are used, of finite sums over any set:
+It uses four laws of finite sums. Linearity: the sum of ``c * f + d * g`` is ``c`` times the sum of ``f`` plus ``d``
+times that of ``g``. One point: the sum over b of ``(f if b == p else 0)`` is ``f`` at p. Fubini: nested sums are one
+sum over both elements. A condition without a summed element can be moved outside.
 
-- linearity: the sum of ``c * f + d * g`` is ``c`` times that of ``f`` plus ``d`` times that of ``g``;
-- one point: the sum over b of ``(f if b == p else 0)`` is ``f`` at p, whatever the set that p is in;
-- Fubini: a sum over a of a sum over b is one over both;
-- a condition that no summed element occurs in can be asked outside.
-
-Each computation leaves an `Obligation`: that the summand is, for every element, what the parts say that it is. Z3
-proves it (`obligations`), so that of this module nothing is trusted but the laws.
+Each rewriting leaves an `Obligation` that z3 proves in `obligations`, so only the laws are trusted.
 """
 
 from __future__ import annotations
@@ -49,8 +45,8 @@ _MAX_VALUES = 64
 
 @dataclass(frozen=True, slots=True)
 class Piece:
-    """A part of a sum: ``coefficient`` times the sum of ``atom`` over ``rest``, where ``condition`` holds. Each pair
-    of ``fixed`` is an element that was summed over and what it equals in this part."""
+    """``coefficient`` times the sum of ``atom`` over ``rest``, if ``condition`` holds. ``fixed`` pairs each eliminated
+    element with its value."""
 
     coefficient: int
     condition: Expr
@@ -61,8 +57,7 @@ class Piece:
 
 @dataclass(frozen=True, slots=True)
 class Obligation:
-    """For all elements ``bound``, and all others: ``summand`` is the sum of ``pieces``, each but where its elements are
-    the fixed ones and its condition holds."""
+    """For all elements, ``summand`` equals the sum of those ``pieces`` whose fixed elements and conditions match."""
 
     bound: tuple[Symbol, ...]
     summand: Expr
@@ -73,8 +68,8 @@ Prove = Callable[[Obligation], None]
 
 
 class Sums:
-    """Normal forms: every sum and count in them is a ghost counter, `Quantified` of kind sum whose body is one read,
-    one condition, or what else is not linear. ``prove`` is given each obligation, and raises if it does not hold."""
+    """Computes normal forms, in which every sum or count is a ghost counter: a sum of one read, condition or nonlinear
+    term. ``prove`` receives each obligation and raises if it is false."""
 
     def __init__(self, prove: Prove) -> None:
         self._prove: Final = prove
@@ -82,7 +77,7 @@ class Sums:
         self._sums: Final[dict[str, Expr]] = {}
 
     def normal(self, expr: Expr) -> Expr:
-        """``expr`` in normal form. Unreadable for what is summed over too many values of no sort."""
+        """``expr`` in normal form. Raises Unreadable for a sum over too large a range of values."""
         if id(expr) not in self._known:
             found = self._normal(expr)
             self._known[id(expr)] = (expr, found)
@@ -141,8 +136,8 @@ class Sums:
 
 
 def _assert_apart(bound: tuple[Symbol, ...], piece: Piece) -> None:
-    """What the laws need and no obligation says: each element of ``bound`` is either summed over or fixed in ``piece``,
-    the condition speaks of none of them, and what is summed of no fixed one."""
+    """Check the side conditions of the laws: each element of ``bound`` is either summed or fixed, the condition
+    mentions none of them, and the summand mentions no fixed one."""
     fixed = [b for b, _ in piece.fixed]
     assert sorted(s.uid for s in (*piece.rest, *fixed)) == sorted(s.uid for s in bound), f"elements are lost: {piece}"
     asked = _uids(free_symbols(piece.condition)) & _uids(bound)
@@ -155,14 +150,14 @@ def _uids(symbols: Iterable[Symbol]) -> set[int]:
 
 
 def ghost(bound: Sequence[Symbol], atom: Expr) -> Quantified:
-    """The sum of ``atom`` as a counter: over which sorts in which order does not matter, so that is by first use."""
+    """The sum of ``atom`` as a counter, with its symbols in order of first use."""
     used = [s for s in free_symbols(atom) if any(s is b for b in bound)]
     others = sorted((s for s in bound if not any(s is u for u in used)), key=lambda s: str(s.type))
     return Quantified("sum", (*used, *others), atom)
 
 
 def _over_values(expr: Quantified, symbol: Symbol) -> Expr:
-    """``expr`` with the cases of ``symbol``, which has few values, written out: choices that ``enabled`` asks about."""
+    """Unroll ``expr`` over the few values of ``symbol``, a choice inside ``enabled``."""
     domain = symbol.domain
     values: list[int | bool | enum.Enum] = [False, True]
     if domain is not bool:
@@ -218,7 +213,7 @@ def _of_atom(bound: tuple[Symbol, ...], atom: Expr) -> Iterator[Piece]:
 
 
 def _at_one_point(bound: tuple[Symbol, ...], atom: Expr, b: Symbol, p: Symbol) -> Iterator[Piece]:
-    """Where b is p, and where it is not."""
+    """Split into the cases b == p and b != p."""
     rest = tuple(s for s in bound if s is not b)
     there = {b.uid: p}
     differs = decided(atom, b, p, False)

@@ -1,4 +1,4 @@
-"""What the proof of each claim rests on: of all that is inductive together, little."""
+"""Finds a small part of the inductive invariant for the proof of each property."""
 
 from __future__ import annotations
 
@@ -12,8 +12,8 @@ from model.prove.solving import Deadline
 
 
 class Support:
-    """``holding`` is inductive together; each part of a proof rests on few of them. What a proof rests on already is
-    tried first, then claims, then lemmas."""
+    """Selects from ``holding``, which is inductive. It prefers what is already selected, then properties, then
+    lemmas."""
 
     def __init__(self, keeping: Sequence[Keeping], holding: Sequence[Candidate], deadline: Deadline) -> None:
         self.keeping: Final = keeping
@@ -23,7 +23,7 @@ class Support:
         self._chosen: Final[dict[int, Candidate]] = {id(c): c for c in holding if c.claim is not None}
 
     def of(self, claim: str, candidates: Sequence[Candidate]) -> list[Candidate] | None:
-        """All that the proof of ``claim`` rests on; None if there is no proof. ``candidates``: parts of claims."""
+        """The candidates that the proof of ``claim`` depends on, or None if there is no proof."""
         parts = [c for c in candidates if c.claim == claim]
         if any(c not in self.holding for c in parts):
             return None
@@ -34,15 +34,14 @@ class Support:
 
     @property
     def chosen(self) -> list[Candidate]:
-        """Claims, and what proofs rest on so far."""
+        """The properties, and the lemmas selected so far."""
         return [c for c in self.holding if id(c) in self._chosen]
 
     def fewer(self, claims: Sequence[str]) -> list[Candidate]:
-        """Of what proofs rest on what cannot be left out, tried one by one, the longest first: all of it together is
-        inductive, and enough for ``claims``, which are no parts of it."""
+        """Drop candidates one by one, longest first, while the rest is inductive and implies ``claims``."""
         left, again = self.chosen, True
         while again:
-            # What leaned on one that is left out may be left out later, and another one then.
+            # Dropping one candidate can make another unnecessary, so repeat.
             again = False
             for each in sorted((c for c in left if c.claim is None), key=lambda c: -len(name_of(c.body).text)):
                 others = [c for c in left if c is not each]
@@ -59,7 +58,7 @@ class Support:
         )
 
     def below(self, *of: Candidate) -> list[Candidate]:
-        """These, and all that their proofs rest on."""
+        """These candidates and their transitive dependencies."""
         by_id = {id(c): c for c in self.holding}
 
         def needs(each: int) -> list[int]:
@@ -77,7 +76,7 @@ class Support:
         return self._needs[key]
 
     def _all_cores(self, goal: Candidate | str) -> list[Candidate] | None:
-        """What ``goal`` rests on, step by step."""
+        """The dependencies of ``goal`` over all steps."""
         found: dict[int, Candidate] = {}
         for each in self.keeping:
             core = each.core(goal, self.chosen, self._deadline)
@@ -90,7 +89,7 @@ class Support:
         return list(found.values())
 
     def blocking(self, claim: str, candidates: Sequence[Candidate]) -> Blocking | None:
-        """What blocks ``claim``: where it is itself assumed, with all that is inductive."""
+        """A counterexample to induction for ``claim``, assuming it and the whole invariant."""
         parts = [c for c in candidates if c.claim == claim]
         goals: list[Candidate | str] = [*parts] if parts else [claim]
         for goal in goals:

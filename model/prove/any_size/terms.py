@@ -1,4 +1,4 @@
-"""Expressions taken apart and put together again, simplified: what the other modules of this folder compute with."""
+"""Simplifying constructors, substitution and canonical names for expressions."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ TRUE, FALSE, ZERO, ONE = Const(True), Const(False), Const(0), Const(1)
 
 
 class Unreadable(Exception):
-    """Something in a spec about which nothing can be proved for any size; the message says what, and where."""
+    """A construct that proofs for any size do not support. The message names it and its line."""
 
     def __init__(self, message: str, at: Location | None = None) -> None:
         super().__init__(f"{at}: {message}" if at else message)
@@ -43,7 +43,7 @@ def rebuilt(expr: Expr, parts: Sequence[Expr]) -> Expr:
 
 
 def op_of(op: str, type_: Type, *args: Expr) -> Expr:
-    """An operator, with constants worked out."""
+    """Apply an operator, folding constants."""
     if op == "~":
         return no(args[0])
     left, right = args
@@ -161,7 +161,7 @@ def elements(symbols: Iterable[Symbol]) -> tuple[Sort, ...]:
 
 @dataclass(frozen=True, slots=True)
 class Name:
-    """What an expression is, whatever its symbols are called: its text with symbols numbered, and the free ones."""
+    """An expression up to renaming: its text with numbered symbols, and its free symbols."""
 
     text: str
     free: tuple[Symbol, ...]
@@ -215,7 +215,7 @@ def equalities(expr: Expr) -> Iterable[tuple[Symbol, Symbol]]:
 
 
 def decided(expr: Expr, left: Symbol, right: Symbol, equal: bool) -> Expr:
-    """``expr`` where the two elements are the same, or are not."""
+    """Simplify ``expr``, given whether the two elements are ``equal``."""
     if isinstance(expr, Quantified) and expr.type != BOOL:
         return expr
     if isinstance(expr, Op) and expr.op in ("==", "!=") and isinstance(expr.args[0], Sort):
@@ -227,7 +227,7 @@ def decided(expr: Expr, left: Symbol, right: Symbol, equal: bool) -> Expr:
 
 
 def with_value(expr: Expr, part: str, value: bool) -> Expr:
-    """``expr`` where each boolean of the text ``part`` (`key_of`) has ``value``."""
+    """Replace by ``value`` each boolean subexpression whose `key_of` is ``part``."""
     if isinstance(expr, Quantified) and expr.type != BOOL:
         return expr
     if expr.type == BOOL and not isinstance(expr, Const) and key_of(expr) == part:
@@ -240,13 +240,13 @@ def with_value(expr: Expr, part: str, value: bool) -> Expr:
 
 
 def key_of(expr: Expr) -> str:
-    """The text of ``expr`` with its free symbols told apart: equal for equal expressions."""
+    """A key that is equal for equal expressions, and distinguishes free symbols."""
     name = name_of(expr)
     return f"{name.text} @ {','.join(str(s.uid) for s in name.free)}"
 
 
 def freshened(expr: Expr) -> Expr:
-    """``expr`` with bound symbols of its own: those of ``enabled`` are the parameters of the action it asks about."""
+    """``expr`` with fresh bound symbols. Those of ``enabled`` are shared with the action's parameters."""
     if isinstance(expr, Quantified):
         new = tuple(type(s)(s.name) if isinstance(s, Sort) else Symbol(s.name, s.domain) for s in expr.symbols)
         body = replaced(expr.body, {s.uid: n for s, n in zip(expr.symbols, new, strict=True)})

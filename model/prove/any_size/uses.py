@@ -1,16 +1,13 @@
-"""What a spec function does with the sizes it is given, from calls with sizes that record their use.
+"""Finds a finite set of sizes that covers every behaviour of a spec function.
 
-Why a few sizes are enough. Say that a function does nothing with its sizes but give them to `Machine.sort`, have them
-checked, and compare them with integers. What it does then depends on them only through the answers, and the answers
-are the same for all sizes that lie alike to every integer that is compared with: below, at, between or above. One size
-of each such region is called, for all parameters together; if a call compares with another integer, regions are split
-and called again, until no call does. Any other size then takes, comparison by comparison, the way of the one that was
-called for its region. A check is no region, for a size that it refuses is none of the family: each is made to fail
-once, to see that the spec is refused then. Any other use may make any size a case of its own, and none is known.
+Suppose that the function only passes its sizes to `Machine.sort`, checks them, and compares them with integers. Those
+integers split the sizes into regions, and the function takes the same path throughout a region. It is called with one
+size from each combination of regions. A comparison with a new integer splits the regions, until no call makes one. A
+size check makes no region, because a refused size is outside the family; each check is made to fail once, to confirm
+that the spec is then refused. Any other use of a size is unsupported.
 
-How many elements there are a function could also ask the machine; that is recorded as well. What is believed is that it
-does not ask for the type or identity of what it is given, nor tries what the language refuses to learn a size; and, as
-everywhere, that it does the same each time it is called.
+Reading a sort's size from the machine is also recorded. The function is assumed to be deterministic, not to inspect the
+type or identity of a size, and not to probe for a size by catching errors.
 """
 
 from __future__ import annotations
@@ -30,10 +27,10 @@ Build: TypeAlias = Callable[..., Machine]
 
 Text: TypeAlias = tuple[str, ...]
 Read: TypeAlias = Callable[[Machine], Text]
-"""What a machine says but for the number of elements."""
+"""Returns the text of a machine without the numbers of elements."""
 
 MAX_COMPARED: Final = 100
-"""An integer that sizes are compared with is at most this: a machine is built on each side of it."""
+"""The largest integer that a size may be compared with, since a machine is built on each side of it."""
 
 _MAX_POINTS: Final = 100
 _MAX_ELEMENTS: Final = 10_000
@@ -43,8 +40,8 @@ _UNKNOWN: Final = "the spec may differ at sizes that were not tried"
 def points(
     build: Build, parameters: Mapping[str, Any], sizes: Iterable[str], read: Read
 ) -> list[tuple[dict[str, int], Text | str]]:
-    """Sizes, one of each region, and what ``read`` says of the machine that a recorded call makes of them, or why they
-    are refused. Unreadable where a use of ``sizes`` leaves some size unknown, with its place."""
+    """For one size of each region, the result of ``read``, or why the size is refused. Raises Unreadable with the line
+    of an unsupported use."""
     compared: dict[str, dict[int, Use]] = {name: {} for name in sizes}
     made: dict[tuple[int, ...], Text | str] = {}
     while True:
@@ -89,8 +86,7 @@ def _called(
     read: Read,
     refused: int = -1,
 ) -> tuple[Text | str, int]:
-    """What one recorded call makes, and how many checks it passes. Comparisons go to ``compared``; any other use is
-    Unreadable."""
+    """Call ``build`` with recording sizes, and count the checks passed. Adds the comparisons to ``compared``."""
     record = Record(refused)
     made: Text | str
     try:

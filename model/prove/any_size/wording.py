@@ -1,4 +1,4 @@
-"""Claims about all elements, and what blocks them, in the words of the spec."""
+"""Formats quantified lemmas and counterexamples to induction in the spec's syntax."""
 
 from __future__ import annotations
 
@@ -64,7 +64,7 @@ def atoms_in(expr: Expr) -> int:
 
 
 class _Named:
-    """Names for what a model says that elements are: equal ones have one name."""
+    """Names the elements of a model. Equal elements get one name."""
 
     def __init__(self, model: z3.ModelRef, ground: Ground) -> None:
         self._names: Final[dict[str, str]] = {}
@@ -83,7 +83,7 @@ class _Named:
 
 
 def state_of(model: z3.ModelRef, ground: Ground, machine: Machine) -> dict[str, int | bool | str]:
-    """What the solver says of cells and counters that were looked at, as far as they are not too many."""
+    """The model's values of the cells and counters in the formulas, up to a limit."""
     named = _Named(model, ground)
     found: dict[str, int | bool | str] = {}
     for term, read in ground.reads.values():

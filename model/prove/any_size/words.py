@@ -1,4 +1,4 @@
-"""What formulas for any size are made of: sorts that z3 does not interpret, functions for variables and counters."""
+"""The z3 signature of a machine: uninterpreted sorts, and functions for variables and counters."""
 
 from __future__ import annotations
 
@@ -17,10 +17,9 @@ from model.prove.solving import Deadline
 
 
 class Words:
-    """The functions of z3 that formulas of one machine are made of."""
+    """The z3 sorts and functions of one machine."""
 
     def __init__(self, machine: Machine, deadline: Deadline | None = None) -> None:
-        """``deadline``: formulas that take longer to write raise OutOfTime."""
         self.machine: Final = machine
         self.deadline: Final = deadline or Deadline(None)
         self.terms: Final = Integers()
@@ -30,9 +29,8 @@ class Words:
         self._free: Final[dict[int, tuple[Expr, tuple[int, ...]]]] = {}
         self._called: Final[dict[int, str]] = {}
         self.fresh: Final = itertools.count()
-        """Numbers for what needs a name."""
         self.never_negative: Callable[[Quantified], bool] = lambda _: False
-        """Of a counter: whether nothing that it sums is negative."""
+        """Whether all summands of a counter are non-negative."""
 
     def function(self, name: str, arguments: list[Formula], boolean: bool) -> Formula:
         """``name`` of ``arguments``, a number or a truth value."""
@@ -49,7 +47,7 @@ class Words:
         return self._names[id(expr)][1]
 
     def free(self, expr: Expr) -> tuple[int, ...]:
-        """The uids of the free symbols of ``expr``, kept."""
+        """The uids of the free symbols of ``expr``, cached."""
         if id(expr) not in self._free:
             self._free[id(expr)] = (expr, tuple(s.uid for s in free_symbols(expr)))
         return self._free[id(expr)][1]
@@ -59,12 +57,12 @@ class Words:
         return z3.Const(name, self.sorts[sort])
 
     def called(self, symbol: Symbol) -> str:
-        """What the unknown for ``symbol`` is called: numbered by first use, as a uid counts all symbols that there ever
-        were, and what z3 answers depends on names."""
+        """The name of the unknown for ``symbol``. Names affect z3's search, and uids depend on earlier specs, so
+        symbols are numbered by first use."""
         return self._called.setdefault(symbol.uid, f"{symbol.name}#{len(self._called)}")
 
     def value(self, symbol: Symbol) -> tuple[Formula, Formula]:
-        """An unknown for a symbol that stands for a value, and that it is in its domain."""
+        """An unknown for a value symbol, and its domain constraint."""
         name = self.called(symbol)
         if symbol.type == BOOL:
             return self.terms.condition(name), self.terms.truth(True)

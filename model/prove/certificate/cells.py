@@ -1,4 +1,4 @@
-"""How cells, their values and steps are called in a certificate: as in the spec."""
+"""The names of cells, values and steps in a certificate, which follow the spec."""
 
 from __future__ import annotations
 
@@ -9,11 +9,11 @@ from model.language.types import Domain, EnumType, SortType, domain_type
 from model.prove.certificate.syntax import SExpr, number, symbol
 
 _TAKEN = {"abs", "distinct", "div", "exists", "forall", "ite", "let", "match", "mod", "par", "true", "false", "xor"}
-"""What means something in SMT-LIB, and could be a variable's name."""
+"""SMT-LIB symbols that could clash with a variable's name."""
 
 
 class CellNames:
-    """Of one machine. A state has a number: 0 is written plainly, the states after it with as many primes."""
+    """The symbols of one machine. The cells of state n have n primes."""
 
     def __init__(self, machine: Machine) -> None:
         self.machine: Final = machine
@@ -23,7 +23,7 @@ class CellNames:
         self.boolean: Final = [c.variable.domain is bool for c in self.cells]
         self.values: Final = [machine.values(c.variable.domain) for c in self.cells]
         self.constants: Final[dict[str, int]] = {}
-        """Names of values, and what they stand for."""
+        """Named values and their numbers."""
         twice = set()
         for cell in self.cells:
             for value in machine.values(cell.variable.domain):

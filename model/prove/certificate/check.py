@@ -1,7 +1,7 @@
-"""Is a certificate one of this spec, and are its lemmas with the claims inductive?
+"""Checks that a certificate matches the spec, and that its lemmas and claims are inductive.
 
-The certificate is written anew, from the spec and the lemmas of the file; a file that says anything else is refused.
-Then cvc5 answers the checks, in a process that knows nothing of how the claims were proved.
+The certificate is regenerated from the spec and the file's lemmas, and any difference is refused. cvc5 then answers the
+checks in a separate process.
 """
 
 from __future__ import annotations
@@ -31,7 +31,7 @@ from model.verdict import typed
 
 
 class Answer(enum.Enum):
-    """What a certificate is worth."""
+    """The outcome of a check."""
 
     VERIFIED = "verified"
     REFUSED = "refused"
@@ -45,8 +45,8 @@ class Answer(enum.Enum):
 
 @dataclass(frozen=True, slots=True)
 class Checked:
-    """The answer about one file. ``problem``: the check that failed and why, or what the time ran out at. ``passed``:
-    the checks that the solver answered as it should, of ``checks``."""
+    """The result for one file. ``problem`` names the check that failed or timed out. ``passed`` of ``checks``
+    succeeded."""
 
     certified: Certified
     answer: Answer
@@ -77,8 +77,8 @@ class Checked:
 
 
 def check_certificate(certified: Certified, machine: Machine, time_limit: float | None = None) -> Checked:
-    """Whether the file certifies its claims of ``machine``. ``time_limit`` in seconds: UNKNOWN when it runs out.
-    FileError for a lemma that is no formula."""
+    """Check a certificate against ``machine``. The answer is UNKNOWN after ``time_limit`` seconds. Raises FileError for
+    a malformed lemma."""
     deadline = Deadline(time_limit)
 
     def answer(
@@ -103,7 +103,7 @@ def check_certificate(certified: Certified, machine: Machine, time_limit: float 
 
 @dataclass(frozen=True, slots=True)
 class Solved:
-    """What cvc5 says of the checks of one certificate, up to the first that fails."""
+    """The result of cvc5 for a certificate's checks, up to the first failure."""
 
     answer: Answer
     problem: str | None
@@ -130,7 +130,7 @@ def solve(commands: Sequence[Part], deadline: Deadline) -> Solved:
 
 
 def _of_another(certified: Certified, program: Program) -> str | None:
-    """How what the file names differs from the machine."""
+    """How the spec named in the file differs from the machine, or None."""
     machine = program.machine
     if certified.spec != machine.name:
         return f"it was written for the spec {certified.spec}, not {machine.name}"
@@ -149,7 +149,7 @@ def _of_another(certified: Certified, program: Program) -> str | None:
 
 
 def _difference(certified: Certified, expected: Sequence[Part]) -> str | None:
-    """The first command of the file that is not what it must be."""
+    """Describe the first command that differs from the expected one."""
     for part, command in zip(expected, certified.commands, strict=False):
         if part.expr != command.expr:
             return (
@@ -180,7 +180,7 @@ class _Solver:
 
     @contextmanager
     def started(self) -> Iterator[_Solver]:
-        """The solver while it runs; it does not outlive this."""
+        """Run the solver for the duration of the block."""
         script = Path(run_cvc5.__file__)
         self._process = subprocess.Popen(
             [sys.executable, "-P", str(script)],
@@ -204,7 +204,7 @@ class _Solver:
 
     def _feed(self) -> None:
         assert self._process.stdin is not None
-        # If it has ended, what it answered tells.
+        # If the process has ended, its output shows why.
         with suppress(BrokenPipeError), self._process.stdin as pipe:
             pipe.write(self._text)
 
@@ -215,8 +215,8 @@ class _Solver:
         self._lines.put(None)
 
     def line(self, deadline: Deadline) -> str:
-        """The next answer. `_NoAnswer` when the time is over, or something ended the process; RuntimeError if it ends
-        by itself."""
+        """The next answer. Raises `_NoAnswer` on a timeout or if the process is killed, and RuntimeError if it
+        exits."""
         if self.version is None:
             self.version = f"cvc5 {self._next(deadline)}"
         found = self._next(deadline)
@@ -239,7 +239,7 @@ class _Solver:
 
 
 class _NoAnswer(Exception):
-    """Why the solver does not tell."""
+    """The solver gave no answer."""
 
 
 __all__ = ["Answer", "Checked", "Solved", "check_certificate", "solve"]

@@ -1,4 +1,4 @@
-"""The certificate of a proof."""
+"""Turns a proof into a certificate file."""
 
 from __future__ import annotations
 
@@ -23,12 +23,12 @@ from model.verdict import Outcome
 
 _SHORTER_SECONDS = 20
 _HEAD = 65_536
-"""Bytes of a file in which a certificate has said that it is one."""
+"""A certificate identifies itself within this many bytes."""
 
 
 @dataclass(frozen=True, slots=True)
 class Written:
-    """A certificate of ``claims``, inductive over ``k`` steps with so many ``lemmas``."""
+    """A certificate of ``claims``, with its induction depth and its number of lemmas."""
 
     text: str
     claims: tuple[str, ...]
@@ -37,16 +37,16 @@ class Written:
 
 
 def certificate_of(machine: Machine, proof: Proof) -> Written | None:
-    """The certificate of what ``proof`` has proved of ``machine``; None if that is nothing.
+    """The certificate of the properties that ``proof`` proves, or None if there are none.
 
-    All that is proved is one invariant: what each claim rests on, together. Its induction is as long as the longest of
-    the proof, or shorter if cvc5 finds in a few seconds that it can be.
+    Their invariants are combined into one. The induction depth is the proof's greatest, or less if cvc5 verifies that
+    within a few seconds.
     """
     machine = machine.with_auxiliary()
     proved = [c for c in proof.claimed if c.k is not None and c.verdict.outcome is Outcome.HOLDS]
     if not proved:
         return None
-    # With what helps them, also where that alone would take more than a proof may.
+    # Include helping properties, even those whose own proofs exceed the limits.
     rests_on = {name for c in proved for name in (c.verdict.name, *c.helped_by)}
     names = tuple(c.verdict.name for c in proof.claimed if c.verdict.name in rests_on)
     longest = max(c.k or 1 for c in proved)
@@ -64,8 +64,7 @@ def certificate_of(machine: Machine, proof: Proof) -> Written | None:
 
 
 def write_certificate(machine: Machine, proof: Proof, path: Path) -> Written | None:
-    """Write the certificate of ``proof`` into the file ``path``, if there is anything to certify; what is there by then
-    is whole, the old one or the new one. FileError if it cannot be written."""
+    """Atomically write the certificate of ``proof``, if there is one, to ``path``. Raises FileError on failure."""
     may_be_written(path)
     written = certificate_of(machine, proof)
     if written is None:
@@ -89,7 +88,7 @@ def write_certificate(machine: Machine, proof: Proof, path: Path) -> Written | N
 
 
 def may_be_written(path: Path) -> None:
-    """FileError if a certificate cannot be written into the file ``path``, or would replace what is none."""
+    """Raise FileError if ``path`` is not writable, or holds something other than a certificate."""
     try:
         if path.exists():
             if not path.is_file():
@@ -111,7 +110,7 @@ def _is_certificate(path: Path) -> bool:
 
 
 def _formulas(machine: Machine, lemmas: Sequence[Lemma]) -> tuple[SExpr | OfAll, ...]:
-    # Written out in full: they come from another run of the lowering, in which other expressions have these numbers.
+    # Lemmas come from another lowering, with other node numbers, so they cannot use shared names.
     cells = CellNames(machine)
     terms = Terms(cells, 0)
     found: list[SExpr | OfAll] = []

@@ -1,4 +1,4 @@
-"""What a file says that it certifies, and the lemmas in it. The rest of it is compared and not read."""
+"""Reads a certificate's header and lemmas. The rest is only compared."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from model.prove.certificate.syntax import Command, NotSMT, SExpr, commands, one
 from model.prove.certificate.write import VERSION, Invariant, OfAll
 
 LARGEST: Final = 16 * 2**20
-"""Bytes of a file that is read."""
+"""The largest file that is read, in bytes."""
 MAX_LEMMAS: Final = 10_000
 _NUMERAL = re.compile(r"0|[1-9][0-9]{0,18}")
 _LEMMA = re.compile(r"\|lemma ([1-9][0-9]*)\|")
@@ -26,7 +26,7 @@ _INFO = (*_ONCE, ":parameter", ":claim")
 
 @dataclass(frozen=True, slots=True)
 class Certified:
-    """A file: the spec that it names and the parameters, as ``name=value``; its claims, and all its commands."""
+    """A parsed certificate: the spec's name, its parameters as ``name=value``, the claims and all commands."""
 
     path: Path
     spec: str
@@ -36,17 +36,16 @@ class Certified:
     commands: tuple[Command, ...] = field(repr=False)
 
     def wrong(self, line: int, problem: str) -> FileError:
-        """What is wrong, with the place."""
+        """An error with the file and line."""
         return FileError(f"{self.path}:{line}: {problem}")
 
     def invariant(self, machine: Machine) -> Invariant:
-        """What it claims, with its lemmas, which must be formulas over the cells of ``machine``. FileError if not."""
+        """The claims and lemmas. Raises FileError unless each lemma is a formula over the cells of ``machine``."""
         return Invariant(self.claims, self.k, tuple(_lemmas(self, machine)))
 
 
 def read_certificate(path: Path) -> Certified:
-    """The certificate in the file ``path``. FileError if there is none; where it ends, or what a command means, is not
-    looked at yet."""
+    """Parse the certificate at ``path`` without checking its commands. Raises FileError if it is not one."""
     try:
         if not path.is_file():  # reading a pipe or a device may have no end
             path.stat()
@@ -100,7 +99,7 @@ def _lemmas(certified: Certified, machine: Machine) -> Sequence[SExpr | OfAll]:
 
 
 def _parameters(parameters: SExpr) -> tuple[tuple[str, str], ...]:
-    """Those of a lemma about all elements, each a symbol and a sort; none of another."""
+    """The symbols and sorts of a quantified lemma's parameters."""
     found: list[tuple[str, str]] = []
     for each in parameters:
         match each:
@@ -114,7 +113,7 @@ def _parameters(parameters: SExpr) -> tuple[tuple[str, str], ...]:
 def _arguments(
     certified: Certified, at: int, number: str, own: Sequence[tuple[str, str]], sorts: Mapping[str, str]
 ) -> tuple[tuple[str, ...], ...]:
-    """The cells that the next command puts in the place of the parameters."""
+    """The cells that the next command substitutes for the parameters."""
     name, wanted = symbol(f"lemma {number}"), [sort for _, sort in own]
     match certified.commands[at + 1].expr if at + 1 < len(certified.commands) else None:
         case ("define-fun", str(of_all), (), "Bool", ("and", *every)) if of_all == symbol(f"lemma {number} of all"):
@@ -128,12 +127,12 @@ def _arguments(
 
 
 def _cell(argument: SExpr, sorts: Mapping[str, str]) -> str | None:
-    """The sort of a cell; None for what is none."""
+    """The sort of a cell, or None if ``argument`` is not one."""
     return sorts.get(argument) if isinstance(argument, str) and argument not in ("true", "false") else None
 
 
 class _WrongTerm(Exception):
-    """What a lemma has that it may not have."""
+    """A term that is not allowed in a lemma."""
 
 
 _OF = {
@@ -141,11 +140,11 @@ _OF = {
     **dict.fromkeys(("<", "<=", ">", ">="), ("Int", "Bool")),
     **dict.fromkeys(("+", "-", "*"), ("Int", "Int")),
 }
-"""The sorts of what an operator takes and gives."""
+"""The operand and result sorts of each operator."""
 
 
 def _sort(term: SExpr, sorts: Mapping[str, str]) -> str:
-    """Bool or Int. `_WrongTerm` for what is not made of cells, numbers and these few operators."""
+    """Bool or Int. Raises `_WrongTerm` unless ``term`` has only cells, numbers and the allowed operators."""
     if isinstance(term, str):
         if term not in sorts and not _NUMERAL.fullmatch(term):
             raise _WrongTerm(f"uses {term[:60]}, which is neither a cell nor a number")

@@ -1,6 +1,6 @@
-"""The process in which cvc5 reads a certificate from standard input and answers each check on a line of its own.
+"""A script that runs cvc5 on a certificate from standard input.
 
-It is run as a script and imports nothing of gangproof: what proved a claim has no part in checking it.
+It imports nothing of gangproof, so that the check is independent of the prover.
 """
 
 from __future__ import annotations
@@ -13,7 +13,7 @@ _PR_SET_PDEATHSIG = 1
 
 
 def main() -> None:
-    """First the version, then an answer for each ``check-sat``: sat, unsat or unknown, as soon as it is known."""
+    """Print the version, then a line for each ``check-sat``: sat, unsat or unknown."""
     if sys.platform == "linux":  # a check can take hours: end with the caller, even one that is killed
         ctypes.CDLL(None).prctl(_PR_SET_PDEATHSIG, signal.SIGKILL)
     import cvc5
@@ -22,7 +22,7 @@ def main() -> None:
     parser = cvc5.InputParser(solver)
     parser.setStringInput(cvc5.InputLanguage.SMT_LIB_2_6, sys.stdin.read(), "certificate")
     symbols = parser.getSymbolManager()
-    # Builds for PyPI call themselves modified.
+    # Builds for PyPI have this suffix.
     sys.stdout.write(f"{solver.getVersion().decode().removesuffix('-modified')}\n")
     sys.stdout.flush()
     while not (command := parser.nextCommand()).isNull():

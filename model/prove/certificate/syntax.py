@@ -1,4 +1,4 @@
-"""S-expressions: what SMT-LIB is written in."""
+"""Reads and writes the S-expressions of SMT-LIB."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ _TOKEN = re.compile(r'[()]|\|[^|\\]*\||"(?:[^"]|"")*"|;[^\n]*|[^\s()|";]+')
 
 
 class NotSMT(Exception):
-    """A text that is not a list of S-expressions: the line, counted from 1, and what is wrong there."""
+    """A syntax error, with its line number from 1."""
 
     def __init__(self, line: int, problem: str) -> None:
         super().__init__(f"line {line}: {problem}")
@@ -26,8 +26,7 @@ class NotSMT(Exception):
 
 
 def symbol(name: str) -> str:
-    """``name`` as a symbol. SMT-LIB has no place for ``|`` and ``\\`` in one: they become ``~7c`` and ``~5c``, and so
-    that different names stay different ``~`` itself becomes ``~7e``."""
+    """``name`` as a symbol. ``|`` and ``\\`` are not allowed, and become ``~7c`` and ``~5c``; ``~`` becomes ``~7e``."""
     if re.search(r"[|\\~]", name):
         name = re.sub(r"[|\\~]", lambda m: f"~{ord(m[0]):x}", name)
     return name if _SIMPLE.fullmatch(name) else f"|{name}|"
@@ -44,7 +43,7 @@ def quoted(text: str) -> str:
 
 
 def unquoted(text: str) -> str | None:
-    """What `quoted` made ``text`` of; None if it is not a string."""
+    """The inverse of `quoted`, or None if ``text`` is not a string."""
     return text[1:-1].replace('""', '"') if len(text) >= 2 and text[0] == text[-1] == '"' else None
 
 
@@ -73,7 +72,7 @@ class Command:
 
 
 def commands(text: str) -> Iterator[Command]:
-    """The commands of ``text``, comments left out. NotSMT where it is none."""
+    """The commands of ``text``, without comments. Raises NotSMT for a syntax error."""
     open_: list[list[SExpr]] = []
     begins, line, at = 0, 1, 0
     for found in _TOKEN.finditer(text):

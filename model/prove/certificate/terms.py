@@ -30,7 +30,7 @@ class Terms:
         return self._named[node.number] if node.number in self._named else self.written_out(node)
 
     def written_out(self, node: Node) -> SExpr:
-        """``node``; what it is made of, by name where that has one."""
+        """``node`` in full, with its operands by name where they have one."""
         found = self._known.get(node.number)
         if found is None:
             found = self._known[node.number] = self._write(node)
@@ -47,7 +47,7 @@ class Terms:
             case "not":
                 return self._not(node.args[0])
             case "//" | "%":
-                # Of a positive divisor SMT-LIB says what Python does: rounded down, never negative.
+                # For a positive divisor, SMT-LIB's div and mod agree with Python's.
                 return ("div" if node.op == "//" else "mod", self.of(node.args[0]), number(node.value))
             case "*":
                 return self._product(*node.args)
@@ -74,7 +74,7 @@ class Terms:
         return self.of(node.args[0]) if node.op == "not" else self._not(node)
 
     def _product(self, a: Node, b: Node) -> SExpr:
-        """Linear where it can be: by the cases of the factor that has fewer values."""
+        """Keep a product linear, if possible, by a case split on the factor with fewer values."""
         if a.high - a.low < b.high - b.low:
             a, b = b, a
         factor, other = self.of(b), self.of(a)
@@ -87,12 +87,12 @@ class Terms:
 
 
 def is_linear(nodes: Iterable[Node]) -> bool:
-    """Whether no product stays one of two unknowns."""
+    """Whether no product of two unknowns remains."""
     return all(n.op != "*" or min(a.high - a.low for a in n.args) < _MAX_CASES for n in nodes)
 
 
 def shared(roots: list[Node]) -> list[Node]:
-    """What deserves a name, operands first: it is long and used more than once, or would nest too deeply."""
+    """The nodes to name, operands first: those that are long and shared, or would nest too deeply."""
     nodes = parts(roots)
     uses = Counter(a.number for n in nodes for a in n.args)
     uses.update(n.number for n in roots)

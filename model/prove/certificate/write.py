@@ -1,8 +1,7 @@
-"""The text of a certificate, written from the spec: where runs begin, steps, invariant, the checks that make it one.
+"""Generates a certificate from the spec: initial states, steps, the invariant and the checks.
 
-State 0 is any state in which the invariant holds, state 1, whose cells have a prime, the one after a step from there,
-and so on, up to as many steps as the induction has. Over the integers, and not in words of so many bits as the prover's
-own formulas: that those are wide enough is then no reason to believe.
+State 0 is any state that satisfies the invariant. Its successor's cells have a prime, and so on up to the induction
+depth. Formulas use integers, so the check does not trust the width of the prover's bit vectors.
 """
 
 from __future__ import annotations
@@ -26,8 +25,8 @@ VERSION = "1"
 
 @dataclass(frozen=True, slots=True)
 class OfAll:
-    """A lemma about all elements: ``body`` over ``parameters``, each a symbol and its sort, in whose place are the
-    cells of state 0 that ``arguments`` have, for each of the elements. It is written once."""
+    """A quantified lemma: ``body`` over ``parameters`` (symbol and sort), applied to each tuple of cells in
+    ``arguments``."""
 
     parameters: tuple[tuple[str, str], ...]
     body: SExpr
@@ -36,8 +35,7 @@ class OfAll:
 
 @dataclass(frozen=True, slots=True)
 class Invariant:
-    """What is claimed, and why: ``claims`` by name and ``lemmas`` on the cells of state 0 are inductive together over
-    ``k`` steps."""
+    """The ``claims``, by name, and the ``lemmas`` over state 0 that are together inductive at depth ``k``."""
 
     claims: tuple[str, ...]
     k: int
@@ -46,8 +44,7 @@ class Invariant:
 
 @dataclass(frozen=True, slots=True)
 class Part:
-    """A command: ``what`` it is, in a message, and comments to stand before it. ``check``: the name of a check, of
-    which this command gets the answer."""
+    """A command with its comments. ``what`` describes it in messages, and ``check`` names the check that it answers."""
 
     what: str
     expr: SExpr
@@ -56,7 +53,7 @@ class Part:
 
 
 def text_of(commands: Sequence[Part]) -> str:
-    """The certificate as a file has it."""
+    """The text of a certificate file."""
     lines = []
     for part in commands:
         if part.comments:
@@ -66,7 +63,7 @@ def text_of(commands: Sequence[Part]) -> str:
 
 
 def certificate(program: Program, invariant: Invariant, words: Sequence[str] = ()) -> list[Part]:
-    """All commands. ``words``: the lemmas as the spec would tell them. KeyError for a claim that there is not."""
+    """All commands. ``words`` are the lemmas in the spec's syntax. Raises KeyError for an unknown claim."""
     return list(_Writer(program, invariant, words).commands())
 
 
@@ -102,7 +99,7 @@ class _Writer:
         ]
 
     def _long_guards(self) -> list[tuple[Node, str]]:
-        """Guards by whose names expressions can be told, each once."""
+        """The distinct guards that are long enough to be referred to by name."""
         found: dict[int, tuple[Node, str]] = {}
         for node, call in zip(self.guards, self.calls, strict=True):
             if node.op in ("and", "or"):
@@ -272,7 +269,7 @@ class _Writer:
             yield Part(f"the claim {claim.name}", _bool(f"violates {claim.name}", state, _some(bad)), about)
 
     def _may_leave(self, instance: Instance) -> list[tuple[int, Node]]:
-        """What is written that is not in the domain whatever the state is."""
+        """The writes whose value may be outside the domain."""
         return [
             (w.cell, w.value)
             for w in instance.writes
@@ -281,7 +278,7 @@ class _Writer:
         ]
 
     def _leaving(self, place: int, instance: Instance, state: int) -> SExpr:
-        """A written value leaves its domain; where writes clash that is what the step violates."""
+        """A written value leaves its domain, and no writes clash: a clash takes precedence."""
         terms = self.terms[state]
         leaves = [("not", self.cells.is_in_domain(i, terms.of(value))) for i, value in self._may_leave(instance)]
         found: list[SExpr] = [symbol(f"can {self.calls[place]}" + "'" * state)]

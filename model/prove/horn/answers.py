@@ -1,4 +1,4 @@
-"""What Spacer answers, as ground expressions over the cells of a state."""
+"""Converts Spacer's answers to ground expressions."""
 
 from __future__ import annotations
 
@@ -13,8 +13,8 @@ from model.prove.solving import OutOfTime
 
 
 def nodes_of(program: Program, answer: Formula) -> list[Node]:
-    """The conjuncts of ``answer``, whose variables are numbered like cells. OutOfTime if it has what the language has
-    not."""
+    """The conjuncts of ``answer``, whose variables are numbered like cells. Raises OutOfTime for an unsupported
+    operator."""
     found = _Reader(program).truth(answer)
     if found is program.graph.true:
         return []
@@ -22,7 +22,7 @@ def nodes_of(program: Program, answer: Formula) -> list[Node]:
 
 
 def clause_of(graph: Graph, node: Node) -> tuple[Node, ...]:
-    """``node`` as literals of which one holds."""
+    """``node`` as a disjunction of literals."""
     if node.op == "or":
         return node.args
     inner = node.args[0] if node.op == "not" else node
@@ -31,7 +31,7 @@ def clause_of(graph: Graph, node: Node) -> tuple[Node, ...]:
 
 _ORDERS = (z3.Z3_OP_LT, z3.Z3_OP_LE, z3.Z3_OP_GT, z3.Z3_OP_GE)
 Sums: TypeAlias = dict[int, tuple[Node, int]]
-"""Numbers with their factors, by the number of the node."""
+"""Terms and their coefficients, by node number."""
 
 
 class _Reader:
@@ -82,7 +82,7 @@ class _Reader:
         return {number: sums[number] for number in sorted(sums) if sums[number][1]}, constant
 
     def _ordered(self, e: Formula) -> tuple[Sums, int]:
-        """What is not more than 0 where the inequality ``e`` holds."""
+        """A term that is at most 0 exactly if the inequality ``e`` holds."""
         sums, constant = self._difference(e)
         kind = e.decl().kind()
         if kind in (z3.Z3_OP_GT, z3.Z3_OP_GE):
@@ -90,7 +90,7 @@ class _Reader:
         return sums, constant + (kind in (z3.Z3_OP_LT, z3.Z3_OP_GT))
 
     def _equal(self, sums: Sums, constant: int) -> Node:
-        """``sums`` with ``constant`` is 0."""
+        """``sums + constant == 0``."""
         graph = self._graph
         left, right = self._sum(sums) or graph.const(0), self._sum(_minus(sums)) or graph.const(0)
         return graph.equal(
@@ -98,12 +98,12 @@ class _Reader:
         )
 
     def _at_most(self, sums: Sums, constant: int) -> Node:
-        """``sums`` with ``constant`` is not more than 0: what is subtracted stands on the other side."""
+        """``sums + constant <= 0``, with negative terms moved to the right."""
         graph = self._graph
         if len(sums) == 1:
             [(cell, by)] = sums.values()
             if cell.op == "cell" and cell.value in self._named:
-                # Members have no order in a spec: those that are meant are listed.
+                # Enum members are unordered in a spec, so list them.
                 fitting = [v for v in self._named[cell.value] if by * v + constant <= 0]
                 return graph.either([graph.equal(cell, graph.const(v)) for v in fitting])
         left, right = self._sum(sums), self._sum(_minus(sums))
@@ -116,7 +116,7 @@ class _Reader:
         return graph.no(graph.less(graph.add(right, graph.const(-constant)), left))
 
     def _sum(self, sums: Sums) -> Node | None:
-        """What is added in ``sums``; None if nothing is."""
+        """The sum of the positive terms, or None."""
         graph = self._graph
         added = [graph.mul(node, graph.const(by)) for node, by in sums.values() if by > 0]
         return graph.fold(graph.add, added) if added else None

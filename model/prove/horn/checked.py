@@ -1,4 +1,4 @@
-"""Invariants that are not trusted: each conjunct is a lemma, which has to hold at the start and after every step."""
+"""Checks Spacer's invariants: each conjunct must hold initially and after every step."""
 
 from __future__ import annotations
 
@@ -15,12 +15,12 @@ from model.prove.needs import all_below
 from model.prove.solving import Deadline, ask_also
 
 Name: TypeAlias = str | int
-"""Of a claim, or the number of a lemma."""
+"""A claim's name or a lemma's number."""
 Clause: TypeAlias = tuple[Node, ...]
 
 
 class Invariants:
-    """Lemmas and claims that are shown to hold in every state that can be reached. ``lemmas`` by number."""
+    """The lemmas, by number, and the claims that are proved so far."""
 
     def __init__(self, encoding: Encoding) -> None:
         self.lemmas: Final[dict[int, Clause]] = {}
@@ -38,8 +38,7 @@ class Invariants:
         self._literals: Final[dict[Name, Formula]] = {}
 
     def prove(self, claim: Claim, clauses: Sequence[Clause], deadline: Deadline) -> bool:
-        """Whether ``clauses`` with all that was proved before are inductive, and exclude a violation of ``claim``. If
-        not, nothing is kept of them."""
+        """Return whether ``clauses``, with the earlier lemmas, are inductive and imply ``claim``. If so, keep them."""
         new = [len(self._literals) + each for each in range(len(clauses))]
         for number, clause in zip(new, clauses, strict=True):
             self.lemmas[number] = clause
@@ -52,7 +51,7 @@ class Invariants:
                 for number in new:
                     self.lemmas.pop(number)
                     self._needs.pop(number, None)
-                    # The number stays taken: what was assumed by this literal is still in the solvers.
+                    # The number is not reused, because its literal is still in the solvers.
                     self._literals[number] = self._encoding.words.truth(True)
         if proved and not claim.of_steps:
             self._assume(claim.name, z3.Not(violated_in(self._encoding, claim, self._view)))
@@ -89,7 +88,7 @@ class Invariants:
         return core is not None
 
     def _core(self, solver: z3.Solver, violated: Formula, deadline: Deadline) -> tuple[Name, ...] | None:
-        """What excludes ``violated``, of all that is assumed; None if nothing does."""
+        """The assumptions that exclude ``violated``, or None if it is satisfiable."""
         names = {literal: name for name, literal in self._literals.items() if not z3.is_true(literal)}
         model, core = ask_also(solver, violated, deadline, tuple(names))
         return tuple(names[each] for each in core) if model is None else None

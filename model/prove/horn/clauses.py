@@ -1,5 +1,7 @@
-"""A machine as Horn clauses over integers: what can be reached is the least relation that has the initial states and is
-closed under every instance of an action. Spacer is asked whether it has a state that violates a claim."""
+"""A machine as Horn clauses over integers, for Spacer.
+
+The reachable states are the least relation that contains the initial states and is closed under every action.
+"""
 
 from __future__ import annotations
 
@@ -17,9 +19,9 @@ from model.prove.horn.answers import nodes_of
 from model.prove.solving import INTERRUPTED, Deadline, OutOfTime, limited, work_done
 
 _FIRST_WORK = 10_000_000
-"""By z3's own count, some 3 seconds: a busy machine gets the same proof."""
+"""In z3's resource units, which do not depend on load: about 3 seconds."""
 _PLAIN = ("xform.slice", "xform.inline_linear", "xform.inline_eager")
-"""Transformations after which the answer would be about other relations."""
+"""Transformations that would change the relation that the answer describes."""
 
 
 class Horn:
@@ -34,9 +36,10 @@ class Horn:
         self._reached: Final = z3.Function("reached", *sorts, z3.BoolSort(self._encoding.words.context))
 
     def invariant(self, claim: Claim, known: Sequence[Node], turn: int, deadline: Deadline) -> list[Node] | None:
-        """Conditions that hold together in every state that can be reached, and exclude a violation of ``claim``; None
-        if Spacer says that one can be reached. ``known``: what holds in every such state. Each ``turn`` has other
-        random choices, and twice the work of the one before. OutOfTime if it cannot tell."""
+        """Conditions that hold in every reachable state and imply ``claim``, or None if Spacer finds a violation.
+
+        ``known`` are proved invariants. Each ``turn`` has a new seed and twice the work. Raises OutOfTime if undecided.
+        """
         deadline.check()
         engine = self._engine(known)
         engine.set("spacer.random_seed", turn)
@@ -48,7 +51,7 @@ class Horn:
                 answer = engine.query(words.every([*self._somewhere(known), self._violated(claim)]))
         except z3.Z3Exception as error:
             deadline.check()
-            # z3 takes Ctrl-C for itself, and may use the same word for it as for the end of its work.
+            # z3 handles Ctrl-C itself, and may report it like an exhausted resource limit.
             if "canceled" in str(error) and work_done(words.solver()) - before < work:
                 raise OutOfTime(INTERRUPTED) from None
             answer = z3.unknown
@@ -62,7 +65,7 @@ class Horn:
     def _engine(self, known: Sequence[Node]) -> z3.Fixedpoint:
         engine = z3.Fixedpoint(ctx=self._encoding.words.context)
         engine.set(engine="spacer", **dict.fromkeys(_PLAIN, False))
-        # Without equalities between unknowns its lemmas are bounds, and it finds them several times as fast.
+        # Without equality propagation its lemmas are bounds, which it finds several times faster.
         engine.set("spacer.eq_prop", False)
         engine.register_relation(self._reached)
         engine.declare_var(*self._state)
@@ -76,7 +79,7 @@ class Horn:
         return engine
 
     def _somewhere(self, known: Sequence[Node]) -> list[Formula]:
-        """The state can be reached; what is known of such states is said again."""
+        """The state is reachable, and satisfies the known invariants."""
         e = self._encoding
         return [self._reached(*self._state), e.in_domains(self._state), *(e.holds(n, self._view) for n in known)]
 

@@ -1,4 +1,4 @@
-"""Claims by Spacer: what it answers, checked, and told in the words of the spec."""
+"""Proves claims with Spacer, checks its answers, and formats them in the spec's syntax."""
 
 from __future__ import annotations
 
@@ -21,21 +21,21 @@ from model.prove.words import Words, atoms_of
 from model.verdict import Outcome, PropertyVerdict
 
 LONGEST = 1000
-"""Steps of a run that is searched for where Spacer says that there is one."""
+"""The longest run searched when Spacer reports a violation."""
 TURNS = 8
 _MORE_BITS = 8
 
 
 @dataclass(frozen=True, slots=True)
 class Unproved:
-    """There is no proof. ``reachable``: Spacer says that a run violates the claim. ``why``: what it says else."""
+    """No proof was found, because Spacer reports a violation (``reachable``) or for the reason ``why``."""
 
     reachable: bool
     why: str
 
 
 class BySpacer:
-    """Asks claim after claim; what is proved of one is known for the next. ``deadline`` is for all."""
+    """Proves claims in turn, reusing earlier invariants. All share ``deadline``."""
 
     def __init__(self, machine: Machine, encoding: Encoding, deadline: Deadline) -> None:
         self._machine: Final = machine
@@ -49,7 +49,7 @@ class BySpacer:
         self._deadline: Final = deadline
 
     def ask(self, claim: Claim, turn: int) -> Claimed | Unproved:
-        """The proof of ``claim``; the later the turn, the more work it may take, with other random choices."""
+        """Try to prove ``claim``. A later turn has more work and another seed."""
         self._deadline.check()
         try:
             found = self._horn.invariant(claim, self._known(turn), turn, self._deadline)
@@ -68,7 +68,7 @@ class BySpacer:
         return self._claimed(claim)
 
     def _known(self, turn: int) -> list[Node]:
-        """What was proved. Lemmas help, but not always: they are told in every other turn only."""
+        """The proved facts. Lemmas do not always help, so they are passed only in every other turn."""
         lemmas = [] if turn % 2 == 0 else [self._graph.either(clause) for clause in self._invariants.lemmas.values()]
         return [*lemmas, *(self._graph.no(c.state) for c in self._proved if c.state is not None)]
 

@@ -65,8 +65,7 @@ class Consecution:
         self._solvers: Final[dict[Name, z3.Solver]] = {}
 
     def add(self, name: Name, holds: Node, violated: Node, weight: int) -> None:
-        """A claim or lemma of ``weight`` atoms: what ``holds`` of a state where it is assumed, and in which states it
-        is ``violated`` by some step."""
+        """Add a claim or lemma of ``weight`` atoms. ``violated`` describes the states from which a step violates it."""
         encoding = self._encoding
         literal = encoding.words.condition(f"{name} is assumed")
         meaning = z3.Implies(literal, encoding.holds(holds, self._view))
@@ -123,7 +122,7 @@ class Consecution:
         if solver is None:
             obligation = self._obligations[name]
             solver = self._encoding.words.solver(LOGIC)
-            # Without a scope z3 answers the first question by other means, and builds its clauses twice.
+            # Without a scope, z3 uses a non-incremental solver for the first query and builds its clauses twice.
             solver.push()
             solver.add(self._domains, obligation.violated, *(self._assumptions[n].meaning for n in obligation.relevant))
             if len(self._solvers) == _MAX_SOLVERS:

@@ -1,11 +1,10 @@
-"""The clause that excludes one state and is true in all samples, with few literals, and that excludes much else.
+"""Finds a short, strong clause that excludes one state and holds in all samples.
 
-A literal of it must be false in the state; together they must be true in every sample: a cover. One literal is tried,
-then two, then more by taking each time the one that is true in most of the samples that are left. Of clauses with one
-or two literals the one is taken that excludes most strangers: states like the samples, but changed a little, which are
-no samples.
+Its literals are false in the state and together cover the samples. One literal is tried, then two, then a greedy cover.
+Among clauses of one or two literals, the one wins that excludes most strangers: slightly changed samples that are not
+samples themselves.
 
-Covers are looked for among some of the samples; a clause that is false in another one brings that one in.
+The search uses a subset of the samples, and adds any other sample that refutes a clause.
 """
 
 from __future__ import annotations
@@ -29,20 +28,20 @@ _MORE = 64
 
 @dataclass(frozen=True, slots=True)
 class Literal:
-    """An atom, or what it is not."""
+    """An atom or its negation."""
 
     atom: int
     positive: bool
 
 
 def _literal(number: int) -> Literal:
-    """Literal 2i is atom i, 2i + 1 what it is not."""
+    """Literal 2i is atom i, and 2i + 1 its negation."""
     return Literal(int(number) // 2, not number % 2)
 
 
 class Samples:
-    """The atoms of ``vocabulary`` in ``states``, to which runs come. ``sizes``: of each cell the least value and how
-    many it has. ``tick`` is called time and again, and may raise what ends it."""
+    """The values of the atoms of ``vocabulary`` in the reachable ``states``. ``sizes`` has each cell's least value and
+    number of values. ``tick`` is called regularly and may raise to stop the work."""
 
     def __init__(
         self,
@@ -75,8 +74,8 @@ class Samples:
         return np.asarray(whole[np.argsort(-excluded, kind="stable")])
 
     def _plain_clauses(self, plain: int) -> NDArray[np.int64]:
-        """Clauses of at most two plain literals that are true in all samples, those that exclude most strangers first:
-        shape (clauses, 2). Literal 2i is atom i, 2i + 1 what it is not; a clause of one has it twice."""
+        """The clauses of at most two plain literals that hold in all samples, strongest first, with shape (clauses, 2).
+        A unit clause repeats its literal."""
         rows = _both_signs(self._all[:plain], len(self._states))
         strangers = _both_signs(self._strangers[:plain], self._stranger_count)
         whole = (rows == 0xFF).all(axis=1)
@@ -132,7 +131,7 @@ class Samples:
 
 
 def _strangers(states: States, sizes: NDArray[np.int64], chance: np.random.Generator) -> States:
-    """Samples with one or two cells changed that are no samples."""
+    """Samples with one or two cells changed, which are not samples themselves."""
     if not states.shape[1]:
         return states[:0]
     picked = states[chance.integers(0, len(states), _STRANGERS)].copy()
@@ -144,17 +143,17 @@ def _strangers(states: States, sizes: NDArray[np.int64], chance: np.random.Gener
 
 
 def _after(bits: Bits, count: int) -> Bits:
-    """The bits after the last of ``count``, which belong to no state."""
+    """A mask of the padding bits after the first ``count``."""
     return np.packbits(np.arange(bits.shape[1] * 8) >= count)
 
 
 def _literals(true: Bits, there: NDArray[np.bool_], count: int) -> Bits:
-    """Where the literal of each atom that is false in the state is true; bits that belong to no state are ones."""
+    """For each atom, the samples that satisfy its literal that is false in the state. Padding bits are ones."""
     return true ^ np.where(there, np.uint8(0xFF), np.uint8(0))[:, None] | _after(true, count)
 
 
 def _both_signs(true: Bits, count: int) -> Bits:
-    """Each atom, and what it is not, in turn."""
+    """Interleave the atoms with their negations."""
     both = np.stack([true, ~true], axis=1).reshape(2 * len(true), true.shape[1])
     return np.asarray(both | _after(true, count))
 

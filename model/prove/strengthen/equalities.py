@@ -1,8 +1,8 @@
-"""Linear equalities that are true in all samples: what is asked for, placed and released adds up to the size of a gang.
+"""Linear equalities that hold in all samples, such as asked + placed + released == size.
 
-Unknowns are the cells, and for a cell whose values are only told apart whether it has each of them. The coefficients
-are the null space of the samples, found modulo a prime; what is small enough to be read is kept, and compared with the
-samples as it is. Unknowns that appear later are told by earlier ones, so the equalities are about few of them.
+The unknowns are numeric cells, and indicators for the values of other cells. The coefficients are the null space of the
+samples modulo a prime. Small vectors are kept, and checked exactly against the samples. Later unknowns are expressed by
+earlier ones, which keeps the equalities short.
 """
 
 from __future__ import annotations
@@ -26,8 +26,8 @@ _DENOMINATORS: Final = (1, 2, 3)
 
 
 def equalities(program: Program, states: States, tick: Callable[[], None] = lambda: None) -> list[Node]:
-    """Sums of cells that are equal in all ``states``, of shape (states, cells). ``tick`` is called time and again, and
-    may raise what ends it."""
+    """The linear equalities that hold in all ``states``, of shape (states, cells). ``tick`` is called regularly and may
+    raise to stop the work."""
     unknowns = _unknowns(program)
     values = numbers(unknowns, states)
     found = (_equality(program.graph, unknowns, v.tolist()) for v in _vectors(values, tick))
@@ -35,7 +35,7 @@ def equalities(program: Program, states: States, tick: Callable[[], None] = lamb
 
 
 def _vectors(values: NDArray[np.int64], tick: Callable[[], None]) -> list[NDArray[np.int64]]:
-    """Coefficients of what is 0 in all rows of ``values``, of shape (states, unknowns)."""
+    """The null space of ``values``, of shape (states, unknowns)."""
     some = values[np.random.default_rng(0).permutation(len(values))[:_FIRST]]
     while True:
         tick()
@@ -43,12 +43,12 @@ def _vectors(values: NDArray[np.int64], tick: Callable[[], None]) -> list[NDArra
         wrong = {int(np.argmax(off)) for off in ((values @ v) != 0 for v in vectors) if off.any()}
         if not wrong:
             return vectors
-        # States in which one of them is wrong tell more.
+        # Add the states that refute a vector.
         some = np.concatenate([some, values[sorted(wrong)]])
 
 
 def _unknowns(program: Program) -> list[Node]:
-    """1 first: a constant is in any equality."""
+    """The constant 1 comes first, so that any equality can use it."""
     graph, machine = program.graph, program.machine
     found = [graph.const(1)]
     told_apart = []
@@ -61,7 +61,7 @@ def _unknowns(program: Program) -> list[Node]:
         elif domain is bool:
             told_apart.append(graph.integer(read))
         else:
-            # The last of them is what is left.
+            # The last value is implied by the others.
             told_apart += [graph.integer(graph.equal(read, graph.const(value))) for value in values[:-1]]
     return [found[0], *told_apart, *found[1:]]
 
@@ -80,14 +80,14 @@ def _independent(values: NDArray[np.int64]) -> NDArray[np.int64]:
         echelon.append(pivot)
         rows[there] = (rows[there] - rows[there, column, None] * pivot) % _PRIME
         rows = rows[rows.any(axis=1)]
-        # Rows become equal as columns are done.
+        # Elimination makes rows equal.
         if len(rows) > 4 * rows.shape[1]:
             rows = np.unique(rows, axis=0)
     return np.array(echelon, np.int64).reshape(-1, values.shape[1])
 
 
 def _null_space(echelon: NDArray[np.int64]) -> list[NDArray[np.int64]]:
-    """A vector for each unknown that others tell, modulo the prime."""
+    """A vector for each dependent unknown, modulo the prime."""
     pivots = [int(np.flatnonzero(row)[0]) for row in echelon]
     found = []
     for column in sorted(set(range(echelon.shape[1])) - set(pivots)):
@@ -99,7 +99,7 @@ def _null_space(echelon: NDArray[np.int64]) -> list[NDArray[np.int64]]:
 
 
 def _small(vector: NDArray[np.int64]) -> NDArray[np.int64] | None:
-    """The integers that it stands for, if they are small and few."""
+    """The integer coefficients of ``vector``, if they are small and few."""
     if np.count_nonzero(vector) > _MAX_UNKNOWNS:
         return None
     for by in _DENOMINATORS:
@@ -111,7 +111,7 @@ def _small(vector: NDArray[np.int64]) -> NDArray[np.int64] | None:
 
 
 def _equality(graph: Graph, unknowns: Sequence[Node], coefficients: Sequence[int]) -> Node:
-    """What is added on one side, and what on the other."""
+    """The equation, with positive coefficients on one side and negative ones on the other."""
     sides = [graph.const(0), graph.const(0)]
     for unknown, coefficient in zip(unknowns, coefficients, strict=True):
         if coefficient:

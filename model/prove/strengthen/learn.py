@@ -1,10 +1,8 @@
-"""An inductive invariant, learned lemma by lemma.
+"""Learns an inductive invariant lemma by lemma.
 
-What blocks an induction step is a state that the claims and lemmas allow and whose step leads to a violation. If no run
-comes to it, some condition excludes it and is true in every state that runs do come to: that is the next lemma, which
-has to be inductive itself. Conditions on all elements come first, then clauses about some cells. It ends when nothing
-blocks any more. That the lemmas are right is not trusted to the samples:
-each is shown, like a claim, to hold at the start and after every step.
+For each counterexample to induction, the next lemma is a condition that excludes it and holds in all samples.
+Quantified lemmas are preferred to clauses about particular cells. The samples are not trusted: each lemma is proved
+initially and after every step.
 """
 
 from __future__ import annotations
@@ -30,30 +28,29 @@ from model.prove.words import atoms_of
 _FIRST_SHARE: Final = 24
 """New lemmas."""
 _WORK: Final = 40_000_000
-"""Of z3, in making proofs smaller, by its own count: some 10 seconds."""
+"""The budget for shrinking proofs, in z3's resource units: about 10 seconds."""
 _MAX_WORK: Final = 400_000_000
-"""The same for an invariant that is still too long to count as a proof."""
+"""The budget for an invariant that still exceeds the limit on atoms."""
 
 
 @dataclass(frozen=True, slots=True)
 class Lemma:
-    """In every state that can be reached one of the literals holds of each of ``clauses``: one, or those that
-    ``schema`` has of all elements."""
+    """A conjunction of ``clauses``: a single one, or all instances of ``schema``."""
 
     clauses: tuple[Clause, ...]
     schema: Schema | None = None
 
     @property
     def atoms(self) -> int:
-        """Comparisons: of a schema those that it is written with."""
+        """The number of comparisons. A schema counts once."""
         return atoms_of(self.clauses[0])
 
 
 @dataclass(frozen=True, slots=True)
 class Learned:
-    """What is inductive together, at k = 1: ``needs`` has, for each claim by name and each lemma by number, which
-    others its step rests on. ``blocked``: claims for which no lemma was found, each with a state that blocks it.
-    ``why``: what ended it early. ``own``: for a claim a smaller part that is inductive with it."""
+    """An invariant that is inductive at k = 1. ``needs`` has the direct dependencies of each claim (by name) and lemma
+    (by number). ``blocked`` has a counterexample to induction for each unproved claim. ``why`` is the reason for
+    stopping early. ``own`` has a smaller invariant for a claim."""
 
     lemmas: Mapping[int, Lemma]
     needs: Mapping[Name, Core]
@@ -66,7 +63,7 @@ class Learned:
         assert not unproved, f"a proof rests on {unproved}, which nothing proves"
 
     def lemmas_of(self, claim: str) -> tuple[Lemma, ...]:
-        """All that the proof of ``claim`` rests on, lemmas of lemmas and of claims that help included."""
+        """The lemmas that the proof of ``claim`` depends on, directly or not."""
         return tuple(self.lemmas[each] for each in sorted(n for n in self.rests_on(claim) if isinstance(n, int)))
 
     def rests_on(self, claim: str) -> Set[Name]:
@@ -75,8 +72,8 @@ class Learned:
 
 
 class Learner:
-    """Makes ``claims`` inductive; none of them may be a goal, or be violated in a sample or in an initial state: of
-    claims that is not asked here, of lemmas it is."""
+    """Makes ``claims`` inductive. They must not be goals, and must hold in the samples and in the initial states, which
+    is checked here only for lemmas."""
 
     def __init__(
         self, encoding: Encoding, claims: Sequence[Claim], samples: Samples, schemas: Schemas, deadline: Deadline
@@ -115,12 +112,11 @@ class Learner:
         most_lemmas: float = math.inf,
         most_work: float = math.inf,
     ) -> Learned:
-        """``progress``: lemmas, and claims and lemmas not inductive yet. It pauses after ``most_lemmas`` were tried
-        or z3 has done ``most_work``, and a later call continues.
+        """Learn until ``most_lemmas`` were tried or z3 has done ``most_work``. A later call continues.
 
-        Claims take turns, so that one that needs much does not eat the time of the others: who has had its share of new
-        lemmas waits for the next round, which gives twice as many. When the budget runs out, what is proved by then and
-        rests on nothing else is told.
+        Claims take turns, and each round doubles their share of new lemmas, so a hard claim cannot starve the others.
+        If the budget runs out, the result has the proofs that are complete. ``progress`` receives the numbers of lemmas
+        and of open obligations.
         """
         try:
             while self._waiting:
@@ -145,7 +141,7 @@ class Learner:
         return not self._waiting
 
     def _advance(self, stack: list[Name]) -> None:
-        """Prove what is last in ``stack``, or add the lemma that it needs, or give it up."""
+        """Prove the top of ``stack``, push a lemma that it needs, or give it up."""
         name = stack[-1]
         answer = self._consecution.check(name, self._assumed, self._deadline)
         if isinstance(answer, frozenset):
@@ -156,7 +152,7 @@ class Learner:
         if lemma is not None:
             stack.append(lemma)
             return
-        # Nothing that is true in all samples excludes the state: what it blocks cannot be used either.
+        # No lemma excludes the state, so give up this obligation and redo the proofs that used it.
         if isinstance(name, str):
             self._blocked[name] = answer
         else:
@@ -169,7 +165,7 @@ class Learner:
             self._needs.pop(each)
 
     def _closed(self) -> dict[Name, Core]:
-        """What is proved and rests on nothing that is not."""
+        """The proofs whose dependencies are all proved."""
         left = dict(self._needs)
         while open_ := [name for name, on in left.items() if not left.keys() >= on]:
             for name in open_:
@@ -177,8 +173,8 @@ class Learner:
         return left
 
     def shrink(self, learned: Learned, most_atoms: int | None, deadline: Deadline) -> Learned:
-        """The same with an invariant of its own for each claim, of fewer atoms. When the solver has worked enough, or
-        ``deadline`` is over, the rest stays as it is; an invariant of more than ``most_atoms`` gets more work."""
+        """Give each claim a smaller invariant of its own, until the work budget or ``deadline`` ends. An invariant of
+        more than ``most_atoms`` gets more work."""
         consecution = self._consecution
         before = work_done(self._begin)
 
@@ -205,7 +201,7 @@ class Learner:
             for goal in goals:
                 found = shrinker.shrunk([goal], needs)
                 own[goal] = frozenset(found)
-                # Claims mostly share their lemmas: the next starts from what these were found to need.
+                # Claims share most lemmas, so the next one starts from these smaller cores.
                 needs |= found
         return replace(learned, own=own)
 
@@ -217,7 +213,7 @@ class Learner:
         nodes = [self._samples.atoms[each.atom] for each in found]
         clause = tuple(n if each.positive else self._graph.no(n) for n, each in zip(nodes, found, strict=True))
         of_all = self._schemas.of(clause)
-        # Where it is not inductive of all, it may be of these.
+        # If the quantified lemma is not inductive, the single clause may be.
         lemmas = [Lemma((clause,))] if of_all is None else [Lemma(of_all[1], of_all[0]), Lemma((clause,))]
         for lemma in lemmas:
             if lemma.clauses not in self._known:

@@ -32,7 +32,8 @@ _Rows = NDArray[np.uint64]
 
 
 class Separator:
-    """Finds clauses over ``atoms`` that hold in all ``states``. The atoms must tell any other state from those."""
+    """Finds clauses over ``atoms`` that hold in all ``states``. The atoms must distinguish any other state from
+    those."""
 
     def __init__(self, atoms: Sequence[Node], states: States) -> None:
         self._values: Final = Values(atoms)
@@ -93,7 +94,7 @@ class ReachableLearner:
         self._before: Final = View(before, after)
         self._after: Final = View(after)
         self._solver: Final = words.solver(LOGIC)
-        # Without a scope z3 answers the first question by other means, and builds its clauses twice.
+        # Without a scope, z3 uses a non-incremental solver for the first query and builds its clauses twice.
         self._solver.push()
         self._stepping: Final = words.condition("a step is taken")
         step = encoding.is_step(self._before, encoding.chosen("0"))

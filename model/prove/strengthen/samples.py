@@ -1,4 +1,4 @@
-"""What ground expressions are in many states at once, as bits."""
+"""Evaluates ground expressions in many states at once."""
 
 from __future__ import annotations
 
@@ -15,14 +15,14 @@ _PART = 4096
 
 
 def truth(nodes: Sequence[Node], states: States) -> Bits:
-    """Of boolean ``nodes`` in ``states`` (raw values, shape (states, cells)): shape (nodes, bytes), a bit a state."""
-    # Of no states at all there is one part, an empty one.
+    """The values of boolean ``nodes`` in ``states`` (shape (states, cells)), packed to shape (nodes, bytes)."""
+    # Without states there is one empty part.
     parts = [_part(nodes, states[first : first + _PART]) for first in range(0, max(len(states), 1), _PART)]
     return np.packbits(np.concatenate(parts, axis=1), axis=1)
 
 
 def numbers(nodes: Sequence[Node], states: States) -> NDArray[np.int64]:
-    """Of ``nodes`` in ``states``, a boolean being 0 or 1: shape (states, nodes)."""
+    """The values of ``nodes`` in ``states``, with shape (states, nodes)."""
     return _values(nodes, states).T
 
 
@@ -76,7 +76,7 @@ _APPLY: dict[str, Callable[..., NDArray[np.int64] | NDArray[np.bool_]]] = {
 
 
 class Values:
-    """Boolean ``nodes`` in one state after the other."""
+    """Evaluates boolean ``nodes`` in one state at a time."""
 
     def __init__(self, nodes: Sequence[Node]) -> None:
         order = parts(nodes)

@@ -1,8 +1,7 @@
-"""Lemmas about all elements: what a clause says of some elements, said of all others of their sorts as well.
+"""Generalises a clause about some elements to all elements of their sorts.
 
-A clause that was learned from one state speaks of ``app1`` where it could as well speak of ``app2``. If it is true in
-all samples with any elements in the place of its own, different ones for different ones, it is one lemma about all of
-them: told once, counted once, and written once in a certificate.
+If the clause holds in all samples under every injective renaming of its elements, it becomes one quantified lemma,
+which is shown, counted and certified once.
 """
 
 from __future__ import annotations
@@ -26,8 +25,8 @@ _LETTERS: Final = "abcdefghijklmnopqrstuvwxyz"
 
 @dataclass(frozen=True, slots=True)
 class Schema:
-    """``clause`` with any elements in the place of some of its own, which are called as ``names`` says. ``cells``:
-    those that it reads, in order; ``instances``: for each the cells in their place, the first of them itself."""
+    """``clause``, quantified over the elements in ``names``. ``cells`` are the cells that it reads, and ``instances``
+    has their replacements for each renaming, the identity first."""
 
     clause: Clause
     names: Mapping[Element, str]
@@ -47,7 +46,7 @@ class Schema:
 
 
 class Schemas:
-    """Those of a machine that are true in ``states``."""
+    """Finds the schemas of a machine that hold in ``states``."""
 
     def __init__(self, program: Program, states: States) -> None:
         self._program: Final = program
@@ -55,11 +54,11 @@ class Schemas:
         self._states: Final = states
         self._cells: Final = program.machine.cells()
         self._number: Final = {(c.variable.name, c.indices): n for n, c in enumerate(self._cells)}
-        # Read before anything is put into the place of something: nodes by number of their cells.
+        # The node that reads each cell, created before any substitution.
         self._reads: Final[dict[int, Node]] = {n.value: n for n in program.graph.nodes if n.op == "cell"}
 
     def of(self, clause: Clause) -> tuple[Schema, tuple[Clause, ...]] | None:
-        """``clause`` about all elements, and what it says of each; None if it is true of these only."""
+        """The schema of ``clause`` and its instances, or None if it does not generalise."""
         cells = _cells_of(clause)
         if any(isinstance(domain_type(self._cells[n].variable.domain), SortType) for n in cells):
             return None
@@ -73,7 +72,7 @@ class Schemas:
         for count in range(1, len(sorts) + 1):
             for some in itertools.combinations(sorts, count):
                 more = self._about(clause, cells, [e for e in elements if e[0] in some])
-                # Of those that say the same, the one about the fewest elements.
+                # Among equivalent schemas, take the one with the fewest elements.
                 if more is not None and (found is None or len(more[1]) > len(found[1])):
                     found = more
         return found
@@ -104,7 +103,7 @@ class Schemas:
         return Schema(clause, names, tuple(cells), tuple(instances)), tuple(clauses)
 
     def _moves(self, elements: Sequence[Element]) -> Iterator[Mapping[Element, int]]:
-        """All ways to put different elements of the same sort in the place of ``elements``."""
+        """All injective renamings of ``elements`` within their sorts."""
         sorts = list(dict.fromkeys(sort for sort, _ in elements))
         own = [[e for e in elements if e[0] is sort] for sort in sorts]
         ways = [
@@ -154,7 +153,7 @@ def _cells_of(clause: Clause) -> list[int]:
 
 
 def _told(clause: Clause) -> frozenset[str]:
-    """Equal for clauses that say the same, but for the order of what is added."""
+    """A key that is equal for clauses that differ only in the order of summands."""
     return frozenset(map(_flat, clause))
 
 
@@ -174,7 +173,7 @@ def _flat(node: Node) -> str:
 
 
 def _names(elements: Sequence[Element], taken: Set[str]) -> dict[Element, str]:
-    """A letter for each that is not ``taken``: that of its sort or one after it."""
+    """For each element, the initial of its sort or the next letter that is not ``taken``."""
     found: dict[Element, str] = {}
     for element in elements:
         first = max(_LETTERS.find(element[0].__name__[0].lower()), 0)

@@ -1,9 +1,8 @@
-"""The smallest part of an invariant that is one, as far as leaving out one after the other finds it.
+"""Shrinks an inductive invariant by dropping one part at a time, heaviest first.
 
-What is left out takes with it what rests on it and on nothing else; if the claim is not among that, the rest is an
-invariant too. The heaviest are tried first. z3 could make cores small itself, but recurs without end on some (5.4.1),
-and takes the process with it. How much is tried is bounded by what the solver counts as its work, not by time: the
-answer does not depend on how busy the machine is.
+Dropping a part also drops whatever cannot be proved without it. If the claim survives, the rest is still an invariant.
+z3's own core minimisation can overflow the stack (5.4.1). The effort is bounded by the solver's work count, so the
+result does not depend on load.
 """
 
 from __future__ import annotations
@@ -14,14 +13,14 @@ from typing import Final, TypeAlias
 from model.prove.needs import all_below
 
 Name: TypeAlias = str | int
-"""Of a claim, or the number of a lemma."""
+"""A claim's name or a lemma's number."""
 Core: TypeAlias = frozenset[Name]
 
 
 class Shrinker:
-    """``ask``: what the step of a name rests on among others, None if that is not enough. ``weigh``: what one costs.
-    ``may_go_on``: whether there is work left, given the weight of all but the goals. ``refuted``: whether
-    ``ask`` is known to answer None; it costs nothing."""
+    """``ask`` returns the dependencies of a name among others, or None if they do not suffice. ``weigh`` gives a name's
+    cost. ``may_go_on`` says whether work is left, given the weight without the goals. ``refuted`` is a cheap test that
+    ``ask`` would return None."""
 
     def __init__(
         self,
@@ -36,8 +35,7 @@ class Shrinker:
         self._refuted: Final = refuted
 
     def shrunk(self, goals: Collection[Name], needs: Mapping[Name, Core]) -> dict[Name, Core]:
-        """Of ``needs``, in which everything that something rests on is too, a part that has ``goals`` and is as closed,
-        with what each rests on there."""
+        """A smaller part of ``needs`` that contains ``goals`` and, like ``needs``, is closed under dependencies."""
         left = _closed(goals, needs)
         needed = set(goals)
         for name in sorted(left, key=lambda n: (self._falls_with(n, goals, left), str(n)), reverse=True):
@@ -53,15 +51,15 @@ class Shrinker:
         return left
 
     def _falls_with(self, name: Name, goals: Collection[Name], needs: Mapping[Name, Core]) -> int:
-        """What is not needed any more if ``name`` is not."""
+        """The weight that is dropped together with ``name``."""
         rest = all_below(goals, lambda n: needs[n] - {name})
         return sum(self._weigh(n) for n in needs if n not in rest or n == name)
 
     def _without(self, name: Name, needed: Set[Name], needs: Mapping[Name, Core]) -> dict[Name, Core] | None:
-        """The same without ``name``, and what cannot do without it; None if one of ``needed`` is among that."""
+        """``needs`` without ``name`` and whatever requires it, or None if that loses one of ``needed``."""
         left = {each: on for each, on in needs.items() if each != name}
         while open_ := [each for each, on in left.items() if not on <= left.keys()]:
-            # Where one that is needed fails, nothing else has to be asked.
+            # Try the needed ones first, since one failure settles the answer.
             open_.sort(key=lambda each: each not in needed)
             among = frozenset(left)
             first = next((each for each in open_ if self._refuted(each, among)), open_[0])
@@ -76,7 +74,7 @@ class Shrinker:
 
 
 def _closed(goals: Collection[Name], needs: Mapping[Name, Core]) -> dict[Name, Core]:
-    """What ``goals`` rest on, in the order of ``needs``."""
+    """The dependencies of ``goals``, in the order of ``needs``."""
     below = all_below(goals, needs.__getitem__)
     return {name: on for name, on in needs.items() if name in below}
 

@@ -1,8 +1,6 @@
-"""Steps without a state after them: what a step makes of an expression, written over the state before.
+"""Weakest preconditions of ground expressions, by substituting an instance's written values for their cells.
 
-A step of an instance gives the cells that it writes the values of expressions; put those in the place of the cells, and
-what is said of the state after is said of the state before. What no written cell is read by stays as it is, so an
-instance matters to a lemma only if it writes what the lemma reads.
+An instance matters to a lemma only if it writes a cell that the lemma reads.
 """
 
 from __future__ import annotations
@@ -18,9 +16,8 @@ from model.prove.claims import Claim
 class Steps:
     """The steps of ``program``.
 
-    Expressions made here may have wider intervals than those that the program has, and words were measured by the
-    program's. Nothing is lost: each is looked at only beside its instance's guard, and there is no fault, so that it is
-    what an expression of the program is in the state after.
+    Substitution can widen an interval beyond the width of the bit vectors. This is sound: the result is only used under
+    the instance's guard and without a fault, where it equals an expression of the program in the next state.
     """
 
     def __init__(self, program: Program) -> None:
@@ -34,20 +31,19 @@ class Steps:
         self._writes: Final = [sum(1 << cell for cell in written) for written in self._written]
 
     def into(self, bad: Node) -> list[Node]:
-        """When there is a step into a state in which ``bad`` holds from one in which it does not, an instance each:
-        those that cannot change ``bad`` are left out."""
+        """For each instance that can change ``bad``, the condition under which its step makes ``bad`` true."""
         reads = self._cells_of(bad)
         places = [place for place, writes in enumerate(self._writes) if writes & reads]
         changed = [(place, after) for place in places if (after := self._put(place, bad)) is not bad]
         return [self._graph.both([self._sound[place], after]) for place, after in changed]
 
     def violating(self, claim: Claim) -> list[Node]:
-        """When there is a step that violates ``claim``, which is about steps, an instance each."""
+        """For each instance, the condition under which its step violates the step property ``claim``."""
         guards = self._enabled if claim.leads_nowhere else self._sound
         return [self._graph.both([guards[place], violated]) for place, violated in claim.steps]
 
     def _cells_of(self, node: Node) -> int:
-        """The cells that ``node`` reads, as bits; those of the state after are not among them."""
+        """A bit set of the cells that ``node`` reads in the state before the step."""
         stack = [node]
         while stack:
             top = stack[-1]
@@ -63,7 +59,7 @@ class Steps:
         return self._reads[node.number]
 
     def _put(self, place: int, node: Node) -> Node:
-        """``node`` with what the instance writes in the place of cells."""
+        """Substitute the instance's written values for their cells in ``node``."""
         written, writes, known = self._written[place], self._writes[place], self._after[place]
         stack = [node]
         while stack:
@@ -83,10 +79,10 @@ class Steps:
         return known[node.number]
 
     def _as_change(self, before: Node, after: Node) -> Node:
-        """``after`` as ``before`` plus a constant, where it is that.
+        """``after`` as ``before`` plus a constant, if possible.
 
-        A step that moves one pod leaves a total as it was. Added up anew, the solver has to find that out by comparing
-        two adders bit by bit, which takes most of a proof's time.
+        Moving a pod leaves a total unchanged. Otherwise the solver must compare two adders bit by bit, which takes most
+        of a proof's time.
         """
         factors = Counter({after.number: 1})
         factors[before.number] -= 1

@@ -1,5 +1,4 @@
-"""The atoms that lemmas are made of: values of cells first, then what the spec itself asks of a state, and how the
-numbers that it speaks of compare."""
+"""The atoms of lemmas: values of cells, the spec's own conditions, and comparisons of its terms."""
 
 from __future__ import annotations
 
@@ -14,21 +13,21 @@ from model.prove.claims import Claim
 _MAX_VALUES = 12
 _MAX_TERMS = 60
 _MAX_LEAVES = 12
-"""An atom that reads more cells is no lemma that anybody would read."""
+"""An atom that reads more cells would be unreadable."""
 
 
 @dataclass(frozen=True, slots=True)
 class Vocabulary:
-    """Boolean expressions over one state, each but once and never beside its negation; the first ``plain`` speak of
-    one cell each, or are sums that are equal."""
+    """Distinct boolean expressions over one state, without their negations. The first ``plain`` are about one cell, or
+    are linear equalities."""
 
     atoms: list[Node]
     plain: int
 
 
 def vocabulary(program: Program, claims: Iterable[Claim], sums: Iterable[Node] = ()) -> Vocabulary:
-    """Cells and their values; ``sums``, of any size; conditions in guards, updates and claims; comparisons of numbers
-    that are compared."""
+    """Collect values of cells, ``sums``, the conditions in guards, updates and claims, and comparisons of their
+    terms."""
     graph = program.graph
     found: dict[int, Node] = {}
 
@@ -58,7 +57,7 @@ def vocabulary(program: Program, claims: Iterable[Claim], sums: Iterable[Node] =
 
 
 def plain_atoms(program: Program, claims: Iterable[Claim]) -> list[Node]:
-    """Comparisons that the spec makes itself, and enough about each cell to tell all its values apart."""
+    """The spec's own comparisons, and enough atoms to distinguish all values of each cell."""
     graph, machine = program.graph, program.machine
     found = [
         *_cells(program),
@@ -75,7 +74,7 @@ def plain_atoms(program: Program, claims: Iterable[Claim]) -> list[Node]:
 
 
 def _cells(program: Program) -> Iterable[Node]:
-    """What a cell may equal, and how a number compares with constants."""
+    """Comparisons of each cell with constants."""
     graph, machine = program.graph, program.machine
     for number, cell in enumerate(machine.cells()):
         domain = cell.variable.domain
@@ -91,7 +90,7 @@ def _cells(program: Program) -> Iterable[Node]:
 
 
 def _terms(parts: Iterable[Node]) -> list[Node]:
-    """The numbers that are compared with numbers: not the members of an enum, which only equal."""
+    """The numeric terms that the spec compares, without enum members."""
     found: dict[int, Node] = {}
     for node in parts:
         if node.op == "<" or (node.op == "==" and node.args[0].op not in ("cell", "ite")):
@@ -100,7 +99,7 @@ def _terms(parts: Iterable[Node]) -> list[Node]:
 
 
 def _values(low: int, high: int) -> Iterable[int]:
-    """All of them where they are few, else those at the ends."""
+    """All values of a small range, or those at the ends of a large one."""
     if high - low < _MAX_VALUES:
         return range(low, high + 1)
     half = _MAX_VALUES // 2
@@ -108,7 +107,7 @@ def _values(low: int, high: int) -> Iterable[int]:
 
 
 def _parts(program: Program, claims: Iterable[Claim]) -> Iterable[Node]:
-    """Every expression over one state that the machine and ``claims`` have in them, in order of building."""
+    """Every expression over one state in the machine and ``claims``, in order of creation."""
     roots: list[Node] = [program.terminal]
     for instance in program.instances:
         roots += [*instance.conjuncts, *(w.value for w in instance.writes)]
@@ -124,7 +123,7 @@ def _parts(program: Program, claims: Iterable[Claim]) -> Iterable[Node]:
 
 
 def _leaves(node: Node, most: int = _MAX_LEAVES) -> int:
-    """How many cells it reads, one that is read twice counted twice; more than ``most`` is not counted further."""
+    """Count the reads of cells, with repetition, stopping above ``most``."""
     if node.op in ("cell", "const"):
         return int(node.op == "cell")
     count = 0
