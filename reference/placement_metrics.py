@@ -41,7 +41,7 @@ class PlacementMetrics:
 
 
 def idle_resources(cluster: Cluster, placement: Placement) -> Resources:
-    """Return what stays free on the nodes that are not cordoned. ``cluster`` is without the victims of evictions."""
+    """Return what stays free on the nodes that some gang may use. ``cluster`` is without the victims of evictions."""
     free = cluster.free_by_node()
     groups = {(app.name, group.name): group for app in cluster.applications for group in app.task_groups}
     for a in (*placement.assignments, *placement.partial):
@@ -50,7 +50,8 @@ def idle_resources(cluster: Cluster, placement: Placement) -> Resources:
     for move in placement.moves:
         free[move.source] += held[move.pod]
         free[move.target] -= held[move.pod]
-    usable = (node for node in cluster.nodes if node.schedulable)
+    constraints = {group.constraints for group in groups.values()}
+    usable = (node for node in cluster.nodes if any(map(node.admits, constraints)))
     return total(Resources({r: max(free[node.name][r], 0) for r in node.capacity}) for node in usable)
 
 

@@ -8,7 +8,6 @@ from typing import TYPE_CHECKING, Protocol
 
 from reference.cluster import Application, Caveat, Cluster, Placement, Reason
 from reference.cluster.features import Feature, reduce_with_caveats
-from reference.errors import InputError
 
 if TYPE_CHECKING:
     from reference.schedulers.result import LogEntry, ScheduleResult
@@ -74,9 +73,3 @@ def with_gangs_on_hold(cluster: Cluster, placement: Placement) -> Placement:
     """Return ``placement`` with the gangs on hold listed as pending, and with typed reasons."""
     pending = {**cluster.on_hold(), **placement.pending}
     return replace(placement, pending={name: Reason.of(pending[name]) for name in sorted(pending)})
-
-
-def reject_options(policy: str, options: Mapping[str, object]) -> None:
-    """Raise InputError if a policy without options was given one."""
-    for name in options:
-        raise InputError(f"unknown option {name!r}: the policy {policy} has no options", "", where="options")

@@ -6,7 +6,7 @@ import pkgutil
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from typing import TypeVar
 
-from reference.errors import InputError
+from reference.framework.options import unknown_name
 from reference.framework.policy import Policy
 
 T = TypeVar("T")
@@ -41,7 +41,7 @@ def policy_names() -> tuple[str, ...]:
 def get_policy(name: str) -> Policy:
     """Return the policy called ``name``. Raises InputError if there is none."""
     if name not in _LOCATIONS:
-        raise InputError(repr(name), f"one of {', '.join(_LOCATIONS)}", where="policy")
+        raise unknown_name("policy", name, _LOCATIONS)
     found: Policy | Callable[[str], Policy] = pkgutil.resolve_name(_LOCATIONS[name])
     return found if isinstance(found, Policy) else found(name)
 

@@ -36,9 +36,10 @@ from reference.cluster import (
     Reason,
     Resources,
 )
-from reference.framework.policy import Policy, reject_options
+from reference.framework.options import check_names
+from reference.framework.policy import Policy
+from reference.framework.quotas import Quotas
 from reference.schedulers.result import ScheduleResult
-from reference.schedulers.yunikorn.queues import Queues
 from reference.simulation.fragmentation import DEVICE, Devices, PodClass, gpu_resource, pod_classes, unusable
 from reference.simulation.schedulers.room import why_no_room
 
@@ -242,17 +243,17 @@ def _percent(part: int, whole: int) -> int:
 def place_gangs(cluster: Cluster, rule: GpuRule, seed: int = 0) -> Placement:
     """Place each gang whole or not at all, in submission order."""
     fleet = Fleet(cluster, pod_classes(g for app in cluster.applications for g in app.task_groups), rule, seed)
-    queues = Queues(cluster)
+    quotas = Quotas(cluster)
     cells: Counter[tuple[str, str, str]] = Counter()
     admitted: list[str] = []
     pending: dict[str, str] = {}
     for app in sorted(cluster.applications, key=lambda a: (a.submitted, a.name)):
-        places = queues.why_not(app) or _place(fleet, app)
+        places = quotas.why_not(app) or _place(fleet, app)
         if isinstance(places, Reason):
             pending[app.name] = places
             continue
-        queues.take(app.queue, app.placeholder_ask)
-        queues.count_application(app, app.queue, 1)
+        quotas.charge(app.queue, app.placeholder_ask)
+        quotas.count(app)
         admitted.append(app.name)
         cells.update((app.name, group, cluster.nodes[n].name) for group, n in places)
     assignments = tuple(Assignment(*cell, count) for cell, count in sorted(cells.items()))
@@ -280,7 +281,7 @@ def policy(name: str) -> Policy:
     """Return the registry entry of the heuristic called ``name``."""
 
     def schedule(cluster: Cluster, **options: object) -> ScheduleResult:
-        reject_options(name, options)
+        check_names(name, options)
         return ScheduleResult(name, place_gangs(cluster, GpuRule(name)))
 
     return Policy(name, schedule)

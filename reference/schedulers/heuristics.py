@@ -8,7 +8,8 @@ from types import MappingProxyType
 from typing import Final
 
 from reference.cluster import Assignment, Cluster, Placement
-from reference.framework.policy import Policy, reject_options
+from reference.framework.options import check_names
+from reference.framework.policy import Policy
 from reference.schedulers.result import ScheduleResult
 from reference.simulation.scheduler import Bound, Closed
 from reference.simulation.schedulers.heuristic import HeuristicScheduler, Order
@@ -52,7 +53,7 @@ def policy(name: str) -> Policy:
     """Return the registry entry of the heuristic called ``name``."""
 
     def schedule(cluster: Cluster, **options: object) -> ScheduleResult:
-        reject_options(name, options)
+        check_names(name, options)
         return ScheduleResult(name, HEURISTICS[name](cluster))
 
     rule, _, order = name.partition("-by-")

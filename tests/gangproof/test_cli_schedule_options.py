@@ -89,7 +89,7 @@ def test_weights_of_plugins_decide(capsys: Capture, tmp_path: Path, fit: int, ba
         ("weights.Fit=3", "one of TaintToleration"),
         ("weights.NodeAffinity=101", "option weights.NodeAffinity: found 101"),
         ("weights.NodeAffinity=true", "a weight of 0 to 100"),
-        ("seed.x=1", "found option 'seed.x'"),
+        ("seed.x=1", "kubernetes has no option 'seed.x'"),
     ],
 )
 def test_a_bad_weight_is_one_message(capsys: Capture, option: str, says: str) -> None:

@@ -166,13 +166,13 @@ def test_placement_feasible(least: int, remaining: int, scheduled: int, code: Co
 @pytest.mark.parametrize(
     ("option", "message"),
     [
-        ({"edition": "next"}, "option edition: found 'next', expected one of seed, current"),
+        ({"edition": "next"}, "option edition: found 'next', expected one of seed, design, current"),
         ({"weights": {"NodeAffinity": -1}}, "option weights.NodeAffinity: found -1, expected a weight of 0 to 100"),
         ({"weights": {"Luck": 1}}, "option weights: found 'Luck', expected one of TaintToleration"),
         ({"weights": 3}, "option weights: found 3, expected weights by plugin"),
         ({"seed": True}, "option seed: found True, expected an integer of at least 0"),
         ({"indexed": 1}, "option indexed: found 1, expected true or false"),
-        ({"speed": 1}, "options: found option 'speed', expected one of"),
+        ({"speed": 1}, "kubernetes has no option 'speed'; choose one of"),
     ],
 )
 def test_bad_options_are_refused(option: dict[str, object], message: str) -> None:

@@ -184,7 +184,7 @@ def test_strict_order_holds_up_the_leaf_behind_a_gang_that_cannot_start() -> Non
         ({"strict": "yes"}, "option strict: found 'yes', expected true or false"),
         (
             {"nodes": 3},
-            "options: found option 'nodes', expected one of gate, node_order, reject_fair, sort_policy, strict",
+            "yunikorn has no option 'nodes'; choose one of gate, node_order, reject_fair, sort_policy, strict",
         ),
     ],
 )
@@ -197,7 +197,7 @@ def test_bad_options(options: dict[str, object], message: str) -> None:
 
 def test_unknown_policy() -> None:
     made = cluster((1,), tree(leaf("root.a")), gang("x", "root.a", 1))
-    with pytest.raises(InputError, match="policy: found 'slurm', expected one of yunikorn"):
+    with pytest.raises(InputError, match="unknown policy 'slurm'; choose one of yunikorn"):
         schedule(made, "slurm")
 
 

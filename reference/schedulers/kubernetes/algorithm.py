@@ -13,9 +13,10 @@ from dataclasses import dataclass, field
 
 from gangproof._aliases import ignores_released_argument
 from reference.cluster import Reason, ReasonCode
+from reference.framework.reasons import reworded
 from reference.framework.scores import MAX_SCORE
 from reference.schedulers.kubernetes.api import Pod
-from reference.schedulers.kubernetes.findnode import find_node, reworded, why_unschedulable
+from reference.schedulers.kubernetes.findnode import find_node, why_unschedulable
 from reference.schedulers.kubernetes.groups import Group
 from reference.schedulers.kubernetes.index import Index
 from reference.schedulers.kubernetes.nodeinfo import NodeInfo

@@ -13,6 +13,7 @@ from dataclasses import dataclass, field, replace
 from typing import Final
 
 from reference.cluster import (
+    NOTHING,
     Application,
     Assignment,
     Caveat,
@@ -28,13 +29,13 @@ from reference.cluster.features import Feature, gang_features, reduce_to
 from reference.cluster.settings.kubernetes import KubernetesSettings
 from reference.cluster.status import is_whole
 from reference.errors import InputError
+from reference.framework.quotas import Quotas
+from reference.framework.reasons import reworded
 from reference.schedulers.kubernetes.api import MAX_LEVELS
 from reference.schedulers.kubernetes.bound_pods import load_cluster
 from reference.schedulers.kubernetes.events import Outcome, Record
-from reference.schedulers.kubernetes.findnode import reworded
 from reference.schedulers.kubernetes.options import Options
 from reference.schedulers.kubernetes.plan import Member, Plan, is_pooled, keys_of, plain_pods, plan_of
-from reference.schedulers.kubernetes.quotas import Quotas
 from reference.schedulers.kubernetes.scheduler import Scheduler
 from reference.schedulers.limits import refuse_too_many_pods
 from reference.schedulers.names import group_name
@@ -201,7 +202,7 @@ class _Run:
 
     def _try(self, gang: _Gang) -> None:
         for plan, waiting in gang.roots:
-            allowed, refusal = self.quotas.allow(gang.app, waiting)
+            allowed, refusal = self._within_quota(gang.app, waiting)
             if refusal and not gang.is_whole(allowed):
                 gang.reason = gang.reason or refusal
                 return
@@ -209,6 +210,20 @@ class _Run:
             waiting[:] = [member for member in waiting if member[0].name not in placed]
             if waiting and not gang.is_whole():
                 return
+
+    def _within_quota(self, app: Application, members: Sequence[Member]) -> tuple[list[Member], Reason | None]:
+        """Return the pods that fit in the queue's limits, taken in order, and why the others do not."""
+        quotas = self.quotas
+        if refusal := quotas.why_no_slot(app):
+            return [], refusal
+        allowed, taken = list[Member](), NOTHING
+        for pod, group in members:
+            if quotas.has_room(app.queue, more := taken + group.pod_resource):
+                allowed.append((pod, group))
+                taken = more
+            else:
+                refusal = refusal or quotas.why_not(app) or quotas.why_no_room(app.queue, more)
+        return allowed, refusal
 
     def _one_by_one(self, gang: _Gang, members: Sequence[Member]) -> set[str]:
         placed, failed = set[str](), set[str]()
@@ -238,7 +253,8 @@ class _Run:
                 self.log.append(scheduler.bind_succeeded(pod.name))
                 group = waiting.pop(pod.name)
                 gang.placed[group.name, node] += 1
-                self.quotas.charge(gang.app, group.pod_resource)
+                self.quotas.charge(gang.app.queue, group.pod_resource)
+                self.quotas.count(gang.app)
                 self.bindings += 1
             for name in record.evicted:
                 self._evict(name, gang.app.name)
@@ -278,7 +294,7 @@ class _Run:
     def _evict(self, name: str, preemptor: str) -> None:
         victim = self.bound[name]
         self.scheduler.delete_pod(name)
-        self.quotas.release(victim)
+        self.quotas.charge(victim.queue, victim.resources, -1)
         self.evictions.append(Eviction(victim.name, preemptor, EvictionRule.PREEMPT))
         self.lost_to[victim.application] = preemptor
 

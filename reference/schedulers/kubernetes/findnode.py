@@ -118,9 +118,3 @@ def why_unschedulable(snapshot: Snapshot, pod: Pod, nodes: Placement) -> Reason:
     found = ", ".join(f"{n} {rule}" for rule, n in sorted(counts.items(), key=lambda item: (-item[1], item[0])))
     text = f"0/{len(nodes)} nodes are available" + (f": {found}" if found else "")
     return Reason(text, ReasonCode.NO_NODE_FITS, **details)
-
-
-def reworded(cause: str, text: str, code: ReasonCode | None = None, **details: int | str) -> Reason:
-    """Return ``text`` with the code and figures of ``cause``."""
-    inner = Reason.of(cause)
-    return Reason(text, code or inner.code, **{**inner.details, **details})

@@ -217,7 +217,7 @@ class Registry:
 
     def pending(self, root: str) -> list[TrackedPod]:
         """Return the pods of a root that have no node."""
-        if root in self.groups or root in self.composites:
+        if self.is_group(root):
             members = [p for leaf in self.leaves_of(root) for p in self.members.get(leaf, {}).values()]
         else:
             members = [self.pods[root]] if root in self.pods else []
@@ -269,7 +269,7 @@ class Registry:
         The documentation requires one schedulerName, and one priority within a hierarchy. The code requires both, and
         one preemption policy, in every group.
         """
-        if root not in self.groups and root not in self.composites:
+        if not self.is_group(root):
             return None
         members = [p.pod.spec for leaf in self.leaves_of(root) for p in self.members.get(leaf, {}).values()]
         names = sorted({spec.scheduler_name for spec in members})

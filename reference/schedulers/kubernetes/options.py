@@ -10,6 +10,7 @@ from typing import Final, Self
 
 from reference.cluster.settings.kubernetes import Profile, ScoringStrategy
 from reference.errors import InputError
+from reference.framework.options import check_names, parse_choice, parse_fields
 
 
 class Edition(enum.Enum):
@@ -81,11 +82,19 @@ class Options:
     @classmethod
     def of(cls, profile: Profile, given: Mapping[str, object]) -> Self:
         """Return the options of a configured profile, overridden by the keywords of ``parse``."""
-        configured = {plugin: weight for name, weight in profile.weights for plugin in Plugin if plugin.value == name}
         if "scoring_strategy" in given:
             profile = replace(profile, shape=())
-        options = cls._parse({"scoring_strategy": profile.strategy, **given}, {**DEFAULT_WEIGHTS, **configured})
-        return replace(options, profile=profile)
+        configured = {plugin: weight for name, weight in profile.weights for plugin in Plugin if plugin.value == name}
+        weights = {**DEFAULT_WEIGHTS, **configured}
+        others: dict[str, object] = {"scoring_strategy": profile.strategy}
+        for name, value in given.items():
+            option, dot, plugin = name.partition(".")
+            if option == "weights":
+                weights |= _weights({plugin: value} if dot else value, "option weights")
+            else:
+                others[name] = value
+        check_names("kubernetes", others, [each.name for each in fields(cls) if each.name != "profile"])
+        return cls(weights=MappingProxyType(weights), profile=profile, **parse_fields(cls, others))
 
     @classmethod
     def parse(cls, **given: object) -> Self:
@@ -95,44 +104,6 @@ class Options:
         """
         return cls.of(Profile(), given)
 
-    @classmethod
-    def _parse(cls, given: Mapping[str, object], weights: dict[Plugin, int]) -> Self:
-        known = [field.name for field in fields(cls) if field.name != "profile"]
-        kinds: dict[str, type[enum.Enum]] = {"edition": Edition, "scoring_strategy": ScoringStrategy}
-        parsed: dict[str, object] = {}
-        for name, value in given.items():
-            where = f"option {name}"
-            option, dot, plugin = name.partition(".")
-            if option == "weights":
-                weights |= _weights({plugin: value} if dot else value, "option weights")
-                continue
-            if name not in known:
-                raise InputError(f"option {name!r}", f"one of {', '.join(sorted(known))}", where="options")
-            if name in kinds:
-                parsed[name] = _one_of(kinds[name], value, where)
-            elif name == "indexed":
-                if not isinstance(value, bool):
-                    raise InputError(repr(value), "true or false", where=where)
-                parsed[name] = value
-            elif name == "seed" and value is None:
-                parsed[name] = None
-            elif type(value) is not int or value < 0:
-                raise InputError(repr(value), "an integer of at least 0", where=where)
-            else:
-                parsed[name] = value
-        parsed["weights"] = MappingProxyType(weights)
-        return cls(**parsed)  # type: ignore[arg-type]  # each value was checked against its field above
-
-
-def _one_of(kind: type[enum.Enum], value: object, where: str) -> enum.Enum:
-    if isinstance(value, kind):
-        return value
-    try:
-        return kind(value)
-    except ValueError:
-        expected = ", ".join(str(choice.value) for choice in kind)
-        raise InputError(repr(value), f"one of {expected}", where=where) from None
-
 
 def _weights(value: object, where: str) -> Mapping[Plugin, int]:
     """Parse weights by plugin name. A weight of 0 disables the plugin."""
@@ -140,9 +111,8 @@ def _weights(value: object, where: str) -> Mapping[Plugin, int]:
         raise InputError(repr(value), "weights by plugin, such as weights.NodeResourcesFit=5", where=where)
     weights: dict[Plugin, int] = {}
     for name, weight in value.items():
-        plugin = _one_of(Plugin, name, where)
+        plugin = parse_choice(Plugin, name, where)
         if type(weight) is not int or not 0 <= weight <= 100:
             raise InputError(repr(weight), "a weight of 0 to 100", where=f"{where}.{name}")
-        assert isinstance(plugin, Plugin)
         weights[plugin] = weight
     return weights

@@ -80,7 +80,8 @@ class _Player:
         try:
             options = Options.parse(**{"edition": edition, **given})
         except InputError as error:
-            raise cluster.child("options", None).error(error.expected, f"{error.where}: {error.found}") from None
+            found = f"{error.where}: {error.found}" if error.where else error.found
+            raise cluster.child("options", None).error(error.expected, found) from None
         self.scheduler = Scheduler(options)
         self.evicted: list[str] = []
         self.last: Record | None = None

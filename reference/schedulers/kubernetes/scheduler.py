@@ -12,10 +12,10 @@ from __future__ import annotations
 from dataclasses import dataclass, replace
 
 from reference.cluster import Node
+from reference.framework.reasons import reworded
 from reference.schedulers.kubernetes.algorithm import Algorithm, Assignment, Code, Result
 from reference.schedulers.kubernetes.api import CompositePodGroup, Condition, Pod, PodGroup, Reason
 from reference.schedulers.kubernetes.events import EventName, Outcome, Record
-from reference.schedulers.kubernetes.findnode import reworded
 from reference.schedulers.kubernetes.groups import Group, Phase, Registry, TrackedPod
 from reference.schedulers.kubernetes.index import Index
 from reference.schedulers.kubernetes.options import Edition, Options
@@ -86,7 +86,7 @@ class Scheduler:
     def create_pod_group(self, group: PodGroup | CompositePodGroup) -> Record:
         """Add a PodGroup or CompositePodGroup (K2)."""
         registry = self.registry
-        if group.name in registry.groups or group.name in registry.composites:
+        if registry.is_group(group.name):
             return _refused(EventName.CREATE_POD_GROUP, group.name, "the group already exists")
         if group.name in registry.pods:
             return _refused(EventName.CREATE_POD_GROUP, group.name, "a pod has the same name")
@@ -117,7 +117,7 @@ class Scheduler:
     def delete_pod_group(self, name: str) -> Record:
         """Delete a group. Scheduled pods keep their nodes, and pending pods wait for a new group object."""
         registry = self.registry
-        if name not in registry.groups and name not in registry.composites:
+        if not registry.is_group(name):
             return _refused(EventName.DELETE_POD_GROUP, name, "there is no such group")
         self._regroup(name)
         group = registry.remove_group(name)
@@ -131,7 +131,7 @@ class Scheduler:
         """Add a pod. With a ``node`` it is already bound (K2, K6)."""
         if pod.name in self.registry.pods:
             return _refused(EventName.CREATE_POD, pod.name, "the pod already exists")
-        if not pod.pod_group and (pod.name in self.registry.groups or pod.name in self.registry.composites):
+        if not pod.pod_group and self.registry.is_group(pod.name):
             return _refused(EventName.CREATE_POD, pod.name, "a group has the same name")
         tracked = TrackedPod(pod, (self.queue.now, self.queue.number()))
         self.registry.add_pod(tracked)

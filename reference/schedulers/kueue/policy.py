@@ -10,7 +10,9 @@ from reference.cluster import Caveat, Cluster, Eviction, EvictionRule, Placement
 from reference.cluster.features import Feature, refuse
 from reference.cluster.placement import FlavorAssignment
 from reference.errors import sample
-from reference.framework.policy import Policy, reject_options
+from reference.framework.options import check_names
+from reference.framework.policy import Policy
+from reference.framework.reasons import reworded
 from reference.schedulers import kubernetes
 from reference.schedulers.kueue.admission import Admission
 from reference.schedulers.kueue.binding import bind
@@ -39,7 +41,7 @@ def place(cluster: Cluster) -> Placement:
 
 def schedule(cluster: Cluster, **options: object) -> ScheduleResult:
     """Admit and place the gangs of ``cluster``. Raises InputError for bad options and unsupported rules."""
-    reject_options("kueue", options)
+    check_names("kueue", options)
     refuse(cluster, SUPPORTED_FEATURES, "kueue")
     refuse_too_many_pods(cluster)
     no_domain: dict[str, str] = {}
@@ -115,8 +117,8 @@ def _reasons(cluster: Cluster, run: Admission, placed: Placement) -> Iterator[tu
         elif not each.admission:
             yield each.name, why_no_quota(run, each)
         elif each.name in placed.pending:
-            why = Reason.of(placed.pending[each.name])
-            yield each.name, Reason(f"has quota, but no nodes: {why}", why.code, **why.details)
+            why = placed.pending[each.name]
+            yield each.name, reworded(why, f"has quota, but no nodes: {why}")
 
 
 def _caveats(cluster: Cluster, run: Admission) -> Iterator[Caveat]:

@@ -77,10 +77,6 @@ class _Around:
     def __init__(self, world: World) -> None:
         self._world, self._made = world, 0
 
-    def _new(self, letter: str) -> str:
-        self._made += 1
-        return f"{letter}{self._made}"
-
     def events(self) -> list[Json]:
         self._made += 1  # a fresh name for whichever event is drawn
         return [*self._launches(), *self._clouds(), *self._nodes(), *self._rare()]

@@ -146,6 +146,11 @@ class Queue:
     created: int = 0
 
 
+def queue_path(queues: Mapping[str, Queue], name: str) -> tuple[str, ...]:
+    """Return the queue and its ancestors, up to the root."""
+    return (name,) if name == ROOT else (name, *queue_path(queues, queues[name].parent))
+
+
 @dataclass(frozen=True, slots=True)
 class HyperNode:
     """A network domain. Its ``members`` are nodes in the lowest tier, and HyperNodes in higher ones."""

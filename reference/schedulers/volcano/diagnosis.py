@@ -9,6 +9,7 @@ from typing import Final
 
 from reference.cluster import Reason, ReasonCode, total
 from reference.errors import sample
+from reference.framework.reasons import reworded
 from reference.schedulers.volcano.actions.preempt import Preemption
 from reference.schedulers.volcano.actions.reclaim import Reclamation
 from reference.schedulers.volcano.actions.turns import tasks_in_order
@@ -55,7 +56,7 @@ class Diagnosis:
         if int(cause.details.get("needed", 0)) > int(cause.details.get("limit", sys.maxsize)):
             return cause  # no eviction raises a limit
         remark, details = self._about_evictions(job)
-        return Reason(f"{cause}; {remark}", cause.code, **cause.details, **details) if remark else cause
+        return reworded(cause, f"{cause}; {remark}", **details) if remark else cause
 
     def _cause(self, job: Job) -> Reason:
         if job.name not in self._causes:
@@ -82,7 +83,7 @@ class Diagnosis:
             state = _HOLDER_IS.get((self._snapshot.gangs[holder.name].hold or self._cause(holder)).code, "cannot start")
         text = f"{refusal}; job {holder.name} holds {quantity(resource, amount)} of that quota and {state}"
         code = ReasonCode.QUOTA_HELD if refusal.code is ReasonCode.QUOTA else refusal.code
-        return Reason(text, code, **refusal.details, holder=holder.name)
+        return reworded(refusal, text, code, holder=holder.name)
 
     def _not_allocated(self, job: Job) -> Reason:
         session, failure = self._session, job.failure

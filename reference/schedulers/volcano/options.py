@@ -9,6 +9,7 @@ from typing import Final, Self
 
 from reference.cluster import DisruptionBudget
 from reference.errors import InputError
+from reference.framework.options import check_names, parse_fields
 
 
 class Edition(enum.Enum):
@@ -135,25 +136,12 @@ class Options:
     @classmethod
     def parse(cls, given: Mapping[str, object]) -> Self:
         """Parse keyword options. Raises InputError for a bad one."""
-        known = [field.name for field in fields(cls)]
-        parsed: dict[str, object] = {}
-        for name, value in given.items():
-            choices = {
-                "edition": [name.lower() for name in Edition.__members__],
-                "queues": ["capacity", "proportion"],
-            }.get(name)
-            if name not in known:
-                raise InputError(f"option {name!r}", f"one of {', '.join(sorted(known))}", where="options")
-            if choices is None:
-                if not isinstance(value, bool):
-                    raise InputError(repr(value), "true or false", where=f"option {name}")
-                parsed[name] = value
-                continue
-            text = value.value if isinstance(value, Edition) else value
-            if text not in choices:
-                raise InputError(repr(text), f"one of {', '.join(choices)}", where=f"option {name}")
-            parsed[name] = Edition(text) if name == "edition" else text
-        return cls(**parsed)  # type: ignore[arg-type]  # each value was checked above
+        check_names("volcano", given, [each.name for each in fields(cls)])
+        others = dict(given)
+        queues = others.pop("queues", "")
+        if queues not in ("", "capacity", "proportion"):
+            raise InputError(repr(queues), "one of capacity, proportion", where="option queues")
+        return cls(queues=str(queues), **parse_fields(cls, others))
 
     def configuration(self, queues: str) -> Configuration:
         """Return the configuration with these options and the queue plugin ``queues``."""

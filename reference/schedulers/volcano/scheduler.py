@@ -16,7 +16,17 @@ from reference.cluster import Node, Resources, RunningPod
 from reference.framework.neighbourhood import Neighbourhood
 from reference.schedulers.volcano.actions import ACTIONS
 from reference.schedulers.volcano.amounts import Amounts, change
-from reference.schedulers.volcano.api import ROOT, HyperNode, Job, JobSpec, Queue, Task, TaskSpec, TaskStatus
+from reference.schedulers.volcano.api import (
+    ROOT,
+    HyperNode,
+    Job,
+    JobSpec,
+    Queue,
+    Task,
+    TaskSpec,
+    TaskStatus,
+    queue_path,
+)
 from reference.schedulers.volcano.hypernodes import TOP, HyperNodes
 from reference.schedulers.volcano.index import NodeIndex
 from reference.schedulers.volcano.invariants import broken_invariants
@@ -172,7 +182,7 @@ class Scheduler:
         """Create or update a queue. Its parent must exist."""
         if queue.name != ROOT and queue.parent not in self.queues:
             return Record(EventName.ADD_QUEUE, queue.name, f"no queue is named {queue.parent!r}")
-        if queue.name != ROOT and queue.name in self._above(queue.parent):
+        if queue.name != ROOT and queue.name in queue_path(self.queues, queue.parent):
             return Record(EventName.ADD_QUEUE, queue.name, "the queue would be its own ancestor")
         self.queues[queue.name] = queue
         self.queues = dict(sorted(self.queues.items()))
@@ -335,12 +345,6 @@ class Scheduler:
         self._total: Amounts = {}
         for node in everyone:
             change(self._total, node.allocatable)
-
-    def _above(self, name: str) -> list[str]:
-        path = [name]
-        while path[-1] != ROOT:
-            path.append(self.queues[path[-1]].parent)
-        return path
 
     def _leave(self, task: Task) -> None:
         if task.node:

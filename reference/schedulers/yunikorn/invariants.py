@@ -4,16 +4,13 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterator
-from typing import TYPE_CHECKING
 
 from reference.cluster import PODS, Resources, SortPolicy, total
+from reference.schedulers.yunikorn.partition_state import Books
 from reference.schedulers.yunikorn.state import ApplicationState, TrackedApplication
 
-if TYPE_CHECKING:
-    from reference.schedulers.yunikorn.core import Core
 
-
-def broken_invariants(core: Core) -> list[str]:
+def broken_invariants(core: Books) -> list[str]:
     """Return one line for each violated invariant, in a fixed order."""
     found = [*_queues(core), *_nodes(core), *_released_once(core), *_in_line(core)]
     for app in (*core.earlier, *core.applications.values()):
@@ -21,7 +18,7 @@ def broken_invariants(core: Core) -> list[str]:
     return found
 
 
-def _queues(core: Core) -> Iterator[str]:
+def _queues(core: Books) -> Iterator[str]:
     """Usage, owed amounts and application counts match the pods, and no maximum is exceeded."""
     for name, state in core.queues.states.items():
         below = [a for a in core.applications.values() if a.leaf == name or a.leaf.startswith(name + ".")]
@@ -42,7 +39,7 @@ def _queues(core: Core) -> Iterator[str]:
             yield f"queue {name}: {begun} applications have begun, maxapplications {most}"
 
 
-def _nodes(core: Core) -> Iterator[str]:
+def _nodes(core: Books) -> Iterator[str]:
     """Free resources match the pods, and only recovered pods overcommit a node."""
     for node in core.cluster.nodes:
         pods = (pod for app in core.applications.values() for pod in app.allocations())
@@ -56,7 +53,7 @@ def _nodes(core: Core) -> Iterator[str]:
                 yield f"node {node.name}: {resource} over capacity by {-free}"
 
 
-def _released_once(core: Core) -> Iterator[str]:
+def _released_once(core: Books) -> Iterator[str]:
     """A placeholder is released once, and is then gone."""
     held = {key for app in core.applications.values() for key in app.placeholders}
     for key, times in core.times_released.items():
@@ -66,7 +63,7 @@ def _released_once(core: Core) -> Iterator[str]:
             yield f"placeholder #{key} is released, and still held"
 
 
-def _in_line(core: Core) -> Iterator[str]:
+def _in_line(core: Books) -> Iterator[str]:
     """Y7: except under fair, at most one application of a leaf holds part of its gang."""
     for leaf in core.queues.leaves():
         apps = [app for app in core.applications.values() if app.leaf == leaf.name]

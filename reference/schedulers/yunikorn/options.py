@@ -8,7 +8,7 @@ from dataclasses import dataclass, fields
 from typing import Self
 
 from reference.cluster import Cluster, SortPolicy
-from reference.errors import InputError
+from reference.framework.options import check_names, parse_fields
 
 
 class Gate(enum.Enum):
@@ -54,23 +54,5 @@ class Options:
     @classmethod
     def parse(cls, **given: object) -> Self:
         """Parse keyword options, with enumerations also by value (``gate="none"``). Raises InputError."""
-        known = {field.name for field in fields(cls)}
-        kinds: dict[str, type[enum.Enum]] = {"sort_policy": SortPolicy, "gate": Gate, "node_order": NodeOrder}
-        parsed: dict[str, object] = {}
-        for name, value in given.items():
-            if name not in known:
-                raise InputError(f"option {name!r}", f"one of {', '.join(sorted(known))}", where="options")
-            kind = kinds.get(name)
-            if kind is None:
-                if not isinstance(value, bool):
-                    raise InputError(repr(value), "true or false", where=f"option {name}")
-                parsed[name] = value
-            elif isinstance(value, kind) or (name == "sort_policy" and value is None):
-                parsed[name] = value
-            else:
-                try:
-                    parsed[name] = kind(value)
-                except ValueError:
-                    expected = ", ".join(str(choice.value) for choice in kind)
-                    raise InputError(repr(value), f"one of {expected}", where=f"option {name}") from None
-        return cls(**parsed)  # type: ignore[arg-type]  # each value was checked against its field above
+        check_names("yunikorn", given, [each.name for each in fields(cls)])
+        return cls(**parse_fields(cls, given))

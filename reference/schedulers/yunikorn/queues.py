@@ -11,8 +11,7 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 from fractions import Fraction
 
-from reference.cluster import NOTHING, Application, Cluster, Queue, Reason, ReasonCode, Resources, total
-from reference.schedulers.amounts import resource_name, show
+from reference.cluster import NOTHING, Cluster, Queue, Resources, total
 from reference.schedulers.yunikorn.state import TrackedApplication
 
 
@@ -61,7 +60,6 @@ class Queues:
 
     def __init__(self, cluster: Cluster) -> None:
         self.states: dict[str, QueueState] = {}
-        self._system = cluster.system
         self._cluster_total = total(node.capacity for node in cluster.nodes)
         self.root = self._build(cluster.queues.root, ())
         by_queue: dict[str, list[Resources]] = {}
@@ -113,37 +111,13 @@ class Queues:
         for state in self.states[leaf].path:
             _add(state.owed, resources, sign)
 
-    def count_application(self, app: Application, leaf: str, change: int) -> None:
-        """Count a gang that begins (1) or ends (-1). The gangs and bound pods of one application count once."""
-        before = self._counted[app.counts_as] > 0
-        self._counted[app.counts_as] += change
-        for state in self.states[leaf].path:
-            state.begun += (self._counted[app.counts_as] > 0) - before
-
     def count_gang(self, app: TrackedApplication, change: int) -> None:
-        """Like ``count_application``, in the queue where the gang was placed."""
-        self.count_application(app.application, app.leaf, change)
-
-    def admits(self, app: Application) -> bool:
-        """Return whether maxapplications and the maxima have room for the whole gang."""
-        has_slot = self._counted[app.counts_as] > 0 or not self.full_of_applications(app.queue)
-        return has_slot and self.fits(app.queue, app.placeholder_ask)
-
-    def why_not(self, app: Application) -> Reason | None:
-        """Return the limit that has no room for the whole gang, or None."""
-        ask = app.placeholder_ask
-        if short := self.too_large(app.queue, ask) or self.shortage(app.queue, ask):
-            name, left = short.resource, max(short.limit - short.needed + short.asked, 0)
-            text = (
-                f"exceeds the quota of queue {short.queue}: needs {show(name, short.asked)} "
-                f"{resource_name(name, self._system)}, {show(name, left)} available"
-            )
-            return Reason(text, ReasonCode.QUOTA, queue=short.queue, resource=name, needed=short.asked, available=left)
-        if not self._counted[app.counts_as] and (full := self.full_of_applications(app.queue)):
-            most = full.queue.max_applications or 0
-            text = f"queue {full.name} already runs its maximum of {most} applications"
-            return Reason(text, ReasonCode.MAX_APPLICATIONS, queue=full.name, limit=most)
-        return None
+        """Count a gang that begins (1) or ends (-1). The gangs and bound pods of one application count once."""
+        name = app.application.counts_as
+        before = self._counted[name] > 0
+        self._counted[name] += change
+        for state in self.states[app.leaf].path:
+            state.begun += (self._counted[name] > 0) - before
 
     def is_counted(self, app: TrackedApplication) -> bool:
         """Return whether ``app`` already counts against maxapplications."""

@@ -3,18 +3,15 @@
 from __future__ import annotations
 
 from collections import Counter
-from typing import TYPE_CHECKING
 
 from reference.cluster import Application, SortPolicy
 from reference.cluster.reasons import Reason, ReasonCode
+from reference.framework.reasons import reworded
 from reference.schedulers.amounts import resource_name, show
 from reference.schedulers.yunikorn import cycle
+from reference.schedulers.yunikorn.partition_state import Books
 from reference.schedulers.yunikorn.queues import Shortage
 from reference.schedulers.yunikorn.state import ApplicationState, TrackedApplication
-
-if TYPE_CHECKING:
-    from reference.schedulers.yunikorn.core import Core
-    from reference.schedulers.yunikorn.partition_state import Books
 
 
 def why_rejected(core: Books, application: Application) -> Reason | None:
@@ -29,13 +26,13 @@ def why_rejected(core: Books, application: Application) -> Reason | None:
     return None
 
 
-def why_timed_out(core: Core, app: TrackedApplication) -> Reason:
+def why_timed_out(core: Books, app: TrackedApplication) -> Reason:
     """Return how far a gang came and what stopped it. Call it before the timer fires."""
     bound, members, cause = len(app.placeholders), app.application.members, _why_no_placeholder(core, app)
     return timed_out(cause, f"placeholder timeout: {bound} of {members} reserved; {cause}", bound, members)
 
 
-def why_pending(core: Core, app: TrackedApplication) -> Reason:
+def why_pending(core: Books, app: TrackedApplication) -> Reason:
     """Return why a live application cannot proceed."""
     if app.state is ApplicationState.NEW:
         return Reason("it has requested no placeholders")
@@ -54,10 +51,10 @@ def why_pending(core: Core, app: TrackedApplication) -> Reason:
         return Reason(text, ReasonCode.MAX_APPLICATIONS, queue=full.name, limit=most)
     reserved = f"{len(app.placeholders)} of {app.application.members} reserved; " if app.begun else ""
     cause = _why_no_placeholder(core, app)
-    return extended(cause, f"{reserved}{cause}")
+    return reworded(cause, f"{reserved}{cause}")
 
 
-def _why_no_placeholder(core: Core, app: TrackedApplication) -> Reason:
+def _why_no_placeholder(core: Books, app: TrackedApplication) -> Reason:
     ask = next(iter((app.placeholder_asks or app.real_asks).values()), None)
     if ask is None:
         return Reason("no placeholder ask is pending")
@@ -105,9 +102,4 @@ def exceeded(opening: str, shortage: Shortage, code: ReasonCode, system: str = "
 
 def timed_out(cause: Reason, text: str, bound: int, minimum: int) -> Reason:
     """Return a placeholder timeout that keeps the code and figures of its ``cause``."""
-    return extended(cause, text, ReasonCode.PLACEHOLDER_TIMEOUT, cause=cause.code.value, bound=bound, minimum=minimum)
-
-
-def extended(reason: Reason, text: str, code: ReasonCode | None = None, /, **details: int | str) -> Reason:
-    """Return ``reason`` with another text and more details."""
-    return Reason(text, code or reason.code, **{**reason.details, **details})
+    return reworded(cause, text, ReasonCode.PLACEHOLDER_TIMEOUT, cause=cause.code.value, bound=bound, minimum=minimum)

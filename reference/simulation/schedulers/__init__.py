@@ -10,6 +10,7 @@ from reference.cluster import Cluster
 from reference.cluster.features import Feature
 from reference.errors import InputError
 from reference.framework import Policy, get_policy
+from reference.framework.options import unknown_name
 from reference.framework.registry import RegistryView
 from reference.simulation.scheduler import OnlineScheduler
 from reference.simulation.schedulers.batch import SUPPORTED, BatchScheduler
@@ -28,8 +29,8 @@ def make(
 ) -> OnlineScheduler:
     """Return a new scheduler with the queues of ``cluster``. Raises InputError for an unknown name or option."""
     chosen, options = get_policy(policy), options or {}
-    if order not in [each.value for each in Order]:
-        raise InputError(repr(order), f"one of {', '.join(each.value for each in Order)}", where="order")
+    if order not in (orders := [each.value for each in Order]):
+        raise unknown_name("order", order, orders)
     for flag, is_given in (("order", order != "fifo"), ("strict", strict)):
         if is_given and flag not in chosen.simulator_flags:
             raise InputError(f"{policy} does not support --{flag}", "")

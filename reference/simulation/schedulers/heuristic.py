@@ -21,7 +21,7 @@ from dataclasses import dataclass, field, replace
 from fractions import Fraction
 
 from reference.cluster import Application, Cluster, Node, Reason, ReasonCode, TaskGroup
-from reference.schedulers.yunikorn.queues import Queues
+from reference.framework.quotas import Quotas
 from reference.simulation.metrics import dominant_share
 from reference.simulation.scheduler import Bound, Change, Closed, Ending, Released
 from reference.simulation.schedulers.room import NodeRule, Room, why_no_room
@@ -51,7 +51,7 @@ class HeuristicScheduler:
     def __init__(self, cluster: Cluster, rule: NodeRule, order: Order = Order.FIFO, *, strict: bool = False) -> None:
         self._rule, self._order, self._strict = rule, order, strict
         self._room = Room(cluster)
-        self._queues = Queues(cluster)
+        self._quotas = Quotas(cluster)
         self._gangs: dict[str, _Gang] = {}
         self._waiting: list[_Gang] = []
         self._changes: list[Change] = []
@@ -80,8 +80,8 @@ class HeuristicScheduler:
         shape = tuple(replace(group, name="") for group in application.task_groups)
         number = self._shapes.setdefault(shape, len(self._shapes))
         gang = _Gang(application, number, (*self._urgency(application), next(self._arrivals)))
-        too_large = self._queues.too_large(application.queue, application.placeholder_ask)
-        if too_large and (reason := self._queues.why_not(application)):
+        can_fit = self._quotas.has_room(application.queue, application.placeholder_ask, if_empty=True)
+        if not can_fit and (reason := self._quotas.why_not(application)):
             self._changes.append(Closed(application.name, Ending.REJECTED, reason))
             return
         self._gangs[application.name] = gang
@@ -122,20 +122,19 @@ class HeuristicScheduler:
         gang = self._gangs[application]
         if gang.shape in self._no_room:
             return why_no_room(gang.application, self._no_room[gang.shape])
-        return self._queues.why_not(gang.application) or Reason("it waits for its turn", ReasonCode.QUEUE_ORDER)
+        return self._quotas.why_not(gang.application) or Reason("it waits for its turn", ReasonCode.QUEUE_ORDER)
 
     def _start(self, gang: _Gang) -> bool:
         application = gang.application
         if gang.shape in self._no_room:
             return False
-        asked = application.placeholder_ask
-        if not self._queues.admits(application):
+        if not self._quotas.admits(application):
             return False
         places = self._places(gang)
         if places is None:
             return False
-        self._queues.take(application.queue, asked)
-        self._queues.count_application(application, application.queue, 1)
+        self._quotas.charge(application.queue, application.placeholder_ask)
+        self._quotas.count(application)
         for group, node in places:
             number = next(self._numbers)
             gang.pods[number] = group, node
@@ -160,7 +159,7 @@ class HeuristicScheduler:
     def _forget(self, gang: _Gang, pod: int) -> None:
         group, node = gang.pods.pop(pod)
         self._room.give(node, group)
-        self._queues.give(gang.application.queue, group.pod_resource)
+        self._quotas.charge(gang.application.queue, group.pod_resource, -1)
         self._no_room.clear()
 
     def _end(self, gang: _Gang) -> None:
@@ -168,7 +167,7 @@ class HeuristicScheduler:
         if gang in self._waiting:
             self._waiting.remove(gang)
         else:
-            self._queues.count_application(gang.application, gang.application.queue, -1)
+            self._quotas.count(gang.application, -1)
 
     def _urgency(self, application: Application) -> Iterator[Fraction | int]:
         """Yield the part of a gang's sort key that precedes its arrival."""

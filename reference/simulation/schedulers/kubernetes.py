@@ -8,13 +8,13 @@ retried after kube-scheduler's five minutes, because nothing would have changed.
 from __future__ import annotations
 
 import itertools
-from collections import Counter
 from collections.abc import Sequence
 from dataclasses import dataclass, field, replace
 
-from reference.cluster import Application, Cluster, Node, Resources, TaskGroup
+from reference.cluster import Application, Cluster, Node, TaskGroup
 from reference.cluster.features import Feature
 from reference.cluster.settings.kubernetes import KubernetesSettings
+from reference.framework.quotas import Quotas
 from reference.schedulers.domains import Keys, labelled
 from reference.schedulers.kubernetes import Options, Outcome, Record, Scheduler
 from reference.schedulers.kubernetes.api import Pod
@@ -55,9 +55,7 @@ class KubernetesScheduler:
                 unschedulable_timeout=chosen.unschedulable_timeout * MS_PER_SECOND,
             )
         )
-        self._queues = cluster.queues
-        self._used = {queue.name: cluster.queue_usage(queue.name) for queue in cluster.queues}
-        self._groups = Counter({queue.name: len(cluster.running_applications(queue.name)) for queue in cluster.queues})
+        self._quotas = Quotas(cluster)
         self._own = OwnNodes(cluster)
         self._numbers = itertools.count(1)
         self._gangs: dict[str, _Gang] = {}
@@ -158,22 +156,11 @@ class KubernetesScheduler:
 
     def _create(self, gang: _Gang) -> bool:
         """Create the gang's objects, if the quotas have room for its minimum."""
-        app, ask = gang.application, gang.application.placeholder_ask
-        path = self._queues.path(app.queue)
-        if any(q.max_applications is not None and self._groups[q.name] >= q.max_applications for q in path):
-            return False
-        if not self._has_quota(app, ask):
+        if not self._quotas.admits(gang.application):
             return False
         self._create_root(gang, gang.plan)
-        self._groups.update(queue.name for queue in path)
+        self._quotas.count(gang.application)
         return True
-
-    def _has_quota(self, app: Application, ask: Resources) -> bool:
-        return not any(
-            ask.amount(name) > 0 and self._used[queue.name].amount(name) + ask.amount(name) > most
-            for queue in self._queues.path(app.queue)
-            for name, most in queue.maximum.items()
-        )
 
     def _create_root(self, gang: _Gang, root: Plan) -> None:
         gang.roots.append(root)
@@ -188,7 +175,7 @@ class KubernetesScheduler:
         """Create the pods beyond the minimum that the quotas allow."""
         wanted, gang.extra = gang.extra, []
         for pod, task_group in wanted:
-            if self._has_quota(gang.application, task_group.pod_resource):
+            if self._quotas.has_room(gang.application.queue, task_group.pod_resource):
                 self._create_pod(gang, pod, task_group)
             else:
                 gang.extra.append((pod, task_group))
@@ -201,14 +188,14 @@ class KubernetesScheduler:
         gang.group_of[pod.name] = task_group.name
         self._of_pod[pod.name] = gang
         self.scheduler.create_pod(pod)
-        self._charge(gang.application, task_group.pod_resource, 1)
+        self._quotas.charge(gang.application.queue, task_group.pod_resource)
 
     def _delete(self, gang: _Gang, pod: str) -> None:
         name = gang.group_of.pop(pod)
         del self._of_pod[pod]
         self.scheduler.delete_pod(pod)
         (group,) = (group for group in gang.application.task_groups if group.name == name)
-        self._charge(gang.application, group.pod_resource, -1)
+        self._quotas.charge(gang.application.queue, group.pod_resource, -1)
 
     def _end(self, gang: _Gang) -> None:
         """Delete the groups of a gang that has no pods left."""
@@ -220,8 +207,4 @@ class KubernetesScheduler:
         self._growing.pop(app.name, None)
         for group in reversed([group for root in gang.roots for group in root.groups]):
             self.scheduler.delete_pod_group(group.name)
-        self._groups.subtract(queue.name for queue in self._queues.path(app.queue))
-
-    def _charge(self, app: Application, amount: Resources, sign: int) -> None:
-        for queue in self._queues.path(app.queue):
-            self._used[queue.name] += amount * sign
+        self._quotas.count(app, -1)

@@ -183,7 +183,7 @@ def test_a_pod_cannot_have_the_name_of_another() -> None:
 def test_bad_options_are_told() -> None:
     for options, told in (
         ({"edition": "next"}, "option edition: found 'next', expected one of seed, design, shipped, current"),
-        ({"colour": 1}, "options: found option 'colour'"),
+        ({"colour": 1}, "volcano has no option 'colour'"),
         ({"index": 3}, "option index: found 3, expected true or false"),
     ):
         with pytest.raises(InputError) as error:

@@ -13,7 +13,6 @@ from gangproof.api.pending import why_pending
 from reference.cluster import Eviction, EvictionRule, Reason, ReasonCode
 from reference.errors import InputError
 from reference.framework import PolicyRun
-from reference.schedulers.volcano.shares import queue_shares
 from reference.validate import validate
 from solver_placement.explain import Kind, Outlook, diagnose
 
@@ -66,7 +65,7 @@ def test_two_gangs_above_their_shares_block_each_other() -> None:
     run = predict([*TWO_QUEUES, *gang("x", 6, "", queue="a"), *gang("y", 6, "", queue="b")])
     reason = why(run, "x")
     assert (reason.code, reason.details["deserved"], reason.details["needed"]) == (ReasonCode.FAIR_SHARE, 5000, 6000)
-    assert queue_shares(run.cluster)["root.b"].deserved["vcore"] == 5000
+    assert why(run, "y").details["deserved"] == 5000
     assert outlooks(run) == {"x": Outlook.STUCK, "y": Outlook.STUCK}
     assert [each.subject for each in run.caveats] == ["volcano-scheduler.conf"]
     assert {each.outlook for each in diagnose(run.cluster, "volcano", time_limit=0)} == {Outlook.UNKNOWN}

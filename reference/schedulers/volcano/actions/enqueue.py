@@ -3,11 +3,10 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterator
 
 from reference.cluster import Reason, ReasonCode
 from reference.schedulers.volcano.actions.turns import Jobs
-from reference.schedulers.volcano.api import ROOT, Job, PodGroupPhase
+from reference.schedulers.volcano.api import Job, PodGroupPhase, queue_path
 from reference.schedulers.volcano.options import Point
 from reference.schedulers.volcano.session import Session
 from reference.schedulers.volcano.statement import StepKind
@@ -22,14 +21,14 @@ def enqueue(session: Session) -> None:
         if job.phase is PodGroupPhase.PENDING:
             lines.setdefault(job.queue, Jobs(session)).push(job)
         elif is_limited and job.phase is not PodGroupPhase.COMPLETED:
-            started.update(_path(session, job.queue))
+            started.update(queue_path(session.queues, job.queue))
     for queue in sorted(lines, key=session.queue_key):
         while lines[queue]:
             _try(session, lines[queue].pop(), started)
 
 
 def _try(session: Session, job: Job, started: Counter[str]) -> None:
-    for name in _path(session, job.queue):
+    for name in queue_path(session.queues, job.queue):
         most = session.queues[name].max_jobs
         if most is not None and started[name] >= most:
             text = f"queue {name} has reached its limit of running applications"
@@ -41,13 +40,5 @@ def _try(session: Session, job: Job, started: Counter[str]) -> None:
     for plugin in session.at(Point.JOB_ENQUEUED):
         plugin.job_enqueued(job)
     job.phase = PodGroupPhase.INQUEUE
-    started.update(_path(session, job.queue))
+    started.update(queue_path(session.queues, job.queue))
     session.note(StepKind.ENQUEUE, job)
-
-
-def _path(session: Session, name: str) -> Iterator[str]:
-    """Yield the queue and its ancestors."""
-    yield name
-    while name != ROOT:
-        name = session.queues[name].parent
-        yield name

@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING
 
 from reference.cluster import MEMORY, PODS, VCORE, Reason
 from reference.schedulers.volcano.amounts import Amounts, change, dimensions
-from reference.schedulers.volcano.api import ROOT, Job, Queue, Task
+from reference.schedulers.volcano.api import ROOT, Job, Queue, Task, queue_path
 from reference.schedulers.volcano.plugins.plugin import Key, Plugin
 from reference.schedulers.volcano.plugins.proportion import QueueAttr, closed, real_capability
 
@@ -26,7 +26,7 @@ class Capacity(Plugin):
     def __init__(self, session: Session, hierarchy: bool, arguments: Mapping[str, str] | None = None) -> None:
         super().__init__(session, hierarchy, arguments)
         self.attrs = {name: QueueAttr(guarantee=queue.guarantee) for name, queue in session.queues.items()}
-        self.paths = {name: self._path(name) for name in session.queues}
+        self.paths = {name: queue_path(session.queues, name) if hierarchy else (name,) for name in session.queues}
         self._parents = {queue.parent for name, queue in session.queues.items() if name != ROOT} if hierarchy else set()
         self._limits()
         for name, queue in session.queues.items():
@@ -42,12 +42,6 @@ class Capacity(Plugin):
         # Upstream computes the share of a parent only when the session opens.
         self._parent_shares = {name: self._share(name) for name in self._parents}
         self._levels = max(int(self.arguments.get("ancestorReclaimLevel", 0)), 0)
-
-    def _path(self, name: str) -> tuple[str, ...]:
-        """Return the path from the queue to the root, or only the queue without hierarchy."""
-        if not self.hierarchy or name == ROOT:
-            return (name,)
-        return (name, *self._path(self.session.queues[name].parent))
 
     def _limits(self) -> None:
         """Compute each queue's real capability.

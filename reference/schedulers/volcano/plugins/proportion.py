@@ -8,6 +8,7 @@ from fractions import Fraction
 from typing import TYPE_CHECKING
 
 from reference.cluster import NOTHING, PODS, Reason, ReasonCode, Resources
+from reference.framework.reasons import reworded
 from reference.schedulers.volcano.amounts import Amounts, change, dimensions, dominant_share, quantity, rounded, within
 from reference.schedulers.volcano.api import Job, Queue, Task
 from reference.schedulers.volcano.options import Edition
@@ -67,7 +68,7 @@ class QueueAttr:
             used, held = self.allocated.get(name, 0) - self.elastic.get(name, 0), self.inqueue.get(name, 0)
             if name in self.real_capability and least[name] + used + held > self.real_capability[name]:
                 reason = self.over_capability(queue, name, least[name], used, held, total)
-                return Reason(f"not enqueued: {reason}", reason.code, **reason.details)
+                return reworded(reason, f"not enqueued: {reason}")
         return ""
 
     def over_capability(

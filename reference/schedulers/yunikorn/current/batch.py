@@ -11,7 +11,7 @@ from typing import Final
 
 from reference.cluster import Assignment, Cluster, Placement
 from reference.cluster.features import Feature
-from reference.errors import InputError
+from reference.framework.options import check_names
 from reference.schedulers.limits import refuse_too_many_pods
 from reference.schedulers.neighbourhood import with_lasting_company
 from reference.schedulers.result import ScheduleResult
@@ -35,8 +35,7 @@ def schedule(cluster: Cluster, **options: object) -> ScheduleResult:
     Raises InputError for a bad option, and for too many pods (``reference.schedulers.limits``).
     """
     refuse_too_many_pods(cluster)
-    for name in sorted(options.keys() - {"node_order"}):
-        raise InputError(f"option {name!r}", "node_order", where="options")
+    check_names(NAME, options, ["node_order"])
     order = Options.of(cluster, options).node_order
     return with_lasting_company(cluster, lambda asked: _run(asked, order))
 

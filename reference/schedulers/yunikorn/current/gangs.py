@@ -17,6 +17,7 @@ from reference.cluster import NOTHING, Application, Cluster, RunningPod, TaskGro
 from reference.cluster.placement import Eviction, EvictionRule
 from reference.cluster.reasons import Reason, ReasonCode
 from reference.cluster.settings.yunikorn import YuniKornSettings
+from reference.framework.reasons import reworded
 from reference.schedulers.yunikorn.current import cycle, preemption, timers
 from reference.schedulers.yunikorn.current.application import Request
 from reference.schedulers.yunikorn.current.from_cluster import ClusterPartition
@@ -33,7 +34,7 @@ from reference.schedulers.yunikorn.current.reasons import why_waiting
 from reference.schedulers.yunikorn.current.reservations import RESERVATION_DELAY_MS
 from reference.schedulers.yunikorn.current.states import ApplicationState
 from reference.schedulers.yunikorn.options import NodeOrder
-from reference.schedulers.yunikorn.reasons import extended, pod_of, timed_out
+from reference.schedulers.yunikorn.reasons import pod_of, timed_out
 
 _BEFORE_ANY_POD: Final = -(2**62)
 
@@ -285,18 +286,18 @@ class Gangs:
         """Return why a submitted gang does not run."""
         gang = self.gangs.get(name) or self.ended[name]
         if gang.rejected:
-            return extended(gang.rejected, f"rejected: {gang.rejected}")
+            return reworded(gang.rejected, f"rejected: {gang.rejected}")
         if name in self.ended and gang.timed_out:
             return gang.timed_out
         cause, bound, members = self._cause(gang), len(gang.bound), gang.needed.total()
         if gang.timed_out and cause is gang.preempted:
-            return extended(cause, f"{cause}; {gang.timed_out}")
+            return reworded(cause, f"{cause}; {gang.timed_out}")
         if gang.timed_out:
             text = f"placeholder timeout, resumed without its gang (Soft): {bound} of {members} pods run; {cause}"
             return timed_out(cause, text, bound, members)
         for group in gang.missing() if not gang.unreserved else ():
             if (name, group) in self._undersized:
-                return extended(
+                return reworded(
                     cause, f"pods of {group} are larger than their placeholders, which are released; {cause}"
                 )
         return cause

@@ -8,6 +8,7 @@ from collections.abc import Iterable
 from reference.cluster import NOTHING
 from reference.cluster.reasons import Reason, ReasonCode
 from reference.errors import sample
+from reference.framework.reasons import reworded
 from reference.schedulers.yunikorn.current.application import Application, Obstacle, Request
 from reference.schedulers.yunikorn.current.partition_state import Books
 from reference.schedulers.yunikorn.current.preemption import can_preempt
@@ -15,7 +16,7 @@ from reference.schedulers.yunikorn.current.queue import QueueState
 from reference.schedulers.yunikorn.current.room import passes
 from reference.schedulers.yunikorn.current.states import ApplicationState
 from reference.schedulers.yunikorn.queues import Shortage
-from reference.schedulers.yunikorn.reasons import exceeded, extended, pod_of, why_no_node, why_no_quota
+from reference.schedulers.yunikorn.reasons import exceeded, pod_of, why_no_node, why_no_quota
 
 
 def why_waiting(books: Books, app: Application, ask: Request) -> Reason:
@@ -32,7 +33,7 @@ def why_waiting(books: Books, app: Application, ask: Request) -> Reason:
     obstacle = _obstacle(books, app, ask)
     if obstacle is None:
         return reason
-    return extended(reason, f"{reason}; {obstacle.value}", preemption=obstacle.name.lower())
+    return reworded(reason, f"{reason}; {obstacle.value}", preemption=obstacle.name.lower())
 
 
 def _why_no_room(books: Books, app: Application, ask: Request, group: str) -> Reason:
@@ -72,7 +73,7 @@ def _why_no_quota(
                     return reason
                 holders = [holder for holder, _ in held.most_common()]
                 text = f"{reason}, held by placeholders of {sample(holders)}"
-                return extended(reason, text, ReasonCode.QUOTA_HELD, holder=holders[0])
+                return reworded(reason, text, ReasonCode.QUOTA_HELD, holder=holders[0])
     return None
 
 

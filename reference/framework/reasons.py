@@ -1,0 +1,11 @@
+"""Builds the reason of a pending gang on an underlying cause."""
+
+from __future__ import annotations
+
+from reference.cluster import Reason, ReasonCode
+
+
+def reworded(cause: str, text: str, code: ReasonCode | None = None, /, **details: int | str) -> Reason:
+    """Return ``text`` with the code and figures of ``cause``, unless ``code`` or ``details`` override them."""
+    inner = Reason.of(cause)
+    return Reason(text, code or inner.code, **{**inner.details, **details})
