@@ -22,6 +22,7 @@ from reference.cluster import (
     TopologyConstraint,
     total,
 )
+from reference.cluster.status import roots
 from reference.errors import InputWarning
 from reference.manifests import LoadResult, Place, PlaceOf, System, load
 from reference.parsing.files import small_files
@@ -114,12 +115,6 @@ def ray_findings(nodes: RayNodes) -> Iterator[Finding]:
         )
 
 
-def _roots(app: Application) -> list[str]:
-    inside = {child for each in app.composites for child in each.children}
-    names = [*(group.name for group in app.task_groups), *(each.name for each in app.composites)]
-    return [name for name in names if name not in inside]
-
-
 def _above(app: Application, name: str) -> tuple[TopologyConstraint, ...]:
     """Return the topology constraints of the composites above ``name``, and of the gang."""
     parent = next((each for each in app.composites if name in each.children), None)
@@ -134,7 +129,7 @@ def _cheapest(app: Application, costs: Mapping[str, int]) -> int:
         each = composites.get(name)
         return sum(sorted(map(cost, each.children))[: each.min_children]) if each else costs[name]
 
-    return sum(map(cost, _roots(app)))
+    return sum(map(cost, roots(app)))
 
 
 def _least_ask(app: Application, resource: str) -> int:
@@ -263,8 +258,7 @@ class _Linter:
         same = groups[0].constraints if len({g.constraints for g in groups}) == 1 else None
         tolerated = Constraints(tolerations=tuple(each for g in groups for each in g.constraints.tolerations))
         whole = TaskGroup(app.name, _least_ask(app, PODS), smallest, same or tolerated)
-        roots = _roots(app)
-        shared = [*app.topology, *(each for c in app.composites if [c.name] == roots for each in c.topology)]
+        shared = [*app.topology, *(each for c in app.composites if [c.name] == roots(app) for each in c.topology)]
         return self._too_small(whole, shared, repr(app.name))
 
     def _too_small(self, group: TaskGroup, near: Sequence[TopologyConstraint], who: str) -> list[str]:

@@ -18,6 +18,7 @@ from reference.cluster.node import Operator
 from reference.cluster.queue import Queue, QueueTree
 from reference.cluster.reasons import Caveat
 from reference.cluster.resources import NOTHING
+from reference.cluster.status import roots
 from reference.cluster.topology import TopologyConstraint
 from reference.errors import InputError
 
@@ -271,8 +272,7 @@ def _needed(app: Application) -> set[str]:
         count = composites[name].min_children if app.min_members is None else len(children)
         return tuple(each for names in children[:count] for each in names)
 
-    inside = {child for each in app.composites for child in each.children}
-    return {each for name in (*least, *composites) if name not in inside for each in need(name)}
+    return {each for name in roots(app) for each in need(name)}
 
 
 def _raised(groups: tuple[TaskGroup, ...], missing: int) -> tuple[TaskGroup, ...]:

@@ -70,7 +70,7 @@ def required_pods(gang: Application) -> int:
             return minima[name]
         return sum(sorted(map(least, composites[name].children))[: composites[name].min_children])
 
-    return max(sum(map(least, _roots(gang))), gang.min_members or 0)
+    return max(sum(map(least, roots(gang))), gang.min_members or 0)
 
 
 def is_whole(gang: Application, placed: Mapping[str, int]) -> bool:
@@ -83,7 +83,7 @@ def is_whole(gang: Application, placed: Mapping[str, int]) -> bool:
             return placed.get(name, 0) >= minima[name]
         return sum(map(whole, composites[name].children)) >= composites[name].min_children
 
-    return all(map(whole, _roots(gang))) and sum(placed.get(name, 0) for name in minima) >= (gang.min_members or 0)
+    return all(map(whole, roots(gang))) and sum(placed.get(name, 0) for name in minima) >= (gang.min_members or 0)
 
 
 def remainder(
@@ -130,7 +130,7 @@ def remainder(
             composites.append(replace(each, children=children, min_children=max(needed, 0)))
         return bool(children)
 
-    for name in _roots(gang):
+    for name in roots(gang):
         survives(name)
     rest = replace(gang, task_groups=tuple(left.values()), composites=tuple(reversed(composites)), min_members=None)
     missing = max((gang.min_members or 0) - counts.total(), 1)
@@ -154,7 +154,7 @@ def without_groups(gang: Application, names: Collection[str]) -> Application:
         is_possible = len(children) >= max(definitions[name].min_children, 1)
         return [name, *(each for below in children for each in below)] if is_possible else []
 
-    stay = {each for name in _roots(gang) for each in kept(name)}
+    stay = {each for name in roots(gang) for each in kept(name)}
     groups = tuple(each for each in gang.task_groups if each.name in stay)
     composites = (each for each in gang.composites if each.name in stay)
     return replace(
@@ -170,7 +170,8 @@ def _reduced(group: TaskGroup, placed: int) -> TaskGroup:
     return replace(group, min_member=least, size=None if least == most else most)
 
 
-def _roots(gang: Application) -> list[str]:
+def roots(gang: Application) -> list[str]:
+    """Return the task groups and composites that are in no composite."""
     inside = {child for each in gang.composites for child in each.children}
     names = [*(group.name for group in gang.task_groups), *(each.name for each in gang.composites)]
     return [name for name in names if name not in inside]

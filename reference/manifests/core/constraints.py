@@ -6,6 +6,7 @@ from dataclasses import replace
 from typing import Final
 
 from reference.cluster.node import Constraints, Operator, Requirement, TaintEffect, Toleration
+from reference.manifests.core.objects import as_sent
 from reference.manifests.notices import Notices
 from reference.parsing.document import Field
 
@@ -60,7 +61,7 @@ def read_toleration(field: Field) -> Toleration:
 
 def read_weight(term: Field) -> int:
     """Read the weight of a preferred term."""
-    return term.need("weight", "a weight from 1 to 100").integer(1, 100)
+    return as_sent(term.need("weight", "a weight from 1 to 100")).integer(1, 100)
 
 
 def _required_terms(node_affinity: Field) -> tuple[tuple[Requirement, ...], ...]:

@@ -191,6 +191,12 @@ def unread(field: Field | None, notices: Notices, what: str, *used: str) -> None
 
 def whole_number(field: Field | None, default: int, least: int = 0) -> int:
     """Read a count such as ``minMember``, or return ``default`` if it is absent."""
-    if field is not None and isinstance(field.value, Decimal) and field.value == field.value.to_integral_value():
-        field = replace(field, value=int(field.value)) if 0 <= field.value < 2**31 else field  # kubectl sends 2.0 as 2
-    return default if field is None else field.integer(least, 2**31 - 1, f"a whole number, {least} or more")
+    return default if field is None else as_sent(field).integer(least, 2**31 - 1, f"a whole number, {least} or more")
+
+
+def as_sent(field: Field) -> Field:
+    """Return a number as kubectl sends it to the API server: 2.0 becomes 2."""
+    value = field.value
+    if isinstance(value, Decimal) and -(2**31) <= value < 2**31 and value == value.to_integral_value():
+        return replace(field, value=int(value))
+    return field

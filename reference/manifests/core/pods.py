@@ -19,7 +19,7 @@ DEFAULT_SCHEDULER: Final = "default-scheduler"
 _QUEUE_GATES: Final = ("kueue.x-k8s.io/", "scheduling.volcano.sh/queue-allocation-gate")
 _SERVICES: Final = frozenset({
     "DaemonSet", "Deployment", "LeaderWorkerSet", "Node", "RayService", "ReplicaSet", "ReplicationController",
-    "StatefulSet",
+    "StatefulSet", "VirtualMachineInstance",
 })  # fmt: skip
 _SYSTEMS: Final = {
     "volcano": "volcano",

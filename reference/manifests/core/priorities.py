@@ -6,7 +6,7 @@ from collections.abc import Iterable
 from typing import Final
 
 from reference.cluster import Caveat
-from reference.manifests.core.objects import Object, by_name
+from reference.manifests.core.objects import Object, as_sent, by_name
 from reference.manifests.notices import Notices
 from reference.parsing.document import Field
 
@@ -70,4 +70,4 @@ class Priorities:
 
 def number(field: Field) -> int:
     """Read a priority."""
-    return field.integer(-_LARGEST, _LARGEST, "a priority, a whole number of 32 bits")
+    return as_sent(field).integer(-_LARGEST, _LARGEST, "a priority, a whole number of 32 bits")

@@ -21,6 +21,7 @@ def write(tmp_path: Path) -> Write:
     def write(name: str, content: str | bytes | dict[str, Any] | list[Any]) -> Path:
         path = tmp_path / name
         path.parent.mkdir(parents=True, exist_ok=True)
+        path.unlink(missing_ok=True)  # truncating a file makes ext4 flush it
         if isinstance(content, bytes):
             path.write_bytes(content)
         else:

@@ -223,6 +223,11 @@ def test_a_finished_workload_that_cannot_be_read_does_not_wait(load_objects):
     assert (result.cluster.on_hold(), subjects(result)) == ({}, {"unreadable object"})
 
 
+def test_a_whole_priority_may_have_a_decimal_point(load_objects):
+    [gang] = load_objects(node(), live_pod("p", priority=-5.0)).cluster.applications
+    assert gang.priority == -5
+
+
 def test_yaml_as_go_and_redacting_tools_write_it(write):
     text = """\
 kind: Node
@@ -294,6 +299,7 @@ def test_pods_outlive_a_job_that_asks_for_no_cleanup(kind, cleanup, load_objects
     [
         ("Always", None, Lifetime.SERVICE),
         ("Always", "StrimziPodSet", Lifetime.SERVICE),
+        ("Never", "VirtualMachineInstance", Lifetime.SERVICE),
         ("Always", "TFJob", Lifetime.BATCH),
         (None, None, Lifetime.UNKNOWN),
     ],

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import random
+from collections import Counter
 from collections.abc import Callable, Iterator
 from typing import Any
 
@@ -59,17 +60,24 @@ def damaged(draw: random.Random, text: str) -> str:
 
 
 def observed(field: Field) -> Iterator[object]:
-    yield str(field.error("x")), str(field.error("x", of_key=True))
+    """Yield the positions and values that a reader or a message can use."""
+    yield (
+        field.document.prefix,
+        field.path,
+        field.document.nearest(field.path),
+        field.document.nearest(field.path, True),
+    )
     if isinstance(field.value, (dict, list)):
+        yield field.path, type(field.value)
         for step, value in field.value.items() if isinstance(field.value, dict) else enumerate(field.value):
             yield from observed(field.child(step, value))
     elif field.value is not None:
-        yield repr(field.value), field.scalar()
+        yield field.path, repr(field.value), field.scalar()
 
 
-def outcome(read: Callable[[], Any]) -> list[str] | str:
+def outcome(read: Callable[[], Any]) -> Counter[object] | str:
     try:
-        return sorted(repr(each) for root in read() for each in observed(root))
+        return Counter(each for root in read() for each in observed(root))
     except ManifestError as error:
         return str(error)
 
