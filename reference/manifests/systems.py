@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
+import difflib
 from collections.abc import Mapping, Sequence
 from typing import TYPE_CHECKING, Final
 
-from reference.cluster import Application, Caveat, Cluster
+from reference.cluster import Application, Caveat, Cluster, Reason, ReasonCode
 from reference.cluster.status import Lifetime
 from reference.manifests.assembly.budgets import read_budgets
 from reference.manifests.assembly.builder import ClusterBuilder
@@ -13,7 +14,7 @@ from reference.manifests.assembly.gangs import pod_count
 from reference.manifests.assembly.ownership import link_workloads
 from reference.manifests.assembly.queue_system import QueueSystem, System, by_workload
 from reference.manifests.core.objects import CORE, is_stored
-from reference.manifests.core.pods import Pod, PodState
+from reference.manifests.core.pods import SCHEDULER_NAMES, Pod, PodState
 from reference.manifests.core.templates import text_at
 from reference.manifests.core.volumes import CLAIM, unusable_claim, with_volumes
 from reference.manifests.kai.system import KAI
@@ -75,6 +76,7 @@ def _read_cluster(collection: Collection, system: System | None) -> Cluster:
     detected = named or _choose(collection, claims)
     chosen = detected or YUNIKORN
     _apply_volumes(collection, pods, restricts_nodes=chosen is not KUEUE)
+    _check_scheduler_names(collection, pods, [] if chosen in (KUEUE, KUBERNETES) else claims[chosen])
     builder = ClusterBuilder(collection, pods)
     builder.system = detected.system.value if detected else ""
     builder.finished = {(each.source.namespace, each.source.kind, each.name) for each in workloads if each.finished}
@@ -123,9 +125,26 @@ def _apply_volumes(collection: Collection, pods: Sequence[Pod], *, restricts_nod
             pod.spec = pod.source.need("spec", "the pod's spec")
 
 
+def _check_scheduler_names(collection: Collection, pods: Sequence[Pod], claimed: Sequence[Pod]) -> None:
+    """Hold the pods of a misspelled scheduler. A name is valid if a scheduler has acted on a pod that has it."""
+    unknown = {pod.scheduler for pod in pods if pod.is_waiting} - {"", *SCHEDULER_NAMES}
+    unknown -= {pod.scheduler for pod in pods if pod.scheduler in unknown and (pod.node or pod.message)}
+    stems = {name.removesuffix("-scheduler"): name for name in SCHEDULER_NAMES}
+    for name in sorted(unknown):
+        stem, own = name.removesuffix("-scheduler"), [pod for pod in pods if pod.scheduler == name and pod.is_waiting]
+        close = difflib.get_close_matches(stem, stems, 1, 0.8)
+        if close and close[0] not in stem:
+            text = f"no scheduler is known by the name {name}: did you mean {stems[close[0]]}?"
+            for pod in own:
+                pod.hold = Reason(text, ReasonCode.MISSING_OBJECT, name=name)
+        elif not set(own).isdisjoint(claimed):
+            text = f"pods name the scheduler {name}: it is assumed to be another name of the scheduler of their gang"
+            collection.notices.caveat(own[0].source, Caveat("spec.schedulerName", text))
+
+
 def _note_autoscaler(builder: ClusterBuilder) -> None:
     """GKE and AKS run the cluster autoscaler out of sight, but it still writes its status to a ConfigMap."""
-    names = (each.name for each in (*builder.index.of(CORE, "ConfigMap"), *builder.pods))
+    names = [each.name for each in builder.index.of(CORE, "ConfigMap")] + [pod.name for pod in builder.pods]
     if any(key.startswith("karpenter.sh/") for node in builder.nodes.values() for key in node.labels):
         name = "Karpenter"
     elif any(AUTOSCALER in each for each in names):
@@ -157,7 +176,9 @@ def _choose(collection: Collection, claims: _Claims) -> QueueSystem | None:
 
     ranks = {each: rank(each) for each in QUEUE_SYSTEMS}
     best = max(ranks, key=ranks.__getitem__)
-    return best if any(ranks[best]) else None
+    if any(ranks[best]):
+        return best
+    return KUBERNETES if not collection.tables and any(pod.scheduler for pod in claims[None]) else None
 
 
 def _note_preemptor(builder: ClusterBuilder, pods: Sequence[Pod]) -> None:

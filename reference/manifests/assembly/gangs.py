@@ -80,11 +80,17 @@ def leaf_group(
     return parts, [CompositeGroup(name, tuple(part.name for part in parts), len(parts), near)]
 
 
-def workload_parts(pods: Sequence[Pod], shapes: Shapes) -> tuple[list[Part], int]:
-    """Return the parts of the one workload that ``pods`` belong to, and how many of its pods must run."""
+def workload_parts(pods: Sequence[Pod], shapes: Shapes, *, may_shrink: bool = False) -> tuple[list[Part], int]:
+    """Return the parts of the one workload that ``pods`` belong to, and how many of its pods must run.
+
+    With ``may_shrink``, an elastic training job needs only its ``minReplicas``. Its PodGroup would ask for all.
+    """
     workload = pods[0].workload
     assert workload is not None
     minima = {each.name: each.required for each in workload.pod_sets}
+    for each in workload.pod_sets if may_shrink and workload.source.group == "kubeflow.org" else ():
+        if each.elastic_minimum is not None:
+            minima[each.name] = min(each.required, each.elastic_minimum)
     roles: dict[str, list[Pod]] = {name: [] for name in minima}
     for pod in pods:
         if pod.is_active:

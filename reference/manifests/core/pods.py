@@ -28,6 +28,7 @@ _SYSTEMS: Final = {
     "scheduler-plugins-scheduler": "coscheduling",
 }
 """Gang schedulers by their usual schedulerName."""
+SCHEDULER_NAMES: Final = (DEFAULT_SCHEDULER, *_SYSTEMS, "runai-scheduler")
 
 
 class PodState(enum.Enum):

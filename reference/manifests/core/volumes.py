@@ -89,5 +89,5 @@ def _restricted(spec: Field, terms: list[Field]) -> Field:
         for right in terms
         if any(map(left.mappings_of, keys))  # an empty term matches no node
     ]
-    stated = (both or [{}]) if own else [each.value for each in terms]
+    stated: object = (both or [{}]) if own else [each.value for each in terms]
     return merged(spec, {"affinity": {"nodeAffinity": {_REQUIRED: {"nodeSelectorTerms": stated}}}})

@@ -167,7 +167,7 @@ class PodGroups:
         assert workload is not None
         request = workload.gang
         is_gang = bool(pods[0].requested_system or (request and pods[0].scheduler not in ("", DEFAULT_SCHEDULER)))
-        parts, minimum = workload_parts(pods, self.builder.shapes)
+        parts, minimum = workload_parts(pods, self.builder.shapes, may_shrink=not is_gang)
         named = request.priority_class if request and is_gang else None
         header = Application(
             workload.full_name,

@@ -37,6 +37,7 @@ from reference.parsing.document import Field, only_keys
 ROOT: Final = "root"
 DEFAULT_QUEUE: Final = "root.default"
 _DEFAULT_PARTITION: Final = "default"
+_REST_KEYS: Final = ("extra", "deadlockdetectionenabled", "deadlocktimeoutseconds")  # added by /ws/v1/config
 MAX_DEPTH: Final = 50
 QUOTA_PREEMPTION: Final = Caveat(
     "quotapreemptionenabled", "quota preemption is not modelled: a queue above its max keeps its pods"
@@ -90,7 +91,7 @@ def default_queues() -> QueueConfig:
 
 def read_queue_config(config: Field, notices: Notices) -> QueueConfig:
     """Read the ``default`` partition. Raise ManifestError."""
-    only_keys(config, "partitions", "checksum")
+    only_keys(config, "partitions", "checksum", *(() if config.document.host else _REST_KEYS))
     partition = _default_partition(config.need("partitions", "a list of partitions"), notices)
     only_keys(
         partition, "name", "queues", "placementrules", "limits", "preemption", "nodesortpolicy", "usergroupresolver"

@@ -228,6 +228,35 @@ def test_a_whole_priority_may_have_a_decimal_point(load_objects):
     assert gang.priority == -5
 
 
+@pytest.mark.parametrize(
+    ("name", "has_run", "is_held", "has_caveat"),
+    [("vocalno", False, True, False), ("vocalno", True, False, False), ("volcano-2", False, False, True)],
+)
+def test_a_misspelled_scheduler_takes_no_pods(name, has_run, is_held, has_caveat, load_objects):
+    pods = [live_pod("p", {GROUP_NAME: "g"}, schedulerName=name), live_pod("q", schedulerName=name, nodeName="n1")]
+    result = load_objects(node(), stored(VOLCANO, "PodGroup", "g", spec={"minMember": 1}), *pods[: 1 + has_run])
+    assert (len(result.cluster.on_hold()), len(result.findings)) == (is_held, is_held)
+    assert ("spec.schedulerName" in subjects(result)) == has_caveat
+
+
+def test_an_idle_cluster_without_a_gang_scheduler_is_kubernetes(load_objects):
+    pod = live_pod("driver", labels={"spark-app-selector": "a"}, schedulerName="default-scheduler", nodeName="n1")
+    assert load_objects(node(), pod).cluster.system == "kubernetes"
+
+
+def test_the_configuration_from_the_rest_api_is_read(load_objects):
+    text = "partitions: [{name: default, queues: [{name: q}]}]\nextra: {log.level: INFO}\ndeadlocktimeoutseconds: 60"
+    assert load_objects(node(), queues=text).cluster.queues.find("root.q")
+
+
+@pytest.mark.parametrize(("scheduler", "minimum"), [("default-scheduler", 2), ("volcano", 3)])
+def test_an_elastic_job_without_a_pod_group_needs_its_min_replicas(scheduler, minimum, load_objects):
+    workers = {"Worker": {"replicas": 3, "template": template(schedulerName=scheduler)}}
+    spec = {"elasticPolicy": {"minReplicas": 2}, "pytorchReplicaSpecs": workers}
+    [status] = load_objects(node(), manifest("kubeflow.org/v1", "PyTorchJob", spec=spec)).cluster.statuses
+    assert status.minimum == minimum
+
+
 def test_yaml_as_go_and_redacting_tools_write_it(write):
     text = """\
 kind: Node
