@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from gangproof.api.schedule import Scheduled
 from gangproof.render.placement import placement_text, snapshot_text
-from gangproof.render.text import paragraph
+from gangproof.render.text import counted, paragraph
 from gangproof.render.usage import usage_text
 
 
@@ -13,12 +13,11 @@ def schedule_text(result: Scheduled, edition: object = None) -> str:
     cluster, placement = result.snapshot, result.placement
     policy = result.policy if edition is None else f"{result.policy}, edition {edition}"
     admitted = f"{len(placement.admitted)} of {len(placement.admitted) + len(placement.pending)} gangs admitted"
-    nodes = f"{placement.nodes_used()} node{'s' * (placement.nodes_used() != 1)}"
-    text = (
-        paragraph(f"{policy}: {admitted} on {nodes} ({result.seconds:.2f} s)")
-        + "\n\n"
-        + placement_text(cluster, placement)
-    )
+    if placement.nodes_used():
+        summary = f"{admitted} on {counted(placement.nodes_used(), 'node')}"
+    else:
+        summary = f"{admitted}; the cluster has {counted(len(cluster.nodes), 'node')}"
+    text = paragraph(f"{policy}: {summary} ({result.seconds:.2f} s)") + "\n\n" + placement_text(cluster, placement)
     if result.policy == "volcano":
         shares = result.usage
         if len({row.queue for row in shares}) < len(shares) or cluster.namespace_weights:
