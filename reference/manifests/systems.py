@@ -18,6 +18,7 @@ from reference.manifests.core.pods import SCHEDULER_NAMES, Pod, PodState
 from reference.manifests.core.templates import text_at
 from reference.manifests.core.volumes import CLAIM, unusable_claim, with_volumes
 from reference.manifests.kai.system import KAI
+from reference.manifests.kubernetes.resource_quotas import note_executor_quota
 from reference.manifests.kubernetes.system import KUBERNETES
 from reference.manifests.kueue.system import KUEUE
 from reference.manifests.volcano.queues import namespace_weight
@@ -96,6 +97,7 @@ def _read_cluster(collection: Collection, system: System | None) -> Cluster:
             _note_other(builder, chosen, other, [pod for pod in claimed if pod.is_active and pod not in own])
     if system is not None:
         builder.system = system.value
+    note_executor_quota(builder)
     if builder.has_waiting_gangs():
         _note_autoscaler(builder)
     return builder.cluster(read_budgets(builder))

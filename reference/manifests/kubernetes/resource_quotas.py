@@ -60,6 +60,23 @@ def note_placeholder_quota(builder: ClusterBuilder, gang: Application, pods: Seq
                 break
 
 
+def note_executor_quota(builder: ClusterBuilder) -> None:
+    """Add a caveat if a Spark driver has no executor, and a quota has no room for one of the driver's size."""
+
+    def application(pod: Pod) -> tuple[str, str | None]:
+        return pod.namespace, pod.labels.raw.get("spark-app-selector")
+
+    spark = [pod for pod in builder.pods if pod.is_active and not pod.is_template and "spark-role" in pod.labels]
+    served = {application(pod) for pod in spark if pod.labels.raw["spark-role"] == "executor"}
+    drivers = [pod for pod in spark if pod.is_bound and application(pod) not in served]
+    namespaces = {pod.namespace for pod in drivers}
+    quotas = [_Quota(builder, each) for each in builder.index.of(CORE, "ResourceQuota") if each.namespace in namespaces]
+    for quota in quotas:
+        if pod := next((each for each in drivers if quota.covers(each) and quota.refusals(each)), None):
+            text = f"ResourceQuota {quota.name} may have no room for an executor of the driver {pod.full_name}"
+            builder.notices.caveat(pod.source, Caveat("executor quota", text))
+
+
 class _Quota:
     def __init__(self, builder: ClusterBuilder, source: Object) -> None:
         self.shapes, self.name, self.namespace = builder.shapes, source.full_name, source.namespace

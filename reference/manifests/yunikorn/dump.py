@@ -188,7 +188,7 @@ def _queue(
     most = each.optional("maxRunningApps", lambda f: f.integer(0, INT64_MAX), 0)
     return Queue(
         text,
-        amounts(each.get("maxResource")),
+        amounts(each.get("maxResource") if above else None),  # that of the root is only the sum of the nodes
         amounts(each.get("guaranteedResource")),
         known.get(policy.string(), SortPolicy.FIFO) if policy else sort_policy(stated),
         most or None,

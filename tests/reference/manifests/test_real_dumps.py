@@ -257,6 +257,23 @@ def test_an_elastic_job_without_a_pod_group_needs_its_min_replicas(scheduler, mi
     assert status.minimum == minimum
 
 
+@pytest.mark.parametrize(
+    ("roles", "hard", "has_caveat"),
+    [(["driver"], "1", True), (["driver"], "2", False), (["driver", "executor"], "2", False)],
+)
+def test_a_driver_without_quota_for_an_executor_is_a_caveat(roles, hard, has_caveat, load_objects):
+    pods = [live_pod(role, labels={"spark-role": role, "spark-app-selector": "a"}, nodeName="n1") for role in roles]
+    quota = manifest("v1", "ResourceQuota", spec={"hard": {"requests.cpu": hard}})
+    assert ("executor quota" in subjects(load_objects(node(), quota, *pods))) == has_caveat
+
+
+def test_the_root_queue_of_a_rest_dump_is_not_a_quota(write):
+    leaf = {"queuename": "root.a", "isLeaf": True, "maxResource": {"vcore": 500}}
+    queues = write("queues.json", {"queuename": "root", "maxResource": {"vcore": 1000}, "children": [leaf]})
+    cluster = load([queues, write("node.json", node())]).cluster
+    assert [dict(queue.maximum) for queue in cluster.queues] == [{}, {"vcore": 500}]
+
+
 def test_yaml_as_go_and_redacting_tools_write_it(write):
     text = """\
 kind: Node
