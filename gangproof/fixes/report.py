@@ -29,9 +29,10 @@ def describe(fix: Fix) -> str:
 def without_fix(problem: Problem) -> str:
     """Say why a problem has no fix."""
     if problem.unplaceable:
+        pod, where = ("placeholder", " in the task-groups annotation") if problem.has_placeholders else ("pod", "")
         return (
-            f"No setting helps: a pod of {sample(list(problem.unplaceable))} fits no node, even an empty one. "
-            "Lower its requests, change its selectors or tolerations, or add another type of node."
+            f"No setting helps: a {pod} of {sample(list(problem.unplaceable))} fits no node, even an empty one. "
+            f"Change its requests, selectors or tolerations{where}, or add another type of node."
         )
     return "None of the settings that were tried resolves it." if problem.complete else "The search ran out of time."
 

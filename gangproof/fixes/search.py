@@ -55,6 +55,8 @@ class Problem:
     queues: tuple[str, ...] = ()
     unplaceable: tuple[str, ...] = ()
     """Those of the gangs that have a pod which fits no node."""
+    has_placeholders: bool = False
+    """Whether those pods are YuniKorn placeholders, which a task group describes."""
 
     @property
     def name(self) -> str:
@@ -118,6 +120,12 @@ class _Search:
         self._patience = _TRIAL_SECONDS
         self.base = base_directory([root.document.file for root in source.collection.documents])
 
+    @cached_property
+    def _deadlocked(self) -> set[str]:
+        """The gangs that are stuck now. The scheduler's run admits one only because another times out."""
+        violations = self._before.result(Question.DEADLOCK, self._patience).violations
+        return {name for each in violations if each.in_snapshot for name in each.reasons}
+
     def problems(self, seconds: float) -> Iterator[Problem]:
         for question in Question:
             began = time.monotonic()
@@ -136,7 +144,9 @@ class _Search:
             self._seconds()
             gangs = self._source.cluster.gangs()
             scope = Scope(self._source, tuple(gangs[name].definition for name in problem.gangs), problem.queues)
-            problem = replace(problem, unplaceable=tuple(unplaceable(scope)))
+            names = tuple(unplaceable(scope))
+            reserves = self._source.cluster.system == "yunikorn" and any(gangs[n].definition.is_gang for n in names)
+            problem = replace(problem, unplaceable=names, has_placeholders=reserves)
             for remedy in remedies(scope):
                 if (fix := self._smallest(problem, [each for each in remedy if each.steps > 0])) is not None:
                     found.setdefault(fix.changes, fix)
@@ -190,7 +200,7 @@ class _Search:
         return Fix(
             tuple(each.text for each in changes),
             tuple(sorted(new - old)),
-            tuple(sorted((old - new) | (after.victims() - before.victims()))),
+            tuple(sorted((old - new - self._deadlocked) | (after.victims() - before.victims()))),
             tuple(
                 each for each in verdicts if each[1] is not each[2] and each[1:] != (Verdict.VIOLATED, Verdict.UNKNOWN)
             ),

@@ -1,5 +1,7 @@
-"""The review as one self-contained HTML page. Names from manifests are escaped by the template engine, and the page's
-content security policy allows no request and no script but its own."""
+"""Render a review as one self-contained HTML page.
+
+Names from manifests are escaped, and the content security policy allows no request and no foreign script.
+"""
 
 from __future__ import annotations
 
@@ -35,7 +37,7 @@ _NAMES = {System.YUNIKORN: "YuniKorn", System.KAI: "KAI"}
 
 
 def render(review: Review, changed: Changes | None = None) -> str:
-    """The page of ``review``; with ``changed``, of which it is the AFTER, the page begins with what differs."""
+    """Return the page of ``review``. With ``changed``, the page begins with the differences from BEFORE."""
     placed, best = review.placed, review.placed.solution
     earlier = [changed.before.placed] if changed else []
     colours = gang_colours(*(each.cluster for each in (placed, *earlier)))

@@ -1,4 +1,4 @@
-"""Greedy beside optimal, in one shape for a scheduler of pods and for Ray's autoscaler."""
+"""The scheduler's placement and the optimum, in one form for pod schedulers and for Ray's autoscaler."""
 
 from __future__ import annotations
 
@@ -25,8 +25,10 @@ MAX_DETAILED_NODES = 64
 
 @dataclass(frozen=True, slots=True)
 class Placed:
-    """``greedy`` is what ``policy`` does on ``cluster``, which includes the nodes that it launches (``launched``, by
-    type). ``refusals`` are the validator's, for both placements; ``dropped`` is what both leave out of the question."""
+    """``greedy`` is the result of ``policy`` on ``cluster``, which includes the ``launched`` nodes.
+
+    ``refusals`` are the validation errors of both placements, and ``dropped`` their shared simplifications.
+    """
 
     policy: str
     cluster: Cluster

@@ -35,7 +35,7 @@ class Subject:
     autoscales: bool = True
     """False for a RayCluster without ``enableInTreeAutoscaling``."""
     caveats: tuple[Caveat, ...] = ()
-    """Those of Ray's files. A cluster has its own."""
+    """The caveats of Ray's files. A cluster carries its own."""
 
 
 class _NoNodes(InputError):

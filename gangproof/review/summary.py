@@ -14,12 +14,14 @@ from model.verdict import Outcome
 from solver_placement import Status
 
 LINES = 10
-"""The terminal shows so many gangs or changes, and counts the rest."""
+"""The most gangs or changes that the terminal lists."""
+_SHORT = 80
+"""A reason up to this long is repeated instead of referred to."""
 
 
 @dataclass(frozen=True, slots=True)
 class Answer:
-    """A row of the verdict table. ``tone`` is how good it is, None for neutral; ``anchor`` where the page has more."""
+    """A row of the verdict table. ``tone`` sets its colour, and ``anchor`` links to the details."""
 
     question: str
     answer: str
@@ -62,32 +64,42 @@ def review_text(review: Review) -> str:
     """Return the verdict table, the evidence of each violation, the pending gangs and the caveats."""
     placed = review.placed
     parts = [table(["question", "answer", "detail"], [(a.question, a.answer, a.more) for a in answers(review)])]
+    explained: set[str] = set()
+
+    def line(gang: str, why: str) -> str:
+        """Print the scheduler's reason for a gang only once."""
+        cause = placed.greedy.pending.get(gang, "")
+        if len(cause) > _SHORT and cause in why:
+            why = why.replace(cause, "cause as above") if gang in explained else why
+            explained.add(gang)
+        return f"- {gang}: {why}"
+
     for check in review.checks:
         violations = check.result.violations
-        lines = [f"- {gang}: {why}" for each in violations for gang, why in each.reasons.items()]
+        reasons = [pair for each in violations for pair in each.reasons.items()]
+        lines = [line(*pair) if i < LINES else "" for i, pair in enumerate(reasons)]
         lines += [f"- {each.summary}" for each in violations if not each.reasons]
-        parts += ["", f"Violation of '{check.title}':", *_some(lines)] if lines else []
+        parts += ["", f"Violation of '{check.title}':", *_first_lines(lines)] if lines else []
     pending = [
-        f"- {each.gang.name}: {each.greedy}"
-        + (f". Will waiting help? {each.diagnosis.advice}" if each.diagnosis else "")
+        line(each.gang.name, each.greedy) + (f". Will waiting help? {each.diagnosis.advice}" if each.diagnosis else "")
         for each in review.waiting
         if each.gang.name not in placed.greedy.admitted
     ]
-    parts += ["", f"Pending under {placed.policy}:", *_some(pending)] if pending else []
+    parts += ["", f"Pending under {placed.policy}:", *_first_lines(pending)] if pending else []
     notes = [placed.gap_text] if placed.gap and placed.gap_text else []
     notes += [f"caution: {each}" for each in review.cautions]
     notes += [f"advisory for {each}" for each in review.advisories]
-    parts += ["", *_some(notes)] if notes else []
+    parts += ["", *_first_lines(notes)] if notes else []
     caveats = [each for each in review.caveats if each.text not in review.cautions]
     return "\n".join(parts) + snapshot_text(placed.cluster, placed.greedy, caveats)
 
 
 def changes_text(changed: Changes) -> str:
-    """What was changed, and what follows from it."""
+    """Return the changed settings and their effects."""
     parts = [f"{counted(len(changed.settings), 'difference')} in the input"]
-    parts += _some([f"- {c.name}: {c.before} -> {c.after}" for c in changed.settings])
+    parts += _first_lines([f"- {c.name}: {c.before} -> {c.after}" for c in changed.settings])
     parts.append(f"{counted(len(changed.effects), 'effect')}, {counted(len(changed.regressions), 'regression')}")
-    parts += _some(
+    parts += _first_lines(
         [
             f"{'!' if c.regression else '-'} {c.kind} {c.name}: {c.before} -> {c.after}"
             + (f": {c.why}" if c.why else "")
@@ -96,7 +108,7 @@ def changes_text(changed: Changes) -> str:
     )
     for side, review in (("before", changed.before), ("after", changed.after)):
         undecided = [] if review.decided else ["a check or the optimum is undecided"]
-        parts += _some([f"caution, {side}: {each}" for each in (*undecided, *review.cautions)])
+        parts += _first_lines([f"caution, {side}: {each}" for each in (*undecided, *review.cautions)])
     if skipped := changed.after.not_checked:
         parts.append(paragraph(f"not checked: {skipped[0].summary}"))
     if changed.after.caveats:
@@ -104,6 +116,6 @@ def changes_text(changed: Changes) -> str:
     return "\n".join(parts)
 
 
-def _some(lines: list[str]) -> list[str]:
+def _first_lines(lines: list[str]) -> list[str]:
     rest = [f"... and {len(lines) - LINES} more; --json has them all"] if len(lines) > LINES else []
     return [paragraph(line, indent="  ") for line in lines[:LINES]] + rest

@@ -1,1 +1,1 @@
-"""Greedy versus optimal: what each policy leaves, and the smallest input on which it does."""
+"""Compare greedy policies with the optimum, and find a minimal input on which one falls short."""

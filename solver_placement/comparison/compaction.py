@@ -1,8 +1,7 @@
-"""Cell compaction: the fewest machines on which a policy still places what it places on all of them.
+"""Cell compaction: the fewest nodes on which a policy still admits the same gangs.
 
-The nodes are brought into a random order, and the shortest beginning of it is looked for, by bisection, on which the
-policy admits every gang that it admits on the whole cluster; repeated for several orders ("Large-scale cluster
-management at Google with Borg", EuroSys 2015). Nodes with running pods come first, for these stay.
+For several random node orders, bisection finds the shortest sufficient prefix ("Large-scale cluster management at
+Google with Borg", EuroSys 2015). Nodes with running pods come first and always stay.
 """
 
 from __future__ import annotations
@@ -16,9 +15,9 @@ from solver_placement.comparison.witness import Policy
 
 
 def compaction(cluster: Cluster, policy: Policy, *, trials: int, seed: int = 0) -> tuple[int, ...]:
-    """How many nodes were enough, for each of ``trials`` orders drawn from ``seed``, ascending.
+    """Return the sorted node counts of ``trials`` random orders.
 
-    More nodes are taken to be enough where fewer were, as bisection has to: a greedy may break that.
+    Bisection assumes that more nodes never hurt, which a greedy policy may violate.
     """
     admitted = set(policy(cluster).admitted)
     workload = replace(cluster, applications=tuple(a for a in cluster.applications if a.name in admitted))

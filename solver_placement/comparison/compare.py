@@ -1,4 +1,4 @@
-"""Greedy versus optimal on one input: how much weight each policy leaves, and the smallest input on which one does.
+"""Compare policies with the optimum on one input.
 
 Every placement, including the solver's, is checked by ``reference.validate``. An invalid one is reported, not compared.
 """
@@ -22,15 +22,15 @@ from solver_placement.comparison.yardstick import Standing, Yardstick
 from solver_placement.solve import DEFAULT
 
 WITNESS_SHARE = 4
-"""One part in this many of the time is kept for the witness."""
+"""1/WITNESS_SHARE of the time is reserved for the witness."""
 
 
 @dataclass(frozen=True, slots=True)
 class PolicyResult:
-    """What one policy does with the input. ``refusals`` are the rules that its placement breaks, none for a good one.
+    """One policy's result. ``refusals`` are its validation errors.
 
-    ``gap`` is its distance from the bound in the first objective where it has one. ``metrics`` are those of
-    the field (``reference.placement_metrics``), None for a placement that is refused.
+    ``gap`` is its distance from the bound in the first objective that has one. ``metrics`` is None for an invalid
+    placement.
     """
 
     name: str
@@ -43,19 +43,19 @@ class PolicyResult:
     standing: Standing = field(default_factory=Standing)
     idle: Resources = NOTHING
     optimal_idle: Resources = NOTHING
-    """What stays free under the best placement with the same evictions."""
+    """The free resources under the best placement with the same evictions."""
 
     @property
     def admitted_gangs(self) -> int:
-        """How many gangs the policy admits."""
+        """The number of admitted gangs."""
         return len(self.placement.admitted)
 
 
 @dataclass(frozen=True, slots=True)
 class Comparison:
-    """Policies against the solver.
+    """The results of the policies and of the solver.
 
-    ``witness`` is for the first policy that falls short; where there is none, ``witness_note`` says why.
+    ``witness`` is for the first policy that falls short. If there is none, ``witness_note`` says why.
     """
 
     policies: tuple[PolicyResult, ...]
@@ -91,13 +91,13 @@ def compare(
     names, deadline = tuple(objectives) or DEFAULT, time.monotonic() + time_limit
     runs = {name: _run(cluster, policy) for name, policy in policies.items()}
     nothing = Yardstick(cluster, Placement((), ()), names)
-    sticks = {name: nothing if r.refusals else Yardstick(cluster, r.placement, names) for name, r in runs.items()}
-    questions = {each.key: each for each in sticks.values() or [nothing]}
+    yardsticks = {name: nothing if r.refusals else Yardstick(cluster, r.placement, names) for name, r in runs.items()}
+    questions = {each.key: each for each in yardsticks.values() or [nothing]}
     seconds = max(deadline - time.monotonic() - witness * time_limit / WITNESS_SHARE, time_limit / 3) / len(questions)
     optima = {
-        key: q.solve(sticks.values(), time_limit=seconds, method=method, seed=seed) for key, q in questions.items()
+        key: q.solve(yardsticks.values(), time_limit=seconds, method=method, seed=seed) for key, q in questions.items()
     }
-    results = tuple(_result(name, runs[name], each, optima[each.key]) for name, each in sticks.items())
+    results = tuple(_result(name, runs[name], each, optima[each.key]) for name, each in yardsticks.items())
     first = next(iter(questions))
     solution = optima[first]
     refused = tuple(str(violation) for each in optima.values() for violation in each.refusals)
@@ -150,7 +150,7 @@ def _witness(
     seed: int,
     objectives: tuple[str, ...],
 ) -> tuple[Witness | None, str]:
-    """The witness for the first policy that certainly leaves weight, or the reason why there is none."""
+    """Return the witness for the first policy that falls short, or the reason why there is none."""
     short = [r for r in results if r.standing.falls_short]
     if not short:
         proven = not any(r.gap or r.refusals for r in results)

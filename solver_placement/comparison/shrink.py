@@ -1,7 +1,7 @@
-"""Ways to make a cluster smaller, for delta debugging.
+"""Reduction passes for delta debugging.
 
-A pass takes a cluster and a judge and gives the smallest cluster it reaches by taking away one kind of thing; the
-very same object where the judge lets nothing go. What remains is always part of what was there: nothing is made up.
+A pass removes one kind of item for as long as the predicate holds. It returns the same object if nothing can be
+removed.
 """
 
 from __future__ import annotations
@@ -10,10 +10,11 @@ from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
 from typing import TypeVar
 
-from reference.cluster import Application, Cluster, Queue, QueueTree, Resources, TaskGroup
+from reference.cluster import Application, Cluster, Queue, QueueTree, TaskGroup
+from solver_placement.explain.edits import without_guarantee, without_max_applications, without_maximum
 
 Judge = Callable[[Cluster], bool]
-"""Whether a smaller cluster still shows what is sought."""
+"""Whether a smaller cluster still shows the difference."""
 
 Pass = Callable[[Cluster, Judge], Cluster]
 
@@ -21,7 +22,7 @@ Item = TypeVar("Item")
 
 
 def passes() -> tuple[Pass, ...]:
-    """Gangs first, they cost most; what is only tidying comes last."""
+    """Return the passes in order: gangs first, because they cost most, and cosmetic ones last."""
     return (
         fewer_gangs,
         fewer_nodes,
@@ -35,7 +36,7 @@ def passes() -> tuple[Pass, ...]:
 
 
 def _fewer(items: Sequence[Item], keeps: Callable[[tuple[Item, ...]], bool]) -> tuple[Item, ...]:
-    """Take away halves, quarters, ... and single items of ``items`` while ``keeps`` holds for the rest."""
+    """Remove halves, quarters and finally single items while ``keeps`` holds for the rest."""
     kept = tuple(items)
     chunk = max(len(kept) // 2, 1)
     while kept:
@@ -59,7 +60,7 @@ def with_gangs(cluster: Cluster, apps: tuple[Application, ...]) -> Cluster:
 
 
 def fewer_gangs(cluster: Cluster, judge: Judge) -> Cluster:
-    """Take away applications."""
+    """Remove applications."""
     kept = _fewer(cluster.applications, lambda apps: judge(with_gangs(cluster, apps)))
     return cluster if len(kept) == len(cluster.applications) else with_gangs(cluster, kept)
 
@@ -75,27 +76,27 @@ def on_nodes(cluster: Cluster, names: set[str]) -> Cluster:
 
 
 def fewer_nodes(cluster: Cluster, judge: Judge) -> Cluster:
-    """Take away nodes, and the pods that run on them."""
+    """Remove nodes with their running pods."""
     kept = _fewer(cluster.nodes, lambda nodes: judge(on_nodes(cluster, {n.name for n in nodes})))
     return cluster if len(kept) == len(cluster.nodes) else on_nodes(cluster, {n.name for n in kept})
 
 
 def _lowered(group: TaskGroup, least: int) -> TaskGroup:
-    """The size goes down with the minimum: a rigid group must not turn elastic, which the policy may not know."""
+    """Lower the size with the minimum, because the policy may not support elastic groups."""
     size = None if group.size is None else group.size - (group.min_member - least)
     return replace(group, min_member=least, size=size)
 
 
 def _with_groups(cluster: Cluster, app: Application, groups: tuple[TaskGroup, ...]) -> Cluster:
     least = app.min_members
-    if least is not None:  # goes down with the minima of the groups, and stays within reach
+    if least is not None:  # lowered with the groups' minima, and kept reachable
         least = max(1, min(least - app.members + sum(g.min_member for g in groups), sum(g.most for g in groups)))
     changed = replace(app, task_groups=groups, min_members=least)
     return replace(cluster, applications=tuple(changed if a.name == app.name else a for a in cluster.applications))
 
 
 def fewer_task_groups(cluster: Cluster, judge: Judge) -> Cluster:
-    """Take away task groups; a gang keeps at least one."""
+    """Remove task groups, leaving at least one in each gang."""
     for name in [app.name for app in cluster.applications if len(app.task_groups) > 1]:
         app = next(a for a in cluster.applications if a.name == name)
         at = cluster
@@ -132,7 +133,7 @@ def fewer_members(cluster: Cluster, judge: Judge) -> Cluster:
 
 
 def fewer_members_on_fewer_nodes(cluster: Cluster, judge: Judge) -> Cluster:
-    """Take away a node and a member together: a gang as wide as the cluster lets go of neither alone."""
+    """Remove a node and a member together. A gang as wide as the cluster allows neither alone."""
     step = True
     while step:
         step = False
@@ -144,7 +145,7 @@ def fewer_members_on_fewer_nodes(cluster: Cluster, judge: Judge) -> Cluster:
 
 
 def _narrower(cluster: Cluster) -> Iterator[Cluster]:
-    """Every cluster with one node less, of each kind of node, and one member less in one task group."""
+    """Yield each cluster with one node fewer, by node kind, and one member fewer in a task group."""
     kinds = {
         (n.capacity, n.occupied, n.taints, n.schedulable, tuple(sorted(n.labels.items()))): n.name
         for n in cluster.nodes
@@ -159,45 +160,29 @@ def _narrower(cluster: Cluster) -> Iterator[Cluster]:
 
 
 def fewer_running_pods(cluster: Cluster, judge: Judge) -> Cluster:
-    """Take away running pods."""
+    """Remove running pods."""
     kept = _fewer(cluster.running, lambda pods: judge(replace(cluster, running=pods)))
     return cluster if len(kept) == len(cluster.running) else replace(cluster, running=kept)
 
 
-def _edit(cluster: Cluster, name: str, change: Callable[[Queue], Queue]) -> Cluster:
-    def visit(queue: Queue) -> Queue:
-        if queue.name == name:
-            return change(queue)
-        return replace(queue, children=tuple(visit(child) for child in queue.children))
-
-    return replace(cluster, queues=QueueTree(visit(cluster.queues.root)))
-
-
 def fewer_limits(cluster: Cluster, judge: Judge) -> Cluster:
-    """Lift maxima, guarantees and application counts, one at a time."""
+    """Remove maxima, guarantees and application limits, one at a time."""
     if cluster.settings.kueue:  # the tree must keep matching the quota of the flavors
         return cluster
     for queue in list(cluster.queues):
-        edits: list[Callable[[Queue], Queue]] = []
-        for resource in queue.maximum:
-            edits.append(lambda q, r=resource: replace(q, maximum=_without(q.maximum, r)))  # type: ignore[misc]
-        for resource in queue.guaranteed:
-            edits.append(lambda q, r=resource: replace(q, guaranteed=_without(q.guaranteed, r)))  # type: ignore[misc]
+        edits = [without_maximum(queue.name, resource) for resource in queue.maximum]
+        edits += [without_guarantee(queue.name, resource) for resource in queue.guaranteed]
         if queue.max_applications is not None:
-            edits.append(lambda q: replace(q, max_applications=None))
+            edits.append(without_max_applications(queue.name))
         for edit in edits:
-            candidate = _edit(cluster, queue.name, edit)
+            candidate = edit(cluster)
             if judge(candidate):
                 cluster = candidate
     return cluster
 
 
-def _without(amounts: Resources, name: str) -> Resources:
-    return Resources({n: a for n, a in amounts.items() if n != name})
-
-
 def without_idle_queues(cluster: Cluster) -> Cluster:
-    """``cluster`` without the queues below which no gang waits and no pod runs; the root stays."""
+    """Remove the queues that have no waiting gang or running pod, except the root."""
     if cluster.settings.kueue:  # an idle ClusterQueue lends its quota
         return cluster
     busy = {a.queue for a in cluster.applications} | {p.queue for p in cluster.running}
@@ -211,6 +196,6 @@ def without_idle_queues(cluster: Cluster) -> Cluster:
 
 
 def fewer_queues(cluster: Cluster, judge: Judge) -> Cluster:
-    """Take away idle queues, all at once."""
+    """Remove all idle queues at once."""
     candidate = without_idle_queues(cluster)
     return candidate if candidate.queues != cluster.queues and judge(candidate) else cluster

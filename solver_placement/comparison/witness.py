@@ -1,9 +1,7 @@
-"""The smallest part of an input on which a policy provably falls short of the optimum.
+"""Find a minimal part of an input on which a policy provably falls short of the optimum.
 
-Delta debugging (Zeller and Hildebrandt 2002): take something away, keep what still shows the difference, until
-nothing can be taken away any more. Every step is judged anew: the policy runs on the smaller cluster,
-``reference.validate`` judges its placement, and the solver proves the most weight. A large input is not shrunk from
-the whole; samples of its nodes and gangs are tried first, small ones before larger ones.
+This is delta debugging (Zeller and Hildebrandt 2002). For each candidate the policy runs, its placement is validated,
+and the solver proves the optimum. A large input starts from samples of its nodes and gangs, smallest first.
 """
 
 # float: seconds only
@@ -24,19 +22,18 @@ from solver_placement.solve import DEFAULT
 Policy = Callable[[Cluster], Placement]
 
 PATIENCE = 5.0
-"""Seconds for one proof on the way."""
+"""Seconds allowed for the proof of one candidate."""
 
 LARGEST_SAMPLE = 64
-"""Nodes; a difference that takes more than that to show is not found by sampling."""
+"""The most nodes in a sample."""
 
 
 @dataclass(frozen=True, slots=True)
 class Witness:
-    """``cluster`` is part of the input; ``placement`` is the policy's, ``solution`` the proven best one.
+    """A part of the input, with the policy's ``placement`` and the optimal ``solution``.
 
-    ``minimal``: nothing that the search knows to take away (a gang, a task group, a member, a node, a member and a
-    node, a running pod, a limit, queues without gangs) can be taken away; otherwise the time ran out first.
-    ``tried`` counts the clusters judged.
+    ``minimal`` means that no pass of ``shrink`` can remove anything; otherwise the time ran out. ``tried`` counts the
+    candidates.
     """
 
     policy: str
@@ -51,7 +48,7 @@ class Witness:
 
     @property
     def sentence(self) -> str:
-        """The witness in words."""
+        """The witness as text."""
         gangs, nodes = _counted(len(self.cluster.applications), "gang"), _counted(len(self.cluster.nodes), "node")
         admitted = ", ".join(self.placement.admitted) or "no gang"
         end = "This example is minimal." if self.minimal else "The time limit was reached before it was minimal."
@@ -65,7 +62,7 @@ class Witness:
 
 @dataclass
 class Search:
-    """One policy's search: its budget in seconds from now, and what it spent."""
+    """The witness search for one policy. ``seconds`` count from its creation."""
 
     name: str
     policy: Policy
@@ -79,11 +76,11 @@ class Search:
         self.deadline = time.monotonic() + self.seconds
 
     def left(self) -> float:
-        """Seconds left, at least 0."""
+        """Return the seconds left, at least 0."""
         return max(0.0, self.deadline - time.monotonic())
 
     def falls_short(self, cluster: Cluster) -> bool:
-        """Whether the policy's good placement of ``cluster`` is worse than the proven optimum."""
+        """Return whether the policy's placement of ``cluster`` is valid and worse than the proven optimum."""
         if not cluster.applications or not cluster.nodes:
             return False
         self.tried += 1
@@ -98,9 +95,9 @@ class Search:
 
 
 def find_witness(cluster: Cluster, search: Search, *, proven: bool, cost: float) -> Witness | None:
-    """The smallest part of ``cluster`` that ``search`` finds in its time; None where it finds no part at all.
+    """Return the smallest witness found in time, or None.
 
-    ``proven`` says that the whole cluster is known to show the difference, ``cost`` what judging it takes in seconds.
+    ``proven`` says that the whole cluster shows the difference, and ``cost`` is the time to check it in seconds.
     """
     whole = proven and cost * 20 < search.seconds
     start = cluster if whole else next((c for c in _samples(cluster, search) if search.falls_short(c)), None)
@@ -115,15 +112,15 @@ def find_witness(cluster: Cluster, search: Search, *, proven: bool, cost: float)
 
 
 def _shrink(cluster: Cluster, search: Search) -> tuple[Cluster, bool]:
-    """Apply all passes again and again until none changes anything; False where the time ran out before."""
+    """Repeat all passes until none changes anything. The flag is False if the time ran out first."""
 
-    def judge(candidate: Cluster) -> bool:
+    def still_falls_short(candidate: Cluster) -> bool:
         return search.left() > 0 and search.falls_short(candidate)
 
     while True:
         before = cluster
         for shrink in passes():
-            cluster = shrink(cluster, judge)
+            cluster = shrink(cluster, still_falls_short)
             if search.left() <= 0:
                 return cluster, False
         if cluster is before:
@@ -131,7 +128,7 @@ def _shrink(cluster: Cluster, search: Search) -> tuple[Cluster, bool]:
 
 
 def _samples(cluster: Cluster, search: Search) -> Iterator[Cluster]:
-    """Parts of ``cluster``: few nodes with gangs that contend for them, then more of both, until the time is up."""
+    """Yield random parts of ``cluster`` of growing size, until the time is up."""
     chance = random.Random(search.seed)
     size = 1
     while search.left() > 0:
@@ -148,7 +145,7 @@ def _samples(cluster: Cluster, search: Search) -> Iterator[Cluster]:
 
 
 def _contenders(part: Cluster, chance: random.Random, most: int) -> tuple[Application, ...]:
-    """Up to ``most`` gangs, at random among those that fit ``part`` by their sum in every type."""
+    """Choose up to ``most`` random gangs whose total request fits ``part``."""
     room: dict[str, int] = {}
     for node in part.nodes:
         for name, amount in node.available.items():
@@ -163,6 +160,6 @@ def _counted(n: int, what: str) -> str:
 
 
 def weight_of(cluster: Cluster, placement: Placement) -> int:
-    """The weight of the gangs that ``placement`` admits."""
+    """Return the weight of the gangs that ``placement`` admits."""
     admitted = set(placement.admitted)
     return sum(app.weight for app in cluster.applications if app.name in admitted)

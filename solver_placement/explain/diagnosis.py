@@ -21,8 +21,8 @@ from reference.cluster.status import Lifetime
 from reference.errors import sample
 from reference.framework import PolicyRun, get_policy
 from reference.schedulers.volcano import Step, StepKind
-from solver_placement.explain.drivers import jobs_without_executors
 from solver_placement.explain.edits import leaves, settled_pods, stays, without_foreign
+from solver_placement.explain.jobs import jobs_without_executors, labelled_jobs
 from solver_placement.explain.minimal import minimal_subset
 from solver_placement.reservations import with_reservations
 
@@ -33,7 +33,7 @@ class Outlook(enum.Enum):
     WAIT = "wait"
     """It starts after other gangs finish."""
     STUCK = "stuck"
-    """It would start alone, but other pending gangs block it even after all the rest have finished."""
+    """It would start alone, but workloads that cannot finish block it."""
     NEVER = "never"
     """It does not start even as the only gang."""
     EXTERNAL = "external"
@@ -62,7 +62,7 @@ _NEXT_STEP: Final = {
     ReasonCode.GATED: "Only if a controller removes the scheduling gate.",
     ReasonCode.SUSPENDED: "No. The workload must be resumed.",
     ReasonCode.SHORT_OF_PODS: "Only if its controller creates the missing pods.",
-    ReasonCode.MISSING_QUEUE: "No. Create the queue, or submit the gang to another one.",
+    ReasonCode.MISSING_QUEUE: "No. Submit the gang to a leaf queue that exists, or create one.",
     ReasonCode.MISSING_OBJECT: "Only if the missing object is created.",
     ReasonCode.QUOTA: "Only if enough of that quota becomes free.",
 }
@@ -144,13 +144,17 @@ class _Forecast:
     def __init__(self, cluster: Cluster, run: PolicyRun, options: Mapping[str, object] | None, deadline: float) -> None:
         self._cluster, self._first, self._options, self._deadline = cluster, run, options, deadline
         self._holds = cluster.on_hold()
-        self._spark = [job for job in jobs_without_executors(cluster) if job.executors]
+        labelled, spark = labelled_jobs(cluster), jobs_without_executors(cluster)
+        self._unsure = {name for job in labelled for name in job.waiting}
+        self._unfinished = [({job.driver}, job.executors) for job in spark if job.executors]
+        """Pairs of pods and gangs. The pods cannot finish while all those gangs wait."""
+        self._unfinished += [({pod.name for pod in job.bound}, {name}) for job in labelled for name in job.waiting]
         bound, gangs = _bound_pods(cluster), cluster.gangs()
         self._elastic = {
             name
             for name, gang in gangs.items()
             if gang.state is GangState.PARTLY_PLACED and bound[name] + gang.succeeded >= gang.minimum
-        }.difference(*(job.executors for job in self._spark))
+        }.difference(*(names for _, names in self._unfinished))
         """Gangs that have their minimum. They finish even if their other pods never start."""
         self._gated = frozenset(
             name
@@ -191,8 +195,8 @@ class _Forecast:
         """Let the running gangs finish and schedule again, until no gang starts."""
         cluster, run, left, first = start.cluster, start.run, start.left, self._first.placement.pending
         while True:
-            drivers = {job.driver for job in self._spark if job.executors <= left}
-            cluster = _with_enqueued(only_gangs(_with_services(cluster, run), left, drivers), run)
+            kept = {pod for pods, names in self._unfinished if names <= left for pod in pods}
+            cluster = _with_enqueued(only_gangs(_with_services(cluster, run), left, kept), run)
             run = self._run(cluster)
             started = frozenset(n for n in left if first[n] != self._holds.get(n) and self._starts(n, run))
             finished = started or left & self._elastic
@@ -203,7 +207,9 @@ class _Forecast:
 
     def _lasting_outlook(self, name: str, reason: Reason, last: _Round) -> tuple[Outlook, str]:
         """Return the outlook of a gang that starts in no round."""
-        own = only_gangs(self._cluster, {name}, {job.driver for job in self._spark if name in job.executors})
+        own = only_gangs(
+            self._cluster, {name}, {pod for pods, names in self._unfinished if name in names for pod in pods}
+        )
         if not self._starts(name, alone := self._run(own)):
             if sick := self._awaited_nodes(name, own):
                 return Outlook.EXTERNAL, f"Only if nodes recover: {sample(sick)}."
@@ -214,7 +220,9 @@ class _Forecast:
             return Outlook.WAIT, "Yes. It has its minimum, and can grow when other gangs are gone."
         if advice := self._awaited_gates(name, last):
             return Outlook.EXTERNAL, advice
-        text = "No. It would start alone, but other pending workloads block it even after the rest have finished"
+        if name in self._unsure:
+            return Outlook.UNKNOWN, "Only if a job that has some of its pods can finish without the rest."
+        text = "No. It would start alone, but workloads that cannot finish block it"
         return Outlook.STUCK, _with_cause(text, last.run.placement.pending[name], reason)
 
     def _awaited_nodes(self, name: str, cluster: Cluster) -> list[str]:

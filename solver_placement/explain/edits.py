@@ -69,6 +69,11 @@ def without_maximum(queue: str, resource: str) -> Edit:
     return _queue(queue, lambda q: replace(q, maximum=_without(q.maximum, resource)))
 
 
+def without_guarantee(queue: str, resource: str) -> Edit:
+    """Remove a queue's guarantee of one resource."""
+    return _queue(queue, lambda q: replace(q, guaranteed=_without(q.guaranteed, resource)))
+
+
 def without_max_applications(queue: str) -> Edit:
     """Remove a queue's limit on applications."""
     return _queue(queue, lambda q: replace(q, max_applications=None))

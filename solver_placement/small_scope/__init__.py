@@ -1,5 +1,5 @@
-"""All small worlds, up to the names of nodes and pods: where does a policy miss a gang that could be placed?
+"""Enumerate all small clusters ("worlds") up to renaming, to find where a policy misses a gang that fits.
 
-Start reading at ``scopes.py``, what is enumerated; ``truth.py`` tries everything, ``play.py`` asks the policies,
-``table.py`` counts. ``python -m solver_placement.small_scope`` writes ``results.json`` anew.
+``scopes.py`` defines the worlds, ``truth.py`` solves them exhaustively, ``play.py`` runs the policies and ``table.py``
+counts. ``python -m solver_placement.small_scope`` regenerates ``results.json``.
 """

@@ -1,4 +1,4 @@
-"""``python -m solver_placement.small_scope``: all scopes, to ``results.json`` and docs/small-scope.md."""
+"""Run all scopes, and write ``results.json`` and docs/small-scope.md."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ WORKERS = 2
 
 
 def row(name: str) -> dict[str, Any]:
-    """The counts of one scope."""
+    """Return the counts of one scope."""
     began = time.monotonic()
     found = count(SCOPES[name]).to_json()
     print(f"{name}: {found['worlds']} worlds, {time.monotonic() - began:.0f} s", file=sys.stderr, flush=True)  # noqa: T201

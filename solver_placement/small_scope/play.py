@@ -1,7 +1,7 @@
-"""Policies on a world: how many of its gangs each one admits.
+"""Run policies on a world, and count the admitted gangs.
 
-Plain gangs go to every reference scheduler and heuristic as a cluster; what only Kubernetes can say (pods that mind
-each other, topology, composites, minCount below the size) goes to its event machine.
+Plain gangs go to every reference scheduler and heuristic. Inter-pod rules, topology, composites and a minCount below
+the size go only to kube-scheduler.
 """
 
 from __future__ import annotations
@@ -49,12 +49,12 @@ UNITS = ((VCORE, 1000), (MEMORY, 2**30))
 
 
 def resources(units: tuple[int, ...]) -> Resources:
-    """Units as cores, and as GiB."""
+    """Convert units to cores and GiB."""
     return Resources({name: unit * amount for (name, unit), amount in zip(UNITS, units, strict=False)})
 
 
 def node(machine: Machine, name: str) -> Node:
-    """The node of that name."""
+    """Convert a machine to a node."""
     labels = {"host": name, "kind": machine.kind, "rack": machine.rack, "zone": machine.zone}
     return Node(name, resources(machine.room), {key: value for key, value in labels.items() if value})
 
@@ -64,8 +64,7 @@ def _constraints(member: Member) -> Constraints:
 
 
 def cluster_of(world: World) -> Cluster:
-    """The world as a cluster; equal pods that stand side by side are a task group. ValueError for what a cluster cannot
-    say."""
+    """Convert a world of plain gangs to a cluster, or raise ValueError. Adjacent equal pods form a task group."""
     apps = []
     for i, gang in enumerate(world.gangs):
         (group,) = gang.groups
@@ -99,7 +98,7 @@ PLAIN: Final[Mapping[str, Play]] = MappingProxyType(
 
 
 def pod_groups(world: World, strategy: ScoringStrategy) -> int:
-    """How many gangs kube-scheduler's PodGroup cycle schedules, in the order of the world."""
+    """Return how many gangs kube-scheduler's PodGroup cycle schedules, in the world's order."""
     scheduler = Scheduler(Options(scoring_strategy=strategy))
     for n, machine in enumerate(world.machines):
         scheduler.add_node(node(machine, f"node-{n}"))
@@ -154,4 +153,4 @@ def _strategy(strategy: ScoringStrategy) -> Play:
 POD_GROUPS: Final[Mapping[str, Play]] = MappingProxyType(
     {f"kubernetes, {strategy.value}": _strategy(strategy) for strategy in ScoringStrategy}
 )
-"""kube-scheduler with its default score of nodes, and with the one that fills them."""
+"""kube-scheduler with each scoring strategy."""

@@ -9,7 +9,7 @@ from typing import Any
 from solver_placement.small_scope.world import Gang, Group, Machine, Member, World
 
 RESULTS = Path(__file__).with_name("results.json")
-"""What ``python -m solver_placement.small_scope`` wrote last."""
+"""The output of ``python -m solver_placement.small_scope``."""
 
 _HEAD = """# All small clusters
 
@@ -88,7 +88,7 @@ def _row(row: Mapping[str, Any]) -> Iterator[str]:
 
 
 def words(world: World) -> str:
-    """A world in one line, nodes and pods in their order."""
+    """Describe a world in one line, with nodes and pods in order."""
     nodes = ", ".join(_machine(machine) for machine in world.machines)
     gangs = "; then ".join(_gang(gang) for gang in world.gangs)
     return f"nodes {nodes}; {gangs}" + (f"; maximum of all queues vcore {world.quota}" if world.quota else "")
@@ -118,9 +118,9 @@ def _group(group: Group) -> str:
 
 
 def _member(member: Member) -> str:
-    said = [f"on {member.kind}"] if member.kind else []
-    said += [f"role {member.role}"] if member.role else []
-    said += [f"near {role} by {key}" for key, role in member.near]
-    said += [f"apart from {role} by {key}" for key, role in member.apart]
-    said += [f"spread by {key}, skew {skew}" for key, skew in member.spread]
-    return f"{_amounts(member.asks)} ({', '.join(said)})" if said else _amounts(member.asks)
+    details = [f"on {member.kind}"] if member.kind else []
+    details += [f"role {member.role}"] if member.role else []
+    details += [f"near {role} by {key}" for key, role in member.near]
+    details += [f"apart from {role} by {key}" for key, role in member.apart]
+    details += [f"spread by {key}, skew {skew}" for key, skew in member.spread]
+    return f"{_amounts(member.asks)} ({', '.join(details)})" if details else _amounts(member.asks)

@@ -1,7 +1,6 @@
-"""What is enumerated: every world up to a size, one for each that only names tell apart.
+"""The scopes: families of worlds up to a size, with one world for each class under renaming.
 
-Nodes are a multiset, racks and zones are renamed, equal pods are counted. Units are small: schedulers compare amounts,
-so what matters is how often a pod goes into a node, and what is left. Each scope varies one thing.
+Units are small, because only the ratio of pods to nodes matters. Each scope varies one feature.
 """
 
 from __future__ import annotations
@@ -21,12 +20,12 @@ SINGLE: Final = MappingProxyType(
         "kubernetes, MostAllocated": POD_GROUPS["kubernetes, MostAllocated"],
     }
 )
-"""For one gang the order of gangs says nothing."""
+"""The policies for one gang, without those that differ only in gang order."""
 
 
 @dataclass(frozen=True, slots=True)
 class Scope:
-    """A family of worlds, and the policies that are asked. ``about`` says what is in it, completely."""
+    """A family of worlds and the policies to run. ``about`` describes the family completely."""
 
     name: str
     about: str
@@ -34,14 +33,14 @@ class Scope:
     make: Callable[[], Iterator[World]]
 
     def worlds(self) -> list[World]:
-        """All of it, smallest first."""
+        """Return all worlds, smallest first."""
         return sorted(set(self.make()), key=lambda world: (world.size, world))
 
 
 def machines(
     kinds: Sequence[Machine], most: int, renamings: Sequence[Mapping[str, str]] = ()
 ) -> list[tuple[Machine, ...]]:
-    """The multisets of 1 to ``most`` of ``kinds``; of those that a renaming of racks and zones makes equal, one."""
+    """Return the multisets of 1 to ``most`` of ``kinds``, up to the ``renamings`` of racks and zones."""
     found = []
     for count in range(1, most + 1):
         for chosen in itertools.combinations_with_replacement(sorted(kinds), count):
@@ -127,7 +126,7 @@ def _composites(within: str, child: str, kinds: Sequence[Member], size: int, gro
 
 
 def _roles(**how: tuple[tuple[str, str], ...]) -> Iterator[Gang]:
-    """Some pods of role b, and some of role a, which mind b."""
+    """Pods of role b, and pods of role a with a rule about them."""
     for a, b in itertools.product((1, 2), (1, 2)):
         for one, two in itertools.product((1, 2), (1, 2)):
             followers = [Member((one,), role="a", **how)] * a  # type: ignore[arg-type]
@@ -311,4 +310,4 @@ SCOPES: Final[Mapping[str, Scope]] = MappingProxyType(
         )
     }
 )
-"""By name, in the order in which they are told."""
+"""By name, in the order of the report."""

@@ -1,7 +1,7 @@
-"""Counting: of the worlds in which more can be placed than nothing, in how many does a policy reach the most?
+"""Count the worlds in which each policy admits the most gangs possible.
 
-Each world is played under every order of its nodes, gangs, groups and pods. A policy reaches the most always, in some
-orders only, or never; the smallest world of the last two kinds is the witness.
+Each world runs under every order of its nodes, gangs, groups and pods. A policy is optimal always, in some orders, or
+never. The smallest world of each failing kind is kept as a witness.
 """
 
 from __future__ import annotations
@@ -18,7 +18,7 @@ from solver_placement.small_scope.world import World
 
 @dataclass
 class Counts:
-    """How many worlds of a scope end how, for one policy; the first of each kind of failure, in an order that fails."""
+    """One policy's world counts by outcome, and the first failure of each kind in a failing order."""
 
     always: int = 0
     sometimes: int = 0
@@ -29,7 +29,7 @@ class Counts:
 
 @dataclass
 class Row:
-    """One scope: all worlds, those in which some gang can be placed, and what each policy does with these."""
+    """The results of one scope. ``feasible`` counts the worlds in which some gang fits."""
 
     name: str
     about: str
@@ -38,7 +38,7 @@ class Row:
     policies: dict[str, Counts] = field(default_factory=dict)
 
     def to_json(self) -> dict[str, Any]:
-        """Plain data; witnesses stand once for all policies that share them."""
+        """Return the row as JSON data."""
         return {
             "name": self.name,
             "about": self.about,
@@ -58,7 +58,7 @@ class Row:
 
 
 def count(scope: Scope, worlds: Iterable[World] | None = None) -> Row:
-    """The row of ``scope``, or of some of its worlds."""
+    """Return the row of ``scope``, or of some of its worlds."""
     row = Row(scope.name, scope.about, policies={name: Counts() for name in scope.plays})
     for world in scope.worlds() if worlds is None else worlds:
         row.worlds += 1
@@ -85,7 +85,7 @@ def _play(world: World, most: int, plays: Mapping[str, Play], counts: Mapping[st
 
 
 def outcome(play: Play, arrangements: Iterable[World], most: int) -> tuple[bool, World | None]:
-    """Whether some order reaches ``most``, and the first that does not."""
+    """Return whether some order reaches ``most``, and the first order that does not."""
     reached, failed = False, None
     for world in arrangements:
         if play(world) < most:

@@ -1,7 +1,7 @@
-"""What can be placed at all, by trying everything: the most gangs of a world that run together.
+"""Find the most gangs of a world that can run together, by exhaustive search.
 
-A placement counts where pods can come one after the other, in some order, each to a node that takes it at that moment.
-Where pods do not mind each other the order is of no matter. Nothing is shared with schedulers or the solver.
+A placement is valid if its pods can be added in some order, each passing the filters at that time. The order matters
+only with inter-pod rules. No code is shared with the schedulers or the solver.
 """
 
 from __future__ import annotations
@@ -10,14 +10,14 @@ import itertools
 from collections import Counter
 from collections.abc import Sequence
 
-from solver_placement.small_scope.world import Gang, Group, Machine, Member, World
+from solver_placement.small_scope.world import Gang, Machine, Member, World
 
 Spot = int
-"""A node by number, or -1: not placed."""
+"""A node index, or -1 if the pod is not placed."""
 
 
 def most_gangs(world: World) -> int:
-    """How many gangs run at best."""
+    """Return the most gangs that can run together."""
     for count in range(len(world.gangs), 0, -1):
         for chosen in itertools.combinations(world.gangs, count):
             asked = sum(member.asks[0] for gang in chosen for member in gang)
@@ -37,7 +37,7 @@ class _Search:
         self.machines, self.gangs, self.pods = machines, gangs, pods
         self.any_order = any(pod.minds_others for pod in pods)
         self.near: list[list[tuple[str, int, int]]] = [[] for _ in pods]
-        """For each pod, the topology keys it shares with the pods from one number to another."""
+        """For each pod: a topology key, and the range of pods that must share its domain."""
         number = 0
         for gang in gangs:
             first = number
@@ -55,10 +55,10 @@ class _Search:
         return self._from((-1,) * len(self.pods), 0)
 
     def _from(self, spots: tuple[Spot, ...], next_pod: int) -> bool:
-        """Whether a goal can be reached from ``spots`` by placing more pods; in any order, or those from one on."""
+        """Return whether placing more pods, from ``next_pod`` on, reaches a goal."""
         if self._is_goal(spots):
             return True
-        if (spots in self.seen) if self.any_order else False:
+        if self.any_order and spots in self.seen:
             return False
         self.seen.add(spots)
         for pod in range(next_pod, len(self.pods)):
@@ -80,7 +80,7 @@ class _Search:
                 number += len(group.members)
                 if 0 < placed < group.least:
                     return False
-                whole += _is_whole(group, placed)
+                whole += placed >= group.least
             if whole < gang.least:
                 return False
         return True
@@ -97,10 +97,10 @@ class _Search:
             others = {self._domain(spot, key) for spot in spots[first:last] if spot >= 0}
             if not domain or not others <= {domain}:
                 return False
-        return self._minds(spots, pod, node)
+        return self._obeys_rules(spots, pod, node)
 
-    def _minds(self, spots: tuple[Spot, ...], pod: int, node: int) -> bool:
-        """Affinity, anti-affinity in both directions, and spread, against the pods that are there."""
+    def _obeys_rules(self, spots: tuple[Spot, ...], pod: int, node: int) -> bool:
+        """Check affinity, anti-affinity in both directions, and spread against the placed pods."""
         member = self.pods[pod]
         there = [(self.pods[i], spot) for i, spot in enumerate(spots) if spot >= 0]
         for key, role in member.near:
@@ -128,12 +128,8 @@ class _Search:
         return bool(domain) and domain == self._domain(two, key)
 
     def _domain(self, node: int, key: str) -> str:
-        """The domain of a node; every node is one of its own by ``host``."""
+        """Return a node's domain. Each node is its own ``host`` domain."""
         if key == "host":
             return str(node)
         domain: str = getattr(self.machines[node], key)
         return domain
-
-
-def _is_whole(group: Group, placed: int) -> bool:
-    return placed >= group.least

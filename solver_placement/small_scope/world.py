@@ -1,4 +1,4 @@
-"""A small world: a few nodes, and gangs of a few pods. What is enumerated, placed, and kept as a witness."""
+"""A world: a few nodes, and gangs of a few pods."""
 
 from __future__ import annotations
 
@@ -12,8 +12,7 @@ T = TypeVar("T")
 
 @dataclass(frozen=True, slots=True, order=True)
 class Machine:
-    """A node: units of ``vcore``, or of ``vcore`` and ``memory``; its labels ``kind``, ``rack`` and ``zone``, "" where
-    it has none."""
+    """A node. ``room`` is in units of CPU and, optionally, memory. An absent label is ""."""
 
     room: tuple[int, ...]
     kind: str = ""
@@ -23,8 +22,11 @@ class Machine:
 
 @dataclass(frozen=True, slots=True, order=True)
 class Member:
-    """A pod. ``kind``: its nodeSelector. ``near`` and ``apart``: required pod affinity and anti-affinity to pods of a
-    role in one domain, as (topology key, role). ``spread``: at most this skew of its role between domains of a key."""
+    """A pod.
+
+    ``kind`` is its nodeSelector. ``near`` and ``apart`` are required affinity and anti-affinity, as (topology key,
+    role). ``spread`` is (topology key, maxSkew) for its own role.
+    """
 
     asks: tuple[int, ...]
     kind: str = ""
@@ -35,13 +37,13 @@ class Member:
 
     @property
     def minds_others(self) -> bool:
-        """Whether where it may go depends on where others are."""
+        """Whether it has inter-pod rules."""
         return bool(self.near or self.apart or self.spread)
 
 
 @dataclass(frozen=True, slots=True, order=True)
 class Group:
-    """A PodGroup: ``least`` of its members have to run, all in one domain of the topology key ``within`` if any."""
+    """A PodGroup with minCount ``least`` and an optional topology key ``within``."""
 
     members: tuple[Member, ...]
     least: int
@@ -50,7 +52,7 @@ class Group:
 
 @dataclass(frozen=True, slots=True, order=True)
 class Gang:
-    """One group, or a composite of which ``least`` groups have to be whole, all in one domain of ``within``."""
+    """One group, or a composite with minGroupCount ``least`` and an optional topology key ``within``."""
 
     groups: tuple[Group, ...]
     least: int = 1
@@ -67,8 +69,7 @@ class Gang:
 
 @dataclass(frozen=True, slots=True, order=True)
 class World:
-    """Nodes and gangs, in the order of their names. ``quota``: of ``vcore`` for all gangs together, each in a leaf
-    queue of its own; 0 for none."""
+    """Nodes and gangs in name order. A nonzero ``quota`` limits the CPU of all gangs, each in its own queue."""
 
     machines: tuple[Machine, ...]
     gangs: tuple[Gang, ...]
@@ -76,23 +77,20 @@ class World:
 
     @property
     def size(self) -> tuple[int, ...]:
-        """What smaller means: pods, nodes, what the pods ask, what the nodes have."""
+        """The sort key: pods, nodes, total request, total capacity."""
         members = [member for gang in self.gangs for member in gang]
         asked = sum(sum(member.asks) for member in members)
         return len(members), len(self.machines), asked, sum(sum(m.room) for m in self.machines)
 
     def arrangements(self) -> Iterator[Self]:
-        """This world under every other order of nodes, of gangs, of groups and of pods; equal ones once.
-
-        A scheduler goes by names and by age where nothing else tells two apart; here these are the orders.
-        """
+        """Yield this world in each distinct order of nodes, gangs, groups and pods, which schedulers use for ties."""
         for machines in distinct(self.machines):
             for gangs in distinct(self.gangs):
                 for each in itertools.product(*(_gang_orders(gang) for gang in gangs)):
                     yield replace(self, machines=machines, gangs=each)
 
     def to_json(self) -> dict[str, Any]:
-        """The world as plain data, without what is empty."""
+        """Return the world as JSON data, omitting empty values."""
         return {
             "nodes": [_plain(m) for m in self.machines],
             "gangs": [
@@ -111,7 +109,7 @@ class World:
 
     @classmethod
     def of_json(cls, data: dict[str, Any]) -> Self:
-        """What ``to_json`` wrote."""
+        """Invert ``to_json``."""
         machines = tuple(Machine(**{**m, "room": tuple(m["room"])}) for m in data["nodes"])
         gangs = tuple(
             Gang(
@@ -150,5 +148,5 @@ def _gang_orders(gang: Gang) -> Iterator[Gang]:
 
 
 def distinct(items: Iterable[T]) -> list[tuple[T, ...]]:
-    """The distinct orders of ``items``."""
+    """Return the distinct permutations of ``items``."""
     return list(dict.fromkeys(itertools.permutations(items)))

@@ -7,12 +7,13 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 from typing import Final
 
-from reference.cluster import Caveat, GangState, Reason, ReasonCode, TaintEffect
+from reference.cluster import Caveat, GangState, Reason, ReasonCode, RunningPod, TaintEffect
 from reference.cluster.status import Lifetime
 from reference.framework import Policy
 from reference.framework.neighbourhood import selects
 from reference.manifests.yunikorn.labels import TASK_GROUPS
 from solver_placement.explain.diagnosis import exceeds_limit, unhealthy_nodes
+from solver_placement.explain.jobs import labelled_jobs, needs_minimum
 from solver_placement.verification.bounds import Room
 from solver_placement.verification.inventory import Inventory, has_minimum, listed
 from solver_placement.verification.results import Question, Result, Verdict
@@ -20,9 +21,6 @@ from solver_placement.verification.rules import Rules, YuniKornRules
 
 _REFUSALS: Final = frozenset({ReasonCode.MISSING_QUEUE, ReasonCode.QUEUE_CLOSED, ReasonCode.REJECTED})
 _DELIBERATE: Final = frozenset({ReasonCode.GATED, ReasonCode.SUSPENDED})
-_NEED_ALL_PODS: Final = frozenset(
-    {"JAXJob", "MPIJob", "MXJob", "PaddleJob", "PyTorchJob", "RayJob", "TFJob", "TrainJob", "XGBoostJob"}
-)
 # Caveat subjects. Others, such as a volume claim or a scoring plugin, rarely change a verdict.
 _EVICTING: Final = frozenset(
     {"action gangpreempt", "action gangreclaim", "action shuffle", "foreign preemptor", "tolerationSeconds"}
@@ -48,6 +46,7 @@ _SHARED_DEVICES: Final = ("volcano.sh/", "huawei.com/")
 _UNENFORCED: Final = frozenset({"unenforced maximum"})
 _NODE_LOSS: Final = ("node.kubernetes.io/not-ready", "node.kubernetes.io/unreachable")
 _DEPENDS_ON: Final = "spec.tasks.dependsOn"
+_OPERATED: Final = frozenset({"ray.io/cluster", "training.kubeflow.org/job-name"})
 _UNFILTERED: Final = "plugin predicates"
 
 
@@ -102,10 +101,8 @@ def _against_holding(
         yield from _taint_evictions(now)
     if question is Question.DEADLOCK:
         yield from _short_of_pods(now, holds)
-        plain = (name for name, app in now.left.items() if not app.is_gang and now.gangs[name].kind in _NEED_ALL_PODS)
-        if len(names := _may_stall(now, plain)) > 1:
-            yield f"{listed(names)} are not scheduled as gangs, so each may get some pods and wait for the rest"
     if question in (Question.DEADLOCK, Question.NEVER_STARTS):
+        yield from _without_gangs(question, now)
         held = [name for name in holds if name in now.pods]  # the runs take these for work that finishes
         if held and (question is Question.NEVER_STARTS or len({*held, *now.holders}) > 1):
             yield f"{listed(held, 'is', 'are')} on hold with a part of the minimum bound, and may never release it"
@@ -170,6 +167,28 @@ def _short_of_pods(now: Inventory, holds: dict[str, Reason]) -> Iterator[str]:
             yield f"{listed(short)} each have only some of their pods; a ResourceQuota may keep it that way"
 
 
+def _without_gangs(question: Question, now: Inventory) -> Iterator[str]:
+    """The runs submit all pods of a job together, and let a job that is known only from labels finish with any."""
+    jobs = labelled_jobs(now.cluster)
+    known = [
+        name
+        for name, app in now.waiting.items()
+        if not app.is_gang and needs_minimum(now.gangs[name]) and now.gangs[name].minimum > 1
+    ]
+    if not jobs and len(known) < 2:
+        return
+    room = Room(now)
+    claims = {name: replace(room.claim(name), bound=now.pods.get(name, ())) for name in known}
+    for job in jobs:
+        parts = [room.claim(name) for name in job.waiting]
+        claims[job.name] = replace(parts[0], asks=[ask for each in parts for ask in each.asks], bound=job.bound)
+    stalling = room.blockable([*claims.values()], [*claims.values()], stuck=True)
+    names = sorted(name for name, claim in claims.items() if claim.name in stalling)
+    if len(names) > 1 or (question is Question.NEVER_STARTS and set(names) - set(known)):
+        subject = listed(names, "is not scheduled as a gang, so it", "are not scheduled as gangs, so each")
+        yield f"{subject} may get some pods and wait for the rest"
+
+
 def _may_stall(now: Inventory, names: Iterable[str]) -> list[str]:
     """Return those of the gangs that counting cannot prove to get all their pods if these come one by one."""
     if not (names := [name for name in names if sum(g.most for g in now.gangs[name].definition.task_groups) > 1]):
@@ -214,19 +233,21 @@ def _caveats(result: Result, rules: Rules, held: Sequence[str]) -> Iterator[Cave
     if result.violations and question is not Question.BELOW_MINIMUM:
         if sick := unhealthy_nodes(now.cluster):
             yield Caveat("nodes", f"{listed(sick, 'has', 'have')} a node condition taint, assumed to stay")
-        if any(key.startswith("karpenter.sh/") for node in now.cluster.nodes for key in node.labels):
-            yield Caveat("nodes", "Karpenter may add nodes, but the answer is for the current ones")
     if result.verdict is not Verdict.HOLDS:
         return
     if question is Question.DEADLOCK and any(rules.threats()):
         yield Caveat("evictions", "evicted pods are assumed not to be recreated")
-    unclear = [name for name in now.running if _may_stay(now, name)]
+    rivals = now.waiting.keys() - now.services if len(now.waiting) > 1 else ()
+    unclear = [name for name in (*now.running, *sorted(rivals)) if _may_stay(now, name)]
     if unclear and not result.by_design and now.waiting.keys() & rules.contended:
         yield Caveat("services", f"{listed(unclear, 'is', 'are')} assumed to finish, but may be long-running")
 
 
 def _may_stay(now: Inventory, name: str) -> bool:
-    pod, gang = now.pods[name][0], now.gangs.get(name)
-    if pod.is_terminating or pod.lifetime is Lifetime.BATCH:
+    """Return whether work that is not known to finish looks long-running: a single pod, or an operator's cluster."""
+    gang, pods = now.gangs.get(name), now.pods.get(name) or now.left[name].task_groups
+    if isinstance(pods[0], RunningPod) and (pods[0].is_terminating or pods[0].lifetime is Lifetime.BATCH):
         return False
-    return gang is None or gang.kind == "RayCluster" or not gang.definition.is_gang
+    if not _OPERATED.isdisjoint(pods[0].neighbours.label_map):
+        return gang is None or gang.lifetime is not Lifetime.BATCH
+    return name not in now.waiting and (gang is None or not gang.definition.is_gang or gang.minimum == 1)

@@ -11,7 +11,7 @@ from typing import Final
 from reference.cluster import Application, GangState, Reason, TaskGroup
 from reference.cluster.status import Lifetime
 from reference.framework import Policy
-from solver_placement.explain.drivers import SparkJob, driver_group, jobs_without_executors, role
+from solver_placement.explain.jobs import SparkJob, driver_group, jobs_without_executors, role
 from solver_placement.verification.bounds import Room
 from solver_placement.verification.budget import Budget, Exhausted
 from solver_placement.verification.inventory import Inventory, listed

@@ -10,12 +10,13 @@ from reference.cluster import Cluster, GangState, GangStatus, Reason, ReasonCode
 from reference.cluster.status import Lifetime, is_whole
 from reference.errors import sample
 from solver_placement.explain.edits import stays
+from solver_placement.explain.jobs import needs_minimum
 from solver_placement.verification.results import Event, Step, Violation
 
 
 def has_minimum(gang: GangStatus, pods: Sequence[RunningPod]) -> bool:
-    """Return whether the gang can run to its end with these pods. A workload that is not a gang needs one."""
-    if not gang.definition.is_gang:
+    """Return whether the gang can run to its end with these pods. Other workloads need only one."""
+    if not needs_minimum(gang):
         return bool(pods)
     counts = Counter(pod.task_group for pod in pods)
     return len(pods) + gang.succeeded >= gang.minimum and (gang.succeeded > 0 or is_whole(gang.definition, counts))

@@ -9,6 +9,7 @@ from functools import cached_property
 from typing import Final
 
 from reference.cluster import Reason
+from solver_placement.explain.jobs import needs_minimum
 from solver_placement.verification.bounds import Claim, Room
 from solver_placement.verification.budget import Exhausted
 from solver_placement.verification.inventory import listed, prefixed
@@ -60,11 +61,11 @@ class Progress:
 
     def deadlock(self) -> Result:
         """Decide whether partly placed gangs can block each other. Raises Exhausted."""
-        question, is_atomic = Question.DEADLOCK, self._rules.is_atomic
-        if is_atomic and len(self._now.holders) < 2:
+        question, now = Question.DEADLOCK, self._now
+        if self._rules.is_atomic and sum(name in now.pods or not self._is_atomic(name) for name in now.waiting) < 2:
             return Result(question, Verdict.HOLDS, "the scheduler binds a gang's minimum all at once", by_design=True)
         blocked, suspects = self._suspects
-        if sum(name in self._now.pods or not is_atomic for name in suspects) < 2:
+        if sum(name in now.pods or not self._is_atomic(name) for name in suspects) < 2:
             return Result(question, Verdict.HOLDS, "at most one gang can stay partly placed")
         first = self._runs.play([()], drained=True)
         for state in itertools.chain(first, self._likely_states(blocked, suspects), self._other_states(suspects)):
@@ -76,6 +77,10 @@ class Progress:
                 text = f"{listed(reasons)} {'are deadlocked' if already else 'can deadlock'}, each holding a part"
                 return Result.violated(question, now.violation(text, reasons, state.steps, in_snapshot=already))
         return Result(question, Verdict.HOLDS, "every order of arrival and completion was tried")
+
+    def _is_atomic(self, name: str) -> bool:
+        gang = self._now.gangs[name]
+        return self._rules.is_atomic and (gang.definition.is_gang or not needs_minimum(gang))
 
     def _grows_alone(self, state: State, name: str) -> bool:
         return len(self._runs.alone(state.now, name).now.pods.get(name, ())) > len(state.now.pods[name])
@@ -104,7 +109,7 @@ class Progress:
         """
         rules, room = self._rules, Room(self._now)
         claims = [self._claim(room, name) for name in self._now.waiting]
-        piecemeal = {each.name for each in claims if not rules.is_atomic or rules.may_reserve(each.name)}
+        piecemeal = {each.name for each in claims if not self._is_atomic(each.name) or rules.may_reserve(each.name)}
         while True:
             rivals = [each for each in claims if each.name in piecemeal]
             rivals += [replace(each, asks=[]) for each in claims if each.bound and each.name not in piecemeal]

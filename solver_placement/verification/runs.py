@@ -197,7 +197,7 @@ class _Change:
         found: dict[str, Reason] = {}
         for name in {**self._grown, **self._lost}:
             gang, pods = self._gangs.get(name), self._pods[name]
-            if gang is None or has_minimum(gang, pods):
+            if gang is None or has_minimum(gang, pods) or (pods and not gang.definition.is_gang):
                 continue
             size = f"runs {len(pods)} of the {gang.minimum} pods that it needs"
             if len(pods) >= gang.minimum:

@@ -58,12 +58,15 @@ class Placeholders:
             found = next(filter(None, (self._behind_reservations(question, order, budget) for order in orders)), [])
         if found:
             return replace(Result.violated(question, *found), caveats=tuple(self._timer_caveats(question)))
-        settings = self._now.cluster.settings.yunikorn or YuniKornSettings()
-        if undersized := sorted({each.gang for each in settings.undersized if each.gang in self._rules.contended}):
-            raise Exhausted(f"the pods of {listed(undersized)} are larger than their placeholders")
+        self._require_exact_placeholders()
         has_soft = question is not Question.BELOW_MINIMUM or self._soft(self._divisible)
         summary = _HOLDS[question] if has_soft else "no Soft gang can hold a part"
         return Result(question, Verdict.HOLDS, summary, caveats=tuple(self._caveats(question)))
+
+    def _require_exact_placeholders(self) -> None:
+        settings = self._now.cluster.settings.yunikorn or YuniKornSettings()
+        if undersized := sorted({each.gang for each in settings.undersized if each.gang in self._rules.contended}):
+            raise Exhausted(f"the pods of {listed(undersized)} are larger than their placeholders")
 
     # Counting
 
@@ -215,6 +218,7 @@ class Placeholders:
             if violation := self._confirmed(question):
                 return [violation]
         if self._unreplayed:
+            self._require_exact_placeholders()
             raise Exhausted("gangs may get stuck, but no such run replays on the reference scheduler")
         if self.may_preempt(budget):
             raise Exhausted("no run without preemption gets stuck, and runs with preemption are not explored")

@@ -68,6 +68,15 @@ def spark_node(cpu: int) -> dict:
     return obj("v1", "Node", "n1", status={"allocatable": {"cpu": str(cpu), "memory": "64Gi", "pods": "99"}})
 
 
+def training(name: str, bound: int, waiting: int, *, is_defined: bool = False, **more: str) -> list[dict]:
+    labels = {"training.kubeflow.org/job-name": name, "training.kubeflow.org/replica-type": "worker"}
+    labels |= {"queue": "root.a"} if more else {}
+    owner = {"apiVersion": "kubeflow.org/v1", "kind": "PyTorchJob", "name": name, "controller": True}
+    metadata = {"labels": labels, "ownerReferences": [owner]}
+    pods = [pod(f"{name}-{i}", "", metadata, nodeName="n1" * (i < bound), **more) for i in range(bound + waiting)]
+    return pods + [obj("kubeflow.org/v1", "PyTorchJob", name, spec=WORKERS)] * is_defined
+
+
 def with_plugin(name: str) -> dict:
     conf = volcano_conf("enqueue, allocate")
     conf["data"]["volcano-scheduler.conf"] += f"- plugins: [{{name: {name}}}]\n"
@@ -176,8 +185,30 @@ CASES = {
     ),
     "training without gangs": (
         [node(4), *(obj("kubeflow.org/v1", "PyTorchJob", name, spec=WORKERS) for name in "gh")],
-        "UHHH",
+        "UHHU",
         ["wait"],
+    ),
+    "such jobs are deadlocked": (
+        [node(4), *(training(name, 2, 1, is_defined=True) for name in "gh")],
+        "VHHV",
+        ["stuck"] * 2,
+    ),
+    "one such job is too large": (
+        [node(2), obj("kubeflow.org/v1", "PyTorchJob", "g", spec=WORKERS)],
+        "HHHV",
+        ["never"],
+    ),
+    "an elastic job is not": (
+        [node(2), obj("kubeflow.org/v1", "PyTorchJob", "g", spec=WORKERS | {"elasticPolicy": {"minReplicas": 2}})],
+        "HHHH",
+        ["never"],
+    ),
+    "only labels show the jobs": ([node(4), *(training(name, 2, 1) for name in "gh")], "UHHU", ["unknown"] * 2),
+    "the labelled jobs fit": ([node(5), *(training(name, 2, 1) for name in "gh")], "HHHH", ["wait"]),
+    "labelled jobs under YuniKorn": (
+        [*YUNIKORN, *(training(name, 2, 1, schedulerName="yunikorn") for name in "gh")],
+        "UHHU",
+        ["unknown"] * 2,
     ),
     "reclaim pipelines a job forever": (
         [
