@@ -10,7 +10,7 @@ from dataclasses import dataclass
 from typing import Any, Final
 
 from reference.parsing.document import Document, Field, yaml_fields
-from reference.parsing.position import Path
+from reference.parsing.position import Path, Position, Spot
 
 _QUOTED: Final = re.compile(r""""(?:[^"\\]|\\.)*"|'(?:[^']|'')*'""", re.DOTALL)
 _SHORT_MAPPING: Final = re.compile(r"""\{\s*"?\w+"?:\s*\{\}\s*\}|\w+: \{\}""")
@@ -75,9 +75,13 @@ def outermost(edits: Iterable[Edit]) -> list[Edit]:
 
 
 def edited_value(root: Field, edits: Iterable[Edit]) -> object:
-    """Return the value of a document with its edits applied. Unchanged parts are shared."""
+    """Return the value of a document with its edits applied. Unchanged parts are shared. Raises NotEditable."""
 
     def put(value: Any, path: Path, new: object) -> object:
+        # A pod that an operator derives from the document has paths that the document lacks.
+        is_there = isinstance(value, list) or (isinstance(value, dict) and (path[0] in value or not path[1:]))
+        if not is_there:
+            raise NotEditable
         copy = value.copy()
         copy[path[0]] = put(value[path[0]], path[1:], new) if path[1:] else new
         return copy
@@ -87,6 +91,25 @@ def edited_value(root: Field, edits: Iterable[Edit]) -> object:
         if each.mapping.document is root.document:
             value = put(value, each.path, each.value)
     return value
+
+
+class _Edited(Document):
+    """A document with new values at ``paths``. Other values keep their spelling, which readers may depend on."""
+
+    def __init__(self, original: Document, paths: Sequence[Path]) -> None:
+        self.file, self.prefix, self._original, self._paths = original.file, original.prefix, original, paths
+
+    def position(self, path: Path, of_key: bool = False) -> Position | None:
+        return None
+
+    def spot(self, path: Path) -> Spot | None:
+        return None if any(path[: len(each)] == each for each in self._paths) else self._original.spot(path)
+
+
+def edited_field(root: Field, edits: Iterable[Edit]) -> Field:
+    """Return the document with its edits applied. Raises NotEditable."""
+    own = [each for each in edits if each.mapping.document is root.document]
+    return Field(_Edited(root.document, [each.path for each in own]), (), edited_value(root, own)) if own else root
 
 
 def edited_text(text: str, edits: Iterable[Edit]) -> str:

@@ -6,7 +6,7 @@ import difflib
 import json
 import os
 import shlex
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any, Final
@@ -39,24 +39,30 @@ def base_directory(files: Sequence[str]) -> Path:
     return Path.cwd() if common.is_relative_to(Path.cwd()) else common
 
 
-def unified_diff(documents: Sequence[Field], edits: Sequence[Edit], additions: Sequence[Addition], base: Path) -> str:
-    """Return the diff, or the empty string if some file is a pipe, compressed, too large or not editable."""
-    parts: list[str] = []
+def patched_texts(documents: Sequence[Field], edits: Sequence[Edit], additions: Sequence[Addition]) -> dict[Path, str]:
+    """Return the new text of each changed file, or nothing if one is a pipe, compressed, too large or not editable."""
+    texts: dict[Path, str] = {}
     for file in dict.fromkeys([*(each.mapping.document.file for each in edits), *(each.file for each in additions)]):
         path = Path(file)
         if not path.is_file() or path.stat().st_size > MAX_DIFF_BYTES:
-            return ""
+            return {}
         own = [each for each in edits if each.mapping.document.file == file]
         added = [each.value for each in additions if each.file == file]
         expected = [edited_value(root, own) for root in documents if root.document.file == file]
         try:
-            old = path.read_bytes().decode()
-            new = _rewritten(path, old, own, added, [*expected, *added])
+            texts[path] = _rewritten(path, path.read_bytes().decode(), own, added, [*expected, *added])
         except (NotEditable, InputError, UnicodeError):
-            return ""
+            return {}
+    return texts
+
+
+def unified_diff(texts: Mapping[Path, str], base: Path) -> str:
+    """Return the diff from the files to their new texts."""
+    parts: list[str] = []
+    for path, new in texts.items():
         name = path.resolve().relative_to(base).as_posix()
         names = (f"{side}/{name}" + "\t" * (" " in name) for side in "ab")
-        for line in difflib.unified_diff(_lines(old), _lines(new), next(names), next(names)):
+        for line in difflib.unified_diff(_lines(path.read_bytes().decode()), _lines(new), next(names), next(names)):
             parts.append(line if line.endswith("\n") else line + "\n\\ No newline at end of file\n")
     return "".join(parts)
 

@@ -13,7 +13,7 @@ import yaml
 
 from gangproof.fixes.edits import Addition, Edit, assign, edited_value
 from gangproof.fixes.setting import Change, Remedy, Scope, Setting, amounts, number, one_of, quantity, switch
-from reference.cluster import VCORE, GangStyle, Node, Queue, Resources, TaskGroup, total
+from reference.cluster import VCORE, GangState, GangStyle, Node, Queue, Resources, TaskGroup, total
 from reference.cluster.settings.volcano import VolcanoSettings
 from reference.errors import InputError
 from reference.manifests import PlaceOf
@@ -23,7 +23,7 @@ from reference.manifests.core.templates import at, section, text_at
 from reference.manifests.quantity import base_name, is_gpu
 from reference.manifests.volcano.configuration import scheduler_conf
 from reference.parsing.document import Field, embedded_yaml, value_field
-from reference.schedulers.amounts import show
+from reference.schedulers.amounts import resource_name, show
 
 _POLICY: Final = "yunikorn.apache.org/schedulingPolicyParameters"
 _NAMESPACE_QUOTA: Final = "yunikorn.apache.org/namespace.quota"
@@ -162,6 +162,7 @@ def _volcano(scope: Scope) -> Iterator[Remedy]:
             write = partial(assign, own.field, ("spec", "weight"))
             yield list(number(f"the weight of queue {queue.name}", queue.weight, queue.weight * _MAX_WEIGHT, write))
     yield list(_open_queues(scope))
+    yield list(_leftover_groups(scope))
     yield list(_guarantees(scope, "spec", "guarantee", "resource"))
     bare = (each for each in scope.source.collection.scheduler_configs if "tiers" in each.mapping())
     conf = next(bare, None) or next(
@@ -194,6 +195,16 @@ def _open_queues(scope: Scope) -> Iterator[Setting]:
         if own and text_at(own.status, "state") not in ("", "Open"):
             text = f"open queue {name} with `vcctl queue operate --action open --name {name}`"
             yield switch(text, Edit(own.status, "state", "Open"), recreates=True)
+
+
+def _leftover_groups(scope: Scope) -> Iterator[Setting]:
+    """An enqueued PodGroup reserves quota even if it has no pods. A completed one is as good as deleted."""
+    gangs = scope.source.cluster.gangs()
+    for each in scope.source.collection.index.of("scheduling.volcano.sh", "PodGroup"):
+        gang = gangs.get(each.full_name)
+        if gang and gang.holds_quota and gang.state is GangState.SHORT_OF_PODS and not gang.definition.task_groups:
+            text = f"delete PodGroup {each.full_name}, which has no pods"
+            yield switch(text, Edit(each.status, "phase", "Completed"), recreates=True)
 
 
 def _volcano_switches(conf: Field) -> Iterator[list[tuple[str, Edit]]]:
@@ -278,8 +289,8 @@ def _nodes(scope: Scope) -> Iterator[Setting]:
                 break
     pods = sum(group.most for app in cluster.applications for group in app.task_groups)
     for node in itertools.islice(models.values(), _MAX_NODE_TYPES):
-        if (field := scope.source.collection.node_fields[node.name]).get("metadata") is not None:
-            yield Setting(min(max(pods, len(nodes)), _MAX_NEW_NODES), partial(_copies, scope, node, field))
+        field = scope.source.collection.node_fields[node.name]
+        yield Setting(min(max(pods, len(nodes)), _MAX_NEW_NODES), partial(_copies, scope, node, field))
 
 
 def _daemon_load(scope: Scope, node: Node) -> Resources:
@@ -289,11 +300,11 @@ def _daemon_load(scope: Scope, node: Node) -> Resources:
 
 
 def _copies(scope: Scope, node: Node, field: Field, count: int) -> Change:
-    labels, status = section(field, "metadata", "labels").mapping(), section(field, "status")
-    allocatable = {
-        key: each.scalar() for key, each in (status.get("allocatable") or section(status, "capacity")).members()
-    }
-
+    status, labels = section(field, "status"), node.labels
+    stated = (status.get("allocatable") or section(status, "capacity")).members()
+    allocatable = {key: each.scalar() for key, each in stated}
+    if not allocatable:  # a node of a REST dump
+        allocatable = {resource_name(name, "kubernetes"): show(name, n) for name, n in node.capacity.items()}
     daemons = _daemon_load(scope, node)
     usable = {
         key: show(name, max(node.capacity.amount(name) - daemons[name], 0))

@@ -11,7 +11,7 @@ from pathlib import Path
 from typing import Final
 
 from gangproof.fixes.edits import NotEditable, outermost
-from gangproof.fixes.patches import ObjectPatch, base_directory, object_patches, unified_diff
+from gangproof.fixes.patches import ObjectPatch, base_directory, object_patches, patched_texts, unified_diff
 from gangproof.fixes.remedies import remedies, unplaceable
 from gangproof.fixes.setting import Change, Remedy, Scope
 from gangproof.fixes.source import Source
@@ -175,28 +175,46 @@ class _Search:
             for i in range(len(remedy)):
                 if not resolves(i, 0):
                     bisect.bisect_left(range(1, steps[i]), True, key=partial(resolves, i))
-        return self._fix(*best) if best else None
+        return self._fix(problem, *best) if best else None
 
     def _try(self, problem: Problem, changes: Sequence[Change]) -> _Outcome | None:
-        seconds = min(self._seconds() / 4, self._patience)
+        self._seconds()
         try:
             edits = outermost(edit for each in changes for edit in each.edits)
             after = _Outcome(self._source.changed(edits, [new for each in changes for new in each.additions]))
-            if problem.question is None:
-                return after if problem.name in after.placement.admitted else None
-            # A gang that is rejected cannot violate anything, but that is no fix.
-            if after.cluster.on_hold().keys() - self._source.cluster.on_hold().keys():
-                return None
-            return after if after.result(problem.question, seconds).verdict is Verdict.HOLDS else None
+            return after if self._resolves(problem, after) else None
         except (InputError, NotEditable):
             return None
 
-    def _fix(self, changes: Sequence[Change], after: _Outcome) -> Fix:
+    def _resolves(self, problem: Problem, after: _Outcome) -> bool:
+        before = self._source.cluster
+        # A gang that is rejected or missing cannot violate anything, but that is no fix. Nor is a lost queue.
+        queues = {queue.name for queue in before.queues}.difference(queue.name for queue in after.cluster.queues)
+        if queues or before.gangs().keys() - after.cluster.gangs().keys():
+            return False
+        if problem.question is None:
+            return problem.name in after.placement.admitted
+        if after.cluster.on_hold().keys() - before.on_hold().keys():
+            return False
+        return after.result(problem.question, min(self._seconds() / 4, self._patience)).verdict is Verdict.HOLDS
+
+    def _fix(self, problem: Problem, changes: Sequence[Change], after: _Outcome) -> Fix | None:
+        """Confirm the changes on patched copies of the files, and describe their effects."""
         before, documents = self._before, self._source.collection.documents
+        edits = outermost(edit for each in changes for edit in each.edits)
+        texts = patched_texts(documents, edits, [added for each in changes for added in each.additions])
+        try:
+            reloaded = self._source.reloaded(texts) if texts else None
+        except InputError:
+            return None
+        if reloaded and reloaded != after.cluster and not self._resolves(problem, after := _Outcome(reloaded)):
+            return None
         old, new = set(before.placement.admitted), set(after.placement.admitted)
         seconds = min(self._seconds() / 4, self._patience)
         verdicts = ((q, before.result(q, seconds).verdict, after.result(q, seconds).verdict) for q in Question)
-        edits = outermost(edit for each in changes for edit in each.edits)
+        # Volcano's webhook checks each patch against the queue's relatives. The search changes the maxima of children
+        # first and the guarantees of parents first; the reverse order is valid at every step.
+        patches = list(object_patches(documents, [] if any(each.recreates for each in changes) else edits))[::-1]
         return Fix(
             tuple(each.text for each in changes),
             tuple(sorted(new - old)),
@@ -204,8 +222,8 @@ class _Search:
             tuple(
                 each for each in verdicts if each[1] is not each[2] and each[1:] != (Verdict.VIOLATED, Verdict.UNKNOWN)
             ),
-            unified_diff(documents, edits, [added for each in changes for added in each.additions], self.base),
-            tuple(object_patches(documents, [] if any(each.recreates for each in changes) else edits)),
+            unified_diff(texts, self.base),
+            tuple(patches),
             tuple(each.text for each in changes if each.additions or each.recreates),
         )
 

@@ -20,7 +20,7 @@ from reference.cluster.features import RULES, features
 from reference.manifests import System
 from solver_placement import explain
 from solver_placement.verification import Result, Verdict, verify
-from solver_placement.verification.deadlocked import deadlocked
+from solver_placement.verification.deadlocked import deadlocked, reconciled
 
 QUICK_FIX_SECONDS = 20.0
 MAX_EXPLAINED = 5
@@ -109,7 +109,12 @@ def build(
     placed = place(question, policy, budget.place_seconds, options, objectives)
     cluster = question if isinstance(question, Cluster) else placed.cluster
     verified = verify(cluster, system=system, time_limit=budget.check_seconds, max_states=budget.max_states)
-    checks = tuple(Check(each, cluster, system) for each in verified.results if each.verdict is not Verdict.NOT_CHECKED)
+    stuck = deadlocked(cluster, budget.check_seconds, verified.results)
+    waiting = tuple(_waiting(cluster, placed, budget, options, stuck))
+    results = verified.results
+    if not options and placed.policy == verified.policy:
+        results = reconciled(cluster, results, (each.diagnosis for each in waiting if each.diagnosis))
+    checks = tuple(Check(each, cluster, system) for each in results if each.verdict is not Verdict.NOT_CHECKED)
     cautions = [*placed.cautions, *(each.text for each in stand_in_caveats(cluster, placed.policy))]
     if not checks:  # otherwise each check shows them
         cautions += [each.text for each in cluster.caveats if not each.gang]
@@ -119,7 +124,7 @@ def build(
         subject,
         checks,
         placed,
-        tuple(_waiting(cluster, placed, budget, options, deadlocked(cluster, budget.check_seconds, verified.results))),
+        waiting,
         tuple(cautions),
         tuple(each for each in verified.results if each.verdict is Verdict.NOT_CHECKED),
         advisories(subject),
@@ -142,9 +147,14 @@ def with_fixes(review: Review, *, time_limit: float = 60.0, quick: bool = False)
         ):
             return review
         time_limit = min(time_limit, QUICK_FIX_SECONDS)
-    return replace(
-        review, fixes=find_fixes(*subject.inputs, system=subject.system.value, time_limit=time_limit, quick=quick)
-    )
+    try:
+        found = find_fixes(*subject.inputs, system=subject.system.value, time_limit=time_limit, quick=quick)
+    except Exception as error:
+        if not quick:
+            raise
+        # Nobody asked for this search, so its failure must not cost the verdicts.
+        return replace(review, cautions=(*review.cautions, f"the search for fixes failed: {error!r}"))
+    return replace(review, fixes=found)
 
 
 def _waiting(

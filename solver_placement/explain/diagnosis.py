@@ -22,7 +22,7 @@ from reference.errors import sample
 from reference.framework import PolicyRun, get_policy
 from reference.schedulers.volcano import Step, StepKind
 from solver_placement.explain.edits import leaves, settled_pods, stays, without_foreign
-from solver_placement.explain.jobs import jobs_without_executors, labelled_jobs
+from solver_placement.explain.jobs import elastic_jobs, has_executor, labelled_jobs, staged_jobs
 from solver_placement.explain.minimal import minimal_subset
 from solver_placement.reservations import with_reservations
 
@@ -144,16 +144,17 @@ class _Forecast:
     def __init__(self, cluster: Cluster, run: PolicyRun, options: Mapping[str, object] | None, deadline: float) -> None:
         self._cluster, self._first, self._options, self._deadline = cluster, run, options, deadline
         self._holds = cluster.on_hold()
-        labelled, spark = labelled_jobs(cluster), jobs_without_executors(cluster)
-        self._unsure = {name for job in labelled for name in job.waiting}
-        self._unfinished = [({job.driver}, job.executors) for job in spark if job.executors]
+        labelled, pods = labelled_jobs(cluster), cluster.pods_by_gang()
+        self._unsure = {name for job in labelled for name in job.waiting} | elastic_jobs(cluster.caveats)
+        self._unfinished = [(job.bound, job.late) for job in staged_jobs(cluster) if job.bound]
         """Pairs of pods and gangs. The pods cannot finish while all those gangs wait."""
         self._unfinished += [({pod.name for pod in job.bound}, {name}) for job in labelled for name in job.waiting]
         bound, gangs = _bound_pods(cluster), cluster.gangs()
         self._elastic = {
             name
             for name, gang in gangs.items()
-            if gang.state is GangState.PARTLY_PLACED and bound[name] + gang.succeeded >= gang.minimum
+            if gang.state is GangState.PARTLY_PLACED
+            and (bound[name] + gang.succeeded >= gang.minimum or has_executor(pods.get(name, ())))
         }.difference(*(names for _, names in self._unfinished))
         """Gangs that have their minimum. They finish even if their other pods never start."""
         self._gated = frozenset(
@@ -207,12 +208,15 @@ class _Forecast:
 
     def _lasting_outlook(self, name: str, reason: Reason, last: _Round) -> tuple[Outlook, str]:
         """Return the outlook of a gang that starts in no round."""
+        unsure = Outlook.UNKNOWN, "Only if a job that has some of its pods can finish without the rest."
         own = only_gangs(
             self._cluster, {name}, {pod for pods, names in self._unfinished if name in names for pod in pods}
         )
         if not self._starts(name, alone := self._run(own)):
             if sick := self._awaited_nodes(name, own):
                 return Outlook.EXTERNAL, f"Only if nodes recover: {sample(sick)}."
+            if name in elastic_jobs(self._cluster.caveats):
+                return unsure
             subject = "Its remaining pods stay" if name in self._elastic else "It stays"
             text = f"No. {subject} pending on the current nodes even after all other gangs have finished"
             return Outlook.NEVER, _with_cause(text, alone.placement.pending[name], reason)
@@ -221,7 +225,7 @@ class _Forecast:
         if advice := self._awaited_gates(name, last):
             return Outlook.EXTERNAL, advice
         if name in self._unsure:
-            return Outlook.UNKNOWN, "Only if a job that has some of its pods can finish without the rest."
+            return unsure
         text = "No. It would start alone, but workloads that cannot finish block it"
         return Outlook.STUCK, _with_cause(text, last.run.placement.pending[name], reason)
 

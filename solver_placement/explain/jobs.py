@@ -1,14 +1,16 @@
 """Jobs whose pods need each other, although the scheduler places them one by one.
 
-A Spark driver cannot finish until an executor runs. A training job or a LeaderWorkerSet group needs all its pods.
+A Spark driver cannot finish without an executor, nor a RayJob without its submitter. A training job or a
+LeaderWorkerSet group needs all its pods.
 """
 
 from __future__ import annotations
 
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field
 from typing import Final
 
-from reference.cluster import Application, Cluster, GangStatus, InterPodConstraints, RunningPod, TaskGroup
+from reference.cluster import Caveat, Cluster, GangStatus, InterPodConstraints, RunningPod, TaskGroup
 
 _NEED_ALL_PODS: Final = frozenset(
     {
@@ -24,10 +26,16 @@ _NEED_ALL_PODS: Final = frozenset(
         "XGBoostJob",
     }
 )
+_SUBMITTERS: Final = ("submitter", "submittergroup")
 _JOB_LABELS: Final = (
     ("training.kubeflow.org/job-name",),
     ("leaderworkerset.sigs.k8s.io/name", "leaderworkerset.sigs.k8s.io/group-index"),
 )
+
+
+def elastic_jobs(caveats: Iterable[Caveat]) -> set[str]:
+    """Return the gangs whose job can finish with fewer pods than their minimum says."""
+    return {each.gang for each in caveats if each.subject == "spec.elasticPolicy"}
 
 
 def needs_minimum(gang: GangStatus) -> bool:
@@ -67,49 +75,71 @@ def _labelled(pod: InterPodConstraints, namespace: str) -> str:
 
 
 @dataclass(slots=True)
-class SparkJob:
-    """A job with no bound executor."""
+class StagedJob:
+    """A job whose first pods keep their resources until one of its late pods runs. None of those is bound yet."""
 
-    driver: str = ""
-    """The name of a bound pod or of a waiting gang."""
-    executors: set[str] = field(default_factory=set)
-    """The gangs with its waiting executors, which may include the driver's. Empty if the input has none."""
+    name: str = ""
+    """The waiting gang with the first pods, or else a name for the bound ones."""
+    bound: set[str] = field(default_factory=set)
+    """The first pods, if they have started."""
+    late: set[str] = field(default_factory=set)
+    """The gangs with its late pods, which may include that of the first ones. Empty if the input has none."""
+    is_spark: bool = True
+
+    def is_late(self, pods: TaskGroup | RunningPod) -> bool:
+        """Return whether these are late pods."""
+        if self.is_spark:
+            return _role(pods) != "driver"
+        return (pods.name if isinstance(pods, TaskGroup) else pods.task_group) in _SUBMITTERS
 
 
-def jobs_without_executors(cluster: Cluster) -> list[SparkJob]:
-    """Return the jobs that have no executor yet, unless their gang's minimum includes one."""
-    jobs: dict[str, SparkJob] = {}
+def staged_jobs(cluster: Cluster) -> list[StagedJob]:
+    """Return the Spark jobs without an executor and the RayJobs without a submitter, unless their minimum has one."""
+    jobs: dict[str, StagedJob] = {}
+    ray: dict[str, StagedJob] = {}
     for app in cluster.applications:
-        job, roles = _spark_job(app.task_groups[0].neighbours, app.namespace), [role(g) for g in app.task_groups]
+        if any(group.name in _SUBMITTERS for group in app.task_groups):
+            ray[app.name] = StagedJob(app.name, late={app.name}, is_spark=False)
+        job, roles = _spark_job(app.task_groups[0].neighbours, app.namespace), [_role(g) for g in app.task_groups]
         if not job or (app.is_gang and "driver" in roles and max(app.members, app.min_members or 0) > 1):
             continue
-        own = jobs.setdefault(job, SparkJob())
+        own = jobs.setdefault(job, StagedJob())
         if "driver" in roles:
-            own.driver = app.name
+            own.name = app.name
         # A task group of equal drivers and executors has no role. Only an executor can still be waiting in it.
         if roles != ["driver"]:
-            own.executors.add(app.name)
-    if not jobs:
+            own.late.add(app.name)
+    if not jobs and not ray:
         return []
     gangs, reserving = cluster.gangs(), {pod.application for pod in cluster.running if pod.is_placeholder}
     for pod in (*cluster.running, *cluster.foreign):
+        if pod.application in ray and not pod.is_terminating:
+            ray[pod.application].bound.add(pod.name)
         if (job := _spark_job(pod.neighbours, pod.namespace)) in jobs and not pod.is_terminating:
             gang = gangs.get(pod.application)
             is_reserved = pod.application in reserving or (gang and gang.definition.is_gang and gang.minimum > 1)
-            if role(pod) == "executor" or is_reserved:
+            if _role(pod) == "executor" or is_reserved:
                 del jobs[job]
-            elif role(pod) == "driver":
-                jobs[job].driver = pod.name
-    return [each for each in jobs.values() if each.driver]
+            elif _role(pod) == "driver":
+                jobs[job].name, jobs[job].bound = pod.name, {pod.name}
+    return [*(each for each in jobs.values() if each.name), *(j for j in ray.values() if _is_staged(j, gangs[j.name]))]
 
 
-def driver_group(app: Application) -> TaskGroup:
-    """Return the task group of a waiting driver."""
-    return next(group for group in app.task_groups if role(group) == "driver")
+def _is_staged(job: StagedJob, gang: GangStatus) -> bool:
+    """KubeRay creates the submitter once the RayCluster is ready, and leaves it out of Volcano's minMember."""
+    first = [group for group in gang.definition.task_groups if not job.is_late(group)]
+    is_ray = any("ray.io/cluster" in group.neighbours.label_map for group in first)
+    is_optional = all(not group.min_member for group in gang.definition.task_groups if job.is_late(group))
+    fits = gang.minimum <= (len(job.bound) or sum(group.most for group in first))
+    return is_ray and is_optional and fits
 
 
-def role(pods: TaskGroup | RunningPod) -> str:
-    """Return the ``spark-role`` label, or ""."""
+def has_executor(pods: Sequence[RunningPod]) -> bool:
+    """Return whether these pods are a Spark driver with an executor, which is enough to finish."""
+    return {"driver", "executor"} <= {_role(pod) for pod in pods if not pod.is_placeholder}
+
+
+def _role(pods: TaskGroup | RunningPod) -> str:
     return pods.neighbours.label_map.get("spark-role", "")
 
 

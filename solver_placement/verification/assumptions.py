@@ -13,7 +13,7 @@ from reference.framework import Policy
 from reference.framework.neighbourhood import selects
 from reference.manifests.yunikorn.labels import TASK_GROUPS
 from solver_placement.explain.diagnosis import exceeds_limit, unhealthy_nodes
-from solver_placement.explain.jobs import labelled_jobs, needs_minimum
+from solver_placement.explain.jobs import elastic_jobs, labelled_jobs, needs_minimum
 from solver_placement.verification.bounds import Room
 from solver_placement.verification.inventory import Inventory, has_minimum, listed
 from solver_placement.verification.results import Question, Result, Verdict
@@ -43,6 +43,7 @@ _HARMLESS_PLUGINS: Final = frozenset(
     }
 )  # fmt: skip
 _SHARED_DEVICES: Final = ("volcano.sh/", "huawei.com/")
+_HIDING_FILTERS: Final = frozenset({"REST dump", "missing pods", "sidecar injection", "unreadable object"})
 _UNENFORCED: Final = frozenset({"unenforced maximum"})
 _NODE_LOSS: Final = ("node.kubernetes.io/not-ready", "node.kubernetes.io/unreachable")
 _DEPENDS_ON: Final = "spec.tasks.dependsOn"
@@ -103,6 +104,7 @@ def _against_holding(
         yield from _short_of_pods(now, holds)
     if question in (Question.DEADLOCK, Question.NEVER_STARTS):
         yield from _without_gangs(question, now)
+        yield from (each.text for each in caveats if each.subject == "executor quota")
         held = [name for name in holds if name in now.pods]  # the runs take these for work that finishes
         if held and (question is Question.NEVER_STARTS or len({*held, *now.holders}) > 1):
             yield f"{listed(held, 'is', 'are')} on hold with a part of the minimum bound, and may never release it"
@@ -123,7 +125,9 @@ def _may_refuse(subject: str, now: Inventory) -> bool:
 
 def _contradictions(question: Question, now: Inventory, caveats: Sequence[Caveat], policy: Policy) -> Iterator[str]:
     """If the real scheduler refuses a gang that ours admits, a field that is not modelled is the likely cause."""
-    reported = [each for each in caveats if each.gang in now.waiting and now.gangs[each.gang].message]
+    general = [each for each in caveats if not each.gang and each.subject in _HIDING_FILTERS][:1]
+    reported = [*caveats, *(replace(each, gang=name) for each in general for name in now.waiting)]
+    reported = [each for each in reported if each.gang in now.waiting and now.gangs[each.gang].message]
     if question is Question.NEVER_STARTS and reported:
         admitted = policy.schedule(now.cluster).placement.admitted
         for each in (each for each in reported if each.gang in admitted):
@@ -199,6 +203,14 @@ def _may_stall(now: Inventory, names: Iterable[str]) -> list[str]:
 
 
 def _against_violation(result: Result, now: Inventory, caveats: Sequence[Caveat]) -> Iterator[str]:
+    if result.violations and result.question in (Question.DEADLOCK, Question.NEVER_STARTS):
+        # Placeholders wait for the stated minimum, however elastic the job is.
+        names = elastic_jobs(caveats) & now.gangs.keys()
+        running = {name for name in names if any(not pod.is_placeholder for pod in now.pods.get(name, ()))}
+        loose = running | {name for name in names if not now.gangs[name].definition.is_gang}
+        if all(loose & each.reasons.keys() for each in result.violations):
+            subject = listed(sorted(loose.intersection(result.gangs)), "is", "are")
+            yield f"{subject} elastic and may finish with fewer pods, but elasticPolicy is not modelled"
     if result.question is not Question.NEVER_STARTS or not result.violations:
         return
     if all(_needs_others(now, name) for name in result.gangs):

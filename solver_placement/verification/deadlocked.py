@@ -1,18 +1,22 @@
-"""Diagnose the gangs of a deadlocked snapshot. A scheduler run alone hides this, because it runs past the timeouts."""
+"""Keep the verdicts and the outlooks of pending gangs consistent with each other."""
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
+from dataclasses import replace
 
 from reference.cluster import Cluster
 from solver_placement.explain.diagnosis import Diagnosis, Outlook
 from solver_placement.verification.inventory import Inventory, listed
-from solver_placement.verification.results import Question, Result
+from solver_placement.verification.results import Question, Result, Verdict
 from solver_placement.verification.verifier import verify
 
 
 def deadlocked(cluster: Cluster, time_limit: float, known: Sequence[Result] = ()) -> dict[str, Diagnosis]:
-    """Return a diagnosis for each gang that is deadlocked already. ``known`` are earlier results for this cluster."""
+    """Return a diagnosis for each gang that is deadlocked already. ``known`` are earlier results for this cluster.
+
+    A scheduler run alone hides a deadlock, because it runs past the timeouts.
+    """
     now = Inventory(cluster)
     if len(now.holders) < 2 or not cluster.system:
         return {}
@@ -31,3 +35,25 @@ def deadlocked(cluster: Cluster, time_limit: float, known: Sequence[Result] = ()
                 name, reason, Outlook.STUCK, f"{advice}.", gang.message, len(now.pods[name]), gang.minimum
             )
     return found
+
+
+def reconciled(cluster: Cluster, results: Sequence[Result], diagnoses: Iterable[Diagnosis]) -> tuple[Result, ...]:
+    """Turn "every gang can start" from HOLDS into UNKNOWN if the scheduler's own run leaves a gang waiting forever.
+
+    The two come from separate code, so a disagreement means that one of them misses something about this cluster.
+    """
+    holding = {each.question for each in results if each.verdict is Verdict.HOLDS}
+    lasting = (Outlook.NEVER, Outlook.STUCK) if Question.DEADLOCK in holding else (Outlook.NEVER,)
+    names = [each.gang for each in diagnoses if each.outlook in lasting]
+    if not names or Question.NEVER_STARTS not in holding:
+        return tuple(results)
+    waiting = Inventory(cluster).waiting
+    if not (names := [name for name in names if name in waiting]):
+        return tuple(results)
+    text = f"the scheduler leaves {listed(names)} pending even after the running work has finished"
+    return tuple(
+        replace(each, verdict=Verdict.UNKNOWN, summary=text, by_design=False)
+        if each.question is Question.NEVER_STARTS
+        else each
+        for each in results
+    )

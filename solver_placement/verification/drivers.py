@@ -1,4 +1,4 @@
-"""Find Spark drivers that leave no room for any of their executors."""
+"""Find Spark drivers that leave no room for any executor, and RayClusters that leave none for their submitters."""
 
 from __future__ import annotations
 
@@ -9,9 +9,9 @@ from dataclasses import replace
 from typing import Final
 
 from reference.cluster import Application, GangState, Reason, TaskGroup
-from reference.cluster.status import Lifetime
+from reference.cluster.status import Lifetime, required_pods
 from reference.framework import Policy
-from solver_placement.explain.jobs import SparkJob, driver_group, jobs_without_executors, role
+from solver_placement.explain.jobs import StagedJob, staged_jobs
 from solver_placement.verification.bounds import Room
 from solver_placement.verification.budget import Budget, Exhausted
 from solver_placement.verification.inventory import Inventory, listed
@@ -23,42 +23,41 @@ MAX_ORDERS: Final = 24
 
 
 class Drivers:
-    """Runs in which the drivers start first, and stay until one of their executors has started."""
+    """Runs in which the first pods of each job start, and stay until one of its late pods has started."""
 
     def __init__(self, inventory: Inventory, policy: Policy) -> None:
         self._now, self._policy = inventory, policy
-        self._jobs = jobs_without_executors(inventory.cluster)
+        self._jobs = staged_jobs(inventory.cluster)
 
     def concern(self, question: Question) -> bool:
         """Return whether the cluster has drivers that could violate the question."""
-        if question is Question.DEADLOCK:
-            return len(self._jobs) > 1
-        return question is Question.NEVER_STARTS and any(job.executors for job in self._jobs)
+        least = 2 if question is Question.DEADLOCK or not any(job.late for job in self._jobs) else 1
+        return question in (Question.DEADLOCK, Question.NEVER_STARTS) and len(self._jobs) >= least
 
     def answer(self, question: Question, budget: Budget) -> Result:
         """Decide whether drivers can wait forever: at least two for a deadlock, or else one. Raises Exhausted."""
         least = 1 + (question is Question.DEADLOCK)
-        known = [job for job in self._jobs if job.executors]
+        known = [job for job in self._jobs if job.late]
         lines = self._equal_jobs(known)
         count = math.factorial(sum(map(len, lines))) // math.prod(math.factorial(len(line)) for line in lines)
         is_open = count > 1 and self._may_stall(known)
-        bound = [job for job in known if job.driver not in self._now.left]
+        bound = [job for job in known if job.bound]
         for order in _interleavings(lines) if is_open and count <= MAX_ORDERS else [[*itertools.chain(*lines)]]:
             if found := self._stuck([*bound, *order], least, budget):
                 return Result.violated(question, found)
         if is_open and count > MAX_ORDERS:
-            raise Exhausted("Spark drivers may take the room of their executors, in too many orders to try")
-        if question is Question.DEADLOCK and len(known) < len(self._jobs) and self._stuck(self._jobs, least, budget):
-            names = [job.driver for job in self._jobs if not job.executors]
+            raise Exhausted(f"{_first(known)} may leave no room for any {_late(known)}, in too many orders to try")
+        if len(known) < len(self._jobs) and self._stuck(self._jobs, 2, budget):
+            names = [job.name for job in self._jobs if not job.late]
             text = f"{listed(names, 'is a Spark driver', 'are Spark drivers')} whose executors are not in the input"
             return Result(question, Verdict.UNKNOWN, f"{text}; executors as large as the drivers can find no room")
-        return Result(question, Verdict.HOLDS, "Spark drivers leave room for an executor")
+        return Result(question, Verdict.HOLDS, f"each job leaves room for its first {_late(self._jobs)}")
 
-    def _equal_jobs(self, jobs: Sequence[SparkJob]) -> list[list[SparkJob]]:
+    def _equal_jobs(self, jobs: Sequence[StagedJob]) -> list[list[StagedJob]]:
         """Group the jobs whose drivers wait. The order within a group does not matter."""
-        alike: dict[Hashable, list[SparkJob]] = {}
-        for job in (job for job in jobs if job.driver in self._now.left):
-            apps = [self._now.left[name] for name in (job.driver, *sorted(job.executors))]
+        alike: dict[Hashable, list[StagedJob]] = {}
+        for job in (job for job in jobs if not job.bound):
+            apps = [self._now.left[name] for name in (job.name, *sorted(job.late))]
             shapes = (
                 (app.queue, app.user, app.priority, app.min_resources, g.min_resource, g.constraints, g.most)
                 for app in apps
@@ -67,12 +66,12 @@ class Drivers:
             alike.setdefault(tuple(shapes), []).append(job)
         return list(alike.values())
 
-    def _may_stall(self, jobs: Sequence[SparkJob]) -> bool:
+    def _may_stall(self, jobs: Sequence[StagedJob]) -> bool:
         """Return False if counting proves that all waiting drivers and one executor of each job fit together."""
         now, room = self._now, Room(self._now)
-        names = {name for job in jobs for name in (job.driver, *job.executors) if name in now.left}
-        claims = [room.claim(name, lambda group: 1) for name in sorted(names)]
-        drivers = {job.driver for job in jobs}
+        names = {name for job in jobs for name in (job.name, *job.late) if name in now.left}
+        claims = [room.claim(name, _needed) for name in sorted(names)]
+        drivers = {name for job in jobs for name in job.bound}
         bound = [pod for pod in now.cluster.running if pod.name in drivers]
         holding = [
             replace(claims[0], name=f"pod {p.name}", asks=[], bound=[p], quotas=room.quotas.of(p.queue, p.user))
@@ -80,17 +79,16 @@ class Drivers:
         ]
         return bool(room.blockable(claims, [*claims, *holding]))
 
-    def _stuck(self, jobs: Sequence[SparkJob], least: int, budget: Budget) -> Violation | None:
+    def _stuck(self, jobs: Sequence[StagedJob], least: int, budget: Budget) -> Violation | None:
         """A job that gets an executor can finish, so the others are then tried without it."""
         while len(jobs) >= least:
             last = self._play(jobs, budget)
             stuck = [job for job in jobs if self._is_stuck(job, last)]
             if len(stuck) == len(jobs):
-                drivers = listed([job.driver for job in jobs], "leaves", "leave")
-                names = sorted(name for job in jobs for name in job.executors or {job.driver})
+                subject = f"{_first(jobs)} {listed([job.name for job in jobs], 'leaves', 'leave')}"
+                names = sorted(name for job in jobs for name in job.late or {job.name})
                 return self._now.violation(
-                    f"the Spark driver{'s' * (len(jobs) > 1)} {drivers} no room for any executor, "
-                    "and cannot finish without one",
+                    f"the {subject} no room for any {_late(jobs)}, and cannot finish without one",
                     {name: Reason.of(last.pending[name]) for name in names},
                     last.steps,
                     in_snapshot=all(step.event is not Event.BIND for step in last.steps),
@@ -98,48 +96,63 @@ class Drivers:
             jobs = stuck
         return None
 
-    def _is_stuck(self, job: SparkJob, last: State) -> bool:
-        has_started = job.driver not in self._now.left or job.driver in last.now.pods
+    def _is_stuck(self, job: StagedJob, last: State) -> bool:
+        has_started = bool(job.bound) or (job.name in last.now.pods and job.name not in last.now.waiting)
         return has_started and all(
-            name in last.pending and all(role(pod) == "driver" for pod in last.now.pods.get(name, ()))
-            for name in job.executors or {job.driver}
+            name in last.pending and not any(map(job.is_late, last.now.pods.get(name, ())))
+            for name in job.late or {job.name}
         )
 
-    def _play(self, jobs: Sequence[SparkJob], budget: Budget) -> State:
-        """Start the drivers on the drained cluster, add their executors, and let all other work finish."""
-        now, drivers, service = self._now, {job.driver: job for job in jobs}, Lifetime.SERVICE
-        split = {name for name, job in drivers.items() if name in now.left and job.executors <= {name}}
-        apps = {name: _driver_only(app) if name in split else app for name, app in now.left.items()}
-        gangs = {n: replace(g, definition=apps[n], minimum=1) if n in split else g for n, g in now.gangs.items()}
+    def _play(self, jobs: Sequence[StagedJob], budget: Budget) -> State:
+        """Start the first pods on the drained cluster, add the late ones, and let all other work finish."""
+        now, drivers, service = self._now, {job.name: job for job in jobs}, Lifetime.SERVICE
+        staying = {name for job in jobs for name in job.bound}
+        split = {name: job for name, job in drivers.items() if not job.bound and job.late <= {name}}
+        apps = {name: _first_pods(split[name], app) if name in split else app for name, app in now.left.items()}
+        gangs = now.gangs | {
+            name: replace(now.gangs[name], definition=apps[name], minimum=required_pods(apps[name])) for name in split
+        }
         cluster = replace(
             now.cluster,
             applications=tuple(apps.values()),
-            running=tuple(replace(p, lifetime=service) if p.name in drivers else p for p in now.cluster.running),
+            running=tuple(replace(p, lifetime=service) if p.name in staying else p for p in now.cluster.running),
             statuses=tuple(replace(g, lifetime=service) if name in drivers else g for name, g in gangs.items()),
         )
         runs = Runs(Inventory(cluster), self._policy, budget)
         state = runs.finish(runs.initial, runs.initial.now.running)
         # The scheduler would reorder drivers that arrive together by their queues and priorities.
-        waiting = [apps[name] for name in drivers if name in apps]
+        waiting = [apps[job.name] for job in jobs if not job.bound]
         for _, wave in itertools.groupby(waiting, lambda app: len(waiting) <= MAX_ORDERS and (app.queue, app.priority)):
             state = _drained(runs, runs.arrive(state, [app.name for app in wave]))
-        state = replace(state, now=self._with_executors(state.now, split & state.now.pods.keys()))
-        started = (job for job in jobs if job.driver not in state.now.waiting)
-        return _drained(runs, runs.arrive(state, sorted(name for job in started for name in job.executors)))
+        started = [job for job in jobs if job.bound or job.name not in {*state.now.waiting, *state.absent}]
+        begun = [job for job in started if job.name in split and job.name in state.now.pods]
+        state = replace(state, now=self._with_late_pods(state.now, begun))
+        return _drained(runs, runs.arrive(state, sorted(name for job in started for name in job.late)))
 
-    def _with_executors(self, now: Inventory, names: set[str]) -> Inventory:
-        """Add the waiting executors of these gangs, whose drivers have started."""
+    def _with_late_pods(self, now: Inventory, jobs: Sequence[StagedJob]) -> Inventory:
         apps, gangs = dict(now.left), dict(now.gangs)
-        for name in sorted(names):
-            whole = gangs[name].definition
-            driver, executors = whole.task_groups[0], _executors(self._now.left[name])
-            apps[name] = replace(whole, task_groups=(replace(executors, min_member=1),))
-            whole = replace(whole, task_groups=(driver, executors))
-            gangs[name] = replace(gangs[name], definition=whole, state=GangState.PARTLY_PLACED)
+        for job in jobs:
+            first, late = gangs[job.name].definition, _late_pods(job, self._now.left[job.name])
+            apps[job.name] = replace(first, task_groups=(replace(late, min_member=1),), min_members=None)
+            whole = replace(first, task_groups=(*first.task_groups, late))
+            gangs[job.name] = replace(gangs[job.name], definition=whole, state=GangState.PARTLY_PLACED)
         return Inventory(replace(now.cluster, applications=tuple(apps.values()), statuses=tuple(gangs.values())))
 
 
-def _interleavings(lines: Sequence[list[SparkJob]]) -> Iterator[list[SparkJob]]:
+def _first(jobs: Sequence[StagedJob]) -> str:
+    nouns = dict.fromkeys("Spark driver" if job.is_spark else "RayJob" for job in jobs)
+    return " and ".join(noun + "s" * (len(jobs) > 1) for noun in nouns)
+
+
+def _late(jobs: Sequence[StagedJob]) -> str:
+    return " or ".join(dict.fromkeys("executor" if job.is_spark else "submitter" for job in jobs))
+
+
+def _needed(group: TaskGroup) -> int:
+    return 1 if "spark-role" in group.neighbours.label_map else group.most
+
+
+def _interleavings(lines: Sequence[list[StagedJob]]) -> Iterator[list[StagedJob]]:
     if len(lines) < 2:
         yield [*itertools.chain(*lines)]
         return
@@ -155,14 +168,15 @@ def _drained(runs: Runs, state: State) -> State:
     return state
 
 
-def _driver_only(app: Application) -> Application:
-    return replace(app, task_groups=(driver_group(app),), min_members=None)
+def _first_pods(job: StagedJob, app: Application) -> Application:
+    groups = tuple(group for group in app.task_groups if not job.is_late(group))
+    return replace(app, task_groups=groups, min_members=None if job.is_spark else app.min_members)
 
 
-def _executors(app: Application) -> TaskGroup:
-    """Return the executors as optional pods. If the input has none, assume one as large as the driver."""
-    driver = driver_group(app)
+def _late_pods(job: StagedJob, app: Application) -> TaskGroup:
+    """Return the late pods as optional ones. If a Spark job has none, assume one executor as large as the driver."""
+    driver = app.task_groups[0]
     labels = tuple((key, "executor" if key == "spark-role" else value) for key, value in driver.neighbours.labels)
     assumed = replace(driver, name="executor", neighbours=replace(driver.neighbours, labels=labels))
-    group = next((each for each in app.task_groups if each is not driver), assumed)
+    group = next(filter(job.is_late, app.task_groups), assumed)
     return replace(group, min_member=0, size=group.most)

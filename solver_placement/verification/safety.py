@@ -77,7 +77,7 @@ def _already_below(runs: Runs) -> Violation | None:
         name: gang
         for name, gang in now.gangs.items()
         if gang.definition.is_gang
-        and (name in now.waiting or gang.hold or gang.state is GangState.SHORT_OF_PODS)
+        and (name in now.left or gang.hold or gang.state is GangState.SHORT_OF_PODS)
         and any(not pod.is_placeholder for pod in now.pods.get(name, ()))
         and not has_minimum(gang, now.pods[name])
     }

@@ -52,6 +52,8 @@ class Placeholders:
         if question is Question.NEVER_STARTS and self._hopeless:
             return Result.violated(question, *self._hopeless)
         found = self._search(question, budget)
+        if not found and question is Question.NEVER_STARTS and len(self._now.holders) > 1:
+            found = [_until_timeout(each) for each in self.answer(Question.DEADLOCK, budget).violations]
         if not found and question is not Question.NEVER_STARTS and self._may_reserve:
             names = tuple(self._now.left)
             orders = itertools.permutations(names) if len(names) <= MAX_PERMUTED else [names]
@@ -305,3 +307,9 @@ class Placeholders:
         timeouts = {self._now.left[claim.name].placeholder_timeout_seconds for claim in self._suspects}
         if question is Question.BELOW_MINIMUM and len(timeouts) > 1:
             yield Caveat("placeholderTimeoutInSeconds", "the timeouts differ, and any may expire first in this model")
+
+
+def _until_timeout(deadlock: Violation) -> Violation:
+    """Only a timeout ends a deadlock, and the gang that times out fails or loses its reservation."""
+    verb = "cannot" if deadlock.in_snapshot else "may not"
+    return replace(deadlock, summary=f"{listed(deadlock.reasons)} {verb} start until one of them times out")

@@ -10,6 +10,7 @@ import yaml
 
 from gangproof.cli import run
 from gangproof.fixes import find_fixes
+from gangproof.fixes.source import Source
 
 EXAMPLES = Path(__file__).resolve().parents[3] / "examples"
 
@@ -149,6 +150,44 @@ def test_the_change_is_the_smallest_and_keeps_the_rest_of_the_text(tmp_path):
     # With five CPUs one of two gangs of three always completes.
     assert patch.operations == ({"op": "add", "path": "/data/queues.yaml", "value": QUEUES.replace("4", '"5"')},)
     assert patch.target == ("configmap/yunikorn-configs",)
+
+
+def test_a_fix_of_helm_values_works_when_applied(tmp_path, capsys):
+    first, _, *pods = yunikorn()
+    source = written(tmp_path, [first, *pods])
+    (source / "values.yaml").write_text(FORMS["block.yaml"]([{"yunikornDefaults": {"queues.yaml": QUEUES}}]))
+    assert "from 4 to 5" in apply_every_fix(source, tmp_path, capsys)
+
+
+def test_a_change_that_the_patched_files_do_not_confirm_is_no_fix(tmp_path, monkeypatch):
+    monkeypatch.setattr(Source, "reloaded", lambda source, texts: source.cluster)
+    assert [each.fixes for each in find_fixes(written(tmp_path, kueue())).problems] == [()]
+
+
+def test_a_setting_of_a_derived_pod_is_not_edited(tmp_path):
+    own = {"batchScheduler": "yunikorn", "batchSchedulerOptions": {"queue": "root.team.a"}, "driver": {"cores": 1}}
+    own["executor"] = {"instances": 2}
+    apps = [obj("sparkoperator.k8s.io/v1beta2", "SparkApplication", name, spec=own) for name in "xy"]
+    large = obj("v1", "Node", "n1", status={"allocatable": {"cpu": "8", "memory": "64Gi"}})
+    deadlock, *_ = find_fixes(written(tmp_path, [large, yunikorn()[1], *apps])).problems
+    assert (deadlock.complete, bool(deadlock.fixes)) == (True, True)
+
+
+def test_a_parent_queue_is_raised_before_its_child(tmp_path):
+    objects, api = volcano(), "scheduling.volcano.sh/v1beta1"
+    conf = "actions: allocate\ntiers: [{plugins: [{name: gang}, {name: capacity, enableHierarchy: true}]}]"
+    queues = [obj(api, "Queue", n, spec={"parent": p, "capability": {"cpu": "1"}}) for n, p in (("p", "root"), "ap")]
+    config = obj("v1", "ConfigMap", "volcano-scheduler-configmap", data={"volcano-scheduler.conf": conf})
+    fix = find_fixes(written(tmp_path, [node(3), config, *queues, *objects[2:5]]), quick=True).problems[0].fixes[0]
+    assert [patch.target[0].rpartition("/")[2] for patch in fix.patches] == ["p", "a"]
+
+
+def test_a_pod_group_without_pods_can_be_deleted(tmp_path):
+    first, queue, group, *pods = volcano()[:5]
+    queue["spec"]["capability"], group["spec"]["minResources"] = {"cpu": "2"}, {"cpu": "2"}
+    old = obj(group["apiVersion"], "PodGroup", "old", spec=group["spec"], status={"phase": "Inqueue"})
+    problem, *_ = find_fixes(written(tmp_path, [first, queue, old, group, *pods])).problems
+    assert ("delete PodGroup default/old, which has no pods",) in [fix.manual for fix in problem.fixes]
 
 
 def test_no_fix_is_claimed_after_the_time_limit(tmp_path):

@@ -25,6 +25,11 @@ from review_objects import (
 from gangproof import explain_pending
 from gangproof.fixes import find_fixes
 from gangproof.review import changes, review
+from reference.cluster import Reason
+from reference.manifests import load
+from solver_placement.explain import Diagnosis, Outlook
+from solver_placement.verification import verify
+from solver_placement.verification.deadlocked import reconciled
 
 VOLCANO, YUNIKORN = [node(4), queue("a")], [node(4), yunikorn_conf(a=9, b=9)]
 AGENT = yunikorn_pod("agent", "b", owner="DaemonSet", nodeName="n1")
@@ -62,6 +67,13 @@ def spark_group(name: str, *roles: str, **driver: str) -> list[dict]:
 def spark_application(name: str, driver_cores: int = 1, **more: str) -> dict:
     own = {"driver": {"cores": driver_cores}, "executor": {"cores": 1, "instances": 2}}
     return obj("sparkoperator.k8s.io/v1beta2", "SparkApplication", name, spec=own | more)
+
+
+def ray_job(name: str) -> dict:
+    template = {"spec": spec(schedulerName="volcano")}
+    own = {"rayClusterSpec": {"headGroupSpec": {"template": template}}, "submitterPodTemplate": template}
+    labels = {"ray.io/scheduler-name": "volcano"}
+    return obj("ray.io/v1", "RayJob", name, {"labels": labels}, spec=own | {"shutdownAfterJobFinishes": True})
 
 
 def spark_node(cpu: int) -> dict:
@@ -121,7 +133,7 @@ CASES = {
         "HHHH",
         ["wait"],
     ),
-    "waiting drivers may fill the node": ([node(2), queue("a"), *(spark_group(n, "driver") for n in "xy")], "UHHH", []),
+    "waiting drivers may fill the node": ([node(2), queue("a"), *(spark_group(n, "driver") for n in "xy")], "UHHU", []),
     "SparkApplications without gangs": ([spark_node(3), *map(spark_application, "xyz")], "VHHV", ["wait"] * 2),
     "their drivers leave room": ([spark_node(4), *map(spark_application, "xyz")], "HHHH", ["wait"] * 2),
     "only the two large drivers deadlock": (
@@ -139,6 +151,12 @@ CASES = {
         "HHHH",
         ["wait"] * 2,
     ),
+    "RayClusters leave no room for submitters": (
+        [spark_node(2), volcano_conf("allocate"), *map(ray_job, "xy")],
+        "VHHV",
+        [],
+    ),
+    "one submitter fits": ([spark_node(3), volcano_conf("allocate"), *map(ray_job, "xy")], "HHHH", []),
     "an unmodelled plugin may refuse": ([*VOLCANO, with_plugin("nodegroup"), volcano_job("g", 2)], "HHHU", []),
     "an unmodelled plugin only scores": ([*VOLCANO, with_plugin("task-topology"), volcano_job("g", 2)], "HHHH", []),
     "no pod shares a device": ([*VOLCANO, with_plugin("deviceshare"), volcano_job("g", 2)], "HHHH", []),
@@ -198,10 +216,10 @@ CASES = {
         "HHHV",
         ["never"],
     ),
-    "an elastic job is not": (
+    "an elastic job may do with less": (
         [node(2), obj("kubeflow.org/v1", "PyTorchJob", "g", spec=WORKERS | {"elasticPolicy": {"minReplicas": 2}})],
-        "HHHH",
-        ["never"],
+        "HHHU",
+        ["unknown"],
     ),
     "only labels show the jobs": ([node(4), *(training(name, 2, 1) for name in "gh")], "UHHU", ["unknown"] * 2),
     "the labelled jobs fit": ([node(5), *(training(name, 2, 1) for name in "gh")], "HHHH", ["wait"]),
@@ -285,6 +303,12 @@ def test_pods_without_requests_get_the_backfill_action(tmp_path: Path) -> None:
     objects = [*VOLCANO, volcano_conf("enqueue, allocate"), volcano_job("g", 2, containers=[{"name": "c"}])]
     (problem,) = find_fixes(written(tmp_path / "cluster.json", objects), quick=True).problems
     assert 'actions: \\"enqueue, allocate, backfill' in problem.fixes[0].diff
+
+
+def test_no_check_holds_for_a_gang_that_the_scheduler_leaves_pending_forever(tmp_path: Path) -> None:
+    cluster = load(written(tmp_path / "cluster.json", [node(4), pod_group("g", 2, 2)])).cluster
+    never = Diagnosis("default/g", Reason.of("no node"), Outlook.NEVER, "No.")
+    assert [each.verdict.name[0] for each in reconciled(cluster, verify(cluster).results, [never])] == list("HHHU")
 
 
 def test_both_sides_of_a_deadlock_are_stuck_although_one_starts_after_the_timeout() -> None:

@@ -28,7 +28,10 @@ def violated(cluster: Cluster) -> set[str]:
         return found | Sessions(cluster, cluster.system).search()
     if cluster.settings.yunikorn.preemption and any(queue.guaranteed for queue in cluster.queues):
         found |= Sessions(cluster, "yunikorn-current").search() & {MINIMUM}
-    return found | Interleavings(cluster).search() | set(behind_reservations(cluster))
+    found |= Interleavings(cluster).search() | set(behind_reservations(cluster))
+    bound = cluster.pods_by_gang()
+    partly_placed = [s for s in cluster.statuses if s.name in bound and not whole(s.definition, bound[s.name])]
+    return found | {START} if DEADLOCK in found and partly_placed[1:] else found
 
 
 def behind_reservations(cluster: Cluster) -> Iterator[str]:

@@ -10,7 +10,9 @@ from hypothesis import HealthCheck, Phase, given, settings
 from small_clusters import snapshots
 
 from reference.cluster import Cluster
+from solver_placement.explain import diagnose
 from solver_placement.verification import Question, Verdict, verify
+from solver_placement.verification.deadlocked import reconciled
 
 SYSTEMS = ("yunikorn", "volcano", "kubernetes")
 
@@ -28,10 +30,13 @@ def compare(system: str, examples: int) -> list[tuple[Verdict, ...]]:
     )
     @given(snapshots(system))
     def check(cluster: Cluster) -> None:
-        results, expected = verify(cluster, time_limit=200).results, violated(cluster)
+        verified, expected = verify(cluster, time_limit=200), violated(cluster)
+        results = verified.results
         for each in results:
             wrong = Verdict.HOLDS if each.question.value in expected else Verdict.VIOLATED
             assert each.verdict is not wrong, each
+        if verified[Question.NEVER_STARTS].verdict is Verdict.HOLDS:
+            assert reconciled(cluster, results, diagnose(cluster, verified.policy, time_limit=200)) == results
         found.append(tuple(each.verdict for each in results))
 
     check()
