@@ -145,7 +145,7 @@ class _Forecast:
         self._cluster, self._first, self._options, self._deadline = cluster, run, options, deadline
         self._holds = cluster.on_hold()
         labelled, pods = labelled_jobs(cluster), cluster.pods_by_gang()
-        self._unsure = {name for job in labelled for name in job.waiting} | elastic_jobs(cluster.caveats)
+        self._unsure = {name for job in labelled for name in job.waiting} | elastic_jobs(cluster)
         self._unfinished = [(job.bound, job.late) for job in staged_jobs(cluster) if job.bound]
         """Pairs of pods and gangs. The pods cannot finish while all those gangs wait."""
         self._unfinished += [({pod.name for pod in job.bound}, {name}) for job in labelled for name in job.waiting]
@@ -215,7 +215,7 @@ class _Forecast:
         if not self._starts(name, alone := self._run(own)):
             if sick := self._awaited_nodes(name, own):
                 return Outlook.EXTERNAL, f"Only if nodes recover: {sample(sick)}."
-            if name in elastic_jobs(self._cluster.caveats):
+            if name in elastic_jobs(self._cluster):
                 return unsure
             subject = "Its remaining pods stay" if name in self._elastic else "It stays"
             text = f"No. {subject} pending on the current nodes even after all other gangs have finished"

@@ -6,11 +6,11 @@ LeaderWorkerSet group needs all its pods.
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Sequence
 from dataclasses import dataclass, field
 from typing import Final
 
-from reference.cluster import Caveat, Cluster, GangStatus, InterPodConstraints, RunningPod, TaskGroup
+from reference.cluster import Cluster, GangStatus, InterPodConstraints, RunningPod, TaskGroup
 
 _NEED_ALL_PODS: Final = frozenset(
     {
@@ -33,9 +33,11 @@ _JOB_LABELS: Final = (
 )
 
 
-def elastic_jobs(caveats: Iterable[Caveat]) -> set[str]:
-    """Return the gangs whose job can finish with fewer pods than their minimum says."""
-    return {each.gang for each in caveats if each.subject == "spec.elasticPolicy"}
+def elastic_jobs(cluster: Cluster) -> set[str]:
+    """Return the gangs with running pods whose job may finish with fewer than the gang's minimum."""
+    names = {each.gang for each in cluster.caveats if each.subject == "spec.elasticPolicy"}
+    names &= {each.name for each in cluster.statuses if each.definition.is_gang}
+    return {pod.application for pod in cluster.running if pod.application in names and not pod.is_placeholder}
 
 
 def needs_minimum(gang: GangStatus) -> bool:

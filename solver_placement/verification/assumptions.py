@@ -204,10 +204,7 @@ def _may_stall(now: Inventory, names: Iterable[str]) -> list[str]:
 
 def _against_violation(result: Result, now: Inventory, caveats: Sequence[Caveat]) -> Iterator[str]:
     if result.violations and result.question in (Question.DEADLOCK, Question.NEVER_STARTS):
-        # Placeholders wait for the stated minimum, however elastic the job is.
-        names = elastic_jobs(caveats) & now.gangs.keys()
-        running = {name for name in names if any(not pod.is_placeholder for pod in now.pods.get(name, ()))}
-        loose = running | {name for name in names if not now.gangs[name].definition.is_gang}
+        loose = elastic_jobs(now.cluster)
         if all(loose & each.reasons.keys() for each in result.violations):
             subject = listed(sorted(loose.intersection(result.gangs)), "is", "are")
             yield f"{subject} elastic and may finish with fewer pods, but elasticPolicy is not modelled"

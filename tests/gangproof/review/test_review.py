@@ -93,7 +93,7 @@ def test_review_of_the_example(tmp_path: Path, capsys: pytest.CaptureFixture[str
 def test_a_check_in_a_review_has_the_keys_of_check() -> None:
     schemas = files("gangproof") / "schemas"
     check, review = (json.loads((schemas / f"{name}.json").read_text()) for name in ("check", "review"))
-    inside = review["$defs"]["CheckJson"]
+    inside = review["$defs"]["Check"]
     assert set(check["required"]) - set(inside["required"]) == {"checkpoint"}
 
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import re
 from pathlib import Path
 
@@ -218,8 +219,8 @@ CASES = {
     ),
     "an elastic job may do with less": (
         [node(2), obj("kubeflow.org/v1", "PyTorchJob", "g", spec=WORKERS | {"elasticPolicy": {"minReplicas": 2}})],
-        "HHHU",
-        ["unknown"],
+        "HHHH",
+        [],
     ),
     "only labels show the jobs": ([node(4), *(training(name, 2, 1) for name in "gh")], "UHHU", ["unknown"] * 2),
     "the labelled jobs fit": ([node(5), *(training(name, 2, 1) for name in "gh")], "HHHH", ["wait"]),
@@ -309,6 +310,19 @@ def test_no_check_holds_for_a_gang_that_the_scheduler_leaves_pending_forever(tmp
     cluster = load(written(tmp_path / "cluster.json", [node(4), pod_group("g", 2, 2)])).cluster
     never = Diagnosis("default/g", Reason.of("no node"), Outlook.NEVER, "No.")
     assert [each.verdict.name[0] for each in reconciled(cluster, verify(cluster).results, [never])] == list("HHHU")
+
+
+def test_elastic_jobs_below_their_placeholder_minimum_are_not_called_deadlocked(tmp_path: Path) -> None:
+    groups = json.dumps([{"name": "worker", "minMember": 3, "minResource": {"cpu": "1"}}])
+    notes = {"yunikorn.apache.org/task-groups": groups, "yunikorn.apache.org/task-group-name": "worker"}
+    objects = list(YUNIKORN)
+    for name in "gh":
+        *pods, job = training(name, 2, 1, is_defined=True, schedulerName="yunikorn")
+        for each in pods:
+            each["metadata"] |= {"annotations": notes, "labels": each["metadata"]["labels"] | {"applicationId": name}}
+        objects += [*pods, {**job, "spec": WORKERS | {"elasticPolicy": {"minReplicas": 1}}}]
+    found = review(written(tmp_path / "cluster.json", objects))
+    assert "".join(check.outcome.name[0] for check in found.checks) == "UVHU"
 
 
 def test_both_sides_of_a_deadlock_are_stuck_although_one_starts_after_the_timeout() -> None:
