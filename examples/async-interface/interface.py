@@ -16,7 +16,7 @@ class App(Sort):
 
 
 class Phase(enum.Enum):
-    """What the shim knows of an application."""
+    """An application's state in the shim."""
 
     NEW = 0
     WAITING = 1
@@ -25,7 +25,7 @@ class Phase(enum.Enum):
 
 
 class Kind(enum.Enum):
-    """What the shim tells the core."""
+    """A request from the shim to the core."""
 
     ASK = 0
     RELEASE = 1
@@ -54,7 +54,7 @@ def interface(
 
     @m.action
     def submit(a: App) -> None:
-        """The shim asks for the gang of a, and waits for a while."""
+        """The shim asks for the gang of a, and starts its timeout."""
         require(phase[a] == Phase.NEW)
         phase[a] = Phase.WAITING
         to_core.send(kind=Kind.ASK, app=a)
@@ -62,7 +62,7 @@ def interface(
 
     @m.action
     def give_up(a: App) -> None:
-        """The shim has waited long enough."""
+        """The timeout expires."""
         timeout.expire(a)
         phase[a] = Phase.GONE
         to_core.send(kind=Kind.RELEASE, app=a)
@@ -76,20 +76,20 @@ def interface(
 
     @m.action
     def on_ask(a: App) -> None:
-        """The core hears of the gang."""
+        """The core receives the ask."""
         to_core.receive(kind=Kind.ASK, app=a)
         asked.add(a)
 
     @m.action
     def on_release(a: App) -> None:
-        """The core frees what a has, and forgets it."""
+        """The core releases the gang of a, and removes its ask."""
         to_core.receive(kind=Kind.RELEASE, app=a)
         asked.discard(a)
         held.discard(a)
 
     @m.action
     def allocate(a: App) -> None:
-        """The core reserves the whole gang, and says so."""
+        """The core reserves the whole gang, and notifies the shim."""
         require(asked.contains(a), held.size() < quota)
         asked.discard(a)
         held.add(a)
@@ -105,12 +105,12 @@ def interface(
 
     @m.always
     def quota_never_exceeded() -> Expr:
-        """No more gangs are reserved than the quota has room for."""
+        """The reserved gangs fit the quota."""
         return held.size() <= quota
 
     @m.always
     def nothing_is_left_behind() -> Expr:
-        """The core keeps nothing for an application that is gone, once all that was said of it is heard."""
+        """The core keeps nothing for an application that is gone, once its messages are delivered."""
         return all_(
             implies(
                 (phase[a] == Phase.GONE) & ~to_core.has(app=a),
@@ -121,17 +121,17 @@ def interface(
 
     @m.always
     def nobody_asks_twice() -> Expr:
-        """What is reserved is not asked for again."""
+        """A reserved gang has no pending ask."""
         return (asked & held).is_empty()
 
     @m.sometimes
     def one_runs_while_another_waits() -> Expr:
-        """Applications do meet."""
+        """One application runs while another waits."""
         return any_(phase[a] == Phase.RUNNING for a in App) & any_(phase[a] == Phase.WAITING for a in App)
 
     @m.terminal
     def all_gone() -> Expr:
-        """Every application is gone, and every message is heard."""
+        """Every application is gone, and every message is delivered."""
         return all_(phase[a] == Phase.GONE for a in App) & to_core.is_empty() & to_shim.is_empty()
 
     return m

@@ -1,4 +1,4 @@
-"""The shipped spec `gang` with two more properties: members neither appear nor vanish, and none is left behind."""
+"""The bundled spec `gang` with two more properties: members neither appear nor vanish, and none is left behind."""
 
 from model.language import Expr, Machine, after, all_, among, implies, sum_
 from model.language.mutation import without_update
@@ -16,7 +16,7 @@ def conserved(apps: int = 2, size: int = 2, nodes: int = 2, capacity: int = 2, q
 
     @m.step
     def members_are_conserved() -> Expr:
-        """While a gang runs, every placeholder that goes becomes a real pod on the same node."""
+        """While a gang runs, each removed placeholder becomes a real pod on the same node."""
         return all_(
             implies(
                 (state[a] == AppState.RUNNING) & after(state[a] == AppState.RUNNING),
@@ -28,7 +28,7 @@ def conserved(apps: int = 2, size: int = 2, nodes: int = 2, capacity: int = 2, q
 
     @m.always
     def nothing_leaks() -> Expr:
-        """All that is in use belongs to a gang that waits or runs."""
+        """Only a pending or running gang holds resources."""
         return all_(implies(held(a) > 0, among(state[a], AppState.PENDING, AppState.RUNNING)) for a in App)
 
     return m
