@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import time
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, replace
 
 from gangproof.api.arguments import with_checked_limits
@@ -51,6 +51,8 @@ class PendingReport:
     message: str = ""
     """The real scheduler's last message about a gang that the policy admits."""
     warnings: tuple[str, ...] = ()
+    last_reported: tuple[tuple[str, str], ...] = ()
+    """Each starting gang that has such a message, with the message. The prediction may contradict it."""
 
     @property
     def is_decided(self) -> bool:
@@ -111,7 +113,9 @@ def why_pending(
         diagnoses = diagnose(cluster, run.policy, run, options=options, time_limit=time_limit)
         pending = (*stuck.values(), *(each for each in diagnoses if each.gang not in stuck))
         starting = tuple(each for each in placement.admitted if each not in stuck)
-        return PendingReport(run.policy, pending, starting, caveats=run.caveats)
+        return PendingReport(
+            run.policy, pending, starting, caveats=run.caveats, last_reported=_messages(cluster, starting)
+        )
     if name in stuck:
         pending, placement = (stuck[name],), Placement((), ())  # the snapshot as it is, before any timeout
     else:
@@ -126,7 +130,8 @@ def why_pending(
         own = tuple(each for each in placement.assignments if each.application == name)
         evictions = tuple(each for each in placement.evictions if each.preemptor == name)
         fits = _fits(name, Placement(own, (name,), evictions=evictions))
-        return PendingReport(run.policy, (), (name,), fits, caveats, message=cluster.gangs()[name].message)
+        message, reported = cluster.gangs()[name].message, _messages(cluster, [name])
+        return PendingReport(run.policy, (), (name,), fits, caveats, message=message, last_reported=reported)
     explanation = _refused(pending[0], run.policy)
     if any(app.name == name for app in cluster.applications):
         alone = fit_alone(settled(cluster, placement, name), name, max(deadline - time.monotonic(), time_limit / 2))
@@ -163,6 +168,11 @@ def why_infeasible(request: SchedulingRequest, gang: str | None = None) -> Pendi
     names = sample([each.name for each in request.gangs])
     hint = f"choose one of {names}" if names else "the input has none"
     raise InputError(f"no pending placement group is named {gang!r}; {hint}", "")
+
+
+def _messages(cluster: Cluster, names: Iterable[str]) -> tuple[tuple[str, str], ...]:
+    gangs = cluster.gangs()
+    return tuple((name, gangs[name].message) for name in names if name in gangs and gangs[name].message)
 
 
 def _fits(gang: str, placement: Placement) -> Explanation:

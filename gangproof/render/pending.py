@@ -43,6 +43,10 @@ def _summary(report: PendingReport) -> Iterator[str]:
         items = [f"{each.gang}{_progress(each)}: {each.reason}" for each in own[:_SHOWN]]
         items += [f"also {sample([each.gang for each in own[_SHOWN:]])}"] if own[_SHOWN:] else []
         yield _list(f"{code.value.replace('_', ' ').capitalize()} ({len(own)}): {_OUTLOOKS[outlook]}", items)
+    if reported := report.last_reported:
+        items = [f"{gang}: {message}" for gang, message in reported[:_SHOWN]]
+        items += [f"also {sample([gang for gang, _ in reported[_SHOWN:]])}"] if reported[_SHOWN:] else []
+        yield _list("Predicted to start, but the cluster last reported:", items)
     if report.pending:
         yield "Add a gang's name for details, or --json for every gang."
 

@@ -3,12 +3,15 @@
 from __future__ import annotations
 
 import json
+from dataclasses import replace
 from pathlib import Path
 
 import pytest
 from command_line import EXAMPLE, answer
 
+import gangproof
 from gangproof.cli import run
+from gangproof.render.pending import pending_text
 from reference.manifests.load import load
 from reference.manifests.native.write import to_native
 
@@ -118,3 +121,13 @@ def test_ray_demand(capsys: pytest.CaptureFixture[str], tmp_path: Path) -> None:
         "wide": ("quota", "never"),
     }
     assert [answer(capsys, "explain-pending", str(path), name)[1]["status"] for name in "ab"] == ["FITS", "BLOCKED"]
+
+
+@pytest.mark.parametrize("by_name", [False, True])
+def test_a_gang_that_is_predicted_to_start_keeps_the_real_schedulers_message(by_name: bool) -> None:
+    cluster = load([str(EXAMPLE)]).cluster
+    name = gangproof.explain_pending(cluster).starting[0]
+    statuses = {**cluster.gangs(), name: replace(cluster.gangs()[name], message="refused by a plugin")}
+    report = gangproof.explain_pending(replace(cluster, statuses=tuple(statuses.values())), name if by_name else None)
+    assert "refused by a plugin" in pending_text(report)
+    assert gangproof.to_json(report)["last_reported"] == {name: "refused by a plugin"}

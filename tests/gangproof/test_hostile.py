@@ -42,7 +42,10 @@ def shell(command: str) -> int:
 
 
 def test_a_reader_that_goes_away_does_not_look_like_a_verdict() -> None:
-    assert shell("GP example | true; exit ${PIPESTATUS[0]}") in (0, 141)  # 0 where all was written before the reader left
+    assert shell("GP example | true; exit ${PIPESTATUS[0]}") in (
+        0,
+        141,
+    )  # 0 where all was written before the reader left
     assert shell("GP check gang nosuch 2>&-") == 2
     assert shell("GP check gang --max-states 5 >&-") == 3
 

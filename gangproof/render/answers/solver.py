@@ -118,6 +118,10 @@ def _counts(pairs: Iterable[tuple[str, int]]) -> dict[str, int]:
     return dict(pairs)
 
 
+def _messages(pairs: Iterable[tuple[str, str]]) -> dict[str, str]:
+    return dict(pairs)
+
+
 _DIAGNOSIS = View(
     "Diagnosis",
     "The scheduler's reason for a pending gang, and whether waiting helps. message is the real scheduler's.",
@@ -144,11 +148,13 @@ _EXPLANATION = View(
 PENDING = View(
     "PendingAnswer",
     """Why gangs are pending under the policy in after. The optional keys are present if a GANG is given.
-    blocking is a minimal set of constraints that block it, and other_blocking are further such sets.""",
+    blocking is a minimal set of constraints that block it, and other_blocking are further such sets.
+    last_reported has the real scheduler's last message about each admitted gang that has one.""",
     At("explanation", _EXPLANATION),
     "caveats warnings",
     after="policy",
     pending=each("pending", _DIAGNOSIS),
     admitted="starting",
     to_launch=At("to_launch", _counts),
+    last_reported=At("last_reported", _messages),
 )
