@@ -42,6 +42,8 @@ class History:
 
     pods: dict[Key, Member] = field(default_factory=dict)
     min_counts: dict[str, int] = field(default_factory=dict)
+    edited: set[str] = field(default_factory=set)
+    """Groups whose spec was edited. An earlier minCount may be missing from the log."""
     bindings: list[Entry] = field(default_factory=list)
     conditions: list[Entry] = field(default_factory=list)
     orphans: list[Entry] = field(default_factory=list)
@@ -75,7 +77,9 @@ def check(history: History) -> Conformance:
     partial = list(_below_min_count(history))
     broken = tuple(Broken("decision_is_atomic", each.where, each.text) for each, is_certain in partial if is_certain)
     if unsure := len(partial) - len(broken):
-        skipped += (f"minCount of groups whose other pods may be deleted or still binding ({unsure})",)
+        skipped += (
+            f"minCount of groups that were edited, or whose other pods may be deleted or still binding ({unsure})",
+        )
     return verdict(len(entries), None, broken, skipped)
 
 
@@ -114,5 +118,5 @@ def _below_min_count(history: History) -> Iterator[tuple[Entry, bool]]:
         if len(live) - len(waiting) < minimum:
             # Events expire. While those of the first decision are there, a deleted member would have left one too.
             is_recent = group in decided and first.time - decided[group] < _SAME_DECISION
-            is_complete = is_recent and group.partition("/")[0] not in incomplete
+            is_complete = is_recent and group.partition("/")[0] not in incomplete and group not in history.edited
             yield last, is_complete and all(pod.is_unschedulable for pod in waiting)

@@ -60,6 +60,7 @@ def infer(lines: Iterable[str], name: str, given: Mapping[str, str]) -> list[dic
     groups = members.keys() | {each.subject[0] for each in history.conditions}
     refuse(groups - history.min_counts.keys(), "groups without a minCount", given, "min_count", "pods")
     refuse(len({*history.min_counts.values()}) > 1, "groups with different values of minCount")
+    refuse(groups & history.edited, "a group that was edited, so its minCount may have changed", given, "min_count")
     refuse(len(groups) > 2, "more than 2 groups", given, "groups")
     min_count = int(given["min_count"]) if "min_count" in given else min(history.min_counts.values(), default=2)
     pods = max(min_count, *members.values(), 1)
@@ -91,7 +92,10 @@ def _history(lines: Iterable[str], name: str) -> History:
         elif each["kind"] == "PodGroup":
             history.conditions += _scheduled(each, f"{name}: {where}")
             if isinstance(minimum := _at(each, "spec", "schedulingPolicy", "gang", "minCount"), int):
-                history.min_counts[_named(each)] = min(minimum, history.min_counts.get(_named(each), minimum))
+                earlier = history.min_counts.get(_named(each), minimum)
+                history.min_counts[_named(each)] = min(minimum, earlier)
+                if earlier != minimum or _at(each, "metadata", "generation") not in (None, 1):
+                    history.edited.add(_named(each))
     uids = dict(history.pods.keys())
     for where, each in objects:
         if each["kind"] == "Event" and each.get("reason") == "Scheduled":

@@ -21,6 +21,7 @@ from model.conform.audit import RuleError, expect, refuse, verdict
 from model.errors import FileError
 from model.language import Machine
 from specs.ray.life_cycle import STARTS, published
+from specs.ray.logs.inference import given_number, sizes
 from specs.ray.parameters import Edition
 from specs.ray.state import Instance
 
@@ -28,13 +29,17 @@ _CHANGE: Final = re.compile(
     r"(?:New instance (?P<new>\w+)|Update instance (?P<source>\w+)->(?P<target>\w+)) "
     r"\(id=(?P<id>[^,]*), type=(?P<type>[^,]*), cloud_instance_id=(?P<cloud>[^,]*), ray_id=(?P<ray>[^)]*)\): "
 )
-_TIME: Final = re.compile(r"^(\d{4}-\d\d-\d\d \d\d:\d\d:\d\d),(\d{3})")
+_TIME: Final = re.compile(r"(\d{4}-\d\d-\d\d \d\d:\d\d:\d\d),(\d{3})")
 _BEGINS: Final = re.compile(r"Calculating hashes for file mounts")
 _FAILS: Final = re.compile(r"Invalid status transition from|AssertionError|No autoscaling state to report")
 _PAUSE: Final = timedelta(seconds=2)
 """Loops are five seconds apart; within one, lines follow each other at once."""
 _CONSOLE: Final = " - INFO - "
 _EDGES: Final = {source.name: targets for source, targets in published(Edition.CURRENT).items()}
+_LATE_EDGES: Final = {
+    (source, "TERMINATED") for source in ("RAY_STOPPED", "RAY_INSTALL_FAILED", "ALLOCATION_TIMEOUT")
+} | {("ALLOCATED", "RAY_STOPPED"), ("RAY_INSTALLING", "RAY_STOPPED")}
+"""Transitions that may need a late start or an aborted loop."""
 _OVER: Final = frozenset({"TERMINATED", "ALLOCATION_FAILED"})
 """An instance that has come to one of these stays there, and its row is free from the next loop on."""
 
@@ -109,17 +114,30 @@ def infer(lines: Iterable[str], name: str, given: Mapping[str, str]) -> list[dic
     loops = list(_loops(lines, name))
     heads = _heads(loops, name)
     changes = [change for loop in loops for change in loop.changes if change.instance not in heads]
-    refuse(changes and changes[0].source, "instances whose first lines are missing", given, "instances")
+    firsts = list({change.instance: change for change in reversed(changes)}.values())
+    # A log that has the head's first line is complete, so a missing first line is a fault there.
+    refuse(not heads and any(c.source for c in firsts), "instances whose first lines are missing")
+    refuse(len(heads) != 1 and given_number(given, "min_workers"), "workers that may be older than the log")
+    is_foreign = any(not c.source and c.target != "QUEUED" for c in firsts)
+    refuse(is_foreign, "instances that the autoscaler did not launch, as after a restart", given, "late_launches")
     refuse(len({change.node_type for change in changes}) > 1, "several worker groups", given, "types")
     live: set[str] = set()
+    peak = 0
     for loop in loops:
         live |= {change.instance for change in loop.changes} - heads
-        refuse(len(live) > 2, "more than 2 instances at a time", given, "instances")
+        peak = max(peak, len(live))
         live -= {change.instance for change in loop.changes if change.target in _OVER}
     edges = {(change.source, change.target) for change in changes}
-    is_kuberay = ("ALLOCATED", "RAY_RUNNING") in edges and ("ALLOCATED", "RAY_INSTALLING") not in edges
-    found: dict[str, object] = {"kuberay": "true"} if is_kuberay else {}
-    return [found, found | {"timers": "free", "drains": "true", "reconfigure": "true", "retries": 3}]
+    found = sizes(peak, given)
+    if ("ALLOCATED", "RAY_INSTALLING") not in edges and ("ALLOCATED", "RAY_RUNNING") in edges:
+        found["kuberay"] = "true"
+    faults = found | {"timers": "free", "drains": "true", "reconfigure": "true", "retries": 3}
+    scopes = [found, faults]
+    if edges & _LATE_EDGES:
+        scopes.append(faults | {"late_start": "true", "errors": "true"})
+    if ("ALLOCATED", "TERMINATING") in edges:  # how Ray 2.48 ends an allocation that timed out
+        scopes.append(found | {"edition": "design", "timers": "free"})
+    return scopes
 
 
 def _heads(loops: Sequence[Loop], name: str) -> set[str]:
@@ -155,11 +173,9 @@ def _told(lines: Iterable[str], name: str) -> Iterator[Change | int]:
             elif _BEGINS.search(text):
                 yield number
             continue
-        time = _TIME.match(text)
+        time = _TIME.search(text, 0, found.start())
         if time is None:
-            raise FileError(
-                f"{name}: line {number}: the line does not start with a time such as 2001-09-09 01:46:45,088"
-            )
+            raise FileError(f"{name}: line {number}: the line has no time such as 2001-09-09 01:46:45,088")
         try:
             at = datetime.strptime(time[1], "%Y-%m-%d %H:%M:%S") + timedelta(milliseconds=int(time[2]))
         except ValueError:

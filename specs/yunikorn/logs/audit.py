@@ -9,7 +9,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import Final
 
 from model.conform import Broken, Conformance
@@ -18,8 +18,11 @@ from specs.yunikorn.logs.common import EDGES
 from specs.yunikorn.logs.event_stream import ALLOCATION_REMOVALS, ASK_REMOVALS, STATES, Change, Detail, Event, Subject
 
 BEYOND: Final = "timers, gang sizes and the shim"
+_MAX_LISTED: Final = 3
 _CYCLE_NANOSECONDS: Final = 10**9
 """A scheduling cycle that is under way may still use a node that was removed this recently."""
+_RESIZABLE: Final = frozenset({"vcore", "memory"})
+"""What Kubernetes can resize in place. The core writes no event for a resize."""
 
 
 def expect_transition(before: str, after: str) -> None:
@@ -30,6 +33,14 @@ def expect_transition(before: str, after: str) -> None:
 
 
 @dataclass(slots=True)
+class _Pod:
+    resources: Mapping[str, int] = field(default_factory=dict)
+    is_placeholder: bool = False
+    """Whether the log proves it to be one. Placeholders are never resized."""
+    node: str = ""
+
+
+@dataclass(slots=True)
 class _Application:
     is_whole: bool
     """Whether the log has all of its records."""
@@ -37,11 +48,11 @@ class _Application:
     queue: str = ""
     has_left: bool = False
     asks: set[str] = field(default_factory=set)
-    allocations: dict[str, Mapping[str, int]] = field(default_factory=dict)
+    allocations: dict[str, _Pod] = field(default_factory=dict)
     replaced: Event | None = None
     """The release of the placeholder whose real pod is allocated next."""
-    requested: set[str] = field(default_factory=set)
-    """Every key that had an ask."""
+    requested: dict[str, Mapping[str, int]] = field(default_factory=dict)
+    """The resources of every ask so far."""
     placing: str = ""
     """A pod that has a node record, and whose allocation must be the application's next."""
     is_starting: bool = False
@@ -51,19 +62,26 @@ class _Application:
 class _Ledger:
     """The state since the last gap."""
 
-    def __init__(self, has_resizes: bool, is_from_start: bool = False) -> None:
+    def __init__(self, placeholders: set[str], excesses: dict[str, str], is_from_start: bool = False) -> None:
         self._is_from_start = is_from_start
         self._removed_at: dict[str, int] = {}
-        self._has_resizes = has_resizes
+        self._placeholders = placeholders
+        self._excesses = excesses
+        """Sums that exceed their limit unless a running pod was shrunk, each with its first occurrence."""
+        self._deciding = ""
+        """The pod that the core is scheduling, until another thread changes a queue's maximum or usage."""
+        self._orphans: set[str] = set()
+        """Pods of removed nodes. The core puts a foreign one back, without an event, if its node returns."""
         self.applications: dict[str, _Application] = {}
         self._reused: set[str] = set()
         self._pending: dict[str, _Application] = {}
         self._allocated: set[str] = set()
-        self._on_node: dict[str, tuple[str, Mapping[str, int]]] = {}
+        self._on_node: dict[str, _Pod] = {}
         self._keys: dict[str, set[str]] = {}
         self._whole_nodes: set[str] = set()
         self._limits: dict[tuple[Subject, str], Mapping[str, int]] = {}
         self._used: dict[tuple[Subject, str], Counter[str]] = {}
+        self._resizable: dict[tuple[Subject, str], Counter[str]] = {}
 
     def add(self, event: Event) -> None:
         name, key = event.subject, event.key
@@ -76,8 +94,8 @@ class _Ledger:
                 if earlier is not None:
                     self._reused.add(name)
                     earlier.is_whole = False
-                    for amounts in earlier.allocations.values():
-                        self._charge_queues(earlier, amounts, -1)
+                    for pod in earlier.allocations.values():
+                        self._charge_queues(earlier, pod, -1)
             case Subject.APP, _, _:
                 expect(name in self.applications or not self._is_from_start, "the record of a new application first")
                 self._application(self.applications.setdefault(name, _Application(False)), event)
@@ -85,17 +103,21 @@ class _Ledger:
                 self.applications[key].queue = name
             case Subject.QUEUE, Change.SET, Detail.QUEUE_MAX if name != "root":  # the root's record has the old value
                 self._limits[Subject.QUEUE, name] = event.resources if any(event.resources.values()) else {}
+                self._deciding = ""
             case Subject.QUEUE, Change.ADD | Change.REMOVE, _ if not key:  # a dynamic queue comes back without limits
                 self._limits.pop((Subject.QUEUE, name), None)
-            case (Subject.NODE, Change.ADD, Detail.NONE) | (Subject.NODE, Change.SET, Detail.CAPACITY):
+            case Subject.NODE, Change.SET, Detail.CAPACITY:
                 self._limits[Subject.NODE, name] = event.resources
-                if event.change == Change.ADD:
-                    self._whole_nodes.add(name)
-                    self._removed_at.pop(name, None)
+            # The core writes the same record for a duplicate that it rejects.
+            case Subject.NODE, Change.ADD, Detail.NONE if name in self._removed_at or name not in self._whole_nodes:
+                self._limits[Subject.NODE, name] = event.resources
+                self._whole_nodes.add(name)
+                self._removed_at.pop(name, None)
             case Subject.NODE, Change.REMOVE, Detail.DECOMMISSION:
                 self._removed_at[name] = event.nanoseconds
                 for each in list(self._keys.get(name, ())):
                     self._take_off(each)
+                    self._orphans.add(each)
             case Subject.NODE, Change.ADD, Detail.ON_NODE:
                 expect(key not in self._on_node, "a pod that is on no node yet")
                 if name in self._removed_at:
@@ -105,10 +127,12 @@ class _Ledger:
                 if (app := self._pending.get(key)) and app.is_whole and not app.allocations:
                     expect(app.placing not in self._on_node, f"the allocation of {app.placing} first")
                     app.placing = key
-                self._put_on(name, event, is_scheduled=key in self._pending)
+                self._deciding = key if app else self._deciding
+                self._put_on(name, event, is_scheduled=app is not None)
             case Subject.NODE, Change.REMOVE, Detail.ON_NODE:
                 expect(key not in self._allocated, "the release of the pod by its application first")
-                expect(self._take_off(key) == name or name not in self._whole_nodes, "a pod that is on this node")
+                is_known = name in self._whole_nodes and key not in self._orphans
+                expect(self._take_off(key) == name or not is_known, "a pod that is on this node")
 
     def _application(self, app: _Application, event: Event) -> None:
         key = event.key
@@ -136,7 +160,7 @@ class _Ledger:
                 expect(not app.has_left or event.subject in self._reused, "an application that is in a queue")
                 expect(app.state != "COMPLETING", "the application to run again first")
                 app.asks.add(key)
-                app.requested.add(key)
+                app.requested[key] = event.resources
                 self._pending[key] = app
             case Change.ADD, Detail.ALLOCATION:
                 self._allocate(app, event)
@@ -146,12 +170,12 @@ class _Ledger:
                 self._pending.pop(key, None)
             case Change.REMOVE, detail if detail in ALLOCATION_REMOVALS:
                 expect(key in app.allocations or not app.is_whole, "an allocation of this application")
-                self._charge_queues(app, app.allocations.pop(key, {}), -1)
+                self._charge_queues(app, app.allocations.pop(key, _Pod()), -1)
                 self._allocated.discard(key)
                 app.replaced = event if detail == Detail.REPLACED else None
             case Change.REMOVE, Detail.NONE:
-                for amounts in app.allocations.values():
-                    self._charge_queues(app, amounts, -1)
+                for pod in app.allocations.values():
+                    self._charge_queues(app, pod, -1)
                 app.has_left, app.queue = True, ""
 
     def _allocate(self, app: _Application, event: Event) -> None:
@@ -162,82 +186,108 @@ class _Ledger:
         app.placing = ""
         if placeholder is not None:
             expect(key in app.requested or not app.is_whole, "an ask for the real pod first")
-            fits = all(amount <= placeholder.resources.get(name, 0) for name, amount in event.resources.items())
-            expect(fits or self._has_resizes, f"a pod that is no larger than its placeholder {placeholder.key}")
+            larger = {name for name, amount in event.resources.items() if amount > placeholder.resources.get(name, 0)}
+            resized = _differences(event.resources, app.requested.get(key, {})) & _RESIZABLE
+            expect(larger <= resized, f"a pod that is no larger than its placeholder {placeholder.key}")
             # A replacement on the same node has no node record.
             if key not in self._on_node and (node := self._take_off(placeholder.key)):
                 self._put_on(node, event, is_scheduled=False)
         if app.is_whole:
             expect(key in self._on_node, "a node record for the pod, or the replacement of a placeholder")
-            expect(self._on_node[key][1] == event.resources or self._has_resizes, "the resources of the node record")
-        self._charge_queues(app, event.resources, 1, is_scheduled=key in self._pending and placeholder is None)
+            # A replacement can be resized while it waits for its placeholder to go.
+            changed = _differences(self._on_node[key].resources, event.resources)
+            expect(changed <= (_RESIZABLE if placeholder else set()), "the resources of the node record")
+        pod = _Pod(event.resources, key in self._placeholders)
+        self._charge_queues(app, pod, 1, event if key == self._deciding and placeholder is None else None)
+        self._deciding = ""
         app.asks.add(key)  # a recovered pod has no record of its ask
-        app.allocations[key] = event.resources
+        app.allocations[key] = pod
         self._pending.pop(key, None)
         self._allocated.add(key)
 
     def _put_on(self, node: str, event: Event, is_scheduled: bool) -> None:
-        self._on_node[event.key] = node, event.resources
+        pod = self._on_node[event.key] = _Pod(event.resources, event.key in self._placeholders, node)
         self._keys.setdefault(node, set()).add(event.key)
-        self._charge((Subject.NODE, node), event.resources, 1, is_scheduled)
+        self._charge((Subject.NODE, node), pod, 1, event if is_scheduled else None)
 
     def _take_off(self, key: str) -> str:
-        node, amounts = self._on_node.pop(key, ("", {}))
-        self._keys.get(node, set()).discard(key)
-        self._charge((Subject.NODE, node), amounts, -1, False)
-        return node
+        pod = self._on_node.pop(key, _Pod())
+        self._keys.get(pod.node, set()).discard(key)
+        self._charge((Subject.NODE, pod.node), pod, -1)
+        return pod.node
 
-    def _charge_queues(
-        self, app: _Application, amounts: Mapping[str, int], sign: int, is_scheduled: bool = False
-    ) -> None:
+    def _charge_queues(self, app: _Application, pod: _Pod, sign: int, scheduled: Event | None = None) -> None:
         queue = app.queue
         while queue:
-            self._charge((Subject.QUEUE, queue), amounts, sign, is_scheduled)
+            self._charge((Subject.QUEUE, queue), pod, sign, scheduled)
             queue = queue.rpartition(".")[0]
 
-    def _charge(self, owner: tuple[Subject, str], amounts: Mapping[str, int], sign: int, is_scheduled: bool) -> None:
-        """Recovered and foreign pods may exceed a limit. Pods that the core schedules may not."""
+    def _charge(self, owner: tuple[Subject, str], pod: _Pod, sign: int, scheduled: Event | None = None) -> None:
+        """Update a sum. Check it only for a ``scheduled`` pod: recovered and foreign pods may exceed a limit."""
         used, limit = self._used.setdefault(owner, Counter()), self._limits.get(owner, {})
-        for name, amount in amounts.items():
+        resizable = self._resizable.setdefault(owner, Counter())
+        for name, amount in pod.resources.items():
+            others = resizable[name]
             used[name] += sign * amount
+            resizable[name] += sign * amount * (name in _RESIZABLE and not pod.is_placeholder)
             most = limit.get(name, 0 if limit and owner[0] == Subject.NODE else None)  # only a queue may omit a type
-            total = amount if self._has_resizes else used[name]  # any other pod may have shrunk
-            if is_scheduled and amount and most is not None and total > most:
-                raise RuleError(
-                    f"at most {most} of {name} in use on {owner[1]}, not {used[name]} "
-                    "(unless a running pod was resized, which has no event)"
+            if scheduled and amount and most is not None and used[name] > most:
+                expect(used[name] - others <= most, f"at most {most} of {name} in use on {owner[1]}, not {used[name]}")
+                self._excesses.setdefault(
+                    f"the sum of {name} on {owner[1]}", f"{used[name]} of {most} at {scheduled.where}"
                 )
 
 
-def _has_resizes(stream: Sequence[Event | str]) -> bool:
-    """Whether a pod leaves with other resources than it came with. A resize has no event of its own."""
-    sizes: dict[str, Mapping[str, int]] = {}
-    for event in (each for each in stream if isinstance(each, Event) and each.resources):
-        if event.change == Change.ADD and event.detail in (Detail.ALLOCATION, Detail.ON_NODE):
-            sizes[event.key] = event.resources
-        elif event.change == Change.REMOVE and sizes.pop(event.key, event.resources) != event.resources:
-            return True
-    return False
+def _differences(one: Mapping[str, int], other: Mapping[str, int]) -> set[str]:
+    return {name for name in {*one, *other} if one.get(name, 0) != other.get(name, 0)}
+
+
+def _placeholders(stream: Sequence[Event | str]) -> set[str]:
+    """Return the keys of proven placeholders: a real pod is never replaced and makes its application run."""
+    found: set[str] = set()
+    states: dict[str, str] = {}
+    for event in stream:
+        if isinstance(event, str):
+            states.clear()
+        elif event.type == Subject.APP:
+            if event.detail in STATES or event.detail in (Detail.NEW, Detail.STARTING, Detail.REPLACED):
+                states[event.subject] = STATES.get(event.detail, "")
+            is_reserving = event.detail == Detail.ALLOCATION and states.get(event.subject) == "ACCEPTED"
+            if is_reserving or event.detail in (Detail.REPLACED, Detail.TIMEOUT):
+                found.add(event.key)
+    return found
 
 
 def audit_events(stream: Sequence[Event | str]) -> Conformance:
-    """Check events in order. A text stands for a gap."""
-    has_resizes = _has_resizes(stream)
+    """Check events in order. A string stands for a gap."""
+    found, unproven = _audit(stream)
+    return replace(found, not_checked=(*found.not_checked, *unproven))
+
+
+def unproven_sums(stream: Sequence[Event | str]) -> tuple[str, ...]:
+    """Describe the sums that exceed their limit unless a running pod was shrunk."""
+    return _audit(stream)[1]
+
+
+def _audit(stream: Sequence[Event | str]) -> tuple[Conformance, tuple[str, ...]]:
+    placeholders = _placeholders(stream)
+    excesses: dict[str, str] = {}
     first = stream[0] if stream else ""
     is_from_start = isinstance(first, Event) and (first.change, first.subject, first.key) == (Change.ADD, "root", "")
-    ledger, number, total = _Ledger(has_resizes, is_from_start), 0, sum(isinstance(each, Event) for each in stream)
+    ledger = _Ledger(placeholders, excesses, is_from_start)
+    number, total = 0, sum(isinstance(each, Event) for each in stream)
     broken: list[Broken] = []
     partial: set[str] = set()
     ended: list[tuple[_Application, Event]] = []
     for event in stream:
         if isinstance(event, str):
-            ledger, ended = _Ledger(has_resizes), []
+            ledger, ended = _Ledger(placeholders, excesses), []
             continue
         number += 1
         try:
             ledger.add(event)
         except RuleError as error:
-            return verdict(total, (number, event.where, str(event), str(error)), broken[:1], [BEYOND])
+            return verdict(total, (number, event.where, str(event), str(error)), broken[:1], [BEYOND]), ()
         if event.type == Subject.APP:
             app = ledger.applications[event.subject]
             if not app.is_whole:
@@ -252,7 +302,11 @@ def audit_events(stream: Sequence[Event | str]) -> Conformance:
         for app, event in ended
         if app.is_whole and app.allocations
     ]
-    limits = "sums on nodes and queues, because pods were resized" if has_resizes else "queue maxima that the log omits"
-    notes = [BEYOND, limits]
+    notes = [BEYOND, "queue maxima that the log omits"]
     notes += [f"the earlier history of {len(partial):,} of the applications"] if partial else []
-    return verdict(total, None, broken[:1], notes)
+    unproven = [
+        f"{what} ({first}), which exceeds the limit unless a running pod was shrunk"
+        for what, first in list(excesses.items())[:_MAX_LISTED]
+    ]
+    unproven += [f"{len(excesses) - _MAX_LISTED:,} more such sums"] if len(excesses) > _MAX_LISTED else []
+    return verdict(total, None, broken[:1], notes), tuple(unproven)

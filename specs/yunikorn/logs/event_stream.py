@@ -93,6 +93,7 @@ def parse(text: str, name: str) -> Iterator[Event | str]:
     """Yield the events of applications, nodes and queues. For a gap, yield its location."""
     core, following, was_last_page, number = "", None, False, 0
     earlier: set[str] = set()
+    is_reopened = False
     for value, where in _values(text, name):
         batch = Fields(value, name, where)
         now = batch.get("InstanceUUID", str) or core
@@ -108,6 +109,10 @@ def parse(text: str, name: str) -> Iterator[Event | str]:
                 following, is_gap = max(lowest, following), True
             following = min(end, following + fresh)
             was_last_page = following == end
+        if "type" in value:  # A stream that is opened again has lost records, unless it repeats one.
+            is_gap, is_reopened = is_reopened and repr(value) not in earlier, False
+        elif "EventRecords" not in value:
+            is_reopened = number > 0 and not is_gap
         if is_gap:
             yield where
         core = now

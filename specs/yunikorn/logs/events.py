@@ -16,7 +16,7 @@ from model.errors import FileError
 from model.language import Machine
 from specs.yunikorn.current.state import Member
 from specs.yunikorn.logs import inference
-from specs.yunikorn.logs.audit import audit_events
+from specs.yunikorn.logs.audit import audit_events, unproven_sums
 from specs.yunikorn.logs.common import check_scope, with_transients, without_task_groups
 from specs.yunikorn.logs.event_stream import (
     ALLOCATION_REMOVALS,
@@ -60,6 +60,7 @@ def read(machine: Machine, lines: Iterable[str], name: str) -> Log:
     if machine.parameters["groups"] not in (1, machine.parameters["size"]):
         raise FileError(f"{name}: events do not name task groups: use groups=1 for gangs with any number of them")
     told = list(parse("".join(lines), name))
+    unproven = unproven_sums(told)
     plain = _plain(each for each in told if isinstance(each, Event)) if machine.parameters["size"] > 1 else set()
     told = [each for each in told if isinstance(each, str) or each.type != Subject.APP or each.subject not in plain]
     nodes: dict[str, str] = {}
@@ -73,7 +74,7 @@ def read(machine: Machine, lines: Iterable[str], name: str) -> Log:
     return Log(
         with_transients(_records(told, nodes, machine.sorts[Member].names)),
         observed=OBSERVED,
-        not_checked=without_task_groups(plain),
+        not_checked=(*without_task_groups(plain), *unproven),
     )
 
 

@@ -128,6 +128,15 @@ def test_a_long_log_needs_no_parameters_and_its_faults_are_found() -> None:
     assert [each.property for each in audited(objects[:-2]).broken] == ["decision_is_atomic"]
 
 
+def test_a_group_whose_min_count_may_have_been_raised_is_not_checked() -> None:
+    objects = gang("g", 4)[:-4]
+    assert audited(objects).broken
+    objects[0]["metadata"]["generation"] = 2
+    found = audited(objects)
+    assert (found.ending, found.broken) == (Ending.CONFORMS, ())
+    assert "edited" in found.not_checked[-1]
+
+
 def test_a_replacement_beside_terminating_pods_breaks_all_or_nothing() -> None:
     objects = [*gang("g", 2), pod("new", "g"), bound("new", "n3", 9)]
     assert audited(objects).broken == ()

@@ -126,7 +126,7 @@ def test_a_file_is_known_by_its_lines(tmp_path: Path) -> None:
     with pytest.raises(FileError, match="no 'New instance'"):
         read_file(machine_for("current"), path, "ray")
     path.write_text(told(45, "New instance QUEUED").removeprefix("2001-09-09 "))
-    with pytest.raises(FileError, match=r"line 1: .* a time"):
+    with pytest.raises(FileError, match=r"line 1: .* no time"):
         read_file(machine_for("current"), path)
 
 
@@ -138,3 +138,20 @@ def test_a_log_of_many_instances_is_checked_against_the_life_cycle(last: str, en
     path.write_text("".join(line.format(change, n) for change in changes for n in range(50)))
     found = gangproof.conform("ray", path)
     assert (found.ending, bool(found.not_checked)) == (ending, True)
+
+
+@pytest.mark.parametrize(
+    ("lines", "parameters"),
+    [
+        ([told(45, "New instance QUEUED"), told(50, "Update instance RAY_RUNNING->RAY_STOP_REQUESTED", "b")], {}),
+        ([HEAD, told(45, "New instance QUEUED"), HEAD.replace(":40,", ":55,").replace("id=h", "id=h2")], {}),
+        ([HEAD, told(45, "New instance TERMINATING")], {}),
+        ([HEAD, HEAD.replace("id=h, type=head", "id=b, type=w"), told(45, "New instance QUEUED")], {"min_workers": 2}),
+    ],
+    ids=["rotated log", "restart", "leaked instance", "initial replicas"],
+)
+def test_older_instances_are_not_checked(lines: list[str], parameters: dict[str, int], tmp_path: Path) -> None:
+    path = tmp_path / "monitor.log"
+    path.write_text("".join(f"2001-09-09T01:46:40.000000000Z {line}\n" for line in lines))  # kubectl logs --timestamps
+    found = gangproof.conform("ray", path, **parameters)
+    assert (found.ending, found.parameters, bool(found.not_checked)) == (Ending.CONFORMS, {}, True)

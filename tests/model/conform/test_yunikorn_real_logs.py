@@ -17,6 +17,7 @@ from specs.yunikorn.logs.event_stream import parse
 
 LINES = (Path(__file__).parents[2] / "data/recorded/yunikorn_logs.jsonl").read_text().splitlines()
 LOGS = {each["name"]: each for each in map(json.loads, LINES)}
+NODE, QUEUE = 3, 4
 AMPLE = {"memory": {"value": 2**40}, "pods": {"value": 110}}
 SHAPES = (Path(__file__).parents[2] / "data/recorded/yunikorn_event_shapes.jsonl").read_text().splitlines()
 
@@ -43,18 +44,79 @@ def test_a_log_may_start_anywhere_but_not_repeat_a_change(name: str) -> None:
             assert audited(records[: i + 1] + records[i:]) is Ending.DIVERGES
 
 
-@pytest.mark.parametrize(("kind", "detail", "name"), [(3, 304, "n1"), (4, 403, "root.p")])
-@pytest.mark.parametrize(("vcore", "ending"), [(1000, Ending.DIVERGES), (3000, Ending.CONFORMS)])
-def test_applications_share_capacity_and_quota(kind: int, detail: int, name: str, vcore: int, ending: Ending) -> None:
+def with_limit(log: str, kind: int, amounts: dict[str, int], *more: dict[str, Any]) -> list[dict[str, Any]]:
+    """Set the limits of the log's nodes or of its queue before its first ask, and insert ``more`` there."""
+    records = LOGS[log]["events"]
+    at = next(i for i, record in enumerate(records) if record.get("eventChangeDetail") == 201)
+    resources = AMPLE | {"vcore": {"value": 10**6}} | {name: {"value": value} for name, value in amounts.items()}
+    limit = {"type": kind, "eventChangeType": 1, "resource": {"resources": resources}}
+    names, detail = (("n1", "n2"), 304) if kind == NODE else (("root.p",), 403)
+    return [*records[:at], *(limit | {"objectID": n, "eventChangeDetail": detail} for n in names), *more, *records[at:]]
+
+
+@pytest.mark.parametrize("kind", [NODE, QUEUE])
+@pytest.mark.parametrize(
+    ("log", "amounts", "ending"),
+    [
+        ("plain", {"vcore": 3000}, Ending.CONFORMS),
+        ("plain", {"vcore": 999}, Ending.DIVERGES),
+        ("plain", {"pods": 1}, Ending.DIVERGES),
+        ("completed", {"vcore": 2000}, Ending.CONFORMS),
+    ],
+)
+def test_pods_share_capacity_and_quota(kind: int, log: str, amounts: dict[str, int], ending: Ending) -> None:
+    found = events.audit([json.dumps(with_limit(log, kind, amounts))], "log")
+    assert (found.ending, "shrunk" in str(found.not_checked)) == (ending, False)
+
+
+def test_placeholders_cannot_have_shrunk() -> None:
+    assert audited(with_limit("completed", QUEUE, {"vcore": 1500})) is Ending.DIVERGES
+
+
+@pytest.mark.parametrize(("kind", "name"), [(NODE, "n1"), (QUEUE, "root.p")])
+def test_a_sum_that_a_shrunk_pod_would_explain_is_not_checked(kind: int, name: str) -> None:
+    records = with_limit("plain", kind, {"vcore": 2000 if kind == NODE else 3000})
+    web = [each for each in records if "web" in json.dumps(each)]
+    log = [json.dumps(records), json.dumps(web).replace("web", "api")]
+    found = events.audit(log, "log")
+    assert found.ending is Ending.CONFORMS
+    assert f"vcore on {name}" in found.not_checked[-1]
+    assert found.not_checked[-1] in events.read(load_spec("yunikorn", ["edition=current"]), log, "log").not_checked
+
+
+@pytest.mark.parametrize(("name", "ending"), [("vcore", Ending.CONFORMS), ("nvidia.com/gpu", Ending.DIVERGES)])
+def test_a_real_pod_may_grow_while_it_waits_for_its_placeholder(name: str, ending: Ending) -> None:
+    records = json.loads(json.dumps(LOGS["completed"]["events"]))
+    at = next(i for i, each in enumerate(records) if each.get("eventChangeDetail") == 503) + 1
+    records[at]["resource"]["resources"][name] = {"value": 5000}
+    assert audited(records[: at + 1]) is ending
+
+
+def test_a_foreign_pod_may_leave_a_node_that_was_added_again() -> None:
+    def node(change: int, detail: int, key: str = "") -> dict[str, Any]:
+        return dict(type=NODE, objectID="n", eventChangeType=change, eventChangeDetail=detail, referenceID=key)
+
+    added, removed, leaves = node(2, 0), node(3, 300), node(3, 303, "foreign")
+    assert audited([added, node(2, 303, "foreign"), removed, added, leaves]) is Ending.CONFORMS
+    assert audited([added, removed, added, leaves]) is Ending.DIVERGES
+
+
+def test_a_maximum_may_be_lowered_during_a_scheduling_cycle() -> None:
     records = LOGS["plain"]["events"]
-    at = next(i for i, record in enumerate(records) if record["objectID"] == "web")
-    limit = {"type": kind, "objectID": name, "eventChangeType": 1, "eventChangeDetail": detail}
-    assert (
-        audited(
-            [*records[:at], limit | {"resource": {"resources": AMPLE | {"vcore": {"value": vcore}}}}, *records[at:]]
-        )
-        is ending
-    )
+    limit = {"type": QUEUE, "objectID": "root.p", "eventChangeType": 1, "eventChangeDetail": 403}
+    limit["resource"] = {"resources": {"vcore": {"value": 1}}}
+    at = next(i for i, each in enumerate(records) if each.get("eventChangeDetail") == 303)
+    end = next(i for i, each in enumerate(records) if each.get("eventChangeDetail") == 200) + 1
+    assert audited([*records[: at + 1], limit, *records[at + 1 : end]]) is Ending.CONFORMS
+    assert audited([*records[:at], limit, *records[at:end]]) is Ending.DIVERGES
+
+
+@pytest.mark.parametrize(("resumed_at", "gaps"), [(8, 0), (14, 1)])
+def test_a_reopened_stream_has_a_gap_unless_it_overlaps(resumed_at: int, gaps: int) -> None:
+    records = [each | {"timestampNano": n} for n, each in enumerate(LOGS["completed"]["events"])]
+    stream = [{"InstanceUUID": "a"}, *records[:10], {"InstanceUUID": "a"}, *records[resumed_at:]]
+    assert sum(isinstance(each, str) for each in parse(json.dumps(stream), "log")) == gaps
+    assert audited(stream) is Ending.CONFORMS
 
 
 @pytest.mark.parametrize(("state", "status"), [("Accepted", 0), ("Failed", 1)])
@@ -90,32 +152,10 @@ def test_what_the_spec_cannot_express_is_not_checked(shape: dict[str, Any], tmp_
     assert found.not_checked or found.inferred
 
 
-def with_limit(kind: int, detail: int, name: str, *more: dict[str, Any]) -> list[dict[str, Any]]:
-    """The log "plain", with a limit that its last application exceeds, followed by ``more``."""
-    records = LOGS["plain"]["events"]
-    at = next(i for i, record in enumerate(records) if record["objectID"] == "web")
-    limit = {"type": kind, "objectID": name, "eventChangeType": 1, "eventChangeDetail": detail}
-    return [
-        *records[:at],
-        limit | {"resource": {"resources": AMPLE | {"vcore": {"value": 1000}}}},
-        *more,
-        *records[at:],
-    ]
-
-
 def test_a_queue_that_is_created_again_has_no_maximum() -> None:
-    queue = {"type": 4, "objectID": "root.p", "eventChangeDetail": 401}
+    queue = {"type": QUEUE, "objectID": "root.p", "eventChangeDetail": 401}
     again = [queue | {"eventChangeType": change} for change in (3, 2)]
-    assert audited(with_limit(4, 403, "root.p")) is Ending.DIVERGES
-    assert audited(with_limit(4, 403, "root.p", *again)) is Ending.CONFORMS
-
-
-def test_capacity_is_not_checked_once_a_pod_was_resized() -> None:
-    records = with_limit(3, 304, "n1")
-    pod = next(each for each in reversed(records) if each.get("eventChangeDetail") == 200)
-    smaller = pod | {"eventChangeType": 3, "eventChangeDetail": 500, "resource": {"resources": {"vcore": {"value": 1}}}}
-    assert audited(records) is Ending.DIVERGES
-    assert audited([*records, smaller]) is Ending.CONFORMS
+    assert audited(with_limit("plain", QUEUE, {"pods": 1}, *again)) is Ending.CONFORMS
 
 
 @pytest.mark.parametrize(("first_end", "skipped", "gaps"), [(10, 0, 0), (10, 3, 1), (None, 0, 0)])
