@@ -1,4 +1,4 @@
-"""The systems as declarative state machines."""
+"""Declarative state machines of the schedulers."""
 
 import pkgutil
 

@@ -1,7 +1,6 @@
-"""What a system's ``mutants.py`` lists: faults, each with the property that must be violated.
+"""Mutants: faults that must each violate a named property.
 
-A property that no mutant breaks may be true because it says nothing. The tests run every mutant; `gangproof mutants`
-runs and shows them.
+A property that no mutant violates may be vacuous. The tests and `gangproof mutants` run every mutant.
 """
 
 from __future__ import annotations
@@ -20,12 +19,14 @@ from specs._support.parameters import shown
 class Mutant:
     """A spec with a fault.
 
-    ``source`` is where the fault comes from: the rule it breaks, or the root cause of a real report. ``violated`` is
-    the property that tells it, ``parameters`` the scope in which the spec without the fault holds and the fault shows.
-    ``report`` is the id that the project's tracker has for a fault that people really met; such a mutant breaks nothing
-    else there but its ``consequences``, and nothing at all is violated there without it. A fault in what users or
-    operators say has no line of the spec to edit, and one that the spec has as a variant would be written twice: these
-    are ``changed`` parameters, none of them set back to its default.
+    ``source`` is the broken rule, or the root cause of an upstream bug. ``violated`` is the property that detects the
+    fault. ``parameters`` is a scope in which the fault shows and the unmodified spec holds.
+
+    ``report`` is the upstream tracker's ID. Such a mutant may violate only ``violated`` and its ``consequences``, and
+    the unmodified spec may violate nothing in its scope.
+
+    ``changed`` parameters express a fault in the user's configuration, or one that the spec already has as a variant.
+    None of them may be set to its default.
     """
 
     name: str
@@ -39,31 +40,31 @@ class Mutant:
     changed: Mapping[str, Any] = field(default_factory=dict)
 
     def base(self) -> Machine:
-        """The spec without the fault."""
+        """Build the spec without the fault."""
         return self.build(**self.parameters)
 
     def make(self) -> Machine:
-        """The spec with the fault."""
+        """Build the spec with the fault."""
         return mutated(partial(self.build, **{**self.parameters, **self.changed}), *self.edits)
 
     @property
     def lines(self) -> int:
-        """How many lines of the spec, or values of parameters, are changed."""
+        """The number of changed lines and parameters."""
         return sum(edit.lines for edit in self.edits) + len(self.changed)
 
     @property
     def what(self) -> str:
-        """The fault in words."""
+        """A description of the fault."""
         variants = [f"{name}={shown(value)}" for name, value in self.changed.items()]
         return "; ".join([*(edit.what for edit in self.edits), *variants])
 
 
 @dataclass(frozen=True)
 class Faults:
-    """Makes the mutants of the spec that ``build`` builds, in the scope ``usual`` where none is named.
+    """Creates mutants of the spec ``build``, by default in the scope ``usual``.
 
-    ``tracker`` is what the ids of reports begin with: "YUNIKORN-". ``everywhere`` are parameters of every scope: the
-    edition.
+    ``tracker`` is the prefix of report IDs, such as "YUNIKORN-". ``everywhere`` has parameters of every scope, such as
+    the edition.
     """
 
     build: Callable[..., Machine]
@@ -82,10 +83,9 @@ class Faults:
         report: str = "",
         changed: Mapping[str, Any] | None = None,
     ) -> Mutant:
-        """A `Mutant` of these."""
         scope = {**self.everywhere, **(self.usual if parameters is None else parameters)}
         return Mutant(name, source, violated, self.build, edits, scope, consequences, report, changed or {})
 
     def report(self, number: str, name: str, source: str, violated: str, *edits: Edit, **given: Any) -> Mutant:
-        """One that people met: ``number`` is the tracker's; empty for a seeded fault."""
+        """Create the mutant of the upstream report ``number``, or a seeded fault if that is empty."""
         return self(name, source, violated, *edits, report=f"{self.tracker}{number}" if number else "", **given)

@@ -1,4 +1,4 @@
-"""What is shipped, by name. A system's module is loaded when its spec is asked for."""
+"""The shipped specs by name. Each is imported on first use."""
 
 from __future__ import annotations
 
@@ -30,22 +30,22 @@ SHIPPED: Final = MappingProxyType(
         "ray": "specs.ray",
     }
 )
-"""Name of a spec to its package; the spec function has the same name."""
+"""The package of each spec. The spec function has the spec's name."""
 
 SLICED: Final = ("yunikorn", "kubernetes", "volcano")
-"""Specs that have a slice, for proofs about any size: in the package ``slice`` of theirs. It is no spec of its own."""
+"""Specs whose ``slice`` package has an abstraction for proofs about any size."""
 
 
 def spec_function(name: str) -> SpecFunction:
-    """The function that builds the shipped spec ``name``. KeyError if there is none."""
+    """Return the function that builds a shipped spec, or raise KeyError."""
     return cast(SpecFunction, getattr(importlib.import_module(SHIPPED[name]), name))
 
 
 def mutants(name: str) -> Sequence[Mutant]:
-    """The mutants of the shipped spec ``name``."""
+    """Return the mutants of a shipped spec."""
     return cast("Sequence[Mutant]", importlib.import_module(SHIPPED[name] + ".mutants").MUTANTS)
 
 
 def slice_of(name: str) -> Slice:
-    """The slice of the shipped spec ``name``, which is one of `SLICED`."""
+    """Return the slice of a spec in `SLICED`."""
     return cast("Slice", importlib.import_module(SHIPPED[name] + ".slice").SLICE)

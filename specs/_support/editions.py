@@ -1,7 +1,7 @@
-"""Parameters of a spec with editions: what differs by edition, and what only some editions have.
+"""Parameters whose default or presence depends on the edition.
 
-Such a spec has a parameter ``edition``, and one function for all editions with the parameters of all of them. The
-default of a parameter that differs, or that not every edition has, is `by_edition`.
+A spec with editions is one function with an ``edition`` parameter and the parameters of all its editions. A parameter
+that differs between editions has `by_edition` as its default.
 """
 
 from __future__ import annotations
@@ -19,32 +19,32 @@ EDITION = "edition"
 
 @dataclass(frozen=True)
 class ByEdition:
-    """A default for each edition, by the edition's value; an edition that is not here does not have the parameter."""
+    """A default for each edition that has the parameter, keyed by the edition's value."""
 
     defaults: Mapping[str, Any]
 
 
 def by_edition(**defaults: Any) -> Any:
-    """The default of a parameter that has these in the editions named, and that no other edition has."""
+    """Declare a parameter that only the named editions have, with a default for each."""
     return ByEdition(defaults)
 
 
 def editions(function: Callable[..., Machine]) -> tuple[str, ...]:
-    """The editions of a spec, in order; none if it has no parameter ``edition``."""
+    """Return the editions of a spec in order, or none if it has no ``edition`` parameter."""
     default = _defaults(function).get(EDITION)
     return tuple(str(e.value) for e in type(default)) if isinstance(default, enum.Enum) else ()
 
 
 def default_edition(function: Callable[..., Machine]) -> str:
-    """The edition that a spec is in where none is asked for; empty if it has no editions."""
+    """Return the spec's default edition, or an empty string if it has no editions."""
     default = _defaults(function).get(EDITION)
     return str(default.value) if isinstance(default, enum.Enum) else ""
 
 
 def of_edition(function: Callable[..., Machine], given: Mapping[str, Any]) -> dict[str, Any]:
-    """The parameters of the edition that ``given`` says: as given, else the edition's default; with ``edition``.
+    """Return all parameters of the edition that ``given`` selects, with defaults filled in.
 
-    ValueError for a value of a parameter that the edition does not have, be it the default that another has.
+    Raise ValueError for a parameter that the edition lacks, even if its value is another edition's default.
     """
     defaults = _defaults(function)
     values = {**defaults, **given}
@@ -68,7 +68,7 @@ def of_edition(function: Callable[..., Machine], given: Mapping[str, Any]) -> di
 
 
 def _only(defaults: Mapping[str, Any], edition: str) -> Iterable[str]:
-    """The parameters that ``edition`` has and not every other has."""
+    """Return the parameters of ``edition`` that some other edition lacks."""
     others = {e for d in defaults.values() if isinstance(d, ByEdition) for e in d.defaults}
     for name, default in defaults.items():
         if isinstance(default, ByEdition) and edition in default.defaults and others - default.defaults.keys():

@@ -1,4 +1,4 @@
-"""Specs at any size: a spec function with all its parameters, for `model.prove.any_size`."""
+"""Families of a spec over its parameters, for `model.prove.any_size`."""
 
 from __future__ import annotations
 
@@ -22,8 +22,10 @@ if TYPE_CHECKING:
 
 @dataclass(frozen=True)
 class SpecFamily:
-    """``build`` makes the machine of all ``parameters``, and raises ValueError for sizes that make no sense.
-    ``machine`` is the one asked for. If ``slice_`` is there, it is a slice of the spec, whose machine is ``full``."""
+    """``machine`` is the requested instance, and ``build`` makes others or raises ValueError for invalid sizes.
+
+    If ``slice_`` is set, the family is that slice of the spec, and ``full`` is the spec's own machine.
+    """
 
     build: Callable[..., Machine]
     parameters: Mapping[str, Any]
@@ -34,8 +36,10 @@ class SpecFamily:
     def compare(
         self, progress: Callable[[Progress], None] | None = None, deadline: Deadline | None = None
     ) -> SliceReport | None:
-        """Every step of ``full`` compared with the slice; None without one. GraphTooLarge for too many states,
-        OutOfTime past ``deadline``, SliceError if a property of the spec does not follow from the slice's."""
+        """Compare every step of ``full`` with the slice, or return None if there is no slice.
+
+        Raise GraphTooLarge, OutOfTime, or SliceError if a property of the spec does not follow from the slice's.
+        """
         from specs._support.slices.check import compare
 
         if self.slice_ is None or self.full is None:
@@ -44,8 +48,7 @@ class SpecFamily:
 
 
 def load_family(spec: str | Callable[..., Machine], assignments: Sequence[str] = ()) -> SpecFamily:
-    """The family of ``spec``, or of its slice if it has one, around parameters given as ``name=value`` texts.
-    SpecLoadError and SpecError say what is wrong."""
+    """Load the family of ``spec``, or of its slice if it has one. Raise SpecLoadError or SpecError."""
     if isinstance(spec, str) and spec in SLICED:
         slice_, full, small = load_sliced(spec, assignments)
         given = slice_.parameters(parse_assignments(parameters_of(slice_.full), assignments))
@@ -64,7 +67,7 @@ def _builder(function: Callable[..., Machine]) -> Callable[..., Machine]:
     def build(**values: Any) -> Machine:
         try:
             return build_spec(function, values)
-        except SpecLoadError as error:  # sizes that make no sense, or a fault of the spec at other sizes than asked for
+        except SpecLoadError as error:  # invalid sizes, or a spec error that appears only at other sizes
             raise ValueError(str(error)) from error
 
     return build

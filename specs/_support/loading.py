@@ -1,6 +1,6 @@
-"""From SPEC on a command line to a machine: a shipped name, one's slice, or ``FILE.py:FUNCTION`` of the user's own.
+"""Loads a spec from its command-line name: a shipped spec, its slice, or ``FILE.py:FUNCTION``.
 
-Whatever is wrong in the user's file is told with its file and line; their exceptions do not pass as ours.
+An exception in the user's file is reported with its file and line, not as an internal error.
 """
 
 from __future__ import annotations
@@ -30,21 +30,20 @@ if TYPE_CHECKING:
 
 
 _SLICE: Final = ":slice"
-"""After the name of a shipped spec: its slice."""
+"""The suffix that selects the slice of a shipped spec."""
 
 
 class SpecLoadError(UserError):
-    """A spec that cannot be had: no such name, file or function, a fault in the user's file, a bad parameter."""
+    """An unknown spec, file or function, an error in the user's file, or a bad parameter."""
 
 
 def load_spec(spec: str, assignments: Sequence[str] = ()) -> Machine:
-    """The machine of ``spec`` with parameters given as ``name=value`` texts. SpecLoadError and SpecError say what is
-    wrong."""
+    """Build ``spec`` with ``name=value`` parameters. Raise SpecLoadError or SpecError."""
     return spec_builder(spec, assignments)()
 
 
 def spec_builder(spec: str, assignments: Sequence[str] = ()) -> Callable[[], Machine]:
-    """A function that builds the machine of ``spec`` anew at each call, from a file that is read once."""
+    """Return a function that builds a new machine on each call. The spec's file is read once."""
     function = find_function(spec)
     try:
         values = parse_assignments(parameters_of(function), assignments)
@@ -54,7 +53,7 @@ def spec_builder(spec: str, assignments: Sequence[str] = ()) -> Callable[[], Mac
 
 
 def build_spec(spec: str | Callable[..., Machine], values: Mapping[str, Any]) -> Machine:
-    """The machine of ``spec`` with parameters given as Python values; a text is read as on the command line."""
+    """Build ``spec`` from Python values. A string is parsed as on the command line."""
     function = find_function(spec) if isinstance(spec, str) else spec
     name = spec if isinstance(spec, str) else function.__name__
     try:
@@ -69,7 +68,7 @@ def build_spec(spec: str | Callable[..., Machine], values: Mapping[str, Any]) ->
 
 
 def find_function(spec: str) -> Callable[..., Machine]:
-    """The function that ``spec`` names."""
+    """Return the function that ``spec`` names."""
     if spec in SHIPPED:
         return spec_function(spec)
     sliced = spec.removesuffix(_SLICE)
@@ -94,7 +93,7 @@ def find_function(spec: str) -> Callable[..., Machine]:
 
 
 def load_sliced(spec: str, assignments: Sequence[str] = ()) -> tuple[Slice, Machine, Machine]:
-    """The slice of the shipped ``spec``, the machine of ``spec`` in this scope, and that of the slice."""
+    """Return the slice of the shipped ``spec``, the full machine and the slice's machine."""
     found = _slice(spec)
     full = load_spec(spec, assignments)
     given = parse_assignments(parameters_of(found.full), assignments)
@@ -112,7 +111,7 @@ def _slice(spec: str) -> Slice:
 
 
 def _functions(module: ModuleType) -> dict[str, Callable[..., Machine]]:
-    """The module's own functions that say that they return a Machine."""
+    """Return the module's own functions that are annotated to return a Machine."""
     found: dict[str, Callable[..., Machine]] = {}
     for name, value in vars(module).items():
         if inspect.isfunction(value) and value.__module__ == module.__name__:
@@ -151,7 +150,7 @@ def _call(spec: str, function: Callable[..., Machine], values: Mapping[str, Any]
     except BaseException as error:
         if not function.__module__.startswith("specs."):  # the user's function may raise anything
             raise SpecLoadError(_told(error, inspect.getsourcefile(function) or spec)) from None
-        if isinstance(error, ValueError):  # so a shipped spec refuses sizes that make no sense
+        if isinstance(error, ValueError):  # how a shipped spec rejects invalid sizes
             raise SpecLoadError(f"{spec}: {error}") from None
         raise
     if not isinstance(machine, Machine):
@@ -165,7 +164,7 @@ def _call(spec: str, function: Callable[..., Machine], values: Mapping[str, Any]
 
 
 def _told(error: BaseException, file: str) -> str:
-    """``file:line: Kind: message`` at the innermost line of ``file`` in the traceback; no line where it has none."""
+    """Format ``file:line: Kind: message``, using the innermost line of ``file`` in the traceback, if any."""
     if isinstance(error, SyntaxError) and error.filename:
         return f"{error.filename}:{error.lineno}: {type(error).__name__}: {error.msg}"
     frames = traceback.extract_tb(error.__traceback__)

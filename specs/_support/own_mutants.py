@@ -1,4 +1,4 @@
-"""The mutants of any spec: a shipped one's, or those that ``MUTANTS`` in the user's file lists for its function."""
+"""Loads the mutants of a shipped spec, or those that ``MUTANTS`` lists in a user's file."""
 
 from __future__ import annotations
 
@@ -15,9 +15,9 @@ from specs.registry import SHIPPED, mutants
 
 
 def load_mutants(spec: str) -> Sequence[Mutant]:
-    """The mutants of ``spec``, a shipped name or ``FILE.py:FUNCTION``.
+    """Return the mutants of ``spec``, a shipped name or ``FILE.py:FUNCTION``.
 
-    SpecLoadError says what is wrong with the user's list, SpecError which edit of theirs finds nothing.
+    Raise SpecLoadError for an invalid list, and SpecError for an edit that matches nothing.
     """
     if spec in SHIPPED:
         return mutants(spec)
@@ -49,7 +49,7 @@ def _listed(path: str, function: Callable[..., Machine]) -> Sequence[Mutant]:
 
 
 def _checked(path: str, function: Callable[..., Machine], mutant: Mutant) -> None:
-    """The parameters and the property that ``mutant`` names are the spec's, and its edits can be made."""
+    """Check that the mutant's parameters and property exist and that its edits apply."""
     known = {parameter.name: parameter for parameter in parameters_of(function)}
     try:
         for name in [*mutant.parameters, *mutant.changed]:

@@ -1,6 +1,6 @@
-"""The parameters of a spec are those of its function: int, bool, an enum, or a tuple of integers.
+"""Reads a spec's parameters from its function signature, and parses their values.
 
-They are read from the signature, and filled from text (``policy=fair size=3,2``) or from Python values.
+A parameter is an int, a bool, an enum or a tuple of integers, as in ``policy=fair size=3,2``.
 """
 
 from __future__ import annotations
@@ -22,15 +22,15 @@ from specs._support.editions import ByEdition, default_edition
 
 
 class ParameterError(UserError):
-    """A parameter that the spec does not have, or a value that it cannot take."""
+    """An unknown parameter or an invalid value."""
 
 
 @dataclass(frozen=True, slots=True)
 class Parameter:
-    """One parameter: ``kinds`` are the types that its annotation allows, among int, bool, tuple and enum classes.
+    """A parameter. ``kinds`` are the types that its annotation allows.
 
-    ``by_edition`` has a default for each edition that has the parameter, where they differ; ``default`` is that of the
-    default edition, None if that one does not have it.
+    ``by_edition`` has each edition's default, if they differ. ``default`` is that of the default edition, or None if
+    that edition lacks the parameter.
     """
 
     name: str
@@ -40,11 +40,11 @@ class Parameter:
 
     @property
     def kind(self) -> str:
-        """The kinds in words: "int", "int or int,int,...", "fifo|fair"."""
+        """Describe the kinds: "int", "int or int,int,...", "fifo|fair"."""
         return " or ".join(_kind_name(k) for k in self.kinds)
 
     def parse(self, text: str) -> Any:
-        """The value that ``text`` says. ParameterError with what was found and expected."""
+        """Parse a value, or raise ParameterError."""
         for kind in self.kinds:
             try:
                 return _parse(kind, text)
@@ -57,10 +57,9 @@ class Parameter:
 
 
 def parameters_of(function: Callable[..., Machine]) -> list[Parameter]:
-    """The parameters of a spec function. ParameterError for one without a default or of a type that text cannot
-    give."""
+    """Return a spec function's parameters. Raise ParameterError for a missing default or an unsupported type."""
     try:
-        # without "return", whose Machine a typed file may import under TYPE_CHECKING only
+        # Skip "return": a typed file may import Machine only under TYPE_CHECKING.
         annotations = {n: a for n, a in function.__annotations__.items() if n != "return"}
         hints = typing.get_type_hints(types.SimpleNamespace(__annotations__=annotations), function.__globals__)
     except (NameError, TypeError, SyntaxError) as error:
@@ -88,7 +87,7 @@ def _parameter(name: str, kinds: tuple[type, ...], default: Any, edition: str) -
 
 
 def parse_assignments(known: Sequence[Parameter], assignments: Sequence[str]) -> dict[str, Any]:
-    """Values by name from ``name=value`` texts."""
+    """Parse ``name=value`` strings."""
     by_name = {p.name: p for p in known}
     values: dict[str, Any] = {}
     for text in assignments:
@@ -103,27 +102,26 @@ def parse_assignments(known: Sequence[Parameter], assignments: Sequence[str]) ->
 
 
 def check_known(by_name: Mapping[str, object], name: str) -> None:
-    """ParameterError that lists the parameters there are, if ``name`` is not among them."""
+    """Raise ParameterError, listing the known parameters, if ``name`` is unknown."""
     if name not in by_name:
         raise ParameterError(f"there is no parameter {name!r}; there are {', '.join(by_name) or 'none'}")
 
 
 def shown(value: Any) -> Any:
-    """A parameter's value as JSON has it: enum members by their value, tuples as lists."""
+    """Convert a value for JSON: enum members to their value, tuples to lists."""
     if isinstance(value, enum.Enum):
         return value.value
     return [shown(v) for v in value] if isinstance(value, tuple) else value
 
 
 def check_size(name: str, value: int, least: int = 1, most: int = 1000) -> None:
-    """ValueError that names the parameter, what was found and what is possible, if ``value`` is no sensible size."""
+    """Raise ValueError unless ``value`` is an integer within the bounds."""
     if type(value) not in (int, Size) or not within((value,), least, most):
         raise ValueError(f"{name} must be an integer from {least} to {most}, not {value!r}")
 
 
 def check_product(values: Mapping[str, int], most: int) -> None:
-    """ValueError that names the parameters, if the product of ``values`` is more than ``most``: a state has a number
-    for each combination, and must stay one that can be explored."""
+    """Raise ValueError if the product of ``values`` exceeds ``most``. A state has one cell per combination."""
     if not within(values.values(), 0, most):
         found = [number_of(value) for value in values.values()]
         numbers = f"{' x '.join(map(str, found))} = {prod(found)}"
@@ -131,13 +129,13 @@ def check_product(values: Mapping[str, int], most: int) -> None:
 
 
 def check_member(name: str, value: object, kind: type[enum.Enum]) -> None:
-    """ValueError that names the parameter and what is possible, if ``value`` is no member of ``kind``."""
+    """Raise ValueError unless ``value`` is a member of ``kind``."""
     if not isinstance(value, kind):
         raise ValueError(f"{name} must be one of {', '.join(str(m.value) for m in kind)}, not {value!r}")
 
 
 def check_each(name: str, values: tuple[int, ...], count: int, of: str, least: int = 1, most: int = 1000) -> None:
-    """ValueError, as of `check_size`, if ``values`` are not ``count`` sensible sizes, one for each ``of``."""
+    """Raise ValueError unless there are ``count`` values, one for each ``of``, all within the bounds."""
     if len(values) != count:
         raise ValueError(f"{name} needs one number per {of} ({count}), not {len(values)}")
     for number, value in enumerate(values, 1):
@@ -163,7 +161,7 @@ def _kind_name(kind: type) -> str:
 
 
 def _parse(kind: type, text: str) -> Any:
-    """ValueError where ``text`` is not of ``kind``."""
+    """Parse ``text`` as ``kind``, or raise ValueError."""
     if kind is bool:
         return {"true": True, "false": False}[text.lower()] if text.lower() in ("true", "false") else _no(text)
     if kind is int:

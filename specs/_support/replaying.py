@@ -1,10 +1,8 @@
-"""Every run of a spec, made by running code: the direction of a binding that `specs._support.walking` does not have.
+"""Checks that the reference code can perform every run of a spec. `specs._support.walking` checks the converse.
 
-There the code goes first, and what it did must be a step of the spec. Here the spec goes first: each step that it
-enables must be one that the code can make, and both must show the same afterwards. `replay` tries all runs up to a
-depth. The code may be deterministic where the spec is free; then the binding excuses a step, for a reason that it has
-declared, and the run ends there. An excuse is for one step, never for an action: they are counted, and a reason that no
-step needed is told with the outcome, for the test to refuse.
+The code must be able to take each step that the spec enables, and both must agree afterwards. Where the code is
+deterministic and the spec is not, the binding excuses the step for a declared reason, and the run ends. An excuse
+covers one step, never a whole action. Unused excuses are reported, so that tests can reject them.
 """
 
 from __future__ import annotations
@@ -24,15 +22,15 @@ Subject = TypeVar("Subject")
 
 @dataclass(frozen=True, slots=True)
 class Excused:
-    """A step that the code does not make; ``reason`` is a key of the binding's `Replayer.excuses`."""
+    """A step that the code does not take. ``reason`` is a key of `Replayer.excuses`."""
 
     reason: str
 
 
 class Replayer(Protocol[Subject]):
-    """What a binding says of its code. A subject is the code in one state, and is never changed.
+    """A binding's interface to its code. A subject is an immutable state of the code.
 
-    ``code`` is what complaints call the code, ``excuses`` are the reasons for which steps are excused, by a short name.
+    ``code`` names the code in error messages, and ``excuses`` maps short names to reasons.
     """
 
     @property
@@ -42,29 +40,34 @@ class Replayer(Protocol[Subject]):
     def excuses(self) -> Mapping[str, str]: ...
 
     def start(self) -> Subject:
-        """The code in the spec's initial state."""
+        """Return the code in the spec's initial state."""
         ...
 
     def perform(self, subject: Subject, call: Call, before: NamedState, after: NamedState) -> Subject | Excused:
-        """A copy of ``subject`` that has made ``call``, a step of the spec from ``before`` to ``after``. A step that
-        the code does not see is the same subject. Divergence if the code cannot make the step."""
+        """Return a copy of ``subject`` after ``call``, which takes the spec from ``before`` to ``after``.
+
+        A step that is invisible to the code returns the same subject. Raise Divergence if the code cannot take it.
+        """
         ...
 
     def observed(self, subject: Subject, shown: NamedState) -> Mapping[str, Value]:
-        """What the code shows, by the spec's cells. ``shown`` is where the spec is, for what the two have at different
-        times: what the code has done at once and the spec has begun, is left out or taken back."""
+        """Return the code's state as cells of the spec.
+
+        ``shown`` is the spec's state. It is used to omit or undo what the code did atomically and the spec has only
+        begun.
+        """
         ...
 
     def key(self, subject: Subject) -> Hashable:
-        """Equal for subjects that cannot be told apart by anything that will happen to them."""
+        """Return a key that is equal for subjects with the same future behaviour."""
         ...
 
 
 @dataclass(slots=True)
 class Replayed:
-    """What `replay` did: pairs of a state and a subject, and steps by the name of their action, or of their excuse.
+    """The result of `replay`: the number of (state, subject) pairs, and steps counted by action or excuse.
 
-    ``unused`` are excuses that no step needed, ``never_made`` actions that were enabled and excused each time.
+    ``unused`` lists excuses that no step needed, and ``never_made`` actions that were always excused.
     """
 
     depth: int
@@ -76,14 +79,13 @@ class Replayed:
 
 
 Path: TypeAlias = "tuple[Path, Call] | None"
-"""The calls that led somewhere, the last one outermost."""
+"""A linked list of calls, with the last call outermost."""
 
 
 def replay(machine: Machine, replayer: Replayer[Subject], depth: int) -> Replayed:
-    """All runs of ``machine`` of at most ``depth`` steps, breadth first, each pair of a state and a subject once.
+    """Replay all runs of at most ``depth`` steps, breadth first, visiting each (state, subject) pair once.
 
-    Divergence, with the calls that led there, at the first step that the code cannot make or after which it shows
-    something else. So of the runs that fail the shortest is told.
+    Raise Divergence with the shortest run that the code cannot perform or after which the states differ.
     """
     spec, done = walked(machine), Replayed(depth)
     if depth < 0:

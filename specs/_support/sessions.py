@@ -1,5 +1,8 @@
-"""What the bindings of Volcano's specs share. Its scheduler runs a whole session at a time and tells an observer of
-each step: a spec follows as that observer, and leads by stopping the session where its own run ends."""
+"""Shared by the bindings of Volcano's specs.
+
+The scheduler runs a whole session and reports each step to an observer. A spec follows as that observer, or leads by
+stopping the session where its own run ends.
+"""
 
 from __future__ import annotations
 
@@ -26,7 +29,7 @@ Subject = TypeVar("Subject")
 
 
 class SessionFollower(SpecWalk, Generic[Subject, Code]):
-    """The spec, walking along with a scheduler, whose observer it becomes. ``taken`` are its steps so far."""
+    """Follows a scheduler in the spec, as its observer. ``taken`` lists the steps so far."""
 
     code = "reference"
 
@@ -38,7 +41,7 @@ class SessionFollower(SpecWalk, Generic[Subject, Code]):
         scheduler.observer = self.step
 
     def step(self, step: Any) -> None:
-        """Takes the actions that a step of a session is."""
+        """Take the actions that correspond to a session step."""
         raise NotImplementedError
 
     def _take(self, action: str, *arguments: str) -> None:
@@ -48,8 +51,11 @@ class SessionFollower(SpecWalk, Generic[Subject, Code]):
 
 @dataclass(frozen=True)
 class SessionPoint(Generic[Code]):
-    """The scheduler at one point of a run. ``base``: as it was before the session that is open, or as it is;
-    ``session``: the calls since that one was opened; ``shows``: by the spec's cells."""
+    """The scheduler at one point of a run.
+
+    ``base`` is its state before the open session, if any, ``session`` the calls since then, and ``shows`` its state as
+    cells of the spec.
+    """
 
     base: Code
     session: tuple[Call, ...]
@@ -57,16 +63,16 @@ class SessionPoint(Generic[Code]):
 
 
 class _Reached(Exception):
-    """The session is where it was to be led."""
+    """Stops a session at the requested step."""
 
 
 def lead(
     scheduler: Observed, calls: Sequence[Call], read: Callable[[Any], Call | None], made: Callable[[Any, int], int]
 ) -> None:
-    """Runs a session up to the last of ``calls``, and leaves it there. Divergence if it goes another way.
+    """Run a session up to the last of ``calls`` and stop there. Raise Divergence if it takes other steps.
 
-    ``read`` says which call a step is, None for one that the spec does not see. ``made`` hears of each step with the
-    number of calls that are done, and returns that number, or a higher one if it has made some itself.
+    ``read`` maps a step to a call, or to None if the spec does not see it. ``made`` receives each step and the number
+    of completed calls, and returns that number plus any calls that it completed itself.
     """
     done = 0
 

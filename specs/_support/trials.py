@@ -1,8 +1,8 @@
-"""Mutants on trial: whether each breaks what it is meant to, in a scope where the spec itself holds.
+"""Runs mutants and checks that each violates its property.
 
-A mutant is caught if the named property holds without the fault and is violated with it. One that tells a real report
-must break nothing else, but for the consequences that it lists: it is that fault, and not a larger one. Nothing at all
-may be violated without it, or what it leads to might be another fault's.
+A mutant is caught if its property holds without the fault and is violated with it. A mutant of an upstream report is
+held to more, so that it shows that bug and no other: it may violate only the consequences that it lists, and the
+unmodified spec may violate nothing in its scope.
 """
 
 from __future__ import annotations
@@ -27,7 +27,7 @@ _WATCH_SECONDS = 0.5
 
 
 class Fate(enum.Enum):
-    """What became of a mutant."""
+    """The outcome of a mutant."""
 
     CAUGHT = "caught"
     SURVIVES = "survives"
@@ -36,10 +36,10 @@ class Fate(enum.Enum):
 
 @dataclass(frozen=True, slots=True)
 class Trial:
-    """One mutant and what the explorer found of the named property: ``told``, with the fault, and its trace, if any.
+    """The result of one mutant.
 
-    ``also`` are properties that break besides it; ``because`` says why the mutant is not caught. ``states`` and
-    ``seconds`` are of the faulty spec, all in.
+    ``told`` is the verdict on its property, ``also`` lists other properties that it violates, and ``because`` says why
+    it was not caught. ``states`` and ``seconds`` are totals for the mutated spec.
     """
 
     spec: str
@@ -57,11 +57,11 @@ class Trial:
 
     @property
     def steps(self) -> int | None:
-        """Length of the shortest trace; none where the property has none, as what is never reached."""
+        """The length of the shortest trace, or None if the verdict has no trace."""
         return None if self.told.trace is None else len(self.told.trace)
 
     def to_json(self, *, trace: bool = False) -> TrialJson:
-        """An entry of ``gangproof mutants --json``; with its ``trace`` as well, empty where there is none."""
+        """Return an entry of ``gangproof mutants --json``, optionally with its trace."""
         entry: TrialJson = {
             "spec": self.spec,
             "name": self.name,
@@ -84,7 +84,7 @@ class Trial:
 
 
 def tried(spec: str, mutant: Mutant, base: Verdict, time_limit: float | None = None, threads: int = 1) -> Trial:
-    """``mutant`` of ``spec``, explored; ``base`` is the verdict on the spec without its fault."""
+    """Explore ``mutant``. ``base`` is the verdict on the unmodified spec."""
     before = time.perf_counter()
     verdict = explore(mutant.make(), time_limit=time_limit, threads=threads)
     seconds = time.perf_counter() - before
@@ -106,7 +106,7 @@ def tried(spec: str, mutant: Mutant, base: Verdict, time_limit: float | None = N
 
 
 def _broken(verdict: Verdict) -> set[str]:
-    """The properties that do not hold: violated, or, for a `sometimes`, never reached."""
+    """Return the violated properties, and the `sometimes` properties that are never reached."""
     sometimes = PropertyKind.SOMETIMES.value
     return {
         p.name
@@ -120,7 +120,7 @@ def _undecided(verdict: Verdict) -> set[str]:
 
 
 def _judged(mutant: Mutant, base: Verdict, verdict: Verdict) -> tuple[Fate, str]:
-    """What is decided counts before what is not: a budget that ran out makes nothing caught, and hides no survivor."""
+    """Classify a mutant. An exhausted budget neither counts as a catch nor hides a survivor."""
     name = mutant.violated
     if base[name].outcome not in (Outcome.HOLDS, Outcome.UNKNOWN):
         return Fate.SURVIVES, f"{name} is {base[name].outcome.value} even without the fault"
@@ -155,11 +155,11 @@ def _budget(base: Verdict, verdict: Verdict) -> str:
 
 
 Scope = tuple[str, tuple[str, ...]]
-"""A spec, and the names of the mutants that share one scope of it."""
+"""A spec, and the names of mutants that share their parameters."""
 
 
 def scopes(chosen: Sequence[tuple[str, str]]) -> list[Scope]:
-    """Pairs of spec and mutant, put together by the scope that they are tried in."""
+    """Group (spec, mutant) pairs by their parameters."""
     found: dict[tuple[str, str], list[str]] = {}
     for spec in dict.fromkeys(spec for spec, _ in chosen):
         wanted = {name for other, name in chosen if other == spec}
@@ -170,7 +170,7 @@ def scopes(chosen: Sequence[tuple[str, str]]) -> list[Scope]:
 
 
 def trials_of(scope: Scope, time_limit: float | None = None, threads: int = 1) -> list[Trial]:
-    """All trials of one scope, in which the spec without a fault is explored once."""
+    """Run all mutants of one scope. The unmodified spec is explored once."""
     spec, names = scope
     some = [m for m in load_mutants(spec) if m.name in names]
     base = explore(some[0].base(), time_limit=time_limit, threads=threads)
@@ -180,16 +180,16 @@ def trials_of(scope: Scope, time_limit: float | None = None, threads: int = 1) -
 def run_trials(
     chosen: Sequence[tuple[str, str]], *, workers: int = 1, time_limit: float | None = None
 ) -> Iterator[Trial]:
-    """The trials of pairs of spec and mutant, as they end; each scope in one of ``workers`` processes.
+    """Run (spec, mutant) pairs in ``workers`` processes, and yield the trials as they finish.
 
-    ``time_limit`` seconds for each exploration.
+    ``time_limit`` applies to each exploration.
     """
     work = scopes(chosen)
     if workers <= 1 or len(work) <= 1:
         for scope in work:
             yield from trials_of(scope, time_limit, max(1, workers))
         return
-    # Mutants hold functions, which do not travel: a process is told their names.
+    # Mutants hold functions, which cannot be pickled, so workers receive their names.
     context = multiprocessing.get_context("spawn")
     some = min(workers, len(work))
     with ProcessPoolExecutor(some, context, initializer=end_with, initargs=(os.getpid(),)) as pool:
@@ -203,7 +203,7 @@ def run_trials(
 
 
 def end_with(parent: int) -> None:
-    """End this process when process ``parent`` is gone, however it ended: nobody waits for what is worked out here."""
+    """Exit this process when the process ``parent`` is gone."""
 
     def watch() -> None:
         while os.getppid() == parent:

@@ -1,7 +1,7 @@
-"""Imports a user's spec, and the modules beside it, as they are on the disk now.
+"""Imports a user's spec and its sibling modules from their current source.
 
-Python takes cached bytecode for current while a file has the same size and the same second of its last change, and it
-keeps one module of each name. Either would give a verdict about another text than the user's.
+Python trusts cached bytecode while a file's size and modification second are unchanged, and it keeps one module per
+name. Either could give a verdict on stale code.
 """
 
 from __future__ import annotations
@@ -15,10 +15,10 @@ from types import CodeType, ModuleType
 from typing import Final
 
 INSTALLED: Final = ("gangproof", "model", "reference", "solver_placement", "specs")
-"""Our own packages: no neighbours, even of a spec in the root of a clone."""
+"""This project's packages, which are never treated as siblings of a spec, even in the root of a clone."""
 
 _imported: Final[dict[Path, tuple[Path, bytes]]] = {}
-"""The folder and the text of each imported neighbour, by its path within that folder."""
+"""The folder and source of each imported sibling, by its relative path."""
 
 
 class SourceOnly(SourceFileLoader):
@@ -44,9 +44,9 @@ class _Neighbours:
 
 @contextmanager
 def neighbours_in(folder: Path) -> Iterator[None]:
-    """Within it, the modules in the absolute ``folder`` can be imported."""
+    """Make the modules in the absolute ``folder`` importable within the context."""
     if any((folder / f).is_file() and (folder, (folder / f).read_bytes()) != was for f, was in _imported.items()):
-        # All of them: one that is unchanged may hold what it took from one that is not.
+        # Drop all of them: an unchanged module may hold objects from a changed one.
         packages = {file.parts[0].removesuffix(".py") for file in _imported}
         for name in [name for name in list(sys.modules) if name.partition(".")[0] in packages]:
             del sys.modules[name]

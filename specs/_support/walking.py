@@ -1,4 +1,4 @@
-"""A spec that walks along with running code, for the bindings: one state at a time, by the names of its actions."""
+"""Steps through a spec by action name, so that a binding can follow running code."""
 
 from __future__ import annotations
 
@@ -15,11 +15,11 @@ Call = tuple[str, tuple[str, ...]]
 
 
 class Divergence(AssertionError):
-    """The code did what the spec does not allow, or shows another state."""
+    """The code took a step that the spec does not allow, or their states differ."""
 
 
 class Walked:
-    """A machine, asked one state at a time; what was asked before is remembered."""
+    """A machine with cached successors."""
 
     def __init__(self, machine: Machine) -> None:
         self.machine = machine
@@ -33,14 +33,14 @@ class Walked:
         self._after: dict[tuple[State, Call], State | Fault | None] = {}
 
     def shown(self, state: State) -> NamedState:
-        """``state`` in the spec's words."""
+        """Decode ``state``."""
         found = self._shown.get(state)
         if found is None:
             found = self._shown[state] = named_state(self.machine, state)
         return found
 
     def after(self, state: State, call: Call) -> State | Fault | None:
-        """Where ``call`` leads from ``state``; None where it is not enabled or no such action is declared."""
+        """Return the state after ``call``, or None if it is disabled or undeclared."""
         if (state, call) not in self._after:
             instance = self.instances.get(call)
             enabled = instance is not None and self.semantics.is_enabled(instance, state)
@@ -48,7 +48,7 @@ class Walked:
         return self._after[state, call]
 
     def step(self, state: State, call: Call) -> State:
-        """The same where it has to lead somewhere: Divergence if it is not enabled, or its step is a fault."""
+        """Return the state after ``call``. Raise Divergence if it is disabled or faulty."""
         after = self.after(state, call)
         shown = f"{call[0]}({', '.join(call[1])})"
         if after is None:
@@ -60,12 +60,12 @@ class Walked:
 
 @functools.lru_cache(maxsize=64)
 def walked(machine: Machine) -> Walked:
-    """The one that all who follow ``machine`` share."""
+    """Return the shared `Walked` of ``machine``."""
     return Walked(machine)
 
 
 class SpecWalk:
-    """Where a spec is that walks along; ``state`` is its raw state. ``code`` is what complaints call the code."""
+    """The current raw ``state`` of a spec that follows running code. ``code`` names the code in error messages."""
 
     code: ClassVar[str] = "code"
 
@@ -75,23 +75,22 @@ class SpecWalk:
         self.state = self.walked.initial
 
     def shown(self) -> NamedState:
-        """What the spec shows now, by cell."""
+        """Return the current state by cell."""
         return self.walked.shown(self.state)
 
     def enabled(self) -> set[Call]:
-        """Every action that the spec enables now."""
+        """Return the enabled calls."""
         return set(filter(self.is_enabled, self.walked.instances))
 
     def is_enabled(self, call: Call) -> bool:
-        """Whether the spec enables ``call`` now."""
         return self.walked.after(self.state, call) is not None
 
     def fire(self, call: Call) -> None:
-        """Takes one step. Divergence if it is not enabled."""
+        """Take one step. Raise Divergence if it is disabled."""
         self.state = self.walked.step(self.state, call)
 
     def take(self, event: object, calls: Iterable[Call]) -> None:
-        """Takes the steps that ``event`` was. Divergence if one is not enabled."""
+        """Take the steps of ``event``. Raise Divergence if one is disabled."""
         for call in calls:
             try:
                 self.fire(call)
@@ -99,7 +98,7 @@ class SpecWalk:
                 raise Divergence(f"{event}: {error}") from None
 
     def compare(self, event: object, observed: Mapping[str, Value], shown: NamedState | None = None) -> None:
-        """Divergence where the code shows something else after ``event`` than the spec, or than ``shown``."""
+        """Raise Divergence if ``observed`` differs from the spec's state, or from ``shown`` if that is given."""
         shown = self.shown() if shown is None else shown
         for cell in observed:
             if cell not in shown:

@@ -1,10 +1,9 @@
-"""The life cycle of a cloud instance: the part of that of Ray's autoscaler v2 in which only launches fail.
+"""The life cycle of a cloud instance, reduced to the case in which only launches fail.
 
-The states and the table of transitions are those of `specs.ray.life_cycle`, in the edition of Ray 2.48. Here
-nothing but a launch fails, Ray neither dies nor is drained by others, and the cloud is asked to take back only what Ray
-has left: so each state towards the end is reached from the one before it. What a failed launch does (REQUESTED back to
-QUEUED, and ALLOCATION_FAILED) is in the program's table alone, not in the design text. No action is derived from the
-table.
+States and transitions are a subset of `specs.ray.life_cycle` for Ray 2.48. Ray never crashes, only the autoscaler
+drains it, and only stopped instances are terminated, so each state of the shutdown has one predecessor. Failed launches
+(REQUESTED to QUEUED or ALLOCATION_FAILED) appear in Ray's table but not in its design document. No action is derived
+from the table.
 """
 
 from __future__ import annotations
@@ -24,7 +23,7 @@ class Instance(Sort):
 _S = Status
 
 GONE: Final = (_S.ABSENT, _S.TERMINATED, _S.ALLOCATION_FAILED)
-"""Rows that are no instance: not yet, or no more. Their place can be given to a new row, with a new instance id."""
+"""States of a row without an instance. Such a row can be reused under a new instance ID."""
 
 ACCEPTS_PLACEHOLDERS: Final = (_S.RAY_RUNNING, _S.RAY_STOP_REQUESTED)
 """Ray runs, and no drain request was accepted yet."""
@@ -40,10 +39,10 @@ _REACHED_FROM: Final = {
     _S.TERMINATING: _S.RAY_STOPPED,
     _S.TERMINATED: _S.TERMINATING,
 }
-"""The way down, each state from one only, while the cloud takes nothing away."""
+"""The shutdown sequence, if no instance is lost."""
 
 TRANSITIONS: Final[Mapping[Status, tuple[Status, ...]]] = {
-    # A place is given to a new row: an old row stays TERMINATED or ALLOCATION_FAILED for good, the new one is QUEUED.
+    # Reuse of a row: the old record stays TERMINATED or ALLOCATION_FAILED, and a new one is QUEUED.
     **{state: (_S.QUEUED,) for state in GONE},
     **{
         state: tuple(t for t in targets if t not in _LEFT_OUT and _REACHED_FROM.get(t, state) is state)
@@ -51,17 +50,17 @@ TRANSITIONS: Final[Mapping[Status, tuple[Status, ...]]] = {
         if state not in _LEFT_OUT and state not in GONE
     },
 }
-"""What may follow each state, while the cloud takes nothing away."""
+"""The successors of each state, if no instance is lost."""
 
 IN_THE_CLOUD: Final = tuple(state for state in HAS_CLOUD_INSTANCE if state not in _LEFT_OUT)
-"""States in which the cloud has the instance, so that it can vanish: then the next state is TERMINATED."""
+"""States in which the cloud has the instance. If it is lost, the next state is TERMINATED."""
 
 
 def successors(state: Status, *, kuberay: bool, retries: int, vanish: bool, again: bool) -> tuple[Status, ...]:
-    """What may follow ``state`` under these parameters of the spec; nothing where it cannot occur or is final.
+    """Return the successors of ``state``, or none if it is final or unreachable with these parameters.
 
-    KubeRay's images bring Ray along, so nothing is installed; elsewhere Ray is always installed first. Without retries
-    the first failed launch is final. ``again``: whether an instance can be needed after one has terminated.
+    KubeRay's images include Ray, so nothing is installed. Without retries, a failed launch is final. ``again``: an
+    instance can be needed after one has terminated.
     """
     allowed = list(TRANSITIONS[state])
     if (kuberay and state is _S.RAY_INSTALLING) or (state is _S.TERMINATED and not again):
@@ -78,10 +77,7 @@ def successors(state: Status, *, kuberay: bool, retries: int, vanish: bool, agai
 def declare_transitions(
     m: Machine, instance: Variable[Instance], *, kuberay: bool, retries: int, vanish: bool, again: bool
 ) -> None:
-    """One step property per source state: an instance that leaves it goes where the life cycle says.
-
-    One property for all would hide that some state is never left.
-    """
+    """Declare one step property per source state. A single property would hide a state that is never left."""
     for state in TRANSITIONS:
         allowed = successors(state, kuberay=kuberay, retries=retries, vanish=vanish, again=again)
         if allowed:

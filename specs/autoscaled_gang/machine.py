@@ -1,12 +1,11 @@
-"""Gang reservation over nodes that come and go: does the queue's order survive the autoscaler?
+"""Gang reservation on autoscaled nodes: does the queue's order survive the autoscaler?
 
-Two documents in one machine. Applications, placeholders and their order are YuniKorn's gang scheduling design: an
-accepted application stays Accepted while its placeholders are allocated, and starts when all are. The nodes are
-instances with the life cycle of Ray's autoscaler v2 (`life_cycle`): launched for placeholders that are pending, drained
-and terminated when idle. Simplified: one queue, placeholders of one size, one instance type; a started application's
-real pods stand where its placeholders stood (the replacement is the subject of the spec ``yunikorn``).
+Applications and placeholders follow YuniKorn's gang scheduling design: an application stays Accepted until all its
+placeholders are allocated. Nodes follow the life cycle of Ray's autoscaler v2 (`life_cycle`): they are launched for
+pending placeholders, and drained and terminated when idle. There is one queue, one placeholder size and one instance
+type. Real pods take their placeholders' places at once; the ``yunikorn`` spec models the replacement.
 
-Applications are numbered in the order in which they are submitted.
+Applications are numbered in the order of submission.
 """
 
 from __future__ import annotations
@@ -99,7 +98,7 @@ def autoscaled_gang(
     placeholders = m.variable("placeholders", (App, Instance), range(size + 1), init=0)
     failures = m.variable("failures", Instance, range(retries + 1), init=0)
 
-    # ---- words
+    # ---- helpers
 
     def reserved(a: App) -> Expr:
         return sum_(placeholders[a, i] for i in Instance)
@@ -109,7 +108,7 @@ def autoscaled_gang(
         return (app[a] == AppState.ACCEPTED) & (reserved(a) < size)
 
     def demand() -> Expr:
-        """Pending placeholders, of all applications: the autoscaler knows no order."""
+        """The pending placeholders of all applications. The autoscaler ignores their order."""
         return sum_(ite(app[a] == AppState.ACCEPTED, size - reserved(a), 0) for a in App)
 
     def used(i: Instance) -> Expr:
@@ -128,8 +127,8 @@ def autoscaled_gang(
     def next_by_policy(a: App) -> Expr:
         """Whether the queue's order lets ``a`` have a node now.
 
-        FIFO works on one waiting application at a time: it begins with the next one when no earlier one waits, and goes
-        on with what it has begun. FAIR serves whoever holds least; ties are free.
+        FIFO starts an application when no earlier one waits, and finishes reserving it first. FAIR serves the
+        application that holds least, with ties in any order.
         """
         if policy is Policy.FIFO:
             return (reserved(a) > 0) | first(a, waits)
@@ -261,7 +260,7 @@ def autoscaled_gang(
         require(instance[i] == Status.RAY_RUNNING, used(i) == 0, demand() <= supply() - capacity)
         instance[i] = Status.RAY_STOP_REQUESTED
 
-    if apps > 1:  # else nobody comes between the request and its arrival
+    if apps > 1:  # otherwise nothing can happen between the request and its arrival
 
         @m.action
         def drain_refused(i: Instance) -> None:

@@ -1,7 +1,4 @@
-"""Faults of the autoscaled gang spec, at least one for each property, and what they break.
-
-Most are mistakes that a scheduler or an autoscaler could make; those of the life cycle take one wrong turn each.
-"""
+"""Mutants of the autoscaled gang spec, at least one for each property."""
 
 from __future__ import annotations
 
@@ -13,7 +10,7 @@ from specs.autoscaled_gang.machine import Policy, autoscaled_gang
 from specs.mutant import Faults
 from specs.ray.life_cycle import Status
 
-# Vanishing instances break the queue's order where a later application can hold a part: not if one gang fills all.
+# A lost instance breaks the order only if a later application can hold part of its gang.
 _FULL_AND_VANISH: Final = {"size": 2, "capacity": 1, "vanish": True}
 
 
@@ -21,7 +18,7 @@ _mutant: Final = Faults(autoscaled_gang)
 
 
 def _also(state: Status) -> Any:
-    """A guard ``instance[i] == something`` that lets ``state`` pass, too."""
+    """Widen a guard ``instance[i] == x`` to accept ``state`` too."""
 
     def widen(guard: Expr) -> Expr:
         assert isinstance(guard, Op)
@@ -38,7 +35,7 @@ def _first_alternative(guard: Expr) -> Expr:
 
 
 def _whole_instances_only(guard: Expr) -> Expr:
-    """From "more is demanded than supplied" to "by as much as one instance has room for" (2 by default)."""
+    """Require the demand to exceed the supply by a whole instance (2 by default)."""
     assert isinstance(guard, Op)
     return guard.args[0] >= guard.args[1] + 2
 

@@ -1,13 +1,12 @@
-"""The Kubernetes reference and the composite spec, side by side; ``specs/kubernetes/binding.py`` does so for one group.
+"""Binds the composite spec to the Kubernetes reference, as `specs.kubernetes.binding` does for single groups.
 
-A rack is a node with so many units of CPU, a block a label of it; the root has the block for its topology key, each
-child the rack, and composites between them have none. Pods take a unit. A cycle of the scheduler tells what it tried in
-which domain, and that is, in order, what the spec does. That a composite between them failed it does not tell: all that
-is below is rolled back before anything else, in the spec too. The spec scores placements by the number of their pods
-alone, so PlacementBinPacking weighs nothing.
+A rack is a node, a block is a node label, and each pod takes one unit of CPU. The root's topology key is the block,
+each child's is the rack, and intermediate composites have none. A cycle reports the domains that it tried, in the order
+of the spec's steps. It does not report a failed intermediate composite; both sides roll back its subtree first. The
+spec scores placements by pod count only, so PlacementBinPacking has weight 0.
 
-What is left out: ``changes``, which in the spec leave the hierarchy as large as it was. Ties between blocks or racks go
-by name in the scheduler and are free in the spec.
+``changes`` is not bound, because it does not change the size of the spec's hierarchy. The scheduler breaks ties between
+blocks or racks by name, and the spec allows any order.
 """
 
 from __future__ import annotations
@@ -51,7 +50,7 @@ _PLACES = {
 
 @dataclass
 class Subject:
-    """The code under test for one machine, and the world around it."""
+    """The reference scheduler and its environment for one machine."""
 
     machine: Machine
     scheduler: Scheduler = field(init=False)
@@ -90,15 +89,14 @@ class Subject:
 
     @property
     def parameters(self) -> Mapping[str, Any]:
-        """Those of the machine."""
         return self.machine.parameters
 
     def copy(self) -> Subject:
-        """One that can be led elsewhere."""
+        """Return an independent copy."""
         return copy.deepcopy(self, {id(each): each for each in (self.machine, self.scheduler.options)})
 
     def events(self) -> list[Call]:
-        """What may happen now, as the spec's action that it begins with."""
+        """Return the possible events, each as the first action that it corresponds to."""
         scheduler = self.scheduler
         running = scheduler.running is not None
         found: list[Call] = []
@@ -131,7 +129,7 @@ class Subject:
         return sum(running) >= self.levels.min_groups and not any(each[Phase.ASSUMED] for each in phases)
 
     def apply(self, event: Call) -> list[Call]:
-        """Does one of ``events`` to the scheduler; the actions of the spec that it is."""
+        """Apply one of ``events`` to the scheduler, and return the corresponding actions."""
         name, arguments = event
         scheduler = self.scheduler
         match name:
@@ -167,7 +165,7 @@ class Subject:
         return self.scheduler.registry.members.get(child, {})
 
     def observed(self) -> dict[str, Value]:
-        """What the scheduler and its world show between two events, by the spec's cells."""
+        """Return the state between two events, as cells of the spec."""
         scheduler, seen = self.scheduler, dict[str, Value]()
         running = scheduler.running
         queued = {leaf.name: len(leaf.pods) for leaf in running.tree.leaves()} if running else {}
@@ -198,7 +196,7 @@ def _named(composite: tuple[int, int]) -> str:
 
 
 def _told(record: Record) -> list[Call]:
-    """A cycle, as actions of the spec."""
+    """Translate a cycle into actions of the spec."""
     calls: list[Call] = []
     best = ""
     for tried in record.tried:
@@ -217,11 +215,10 @@ def _told(record: Record) -> list[Call]:
 
 
 class Follower(SpecWalk):
-    """The spec, walking along with a subject."""
+    """Follows a subject in the spec."""
 
     def follow(self, subject: Subject, event: Call, calls: list[Call]) -> list[Call]:
-        """Takes the steps ``calls`` that ``event`` was. Divergence if one is not enabled, or the two show other states
-        afterwards."""
+        """Take the steps ``calls`` of ``event``. Raise Divergence if one is disabled or the states differ."""
         taken: list[Call] = []
         for call in calls:
             due = self._rollbacks()
@@ -231,6 +228,6 @@ class Follower(SpecWalk):
         return taken
 
     def _rollbacks(self) -> list[Call]:
-        """A composite that has just failed, in its block: the highest, with all that is below it."""
+        """Roll back the highest composite that has just failed in its block, with its subtree."""
         due = [call for call in self.walked.instances if call[0] == "revert_group" and self.is_enabled(call)]
         return due[:1]

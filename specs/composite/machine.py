@@ -1,8 +1,7 @@
-"""CompositePodGroup: a root of several PodGroups is placed top-down, in a block of racks, each group in one rack.
+"""CompositePodGroup scheduling: a root is placed top-down in a block of racks, and each PodGroup in one rack.
 
-Candidate placements of the root are blocks, those of a group the racks of the block that is being tried. Children are
-judged in a fixed order and nothing that was found for one is given up for the next: there is no backtracking. What a
-candidate found is kept beside that of the others, on its own racks, until the best is chosen.
+The root's candidate placements are blocks, and a group's are the racks of the current block. Children are evaluated in
+a fixed order, without backtracking. Each candidate's result is kept on its own racks until the best is chosen.
 """
 
 from __future__ import annotations
@@ -164,7 +163,7 @@ def _place(m: Machine, t: Tree) -> None:
         require(t.is_next(c), all_(~t.is_tried(r) | ~t.fits(c, r) for r in Rack), *t.settled())
         t.judged[c] = True
 
-    if t.levels.spares:  # else the root fails with any of them
+    if t.levels.spares:  # otherwise the root fails whenever one of them does
 
         @m.action
         def revert_group(g: Middle, b: Block) -> None:

@@ -1,4 +1,4 @@
-"""Faults of the composite spec, at least one for each property."""
+"""Mutants of the composite spec, at least one for each property."""
 
 from __future__ import annotations
 
@@ -49,11 +49,11 @@ _NESTED: Final = {
     "changes": 0,
 }
 _DEEP: Final = {**_NESTED, "middles": (2, 4), "middle_min": (2, 1)}
-"""Two composites of two composites each, all of which they need, with one leaf group each."""
+"""Two composites, each of which needs both of its own two composites, with one leaf group each."""
 
 
 _STUCK: Final = ("the_root_can_finish", "a_complete_hierarchy_finishes", "deadlock_free")
-"""What breaks where the hierarchy waits for ever."""
+"""The properties that are violated if the hierarchy waits forever."""
 _mutant: Final = Faults(composite, _QUIET)
 
 
@@ -61,7 +61,7 @@ def _commits_all_blocks(m: Machine) -> Body:
     t = m.attached(Tree)
 
     def decide_success(b: Block) -> None:
-        """All that was found in any block goes on to binding."""
+        """The placements of all blocks are bound."""
         require(t.cycles(), t.all_tried(), t.outcome[b] == Outcome.FEASIBLE, t.score(b) > 0)
         t.queue.next = Queue.OUTSIDE
         for c in Child:
@@ -76,7 +76,7 @@ def _places_in_a_second_rack(m: Machine) -> Body:
     t = m.attached(Tree)
 
     def place_rest(c: Child, r: Rack) -> None:
-        """Pods that were left find a rack of their own."""
+        """The remaining pods are placed in another rack."""
         require(t.is_next(c), t.is_tried(r), t.placed(c) > 0, t.queued[c] > 0, t.fill(c, r) > 0)
         t.proposed[c, r] = 1
         t.judged[c] = True
@@ -88,7 +88,7 @@ def _forgets_siblings(m: Machine) -> Body:
     t = m.attached(Tree)
 
     def place_child(c: Child, r: Rack) -> None:
-        """The child is judged against the snapshot alone."""
+        """The child is evaluated against the snapshot alone."""
         require(t.is_next(c), t.is_tried(r), t.snapshot[r] + t.queued[c] <= t.slots[r], t.queued[c] >= t.min_count)
         require(t.placed(c) == 0, all_(t.proposed[c, q] + t.busy[q] >= 0 for q in Rack))
         t.proposed[c, r] = t.queued[c]
@@ -101,7 +101,7 @@ def _judges_late_pods(m: Machine) -> Body:
     t = m.attached(Tree)
 
     def place_child(c: Child, r: Rack) -> None:
-        """As many pods of the child as have room, of those that there are now."""
+        """Places as many of the child's current pods as fit."""
         require(t.is_next(c), t.is_tried(r), t.fits(c, r))
         pending = t.seen[c] - t.placed(c)
         t.proposed[c, r] = ite(pending < t.room(r), pending, t.room(r))
@@ -114,7 +114,7 @@ def _keeps_groups(m: Machine) -> Body:
     t = m.attached(Tree)
 
     def accept_block(b: Block) -> None:
-        """All children are judged; composites of composites may have failed and keep what they were given."""
+        """All children were evaluated. Nested composites that failed keep their placements."""
         require(t.outcome[b] == Outcome.TRYING, all_(t.judged[c] for c in Child), t.can_succeed(b))
         require(all_(implies((t.level[g] > 0) & t.fails(g, b), t.is_rolled_back(g, b)) for g in Middle))
         t.outcome[b] = Outcome.FEASIBLE
@@ -288,4 +288,3 @@ MUTANTS: Final = (
         consequences=_STUCK,
     ),
 )
-"""Each breaks the property that it names, where the spec itself holds."""

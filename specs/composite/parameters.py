@@ -14,8 +14,10 @@ MAX_LEVELS = 2
 
 @dataclass(frozen=True)
 class Levels:
-    """``sizes``: how many composites each level has, from the top; ``least``: the ``minGroupCount`` of each of them.
-    What a level has is dealt out in order to those of the level above; all of the first are the root's."""
+    """``sizes``: the number of composites on each level, from the top. ``least``: their ``minGroupCount``.
+
+    Each level's composites are assigned in order to those of the level above. The first level belongs to the root.
+    """
 
     sizes: tuple[int, ...]
     least: tuple[int, ...]
@@ -23,20 +25,20 @@ class Levels:
     min_groups: int
 
     def places(self) -> Iterator[tuple[int, int]]:
-        """Every composite, as its level and its place there, from the top."""
+        """Return each composite as (level, index), from the top."""
         return ((level, place) for level, size in enumerate(self.sizes) for place in range(size))
 
     def above_child(self, child: int, level: int) -> int:
-        """The place of the composite on a level that a leaf group is below."""
+        """Return the index of a leaf group's ancestor on a level."""
         return child // (self.children // self.sizes[level])
 
     def above(self, level: int, place: int) -> tuple[int, int] | None:
-        """The composite right above one; None below the root."""
+        """Return a composite's parent, or None if that is the root."""
         return (level - 1, place // (self.sizes[level] // self.sizes[level - 1])) if level else None
 
     @property
     def spares(self) -> bool:
-        """Whether the root can do without some composite."""
+        """Whether the root can succeed without some composite."""
         below = [n // m for m, n in itertools.pairwise(self.sizes)]
         return any(
             n > least for n, least in zip((*self.sizes[:1], *below), (self.min_groups, *self.least), strict=False)
@@ -44,7 +46,7 @@ class Levels:
 
 
 def levels(children: int, min_groups: int, middles: int | tuple[int, ...], middle_min: int | tuple[int, ...]) -> Levels:
-    """The composites that parameters ask for, or ValueError that names the parameter."""
+    """Build the levels, or raise ValueError for an invalid parameter."""
     sizes = tuple(n for n in ((middles,) if isinstance(middles, int) else middles) if middles != 0)
     least = (middle_min,) * (len(sizes) or 1) if isinstance(middle_min, int) else tuple(middle_min)
     check_size("the number of levels in middles", len(sizes), least=0, most=MAX_LEVELS)

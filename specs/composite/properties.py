@@ -1,4 +1,4 @@
-"""What must hold in the composite spec."""
+"""Properties of the composite spec."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from specs.kubernetes.state import Queue
 
 
 def declare_placements(m: Machine, t: Tree) -> None:
-    """Where pods may be, and what a cycle may propose."""
+    """Declare the properties of placements and proposals."""
 
     @m.always
     def what_was_popped_is_judged() -> Expr:
@@ -86,7 +86,7 @@ def declare_placements(m: Machine, t: Tree) -> None:
 
 
 def declare_decision(m: Machine, t: Tree, changes: int) -> None:
-    """All or nothing, on two levels."""
+    """Declare all-or-nothing placement on both levels."""
 
     def decided() -> Expr:
         return sum_(after(t.placed(c)) - t.placed(c) for c in Child) > 0
@@ -152,7 +152,7 @@ def declare_decision(m: Machine, t: Tree, changes: int) -> None:
 
 
 def declare_progress(m: Machine, t: Tree, failures: int, busy: int) -> None:
-    """The hierarchy runs at last."""
+    """Declare that the hierarchy eventually runs."""
 
     @m.terminal
     def the_root_is_done() -> Expr:

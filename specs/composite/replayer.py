@@ -1,4 +1,4 @@
-"""Every run of the composite spec, made by the reference."""
+"""Replays the runs of the composite spec on the reference scheduler."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from specs.kubernetes.replayer import CycleReplayer, Rerun
 
 
 class CompositeReplayer(CycleReplayer[Subject]):
-    """That a composite below the root failed the scheduler does not tell; what it places next shows it."""
+    """The scheduler does not report a failed intermediate composite. Its next placement reveals it."""
 
     excuses: ClassVar[Mapping[str, str]] = {
         "by_name": "the spec breaks ties between blocks or racks arbitrarily; the scheduler takes the first by name",
@@ -29,11 +29,11 @@ class CompositeReplayer(CycleReplayer[Subject]):
         super().__init__(machine, Subject(machine), {"queue": ("reach_quorum", ())})
 
     def told(self, cycle: tuple[Call, ...], calls: Sequence[Call]) -> tuple[Call, ...]:
-        """Without rollbacks of composites."""
+        """Omit rollbacks of composites."""
         return tuple(call for call in cycle if call[0] != "revert_group")
 
     def key(self, subject: Rerun[Subject]) -> Hashable:
-        """All pods of a child are alike, and there is one root."""
+        """A child's pods are interchangeable, and there is one root."""
         return subject.is_late
 
 

@@ -1,4 +1,4 @@
-"""What a state of the composite spec consists of."""
+"""The state of the composite spec."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ class Block(Sort):
 
 
 class Outcome(enum.Enum):
-    """What became of a block in the cycle that runs."""
+    """The result of a block in the current cycle."""
 
     UNTRIED = 0
     TRYING = 1
@@ -36,9 +36,12 @@ class Outcome(enum.Enum):
 
 
 class Tree:
-    """The variables. Of a child, ``seen`` pods exist; ``assumed`` ones are being bound, ``bound`` ones run. In a cycle
-    ``proposed`` pods have a rack in the ``snapshot``, for every block that was tried, of those that were ``queued`` as
-    it began; ``judged`` is about the block that is being tried."""
+    """The variables.
+
+    A child has ``seen`` pods, of which ``assumed`` ones are being bound and ``bound`` ones run. A cycle takes the pods
+    that were ``queued`` at its start. For each block that it tried, ``proposed`` pods have a rack in the ``snapshot``.
+    ``judged`` marks the children evaluated in the current block.
+    """
 
     def __init__(
         self,
@@ -111,11 +114,11 @@ class Tree:
         return self.placed(c) >= self.min_count
 
     def is_below(self, c: Child, g: Middle) -> Expr:
-        """Whether the child is below the composite, on whatever level that is."""
+        """Whether the composite is an ancestor of the child."""
         return self.above[c, g] == 1
 
     def enough_below(self, g: Middle, has: Callable[[Child], Expr]) -> Expr:
-        """Whether enough below the composite have something: of its children, or of composites that have enough."""
+        """Whether enough of the composite's children satisfy ``has``, recursively."""
         lowest = len(self.levels.sizes) - 1
         found = self._enough_below(g, has, lowest)
         for level in range(lowest):
@@ -129,7 +132,7 @@ class Tree:
         return within >= self.levels.least[level]
 
     def enough(self, has: Callable[[Child], Expr]) -> Expr:
-        """Whether enough children have something, for the root: on each level below it enough of what is there."""
+        """Whether enough children satisfy ``has`` on every level below the root."""
         if not self.levels.sizes:
             return count_(has(c) for c in Child) >= self.levels.min_groups
         return (
@@ -138,7 +141,7 @@ class Tree:
         )
 
     def has_quorum(self) -> Expr:
-        """Whether enough children have enough pods to be judged."""
+        """Whether enough children have enough pods to be evaluated."""
         return self.enough(lambda c: self.seen[c] >= self.min_count)
 
     def runs(self) -> Expr:
@@ -172,20 +175,20 @@ class Tree:
         return any_((self.outcome[b] == Outcome.TRYING) & (self.number[b] == self.block[r]) for b in Block)
 
     def is_next(self, c: Child) -> Expr:
-        """Whether the child is the next to be judged in a block that is being tried, and not hopeless."""
+        """Whether the child is evaluated next in a block that can still succeed."""
         trying = any_((self.outcome[b] == Outcome.TRYING) & self.can_succeed(b) for b in Block)
         return trying & first(c, lambda d: ~self.judged[d])
 
     def room(self, r: Rack) -> Expr:
-        """Slots of a rack that the snapshot and what is proposed leave."""
+        """Free slots of a rack in the snapshot, after the proposals."""
         return self.slots[r] - self.snapshot[r] - sum_(self.proposed[c, r] for c in Child)
 
     def fill(self, c: Child, r: Rack) -> Expr:
-        """How many of a child's pods that this cycle judges a rack takes."""
+        """How many of the child's pods in this cycle fit into a rack."""
         return ite(self.queued[c] < self.room(r), self.queued[c], self.room(r))
 
     def fits(self, c: Child, r: Rack) -> Expr:
-        """Whether a rack takes the child's gang; pods that are placed already leave no choice."""
+        """Whether the child's gang fits into a rack. Pods that are already placed determine the rack."""
         elsewhere = any_((s != r) & (self.placed_in(c, s) > 0) for s in Rack)
         return ~elsewhere & (self.fill(c, r) + self.placed(c) >= self.min_count)
 
@@ -194,11 +197,11 @@ class Tree:
         return self.score_of(c, b) + self.placed(c) >= self.min_count
 
     def may_have_gang(self, c: Child, b: Block) -> Expr:
-        """Whether the child is still to be judged in a block, or has its gang there."""
+        """Whether the child has its gang in a block, or is still to be evaluated there."""
         return ~self.judged[c] | self.has_gang(c, b)
 
     def can_succeed(self, b: Block) -> Expr:
-        """PlacementFeasible of the root: enough children are placed, counting those that are still to be judged."""
+        """PlacementFeasible of the root: enough children are placed or still to be evaluated."""
         return self.enough(lambda c: self.may_have_gang(c, b))
 
     def fails(self, g: Middle, b: Block) -> Expr:
@@ -206,8 +209,10 @@ class Tree:
         return ~self.enough_below(g, lambda c: self.may_have_gang(c, b))
 
     def settled(self) -> tuple[Expr, ...]:
-        """Guards: every composite that fails in the block that is being tried was rolled back there. None are needed
-        where the block fails with any of them."""
+        """Return guards that every failed composite of the current block was rolled back.
+
+        None are needed if the block fails whenever a composite does.
+        """
         settled = (
             ite(self.outcome[b] == Outcome.TRYING, ~self.fails(g, b) | self.is_rolled_back(g, b), True)
             for g in Middle
@@ -230,7 +235,7 @@ class Tree:
     # ---- parts of actions
 
     def wake(self) -> None:
-        """Something happened that may help: the root leaves the unschedulable ones, or its cycle takes note."""
+        """Requeue an unschedulable root, or record the event in its running cycle."""
         waits = self.queue == Queue.UNSCHEDULABLE
         with when(self.cycles()):
             self.event_seen.next = True
@@ -238,7 +243,7 @@ class Tree:
             self.queue.next = Queue.ACTIVE
 
     def end_cycle(self) -> None:
-        """The snapshot and what was tried in it are dropped."""
+        """Discard the snapshot and its proposals."""
         self.event_seen.next = False
         for b in Block:
             self.outcome[b] = Outcome.UNTRIED

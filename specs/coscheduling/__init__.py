@@ -1,4 +1,4 @@
-"""Coscheduling at the Permit barrier, as the scheduler-plugins and Koordinator have it. README.md tells more."""
+"""Coscheduling at the Permit barrier, as in scheduler-plugins and Koordinator. See README.md."""
 
 from specs.coscheduling.machine import coscheduling
 

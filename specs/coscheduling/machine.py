@@ -1,9 +1,8 @@
-"""Coscheduling by a Permit plugin: pods are scheduled one by one and wait, assumed, until their gang is complete.
+"""Coscheduling with a Permit plugin: pods are scheduled one by one and wait, assumed, until their gang is complete.
 
-This is how gangs are scheduled without the PodGroup cycle: by the coscheduling plugin of kubernetes-sigs/
-scheduler-plugins, and by Koordinator, where gangs of one gang group also wait for each other. A gang that gets stuck
-gives back what it holds: PostFilter rejects the whole gang when one of its pods fits nowhere, a timeout does when it
-waits too long, and then the gang backs off. Every pod takes one slot.
+This models the coscheduling plugin of kubernetes-sigs/scheduler-plugins, and Koordinator, where the gangs of a gang
+group also wait for each other. PostFilter rejects a whole gang when one of its pods fits nowhere, and so does a
+timeout. The gang then releases its slots and backs off. Every pod takes one slot.
 """
 
 from __future__ import annotations
@@ -20,7 +19,7 @@ class Gang(Sort):
 
 
 class GangState(enum.Enum):
-    """What becomes of a gang."""
+    """The state of a gang."""
 
     ACTIVE = 0
     BACKOFF = 1
@@ -29,9 +28,11 @@ class GangState(enum.Enum):
 
 
 class Plugin:
-    """The variables. Of a gang ``pods`` pods exist; ``waiting`` ones are assumed and wait at Permit, ``bound`` ones
-    run. ``assigned`` is the plugin's own count of both. ``min_member`` is what its PodGroup object says, ``wanted``
-    what its owner wants."""
+    """The variables.
+
+    A gang has ``pods`` pods, of which ``waiting`` ones are assumed and wait at Permit, and ``bound`` ones run.
+    ``assigned`` is the plugin's own count of both. ``min_member`` is the PodGroup's value, and ``wanted`` the owner's.
+    """
 
     def __init__(self, m: Machine, sizes: tuple[int, ...], slots: int, together: int, scales: int) -> None:
         m.sort(Gang, len(sizes), ordered=True)
@@ -68,7 +69,7 @@ class Plugin:
         )
 
     def reject(self, g: Gang) -> None:
-        """Part of an action: pods of the gang group that wait are rejected, and it backs off."""
+        """Reject the waiting pods of the gang group, which then backs off."""
         for b in Gang:
             with when(self.team[b] == self.team[g]):
                 self.assigned[b] = self.bound[b]

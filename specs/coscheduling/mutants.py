@@ -1,4 +1,4 @@
-"""Faults of the coscheduling spec: reports of the scheduler-plugins, Koordinator and KubeRay, and seeded ones."""
+"""Mutants of the coscheduling spec: bugs reported in scheduler-plugins, Koordinator and KubeRay, and seeded faults."""
 
 from __future__ import annotations
 
@@ -151,4 +151,3 @@ MUTANTS: Final = (
         ),
     ),
 )
-"""Each breaks the property that it names, where the spec itself holds."""

@@ -1,4 +1,4 @@
-"""Faults of the gang spec, one for each property, and what they break."""
+"""Mutants of the gang spec, one for each property."""
 
 from __future__ import annotations
 

@@ -1,18 +1,17 @@
-"""The Kubernetes reference and its spec, side by side: which actions an event is, and what both show of a state.
+"""Binds the kubernetes spec to the reference scheduler.
 
-``Subject`` is a scheduler in the cluster that a machine's parameters describe, and the world around it: owners who
-create pods, bindings that succeed or fail, pods that leave. Pods are alike and take one unit of CPU, and of memory what
-their group needs where nodes have a second resource; groups leave as a whole when they are preempted (disruption mode
-All). Each event is done to the scheduler and told as actions of the spec; a ``Follower`` takes them, and compares. Only
-this module of the spec knows ``reference``.
+``Subject`` is the scheduler with its environment: owners create pods, bindings succeed or fail, and pods leave. Each
+pod takes one unit of CPU, and its group's memory if nodes have a second resource. Preempted groups leave as a whole
+(disruption mode All). Each event is applied to the scheduler and translated into actions, which a ``Follower`` takes
+and compares.
 
-A cycle of the scheduler is two events, ``pop`` and ``decide``; the second is one action of the spec for each pod, and
-those of PodGroupPostFilter. Of a preemption that is tried in vain the scheduler tells nothing, so any nodes are taken
-for it: pods are alike, and nothing of it is kept. PreEnqueue is no event of its own: whoever may enter does so at once.
+A cycle is two events, ``pop`` and ``decide``. The second is one action per pod, plus those of PodGroupPostFilter. The
+scheduler does not report a failed preemption, so the follower tries it on any nodes: pods are interchangeable and the
+attempt leaves no state. PreEnqueue admits a group at once and is not a separate event.
 
-What is left out: ``late`` and ``pod_by_pod``; in the seed's edition pods of another priority, which it judges by it; a
-pod with another schedulerName that is alone in its group, and so with nothing to be compared with; three ranked groups,
-where the reference takes out all that are less important at once, and the spec one.
+Not bound: ``late`` and ``pod_by_pod``; pods of another priority in the design edition; a pod with another schedulerName
+that is alone in its group, so that there is nothing to compare it with; and three ranked groups, where the reference
+removes all lower-priority groups at once and the spec one at a time.
 """
 
 from __future__ import annotations
@@ -58,8 +57,10 @@ INTERNAL = frozenset(
 
 @dataclass
 class Subject:
-    """The code under test for one machine. ``odd``: the pod of a group that does not fit it; ``done``: groups that have
-    run to their end; ``failures`` and ``misfits``: how many there were."""
+    """The reference scheduler and its environment for one machine.
+
+    ``odd``: each group's mismatched pod. ``done``: finished groups. ``failures`` and ``misfits`` are counts so far.
+    """
 
     machine: Machine
     scheduler: Scheduler = field(init=False)
@@ -84,33 +85,31 @@ class Subject:
             self.scheduler.add_node(Node(name, self._resources(p["capacity"], p["memory"])))
 
     def _resources(self, units: int, memory: int) -> Resources:
-        """So much CPU, and memory where the spec has nodes with that."""
+        """Return CPU, and memory if the spec's nodes have it."""
         return (
             Resources(vcore=units * UNIT, memory=memory) if self.parameters["memory"] else Resources(vcore=units * UNIT)
         )
 
     @property
     def parameters(self) -> Mapping[str, Any]:
-        """Those of the machine."""
         return self.machine.parameters
 
     def copy(self) -> Subject:
-        """One that can be led elsewhere."""
+        """Return an independent copy."""
         return copy.deepcopy(self, {id(each): each for each in (self.machine, self.scheduler.options)})
 
     def key(self) -> tuple[Hashable, ...]:
-        """What decides what comes next beside the state that the spec shows: the order of the queue, and for which of
-        the pods, in the order in which they are judged, a node is kept."""
+        """Return the state that the spec lacks: the queue order, and the nominations in evaluation order."""
         entries, registry = self.scheduler.queue.entries.values(), self.scheduler.registry
         order = tuple(e.name for e in sorted(entries, key=lambda e: e.order()) if e.place is not Place.POPPED)
         pending = [(name, t) for g in self.groups for name, t in self._members(g).items() if t.phase is Phase.PENDING]
         kept = [registry.nominated.get(name) for name, _ in sorted(pending, key=lambda each: each[1].first_seen)]
         return order, tuple(kept)
 
-    # ---- what may happen
+    # ---- possible events
 
     def events(self) -> list[Call]:
-        """What may happen now, as the spec's action that it begins with; of pods that are alike, one."""
+        """Return the possible events, each as its first action, with one for each set of interchangeable pods."""
         p, scheduler = self.parameters, self.scheduler
         found: list[Call] = []
         for g in self.groups:
@@ -129,17 +128,17 @@ class Subject:
         return [*found, *self._endings(), *self._cycle_events()]
 
     def _kinds(self, g: str) -> list[Misfit]:
-        """A pod of another priority than its group is odd by itself, one with another schedulerName next to others."""
+        """A different priority is a mismatch by itself. A different schedulerName needs another pod to differ from."""
         kinds = [Misfit.PRIORITY] if self.edition is Edition.CURRENT else []
         return [*kinds, Misfit.SCHEDULER_NAME] if self._others(g, Phase.PENDING) else kinds
 
     def _others(self, g: str, *phases: Phase) -> bool:
-        """Whether there is a pod of ``g`` that fits it, in one of ``phases``."""
+        """Whether ``g`` has a matching pod in one of ``phases``."""
         odd = self.odd.get(g, ("", Misfit.NONE))[0]
         return any(pod != odd and t.phase in phases for pod, t in self._members(g).items())
 
     def is_alone(self, g: str) -> bool:
-        """Whether the pod that does not fit its group is its only one that is pending."""
+        """Whether the mismatched pod is the group's only pending one."""
         return g in self.odd and not self._others(g, Phase.PENDING)
 
     def _bindings(self, g: str) -> list[Call]:
@@ -157,7 +156,7 @@ class Subject:
                 if phases[Phase.BOUND] >= self.parameters["min_count"]:
                     found.append(("finish", (g,)))
             elif self.is_alone(g):
-                continue  # a pod that is left alone is not odd
+                continue  # a lone pod cannot mismatch
             else:
                 found.append(("victims_leave", (g,)))
         return found
@@ -169,10 +168,10 @@ class Subject:
         active = sorted((e for e in entries if e.place is Place.ACTIVE), key=lambda e: e.order())
         return [("reject_invalid" if e.name in self.odd else "pop", (e.name,)) for e in active[:1]]
 
-    # ---- doing it
+    # ---- applying events
 
     def apply(self, event: Call) -> list[Call]:
-        """Does one of ``events`` to the scheduler; the actions of the spec that it is."""
+        """Apply one of ``events`` to the scheduler, and return the corresponding actions."""
         name, arguments = event
         g = arguments[0] if arguments else ""
         scheduler = self.scheduler
@@ -234,7 +233,7 @@ class Subject:
         return self.scheduler.create_pod(Pod(f"{g}-{self.pods}", spec, g))
 
     def _replace(self, g: str) -> None:
-        """The order is such that the group neither passes PreEnqueue with a pod too many nor leaves the queue."""
+        """Replace a pod in an order that neither passes PreEnqueue with an extra pod nor dequeues the group."""
         pod, _ = self.odd.pop(g)
         if self.scheduler.queue.place(g) is Place.GATED:
             self.scheduler.delete_pod(pod)
@@ -261,7 +260,7 @@ class Subject:
                 return [*steps, ("decide_unschedulable", (g,))]
         raise Divergence(str(record))
 
-    # ---- what there is
+    # ---- observations
 
     def _members(self, g: str) -> Mapping[str, code.TrackedPod]:
         return self.scheduler.registry.members.get(g, {})
@@ -276,7 +275,7 @@ class Subject:
         return any(pod in self.scheduler.registry.terminating for pod in self._members(g))
 
     def observed(self) -> dict[str, Value]:
-        """What the scheduler and its world show between two events, by the spec's cells: all of them but ``judged``."""
+        """Return the state between two events, as all cells of the spec except ``judged``."""
         scheduler, seen = self.scheduler, dict[str, Value]()
         for g in self.groups:
             members = self._members(g)
@@ -324,11 +323,10 @@ def _judged(g: str, node: str) -> Call:
 
 
 class Follower(SpecWalk):
-    """The spec, walking along with a subject."""
+    """Follows a subject in the spec."""
 
     def follow(self, subject: Subject, event: Call, calls: list[Call]) -> list[Call]:
-        """Takes the steps ``calls`` that ``event`` was; those that were taken. Divergence if one is not enabled, or the
-        two show other states afterwards."""
+        """Take and return the steps of ``event``. Raise Divergence if one is disabled or the states differ."""
         taken: list[Call] = []
         for call in calls:
             if call[0] == "decide_unschedulable":
@@ -339,7 +337,7 @@ class Follower(SpecWalk):
         return taken
 
     def _in_vain(self, g: str) -> list[Call]:
-        """The preemption that the spec tries before it gives up, if it has to."""
+        """Take the steps of a failed preemption, if the spec requires one."""
         taken: list[Call] = []
         while not self.is_enabled(("decide_unschedulable", (g,))):
             first = ("post_filter", "place_pod", "fail_pod")

@@ -27,12 +27,12 @@ _REASONS: Final = {"Scheduled": "SCHEDULED", "Unschedulable": "UNSCHEDULABLE", "
 
 
 def looks_like(text: str) -> bool:
-    """Whether ``text``, a piece of a file, has such objects."""
+    """Return whether the start of a file has this format."""
     return re.search(r'"kind": *"(Event|Pod|PodGroup)"|\bkind: (Event|Pod|PodGroup)\b', text) is not None
 
 
 def read(machine: Machine, lines: Iterable[str], name: str) -> Log:
-    """The log in ``lines``; ``name`` is what messages call the file. FileError where nothing tells of a group."""
+    """Read the file ``name``. Raise FileError if it has no record of a group."""
     history = _history(lines, name)
     records = []
     for each in history.bindings:
@@ -111,7 +111,7 @@ def _history(lines: Iterable[str], name: str) -> History:
 
 
 def _objects(text: str, name: str) -> Iterator[tuple[str, Mapping[str, Any]]]:
-    """Each object with a kind, of lists their items, and where it is."""
+    """Yield each object, or each item of a list, with its location."""
     number = 0
     for whole in values(text, name) if text.lstrip().startswith(("{", "[")) else _documents(text, name):
         items = whole.get("items", [whole]) if isinstance(whole, dict) else whole

@@ -1,8 +1,7 @@
-"""Kubernetes PodGroup scheduling: one cycle places a whole gang, pods are bound one by one.
+"""Kubernetes PodGroup scheduling: one cycle places a whole gang, and its pods are bound one by one.
 
-The rules K1 to K22 are those of README.md beside this file; where the documentation page and today's code differ the
-parameter ``edition`` decides. Pods of a group are alike; every pod takes one unit of a node, and of a second resource,
-where there is one, what its group needs.
+README.md lists the rules K1 to K22. ``edition`` selects between the documentation and the current code. A group's pods
+are identical: each takes one unit of a node, and its group's share of the second resource, if there is one.
 """
 
 from __future__ import annotations
@@ -183,7 +182,7 @@ def _cycle(m: Machine, s: State) -> None:
 
 
 def _decide(m: Machine, s: State, scope: Scope) -> None:
-    # Facts on today's code are not settled: it may or may not back off.
+    # Whether the current code backs off here is not established, so both are allowed.
     leftovers = Queue.ACTIVE if scope.edition is Edition.SEED else Queue.BACKOFF
 
     @m.action
@@ -196,7 +195,7 @@ def _decide(m: Machine, s: State, scope: Scope) -> None:
         require(s.cycles(g), s.todo == 0, s.is_feasible(g), s.proposals(g) > 0, ~s.simulates())
         s.queue[g] = ite(s.seen[g] > s.scheduled[g] + s.proposals(g), leftovers, Queue.OUTSIDE)
         if s.waiting is not None:
-            # Permit counts what is there now, not what the snapshot had; whoever reaches minCount lets all go on.
+            # Permit counts the current pods, not the snapshot's. The pod that reaches minCount releases all.
             misses = s.scheduled[g] + s.proposals(g) < scope.min_count
             for n in Node:
                 s.waiting[g, n] = ite(misses, s.waiting[g, n] + s.proposed[g, n], 0)
@@ -363,7 +362,7 @@ def _bind(m: Machine, s: State, scope: Scope) -> None:
 
             Design rule: K5.
             """
-            # Minutes: it does not fall into the milliseconds of a cycle, least of all again and again
+            # This takes minutes, so it does not happen within a cycle, which takes milliseconds.
             require(waiting[g, n] > 0, ~s.cycles(g))
             waiting[g, n] -= 1
             _forget(s, g, n, scope)

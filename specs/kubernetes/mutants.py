@@ -1,4 +1,4 @@
-"""Faults of the kubernetes spec: real reports of the Kubernetes project, and at least one fault for each property."""
+"""Mutants of the kubernetes spec: upstream bugs, and at least one fault for each property."""
 
 from __future__ import annotations
 
@@ -25,10 +25,10 @@ _EXTRAS: Final = {"misfits": 0}
 _SINGLE_PODS: Final = {"groups": 3, "pods": 1, "min_count": 1, "nodes": 2, "misfits": 0, "failures": 0}
 _MISFIT: Final = {"pods": 2, "nodes": 2}
 _MEMORY: Final = {"pods": 2, "nodes": 2, "capacity": 2, "memory": 3, "needs": (1, 2), "misfits": 0}
-"""On a node, pods for the first resource two and for the second one of the second group, and one of the first."""
+"""A node has CPU for two pods, and memory for one pod of each group."""
 
 _STUCK: Final = ("every_group_can_finish", "every_complete_gang_finishes", "deadlock_free")
-"""What breaks where groups wait for ever."""
+"""The properties that are violated if groups wait forever."""
 _mutant: Final = Faults(kubernetes, SMALL)
 
 
@@ -36,7 +36,7 @@ def _takes_a_new_snapshot(m: Machine) -> Body:
     s = m.attached(State)
 
     def refresh(g: PodGroup) -> None:
-        """The snapshot is taken anew between two pods of g."""
+        """The snapshot is refreshed between two pods of g."""
         require(s.cycles(g), s.todo > 0, ~s.simulates())
         for n in Node:
             s.resources[0].snapshot[n] = s.used(n, s.resources[0])
@@ -62,7 +62,7 @@ def _binds_what_fits(m: Machine) -> Body:
     s = m.attached(State)
 
     def decide_unschedulable(g: PodGroup) -> None:
-        """The group is unschedulable, and what was found for some of its pods is assumed."""
+        """The group is unschedulable, but the pods that were placed are assumed."""
         require(s.failed(g))
         s.queue[g] = ite(s.event_seen, Queue.BACKOFF, Queue.UNSCHEDULABLE)
         s.scheduled[g] += ite(s.simulates(), 0, s.proposals(g))
@@ -78,7 +78,7 @@ def _tells_gated_groups(m: Machine) -> Body:
     s = m.attached(State)
 
     def tell_gated(g: PodGroup) -> None:
-        """A gated group is told to be unschedulable."""
+        """A gated group is marked unschedulable."""
         require(s.queue[g] == Queue.OUTSIDE, s.object[g], s.condition[g] == Condition.NONE)
         s.condition[g] = Condition.UNSCHEDULABLE
 
@@ -102,7 +102,7 @@ def _sees_victims_gone(m: Machine) -> Body:
     s = m.attached(State)
 
     def look_again(g: PodGroup) -> None:
-        """The cycle of g notes that all victims have left; its snapshot stays as it is."""
+        """The cycle of g sees that all victims have left, but keeps its snapshot."""
         require(s.cycles(g), s.leaving, all_(~s.disrupted[b] for b in PodGroup))
         s.leaving.next = False
 
@@ -157,7 +157,7 @@ _RESOURCES = (
         without_update("pop", "memory_snapshot"),
         parameters=_MEMORY,
         report="kueue#4270",
-        # whoever comes finds room, so nobody is ever evicted
+        # every group fits, so none is evicted
         consequences=(
             "a_group_is_evicted",
             "every_group_can_finish",
@@ -380,4 +380,3 @@ _PREEMPTION = (
 )
 
 MUTANTS: Final = (*_REPORTS, *_RESOURCES, *_CYCLE, *_BINDING, *_CONDITIONS, *_PREEMPTION)
-"""Each breaks the property that it names, where the spec itself holds."""

@@ -1,4 +1,4 @@
-"""The parameters of the kubernetes spec, and what sizes make sense together."""
+"""The parameters of the kubernetes spec and their validation."""
 
 from __future__ import annotations
 
@@ -14,13 +14,13 @@ class Cycle(enum.Enum):
     """How kube-scheduler takes pods out of its queue."""
 
     POD_GROUP = "pod_group"
-    """One cycle judges all pending pods of a PodGroup."""
+    """One cycle evaluates all pending pods of a PodGroup."""
     POD_BY_POD = "pod_by_pod"
-    """One cycle a pod, as without the feature gate."""
+    """One cycle per pod, as without the feature gate."""
 
 
 class Edition(enum.Enum):
-    """Which text the spec follows where the two differ."""
+    """The source that the spec follows."""
 
     SEED = "seed"
     """The documentation page of the PodGroup scheduling cycle."""
@@ -31,7 +31,7 @@ class Edition(enum.Enum):
 
 @dataclass(frozen=True)
 class Scope:
-    """Checked sizes, and what can happen with them."""
+    """Validated parameters."""
 
     groups: int
     pods: int
@@ -49,23 +49,25 @@ class Scope:
 
     @property
     def room(self) -> int:
-        """Pods that the cluster has room for, of the group that has the least room."""
+        """The number of pods that fit into the cluster, for the group with the largest pods."""
         return self.nodes * min(self.capacity, self.memory // max(self.needs) if self.memory else self.capacity)
 
     @property
     def alike(self) -> bool:
-        """Whether only names tell groups apart."""
+        """Whether the groups are symmetric."""
         return not self.ranked and len(set(self.needs)) == 1
 
     @property
     def preempts(self) -> bool:
-        """Whether some group is more important than another."""
+        """Whether some group has a higher priority than another."""
         return self.ranked and self.groups > 1 and self.cycle is Cycle.POD_GROUP
 
     @property
     def permit(self) -> bool:
-        """Whether Permit, which counts again, may find fewer pods than minCount: some go during the cycle, by a second
-        failure or by an eviction, and room that is promised to nobody is left for another."""
+        """Whether Permit can count fewer than minCount pods.
+
+        That needs pods to leave during the cycle, by a second failure or an eviction, and unreserved room for another.
+        """
         evicted = (
             self.preempts
             and self.nodes * self.capacity > self.min_count
@@ -95,7 +97,7 @@ def scope(
     memory: int,
     needs: int | tuple[int, ...],
 ) -> Scope:
-    """The scope of a spec, or ValueError that names the parameter, what was found and what is possible."""
+    """Return the scope, or raise ValueError for an invalid parameter."""
     for name, value in (("groups", groups), ("pods", pods), ("nodes", nodes), ("capacity", capacity)):
         check_size(name, value, most=MOST)
     check_size("min_count", min_count, most=pods)

@@ -1,4 +1,4 @@
-"""What must hold in the kubernetes spec."""
+"""Properties of the kubernetes spec."""
 
 from __future__ import annotations
 
@@ -216,7 +216,7 @@ def declare_conditions(m: Machine, s: State, scope: Scope) -> None:
 
 
 def declare_preemption(m: Machine, s: State) -> None:
-    """Who is evicted for whom."""
+    """Declare the properties of preemption."""
 
     def evicted(v: PodGroup) -> Expr:
         return ~s.disrupted[v] & after(s.disrupted[v])
@@ -229,7 +229,7 @@ def declare_preemption(m: Machine, s: State) -> None:
         )
 
     def has_room_without(v: PodGroup, g: PodGroup, n: Node) -> Expr:
-        """As in Filter, the nominations of less important groups hold no room against ``g``."""
+        """As in Filter, nominations of lower-priority groups do not reserve room against ``g``."""
         wanted = after(s.nominated[g, n])
         fits = s.every(
             lambda r: s.used(n, r) - r.of(v, s.bound[v, n]) + s.kept(g, n, r) + r.of(g, wanted) <= r.capacity
@@ -265,7 +265,7 @@ def declare_preemption(m: Machine, s: State) -> None:
 
 
 def declare_progress(m: Machine, s: State, repair: Sequence[Callable[..., None]]) -> None:
-    """No gang waits for ever; ``repair`` are actions that somebody takes at last."""
+    """Declare that no gang waits forever. The ``repair`` actions are assumed to be fair."""
 
     @m.terminal
     def all_groups_are_done() -> Expr:

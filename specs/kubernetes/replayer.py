@@ -1,8 +1,8 @@
-"""Every run of the kubernetes spec, made by the reference; the composite spec's replayer is built on the same.
+"""Replays the runs of the kubernetes spec on the reference scheduler. The composite replayer builds on this.
 
-The spec goes pod by pod through a cycle, and anything may happen in between; the scheduler decides at one instant. So
-the steps of a cycle are kept, each compared with what the scheduler would decide as things are, and made when the cycle
-ends. PreEnqueue is no event of the scheduler: it has let in at once whom the spec lets in when it comes to it.
+The spec takes a cycle pod by pod, with other events in between, but the scheduler decides atomically. So each step of a
+cycle is compared with the scheduler's current decision, and applied when the cycle ends. The scheduler runs PreEnqueue
+at once, ahead of the spec.
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ from specs.kubernetes.binding import Subject
 
 
 class Code(Protocol):
-    """The code under test for one machine, as a binding has it."""
+    """A binding's subject."""
 
     def copy(self) -> Self: ...
 
@@ -37,23 +37,23 @@ DECIDE: Call = ("decide", ())
 
 
 class Decision(Generic[C]):
-    """What the cycle that runs comes to as things are, asked when it is needed: the steps that it tells, the last one
-    its end, and the code afterwards."""
+    """The lazily computed result of the running cycle: its steps, including its end, and the code afterwards."""
 
     def __init__(self, before: C) -> None:
         self.before = before
 
     @cached_property
     def after(self) -> tuple[Sequence[Call], C]:
-        """The steps, and the code."""
         made = self.before.copy()
         return made.apply(DECIDE), made
 
 
 @dataclass(frozen=True)
 class Rerun(Generic[C]):
-    """The code in a state of the spec, and the steps of the running cycle that the spec has taken so far. ``is_late``:
-    since the first of them something has happened with which the scheduler would have come to another decision."""
+    """The code in a state of the spec, with the steps that the spec has taken in the running cycle.
+
+    ``is_late``: an event since the first step would have changed the scheduler's decision.
+    """
 
     decision: Decision[C]
     state: State
@@ -62,16 +62,15 @@ class Rerun(Generic[C]):
 
     @property
     def code(self) -> C:
-        """The code, which has yet to decide where a cycle runs."""
+        """Return the code, before the decision of a running cycle."""
         return self.decision.before
 
 
 class CycleReplayer(Generic[C]):
-    """What the replayers of both specs have in common.
+    """The base of both specs' replayers.
 
-    ``steps`` of a cycle come before one of its ``ends``; those that are ``free`` are among equals, by an excuse.
-    ``gates`` are the actions that the scheduler takes at once, by the cell that shows them; ``hidden`` the variables
-    that show a cycle half way.
+    A cycle is ``steps`` followed by one of ``ends``. ``free`` steps are ties, which can be excused. ``gates`` maps the
+    actions that the scheduler takes at once to their cells. ``hidden`` variables show a cycle in progress.
     """
 
     code: ClassVar[str] = "scheduler"
@@ -87,11 +86,9 @@ class CycleReplayer(Generic[C]):
         self.gates = gates
 
     def start(self) -> Rerun[C]:
-        """The code in the spec's initial state."""
         return Rerun(Decision(self.first), self.spec.initial)
 
     def perform(self, subject: Rerun[C], call: Call, before: NamedState, after: NamedState) -> Rerun[C] | Excused:
-        """A copy of ``subject`` that has made ``call``. Divergence if the scheduler cannot make it."""
         there = replace(subject, state=self.spec.step(subject.state, call))
         if call in self.gates.values() or self.is_done_already(subject, call, before):
             return there
@@ -108,7 +105,7 @@ class CycleReplayer(Generic[C]):
         return Excused("gate_at_once") if self._is_passed(subject, done, after) else done
 
     def _in_cycle(self, there: Rerun[C], state: State, call: Call) -> Rerun[C] | Excused:
-        """A step of a cycle has to be the next one of those that the scheduler comes to, and its end the last."""
+        """Check that ``call`` is the scheduler's next step in this cycle, and that an end is its last."""
         calls, decided = there.decision.after
         cycle = (*there.cycle, call)
         told = self.told(cycle, calls)
@@ -127,19 +124,19 @@ class CycleReplayer(Generic[C]):
         raise Divergence(f"the scheduler's next step is {_shown(instead)}")
 
     def told(self, cycle: tuple[Call, ...], calls: Sequence[Call]) -> tuple[Call, ...]:
-        """Of the spec's steps those that the scheduler would tell, if it comes to ``calls``."""
+        """Return those of the spec's steps that the scheduler reports if it decides on ``calls``."""
         raise NotImplementedError
 
     def refused(self, subject: Rerun[C], call: Call) -> Excused:
-        """The excuse for what the scheduler's world does not let happen now. Divergence if there is none."""
+        """Return the excuse for a call that the environment does not allow now, or raise Divergence."""
         raise Divergence("this event is not possible in the scheduler's current state")
 
     def is_done_already(self, subject: Rerun[C], call: Call, before: NamedState) -> bool:
-        """Whether the code has done ``call`` with something before it."""
+        """Whether the code performed ``call`` as part of an earlier step."""
         return False
 
     def _ahead(self, rerun: Rerun[C], shown: NamedState) -> Iterator[str]:
-        """The cells of the roots that the scheduler has let in and the spec has not."""
+        """Return the cells of roots that the scheduler has enqueued and the spec has not."""
         seen = rerun.code.observed()
         for cell, gate in self.gates.items():
             due = self.spec.after(rerun.state, gate) is not None
@@ -147,14 +144,13 @@ class CycleReplayer(Generic[C]):
                 yield cell
 
     def _is_passed(self, subject: Rerun[C], done: Rerun[C], after: NamedState) -> bool:
-        """Whether the two are in different places now, for a root that the scheduler had let in and the spec not."""
+        """Whether the two now disagree on a root that only the scheduler had enqueued."""
         before = self.spec.shown(subject.state)
         seen, still = done.code.observed(), set(self._ahead(done, after))
         return any(seen[cell] != after[cell] and cell not in still for cell in self._ahead(subject, before))
 
     def observed(self, subject: Rerun[C], shown: NamedState) -> Mapping[str, Value]:
-        """What the scheduler shows; without what it shows of a cycle, where the spec is half way through it, and
-        without the place of a root that it has let in already."""
+        """Return the scheduler's state, except for a cycle in progress and for roots that it enqueued early."""
         ahead = set(self._ahead(subject, shown))
         return {
             cell: value
@@ -164,8 +160,7 @@ class CycleReplayer(Generic[C]):
 
 
 class KubernetesReplayer(CycleReplayer[Subject]):
-    """The spec of single PodGroups. Of a preemption that is tried in vain the scheduler tells nothing: any of its steps
-    are taken for it, and it has to end in vain."""
+    """The scheduler does not report a failed preemption, so any steps are accepted for one that ends in failure."""
 
     excuses: ClassVar[Mapping[str, str]] = {
         "another_node": "the spec allows any node; the scheduler takes the best node, or the first by name",
@@ -186,14 +181,14 @@ class KubernetesReplayer(CycleReplayer[Subject]):
         super().__init__(machine, code, {f"queue[{g}]": ("pre_enqueue", (g,)) for g in code.groups})
 
     def told(self, cycle: tuple[Call, ...], calls: Sequence[Call]) -> tuple[Call, ...]:
-        """Without a preemption that comes to nothing."""
+        """Omit a failed preemption."""
         last = len(calls) - 1
         if calls[last][0] != "decide_unschedulable" or len(cycle) <= last or cycle[last][0] != "post_filter":
             return cycle
         return (*cycle[:last], *(call for call in cycle[-1:] if call[0] in self.ends))
 
     def refused(self, subject: Rerun[Subject], call: Call) -> Excused:
-        """The scheduler pops another root, or a pod cannot be odd."""
+        """Excuse a call if the scheduler pops another root, or a pod cannot mismatch."""
         name, arguments = call
         if name in ("pop", "reject_invalid"):
             for instead in subject.code.events():
@@ -209,16 +204,16 @@ class KubernetesReplayer(CycleReplayer[Subject]):
         return super().refused(subject, call)
 
     def is_done_already(self, subject: Rerun[Subject], call: Call, before: NamedState) -> bool:
-        """The odd pod is gone with the others of a group that is done."""
+        """A mismatched pod leaves with the rest of its finished group."""
         return call[0] == "replace_misfit" and before[f"done[{call[1][0]}]"] is True
 
     def observed(self, subject: Rerun[Subject], shown: NamedState) -> Mapping[str, Value]:
-        """Without what is wrong with a group that is done."""
+        """Omit the mismatch of a finished group."""
         done = {f"misfit[{g}]" for g in subject.code.groups if shown[f"done[{g}]"] is True}
         return {cell: value for cell, value in super().observed(subject, shown).items() if cell not in done}
 
     def key(self, subject: Rerun[Subject]) -> Hashable:
-        """Pods are alike but for the nodes that they are nominated for; of the queue the order counts."""
+        """Pods differ only in their nominated nodes. The queue's order matters."""
         return subject.is_late, *subject.code.key()
 
 

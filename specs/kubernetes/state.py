@@ -1,4 +1,4 @@
-"""What a state of the kubernetes spec consists of, and the sums that guards and properties are made of."""
+"""The state of the kubernetes spec, and the sums that guards and properties use."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ class Node(Sort):
 
 
 class Queue(enum.Enum):
-    """Where the scheduling queue has a group."""
+    """A group's place in the scheduling queue."""
 
     OUTSIDE = 0
     """Gated, or nothing of it is pending."""
@@ -30,7 +30,7 @@ class Queue(enum.Enum):
     BACKOFF = 2
     """In backoffQ."""
     UNSCHEDULABLE = 3
-    """Among the unschedulable ones, until an event wakes it."""
+    """In the unschedulable set, until an event requeues it."""
     POPPED = 4
     """Its scheduling cycle runs."""
 
@@ -48,7 +48,7 @@ class Condition(enum.Enum):
 
 
 class Misfit(enum.Enum):
-    """What is wrong with one pod of a group."""
+    """How one pod differs from its group."""
 
     NONE = 0
     SCHEDULER_NAME = 1
@@ -57,8 +57,10 @@ class Misfit(enum.Enum):
 
 @dataclass(frozen=True)
 class Resource:
-    """One resource of a node: its ``capacity``, what of it the ``snapshot`` has as used, and what a pod of each group
-    takes: one unit where ``needs`` is None; the distinct ``sizes`` of that."""
+    """A node resource: its ``capacity`` and its usage in the ``snapshot``.
+
+    ``needs`` is the request of each group's pods, or None for one unit, and ``sizes`` has its distinct values.
+    """
 
     capacity: int
     snapshot: Any
@@ -66,11 +68,11 @@ class Resource:
     sizes: tuple[int, ...]
 
     def of(self, g: PodGroup, pods: Expr) -> Expr:
-        """What so many pods of a group take."""
+        """The total request of ``pods`` pods of a group."""
         return pods if self.needs is None else self.needs[g] * pods
 
     def pods_in(self, g: PodGroup, left: Expr) -> Expr:
-        """How many pods of a group take no more than what is left."""
+        """How many pods of a group fit into ``left``."""
         if self.needs is None:
             return left
         found = left // self.sizes[0]
@@ -82,15 +84,17 @@ class Resource:
 class State:
     """The variables.
 
-    Of a group the API server has its ``object`` and ``seen`` pods; those that the cache counts as ``scheduled`` are
-    ``assumed`` (their binding is under way) or ``bound``. During its cycle, ``todo`` of its ``queued`` pods are still
-    to be judged and ``proposed`` ones have a node in the ``snapshot``, in which ``counted`` pods of it are scheduled
-    and victims may be ``leaving``; ``event_seen`` notes that something happened meanwhile that may help it. In the
-    simulation of PodGroupPostFilter the pods of the ``candidate`` are taken out of the snapshot. A ``disrupted`` group
-    was evicted and its pods still have to leave; the group that did it has ``nominated`` nodes. ``judged`` matters in
-    the seed only: PlacementFeasible was asked once. Of the assumed pods those that are ``waiting`` are held at Permit;
-    there are such only with ``late``, in the current edition. ``memory_snapshot`` is the snapshot of the second of
-    ``resources``, where there is one.
+    The API server has a group's ``object`` and ``seen`` pods. The cache counts pods as ``scheduled`` if they are
+    ``assumed`` (being bound) or ``bound``. Assumed pods are ``waiting`` at Permit only with ``late`` in the current
+    edition.
+
+    During a cycle, ``todo`` of the ``queued`` pods remain to be evaluated and ``proposed`` ones have a node in the
+    ``snapshot``, which has ``counted`` scheduled pods of the group and may have ``leaving`` victims.
+    ``memory_snapshot`` is the snapshot of the second resource. ``event_seen`` records an event that may help the group.
+    ``judged`` records that PlacementFeasible ran, and matters only in the design edition.
+
+    PodGroupPostFilter removes the pods of the ``candidate`` from the snapshot. A ``disrupted`` group was evicted and
+    its pods have yet to leave, and its preemptor has ``nominated`` nodes.
     """
 
     def __init__(self, m: Machine, scope: Scope) -> None:
@@ -161,17 +165,17 @@ class State:
     # ---- nodes
 
     def used(self, n: Node, of: Resource) -> Expr:
-        """What pods of the cache take of a node."""
+        """The usage of a node in the cache."""
         return sum_(of.of(b, self.assumed[b, n] + self.bound[b, n]) for b in PodGroup)
 
     def kept(self, g: PodGroup, n: Node, of: Resource) -> Expr:
-        """What is kept of a node for others than ``g`` that are nominated there, and are not less important."""
+        """The room on a node that is nominated for other groups of equal or higher priority."""
         return sum_(
             ite((b != g) & (self.priority[b] >= self.priority[g]), of.of(b, self.nominated[b, n]), 0) for b in PodGroup
         )
 
     def room(self, g: PodGroup, n: Node) -> Expr:
-        """Pods of a group that a node takes, in the snapshot, next to what others are nominated for."""
+        """How many pods of a group fit on a node in the snapshot, after other groups' nominations."""
         rooms: list[Expr] = []
         for r in self.resources:
             left = r.capacity - r.snapshot[n] - self.kept(g, n, r)
@@ -179,7 +183,7 @@ class State:
         return functools.reduce(lambda a, b: ite(a < b, a, b), rooms)
 
     def has_room(self, g: PodGroup, n: Node, of: Resource) -> Expr:
-        """Filter: in the snapshot, next to what this cycle proposed and what others are nominated for."""
+        """Filter for one resource: the snapshot, this cycle's proposals and other groups' nominations."""
         taken: Expr = of.snapshot[n] + of.of(g, self.proposed[g, n]) + self.kept(g, n, of)
         if of.needs is None:
             return taken < of.capacity
@@ -187,7 +191,7 @@ class State:
         return wanted <= of.capacity
 
     def fits(self, g: PodGroup, n: Node) -> Expr:
-        """Filter, of every resource."""
+        """Filter for all resources."""
         return self.every(lambda r: self.has_room(g, n, r))
 
     def every(self, holds: Callable[[Resource], Expr]) -> Expr:
@@ -206,7 +210,7 @@ class State:
         return all_(~self.cycles(b) for b in PodGroup)
 
     def comes_first(self, g: PodGroup) -> Expr:
-        """QueueSort: nobody more important is active. Ties are free."""
+        """QueueSort: no active group has a higher priority. Ties may go either way."""
         return (self.queue[g] == Queue.ACTIVE) & all_(
             (self.queue[b] != Queue.ACTIVE) | (self.priority[b] <= self.priority[g]) for b in PodGroup
         )
@@ -225,12 +229,12 @@ class State:
         return self.proposals(g) + self.counted >= self.min_count
 
     def failed(self, g: PodGroup) -> Expr:
-        """Nothing can be found for the group, or nothing new."""
+        """Whether the cycle found no placement, or no new one."""
         none = (self.todo == 0) & (~self.is_feasible(g) | (self.proposals(g) == 0))
         return self.cycles(g) & (self.is_hopeless(g) | none)
 
     def is_candidate(self, g: PodGroup, v: PodGroup) -> Expr:
-        """Whether pods of ``v`` run that can be asked to leave."""
+        """Whether ``v`` has running pods that ``g`` may preempt."""
         return (self.running(v) > 0) & (self.binding(v) == 0) & ~self.disrupted[v]
 
     def is_eligible(self) -> Expr:
@@ -240,7 +244,7 @@ class State:
     # ---- parts of actions
 
     def end_cycle(self, g: PodGroup) -> None:
-        """The snapshot and what was tried in it are dropped."""
+        """Discard the snapshot and its proposals."""
         self.todo.next = 0
         self.queued.next = 0
         self.counted.next = 0
@@ -255,12 +259,12 @@ class State:
             self.candidate[b] = False
 
     def tell_unschedulable(self, g: PodGroup) -> None:
-        """The condition is False, unless it was True once."""
+        """Set the condition to False, unless it has been True."""
         latched = self.condition[g] == Condition.SCHEDULED
         self.condition[g] = ite(latched, Condition.SCHEDULED, Condition.UNSCHEDULABLE)
 
     def wake(self, but: PodGroup | None = None) -> None:
-        """Room was freed. All leave the unschedulable ones, or all but one; a cycle that runs takes note."""
+        """Requeue all unschedulable groups except ``but``, and record the event in a running cycle."""
         with when(~self.no_cycle()):
             self.event_seen.next = True
         for b in PodGroup:

@@ -1,9 +1,9 @@
-"""Kueue's fair sharing: a workload that does not fit may have others preempted, if the shares of their queues allow it.
+"""Kueue's fair sharing: a workload that does not fit may preempt others if their queues' shares allow it.
 
-One cohort of ClusterQueues, one resource. The scheduler admits the head of the ClusterQueue that has the lowest share;
-for a head that does not fit it gathers targets, gives back those that turned out not to be needed, and preempts the
-rest. Preempted workloads are pending again; the preemptor has to win the next cycle like everybody else. Workloads run
-for ever, so that all must come to rest once all are created.
+There is one cohort and one resource. The scheduler admits the head of the ClusterQueue with the lowest share. For a
+head that does not fit, it collects targets, drops the unneeded ones and preempts the rest. Preempted workloads are
+pending again, and the preemptor must still win the next cycle. Workloads never finish, so the system must settle once
+all are created.
 """
 
 from __future__ import annotations
@@ -184,7 +184,7 @@ def _end_cycle(m: Machine, c: Cohort) -> None:
 
 
 def _give_up(c: Cohort, w: Workload) -> None:
-    """Part of an action: the preemptor waits for a change."""
+    """Make the preemptor wait for a change."""
     c.preemptor[w] = False
     c.inadmissible[w] = True
     c.sticky[w] = False

@@ -1,4 +1,4 @@
-"""Faults of the kueue spec: reports of the Kueue project, and at least one fault for each property."""
+"""Mutants of the kueue spec: upstream bugs, and at least one fault for each property."""
 
 from __future__ import annotations
 
@@ -47,7 +47,7 @@ def _priority_is_enough(m: Machine) -> Body:
     c = m.attached(Cohort)
 
     def take_fair_target(t: Workload) -> None:
-        """A less important workload of another ClusterQueue may be a target whatever the shares."""
+        """A lower-priority workload of another ClusterQueue may be a target regardless of the shares."""
         less = any_(c.preemptor[w] & (c.queue[w] != c.queue[t]) & (c.priority[t] < c.priority[w]) for w in Workload)
         require(c.stage == Stage.TARGETS, c.is_too_much(), c.admitted[t], ~c.target[t], c.borrows(t))
         require(c.is_fair_target(t) | less)
@@ -60,7 +60,7 @@ def _weightless_are_alike(m: Machine) -> Body:
     c = m.attached(Cohort)
 
     def take_fair_target(t: Workload) -> None:
-        """Two shares with weight 0 are equal, whatever is borrowed."""
+        """Two shares with weight 0 are equal regardless of what they borrow."""
 
         def weightless(w: Workload) -> Expr:
             return any_(c.of(w, q) & (c.weight[q] == 0) for q in Queue)
@@ -77,7 +77,7 @@ def _borrows_by_itself(m: Machine) -> Body:
     c = m.attached(Cohort)
 
     def admit(w: Workload) -> None:
-        """Who borrows is told by the size of the request, and nothing else says who goes first."""
+        """Borrowing is derived from the request's size, and is the only criterion of order."""
 
         def borrows(v: Workload) -> Expr:
             return any_(c.of(v, q) & (c.size[v] > c.nominal[q]) for q in Queue)
@@ -181,4 +181,3 @@ MUTANTS: Final = (
         ),
     ),
 )
-"""Each breaks the property that it names, where the spec itself holds."""

@@ -1,4 +1,4 @@
-"""What must hold in the kueue spec."""
+"""Properties of the kueue spec."""
 
 from __future__ import annotations
 
@@ -7,13 +7,13 @@ from specs.kueue.shares import Cohort, Stage, Workload
 
 
 def declare(m: Machine, c: Cohort) -> None:
-    """Quota, precedence, who may be preempted, and that all come to rest."""
+    """Declare the properties of quota, order, preemption and convergence."""
 
     def evicted(t: Workload) -> Expr:
         return c.admitted[t] & ~after(c.admitted[t])
 
     def chosen(t: Workload) -> Expr:
-        """Whether a step settles that a workload is evicted, if only when the cycle ends."""
+        """Whether a step commits to evicting a workload, possibly at the end of the cycle."""
         return ~c.leaving[t] & after(c.leaving[t]) if c.preemptors > 1 else evicted(t)
 
     @m.always

@@ -1,4 +1,4 @@
-"""What a state of the kueue spec consists of: a cohort of ClusterQueues, and the shares that they are compared by."""
+"""The state of the kueue spec: a cohort of ClusterQueues and their shares."""
 
 from __future__ import annotations
 
@@ -22,15 +22,15 @@ class Strategy(enum.Enum):
     """What the share of the preemptor's ClusterQueue is compared with (fairSharing.preemptionStrategies)."""
 
     FINAL = "final"
-    """LessThanOrEqualToFinalShare: with the share that the other has after the preemption."""
+    """LessThanOrEqualToFinalShare: the target's share after the preemption."""
     INITIAL = "initial"
-    """LessThanInitialShare: with the share that the other has before the preemption."""
+    """LessThanInitialShare: the target's share before the preemption."""
     BOTH = "both"
     """Either."""
 
 
 class Stage(enum.Enum):
-    """What the scheduler is at."""
+    """The stage of the scheduling cycle."""
 
     IDLE = 0
     TARGETS = 1
@@ -38,14 +38,16 @@ class Stage(enum.Enum):
     FILL_BACK = 2
     """It looks for targets that turned out not to be needed (fillBackWorkloads)."""
     ENDING = 3
-    """The last preemptor of the cycle was left out."""
+    """The cycle's last preemptor was skipped."""
 
 
 @dataclass(frozen=True)
 class Gates:
-    """What came into Kueue one by one: ``sticky_head``, a preemptor stays the head of its ClusterQueue (kueue#6929);
-    ``preemptor_first``, it goes before the heads of the others, too (kueue#13662); ``weightless_alike``, shares with
-    weight 0 are equal, as they were before they were compared unweighted (kueue#6774)."""
+    """Behaviour that Kueue changed over time.
+
+    ``sticky_head``: a preemptor stays the head of its ClusterQueue (kueue#6929). ``preemptor_first``: it also precedes
+    other heads (kueue#13662). ``weightless_alike``: shares with weight 0 are equal, as they were before kueue#6774.
+    """
 
     sticky_head: bool = True
     preemptor_first: bool = True
@@ -53,10 +55,13 @@ class Gates:
 
 
 class Cohort:
-    """The variables. ``admitted`` workloads use quota; one that is ``pending`` for the ``preemptor`` in vain is
-    ``inadmissible`` until something changes. A ``sticky`` one stays the head of its ClusterQueue, for it has
-    preempted others. ``target`` workloads are to be preempted. With two preemptors in a cycle: ``issued`` ones have had
-    their preemptions issued, and ``leaving`` workloads are evicted by these when the cycle ends."""
+    """The variables.
+
+    ``admitted`` workloads use quota. A ``preemptor`` that finds no targets is ``inadmissible`` until something changes.
+    A ``sticky`` workload has preempted others and stays the head of its ClusterQueue. ``target`` workloads are to be
+    preempted. With two preemptors in a cycle, ``issued`` ones have issued their preemptions, and their ``leaving``
+    targets are evicted when the cycle ends.
+    """
 
     def __init__(
         self,
@@ -98,11 +103,11 @@ class Cohort:
     # ---- usage
 
     def of(self, w: Workload, q: Queue) -> Expr:
-        """Whether a workload is of a ClusterQueue."""
+        """Whether a workload belongs to a ClusterQueue."""
         return self.queue[w] == self.number[q]
 
     def stays(self, w: Workload) -> Expr:
-        """Whether, in the simulation, a workload uses quota: it is admitted and no target, or it is the preemptor."""
+        """Whether a workload uses quota in the simulation: it is the preemptor, or admitted and not a target."""
         return (self.admitted[w] & ~self.target[w]) | self.preemptor[w]
 
     def usage(self, q: Queue) -> Expr:
@@ -121,14 +126,16 @@ class Cohort:
     # ---- shares
 
     def borrowed(self, q: Queue, more: Expr | int) -> Expr:
-        """What a ClusterQueue uses above its nominal quota, in the simulation and with so much more."""
+        """A ClusterQueue's usage above its nominal quota in the simulation, with ``more`` added."""
         above = self.usage(q) + more - self.nominal[q]
         return ite(above > 0, above, 0)
 
     def share_is_at_most(self, q: Queue, plus: Expr | int, r: Queue, more: Expr | int) -> Expr:
-        """Whether the weighted share of ``q`` (with so much more) is at most that of ``r``. The share is what is
-        borrowed by the weight; with weight 0 it is above all others, and two such are compared unweighted
-        (kueue#6774)."""
+        """Whether the share of ``q``, with ``plus`` added, is at most that of ``r``, with ``more`` added.
+
+        A share is the borrowed amount divided by the weight. A share with weight 0 exceeds all others, and two such
+        shares are compared unweighted (kueue#6774).
+        """
         mine, other = self.borrowed(q, plus), self.borrowed(r, more)
         both_zero = (self.weight[q] == 0) & (self.weight[r] == 0)
         unweighted = lift(True) if self.gates.weightless_alike else mine <= other
@@ -139,14 +146,14 @@ class Cohort:
         return ~self.share_is_at_most(r, more, q, plus)
 
     def is_fair(self, q: Queue, t: Workload, r: Queue) -> Expr:
-        """Whether a preemptor of ``q`` may have ``t`` of ``r`` preempted, beside the targets that there are."""
+        """Whether a preemptor in ``q`` may add ``t`` of ``r`` to its targets."""
         final = self.share_is_at_most(q, 0, r, -self.size[t])
         initial = self.share_is_less(q, 0, r, 0)
         rule = {Strategy.FINAL: final, Strategy.INITIAL: initial, Strategy.BOTH: final | initial}
         return rule[self.strategy]
 
     def is_preempting(self, q: Queue) -> Expr:
-        """Whether the preemptor is of a ClusterQueue."""
+        """Whether the preemptor belongs to a ClusterQueue."""
         return any_(self.preemptor[w] & self.of(w, q) for w in Workload)
 
     def is_fair_target(self, t: Workload) -> Expr:
@@ -165,7 +172,7 @@ class Cohort:
         return remaining + sum_(ite(self.issued[w] | self.preemptor[w], self.size[w], 0) for w in Workload)
 
     def goes_with_others(self) -> Expr:
-        """Whether the preemptor's targets are none of an earlier preemptor of the cycle, and it fits beside that."""
+        """Whether the preemptor shares no target with an earlier preemptor of the cycle, and fits beside it."""
         return all_(~(self.target[t] & self.leaving[t]) for t in Workload) & (self.joint() <= self.total)
 
     def none_is_issued(self) -> Expr:
@@ -192,8 +199,7 @@ class Cohort:
         )
 
     def is_no_easy_target(self) -> Expr:
-        """Whether the preemptor, if it takes its place from its own ClusterQueue, leaves that within nominal quota or
-        with a share that is not above that of any other."""
+        """Whether preempting within its own ClusterQueue leaves it within nominal quota or with the lowest share."""
         takes = any_(self.target[t] & self.is_preempting(q) & self.of(t, q) for t in Workload for q in Queue)
         return implies(
             takes,
@@ -205,7 +211,7 @@ class Cohort:
         )
 
     def is_own_target(self, t: Workload) -> Expr:
-        """withinClusterQueue=LowerPriority: a less important workload of the preemptor's own ClusterQueue."""
+        """withinClusterQueue=LowerPriority: a lower-priority workload of the preemptor's own ClusterQueue."""
         return any_(
             self.preemptor[w] & (self.queue[w] == self.queue[t]) & (self.priority[t] < self.priority[w])
             for w in Workload
@@ -226,8 +232,7 @@ class Cohort:
         return self.created[w] & ~self.admitted[w] & ~self.inadmissible[w]
 
     def is_head(self, w: Workload) -> Expr:
-        """Whether a workload is the head of its ClusterQueue: a sticky one, else the most important, then the oldest
-        one pending."""
+        """Whether a workload heads its ClusterQueue: sticky first, then by priority, then by age."""
 
         def before(v: Workload) -> Expr:
             order = (self.priority[v] > self.priority[w]) | ((self.priority[v] == self.priority[w]) & (v < w))
@@ -244,8 +249,7 @@ class Cohort:
         return any_(self.of(w, q) & (self.usage(q) + self.size[w] > self.nominal[q]) for q in Queue)
 
     def goes_first(self, v: Workload, w: Workload) -> Expr:
-        """Whether head ``v`` has precedence over ``w``: it has preempted for its place, or else it does not borrow, or
-        else it leads to the lower share."""
+        """Whether head ``v`` precedes ``w``: preemptors first, then non-borrowers, then the lower resulting share."""
         lower = any_(
             self.of(v, q) & self.of(w, r) & self.share_is_less(q, self.size[v], r, self.size[w])
             for q in Queue

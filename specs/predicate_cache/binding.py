@@ -1,10 +1,8 @@
-"""The Volcano reference and the predicate_cache spec, side by side.
+"""Binds the predicate_cache spec to the Volcano reference with gang, predicates and allocate.
 
-``subject_for`` makes the scheduler that a machine's parameters describe: gang, predicates, and allocate with its cache
-of node errors. A step of the reference is several of the spec: a task that is allocated was popped, checked on every
-node, and put on one that was left; a statement that is discarded has popped a task for which none was left. So what the
-cache refuses decides in both which nodes are left. ``SpecReplayer`` goes the other way: what the spec enables the
-reference must be able to do. Only this module of `specs.predicate_cache` knows `reference`.
+One step of the reference is several of the spec. An allocated task was popped, checked on every node and placed on a
+remaining one. A discarded statement popped a task for which no node remained. So on both sides the cache decides which
+nodes remain. ``Follower`` checks the reference against the spec, and ``SpecReplayer`` the converse.
 """
 
 from __future__ import annotations
@@ -46,21 +44,21 @@ from specs.predicate_cache.parameters import Edition as SpecEdition
 from specs.predicate_cache.selectors import Selection
 
 UNIT: Final = 1000
-"""Milli-cores of a pod, and thousandths of a GPU: a node has room for ``room`` pods, whatever they are."""
+"""A pod's milli-cores and thousandths of a GPU. A node holds ``room`` pods of any kind."""
 GPU: Final = "nvidia.com/gpu"
 QUEUE: Final = "queue"
 
 
 @dataclass(frozen=True, slots=True)
 class Subject:
-    """The code under test for one machine: its configuration, nodes and jobs."""
+    """The configuration, nodes and jobs for one machine."""
 
     configuration: Configuration
     nodes: tuple[Node, ...]
     jobs: tuple[JobSpec, ...]
 
     def scheduler(self) -> Scheduler:
-        """A new one, with all jobs."""
+        """Return a new scheduler with all jobs."""
         scheduler = Scheduler(self.configuration, self.nodes, [Queue(QUEUE)])
         for job in self.jobs:
             scheduler.add_job(job)
@@ -68,7 +66,7 @@ class Subject:
 
 
 def subject_for(machine: Machine) -> Subject:
-    """What the parameters of a predicate_cache machine describe. ValueError for ``repaired``, which no code does."""
+    """Build the subject for a machine. Raise ValueError for ``repaired``, which no code implements."""
     p: Mapping[str, Any] = machine.parameters
     if p["repaired"]:
         raise ValueError("the binding requires repaired=false")
@@ -117,16 +115,16 @@ def _constraints(selection: Selection) -> Constraints:
 
 
 class Follower(SessionFollower[Subject, Scheduler]):
-    """The spec, walking along with a scheduler, whose observer it becomes."""
+    """Follows a scheduler in the spec, as its observer."""
 
     def follow(self, record: Record) -> None:
-        """Take the action that an event outside a session is: a job ends."""
+        """Take the action of an event between sessions: a job ends."""
         if record.event is EventName.DELETE_JOB:
             self._take("finish", record.subject)
         self.compare(record, observed(self.subject, self.scheduler))
 
     def step(self, step: Step) -> None:
-        """Take the actions that a step of a session is. Divergence if one is not enabled, or the states differ."""
+        """Take the actions of a session step. Raise Divergence if one is disabled or the states differ."""
         match step.kind:
             case StepKind.OPEN:
                 self._is_idle = not self.is_enabled(("open_session", ()))
@@ -154,8 +152,7 @@ class Follower(SessionFollower[Subject, Scheduler]):
 
 
 def observed(subject: Subject, scheduler: Scheduler, is_idle: bool = False) -> dict[str, Value]:
-    """What the scheduler shows, by the spec's cells: whether a session is open, and which pods are where. ``is_idle``:
-    the session is one in which no job is pending."""
+    """Return the scheduler's state as cells of the spec. ``is_idle``: no job is pending in this session."""
     seen: dict[str, Value] = {"session": scheduler.session is not None and not is_idle}
     on_node = (TaskStatus.ALLOCATED, TaskStatus.BINDING, TaskStatus.RUNNING)
     where = Counter(
@@ -177,7 +174,7 @@ def _template(task: str) -> str:
 
 
 class Chosen(Ties):
-    """Ties go as the spec's session has them; ``allocated`` of its tasks have been placed."""
+    """Breaks ties as the spec's run does. ``allocated`` of its tasks have been placed."""
 
     def __init__(self, session: Sequence[Call]) -> None:
         self._jobs = [arguments[0] for action, arguments in session if action == "pop_job"]
@@ -189,7 +186,7 @@ class Chosen(Ties):
         return (_rank(self._jobs, job.name), *super().job(job))
 
     def task(self, task: Task) -> Key:
-        """Tasks of a template are alike: the first of them is the one that is popped first."""
+        """A template's tasks are interchangeable, so the first is popped first."""
         mine = (task.job.name, _template(task.name))
         before = sum((t.job.name, _template(name)) == mine and t.number < task.number
                      for name, t in task.job.tasks.items())  # fmt: skip
@@ -208,9 +205,10 @@ Point = SessionPoint[Scheduler]
 
 
 class SpecReplayer:
-    """Leads a scheduler along runs of the spec. Jobs, nodes, tasks of one priority come in the
-    order of the run. That a task is popped and nodes are checked is seen only in what becomes of the task: there is
-    nothing to excuse."""
+    """Drives a scheduler along the spec's runs, in their order of jobs, nodes and equal-priority tasks.
+
+    Pops and node checks are visible only in a task's result, so nothing is excused.
+    """
 
     code = "reference"
     excuses: Mapping[str, str] = MappingProxyType({})
@@ -239,8 +237,7 @@ class SpecReplayer:
         return subject.shows
 
     def key(self, subject: Point) -> Hashable:
-        """Pods of a template are alike: what is shown says which are where. What is left of the scheduler is which
-        jobs have ended."""
+        """A template's pods are interchangeable, so the key is the observed state and the finished jobs."""
         shown = observed(self.subject, subject.base)
         return frozenset(shown.items()), frozenset(subject.base.jobs), subject.session
 
@@ -248,7 +245,7 @@ class SpecReplayer:
         return Point(base, (), observed(self.subject, base))
 
     def _lead(self, base: Scheduler, session: tuple[Call, ...]) -> Point:
-        """The session, anew from its beginning, up to its last call. Divergence if it cannot be led there."""
+        """Rerun the session up to its last call, or raise Divergence."""
         scheduler = copy.deepcopy(base)
         scheduler.ties = ties = Chosen(session)
         seen = [call for call in session if call[0] != "pop_task"]
@@ -263,7 +260,7 @@ class SpecReplayer:
 
 
 def _call(step: Step) -> Call | None:
-    """What a step of a session ends with in the spec."""
+    """Return the last action of a session step."""
     match step.kind:
         case StepKind.OPEN:
             return "open_session", ()

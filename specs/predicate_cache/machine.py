@@ -1,8 +1,7 @@
-"""Volcano's allocate action with its cache of predicate errors: what one task failed on, the next is not asked about.
+"""Volcano's allocate action with its predicate error cache: a task skips nodes on which an earlier one failed.
 
-After an engineer's account of a training job that never started (Volcano's report 2937): master and worker had no
-``volcano.sh/task-spec``, so they shared the errors of nodes. README.md beside this file lists the account's rules (T1
-to T6) and what follows each.
+This follows an account of a training job that never started (Volcano issue 2937): master and worker had no
+``volcano.sh/task-spec``, so they shared node errors. README.md lists the account's rules T1 to T6.
 """
 
 from __future__ import annotations
@@ -81,7 +80,7 @@ def _place(m: Machine, s: State, checked: Scope, first: First, room: int) -> Non
     rank = m.constant("rank", Replica, [int(i != (first is First.WORKER)) for i in range(len(checked.templates))])
 
     def comes_first(j: Job, r: Replica) -> Expr:
-        """Tasks of one template, the master or the worker, come before all others of their job."""
+        """The tasks of one template, master or worker, precede all others of their job."""
         return all_(implies(rank[q] < rank[r], s.waiting(j, q) == 0) for q in Replica)
 
     @m.action

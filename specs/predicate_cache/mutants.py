@@ -1,4 +1,4 @@
-"""Faults of the predicate_cache spec: three reports of pods that shared errors, and at least one for each property."""
+"""Mutants of the predicate_cache spec: three upstream bugs, and at least one fault for each property."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The parameters of the predicate_cache spec, and the cluster and the pods that they stand for."""
+"""The parameters of the predicate_cache spec, and the nodes and pods that they describe."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ MAX_PODS = 8
 
 
 class Workload(enum.Enum):
-    """What the pods of a job are."""
+    """The kind of job."""
 
     TRAINING = "training"
     """A master that needs CPU only, and workers that need a GPU each."""
@@ -37,7 +37,7 @@ class Constraint(enum.Enum):
 
 
 class Annotation(enum.Enum):
-    """What the pods say in volcano.sh/task-spec; since 2024 it is called the role."""
+    """The pods' volcano.sh/task-spec annotation, called the role since 2024."""
 
     REPLICA_TYPE = "replica_type"
     """Their replica type: master, worker."""
@@ -48,7 +48,7 @@ class Annotation(enum.Enum):
 
 
 class Edition(enum.Enum):
-    """Whose rule for pods without a role."""
+    """The rule for pods without a role."""
 
     SEED = "seed"
     """They share errors with all others of their job that have none."""
@@ -67,7 +67,7 @@ class First(enum.Enum):
 
 @dataclass(frozen=True)
 class Machines:
-    """A node: its name, labels and how many GPUs it has."""
+    """A node with its name, labels and number of GPUs."""
 
     name: str
     labels: Labels
@@ -76,7 +76,7 @@ class Machines:
 
 @dataclass(frozen=True)
 class Template:
-    """A pod template of a job: how many pods it makes, what they demand."""
+    """A pod template with its replica count and requirements."""
 
     name: str
     pods: int
@@ -86,8 +86,7 @@ class Template:
 
 @dataclass(frozen=True)
 class Scope:
-    """Checked parameters. ``group_of``: the number of the cache's key, for each template;
-    ``may_fail``: whether a task can be left without a node."""
+    """Validated parameters. ``group_of``: each template's cache key. ``may_fail``: a task can find no node."""
 
     nodes: tuple[Machines, ...]
     templates: tuple[Template, ...]
@@ -102,7 +101,7 @@ class Scope:
 
     @property
     def some_error_is_read(self) -> bool:
-        """Whether a task can meet the error of an earlier one: two pods with one key, and a node that refuses one."""
+        """Whether a cached error can be hit: two pods share a key, and a node rejects one of them."""
         pods = [0] * self.groups
         for template, group in zip(self.templates, self.group_of, strict=True):
             pods[group] += template.pods
@@ -140,7 +139,7 @@ def scope(
     first: First = First.ANY,
     repaired: bool = False,
 ) -> Scope:
-    """The scope of a spec, or ValueError that names the parameter, what was found and what is possible."""
+    """Return the scope, or raise ValueError for an invalid parameter."""
     check_size("jobs", jobs, most=MAX_JOBS)
     check_size("workers", workers, most=MAX_PODS)
     check_size("room", room, most=MAX_PODS)

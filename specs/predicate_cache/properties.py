@@ -1,4 +1,4 @@
-"""What must hold of the predicate_cache spec, and what must be reachable so that it says something."""
+"""Properties and reachability checks of the predicate_cache spec."""
 
 from __future__ import annotations
 

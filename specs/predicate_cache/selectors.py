@@ -29,7 +29,7 @@ class Requirement:
     values: tuple[str, ...] = ()
 
     def holds(self, labels: Labels) -> bool:
-        """Whether a node with ``labels`` has it. A missing label passes NotIn and DoesNotExist only."""
+        """Whether a node with ``labels`` matches. A missing label passes only NotIn and DoesNotExist."""
         label = labels.get(self.key)
         match self.operator:
             case Operator.IN:
@@ -55,7 +55,7 @@ Term = tuple[Requirement, ...]
 
 @dataclass(frozen=True)
 class Selection:
-    """What a pod demands of a node's labels. ``terms``: one of them must match; None if the pod has no affinity."""
+    """A pod's node requirements. One of ``terms`` must match, unless that is None."""
 
     selector: tuple[tuple[str, str], ...] = ()
     terms: tuple[Term, ...] | None = None

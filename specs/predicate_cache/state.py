@@ -1,4 +1,4 @@
-"""What a state of the predicate_cache spec consists of."""
+"""The state of the predicate_cache spec."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ class Node(Sort):
 
 
 class Phase(enum.Enum):
-    """Where a job is."""
+    """The state of a job."""
 
     PENDING = 0
     """It has no pod bound, and its turn in this session is to come."""
@@ -37,7 +37,7 @@ class Phase(enum.Enum):
 
 
 class Checked(enum.Enum):
-    """What is known of a node for the task that is being placed."""
+    """A node's result for the current task."""
 
     NOT_YET = 0
     FITS = 1
@@ -50,9 +50,8 @@ class Checked(enum.Enum):
 class State:
     """The variables.
 
-    ``session``: a scheduling session is open; ``turn``: the job whose statement is being made; ``task``: the template
-    of the task that is being placed. ``placed``: what the statement, or once committed the cluster, has on a node.
-    ``error``: the cache of this session.
+    ``session``: a session is open. ``turn``: the job of the open statement. ``task``: the template of the task being
+    placed. ``placed``: tasks on a node, tentative or committed. ``error``: the session's cache.
     """
 
     def __init__(self, m: Machine, scope: Scope, jobs: int) -> None:

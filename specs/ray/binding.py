@@ -1,13 +1,11 @@
-"""Ray's autoscaler as the reference has it, with a cloud and a GCS around it that do what the spec's world does.
+"""Binds the ray spec to the reference autoscaler, with a simulated cloud and GCS.
 
-`World` carries out the spec's world actions by the spec's rows, runs a loop and tells what it changed, and shows its
-state by the spec's cells: states, launches that timed out, orders, cloud instances, Ray nodes, jobs.
-`specs.ray.following` has the spec walk along with it, `specs.ray.replayer` has it make the runs of the spec.
+`World` performs the spec's environment actions, runs a loop, reports its changes, and shows its state as cells of the
+spec. `specs.ray.following` checks it against the spec, and `specs.ray.replayer` checks the converse.
 
-An order is what a subscriber was asked for an instance and is still to come. The world acts on orders only, so an order
-that was not given, or not as the spec has it, is a divergence. Launches of one type are alike to the cloud: `exchange`
-has two rows change their parts where Ray gives an instance to another row than the spec, and the launches with them.
-Nodes without work are idle for long or not at all, as the caller has it, who tells the time as well.
+An order is an outstanding request to a subscriber. The environment acts only on orders, so a missing or wrong order is
+a divergence. Launches of one type are interchangeable: if Ray gives an instance to another row than the spec does,
+`exchange` swaps the rows and their launches. The caller sets the time, and which nodes have exceeded the idle timeout.
 """
 
 from __future__ import annotations
@@ -38,16 +36,16 @@ WORKER: Final = "worker"
 SECOND: Final = "second"
 IDLE_S: Final = 60.0
 TIME_OUT_S: Final = 10.0
-"""Of each state of `subject_for` that has one."""
+"""The timeout of every state that has one."""
 NEVER_S: Final = 10.0**9
 PAUSE_MS: Final = 1
-"""Between loops that follow each other: ten thousand of them, which no test comes to, leave nothing stuck."""
+"""The time between consecutive loops. Ten thousand loops, more than any test runs, reach no timeout."""
 _NODES: Final = {RayNodeStatus.DRAINING: Node.DRAINING, RayNodeStatus.DEAD: Node.DEAD}
 _OWNED: Final = frozenset(status.name for status in HAS_CLOUD_INSTANCE)
 
 
 def scope_of(machine: Machine) -> Scope:
-    """What a machine was built with. ValueError for what has no world here."""
+    """Return a machine's scope. Raise ValueError for parameters that are not bound."""
     scope = machine.attached(State).scope
     if scope.split or scope.late_launches:
         raise ValueError("the binding requires split=false and late_launches=0")
@@ -55,12 +53,12 @@ def scope_of(machine: Machine) -> Scope:
 
 
 def release_of(scope: Scope) -> Release:
-    """Which release of Ray an edition is."""
+    """Return the Ray release of an edition."""
     return Release.CURRENT if scope.current else Release.SEED
 
 
 def subject_for(scope: Scope) -> AutoscalingConfig:
-    """The configuration that a machine's parameters describe: worker groups whose nodes have one CPU."""
+    """Return the configuration for a scope: worker groups whose nodes have one CPU."""
     out = TIME_OUT_S if scope.timeouts else NEVER_S
     sizes = scope.max_workers, scope.min_workers
     groups = {name: NodeTypeConfig(name, {"CPU": 1.0}, *sizes) for name in (WORKER, SECOND)[: scope.types]}
@@ -87,7 +85,7 @@ Rows = Mapping[str, ManagedInstance]
 
 @dataclass(frozen=True, slots=True)
 class Change:
-    """What a loop made of an instance; ``source`` is None where it is new."""
+    """A loop's change to an instance. ``source`` is None for a new one."""
 
     instance: str
     source: Status | None
@@ -96,7 +94,7 @@ class Change:
 
 @dataclass(frozen=True, slots=True)
 class Ran:
-    """What a loop did, in order. ``error`` says why it ended early."""
+    """A loop's changes in order. ``error`` says why it ended early."""
 
     changes: tuple[Change, ...]
     error: str
@@ -104,7 +102,7 @@ class Ran:
 
 @dataclass(slots=True)
 class _Fault:
-    """The last subscriber, which raises when it is told for the ``left``-th time."""
+    """The last subscriber, which raises on its ``left``-th notification."""
 
     left: int | None = None
 
@@ -116,9 +114,11 @@ class _Fault:
 
 
 class World:
-    """An autoscaler and what is around it; ``row`` is which row of the spec an instance is; ``orders`` what is
-    to come for an instance, with the launch request that it is of; ``unheard`` those of whose launch the last loop was
-    told an error that names another's request."""
+    """An autoscaler and its environment.
+
+    ``row`` maps instances to rows of the spec. ``orders`` has each instance's outstanding order and launch request.
+    ``unheard`` lists instances whose launch error named another request in the last loop.
+    """
 
     def __init__(self, machine: Machine) -> None:
         scope = scope_of(machine)
@@ -137,7 +137,7 @@ class World:
         self.now_ms, self._nodes = 0, 0
         self.pending = self.constraint = 0
         self.cloud.instances["head"] = CloudInstance("head", "head", NodeKind.HEAD)
-        self.loop()  # finds the head, before Ray runs there: so nothing is scaled yet
+        self.loop()  # finds the head before Ray runs there, so nothing is scaled yet
         self.gcs.nodes["head"] = RayNode("head", "head", "head", total={HEAD_RESOURCE: 1}, available={HEAD_RESOURCE: 1})
 
     # ---- a loop
@@ -148,8 +148,10 @@ class World:
         stuck: Mapping[str, float] = MappingProxyType({}),
         idle: Collection[str] | None = None,
     ) -> Ran:
-        """A loop, ``pause_ms`` after the last one. ``stuck``: time outs that are not as configured, in seconds;
-        ``idle``: the rows whose nodes have been idle for long, if they are; None for all."""
+        """Run a loop ``pause_ms`` after the last one.
+
+        ``stuck`` overrides timeouts, in seconds. ``idle`` lists the rows past the idle timeout, or is None for all.
+        """
         self.now_ms += pause_ms
         rows = {self.managed(instance).cloud_instance: row for instance, row in self.row.items()}
         for name, node in self.gcs.nodes.items():
@@ -167,7 +169,7 @@ class World:
         return Ran(tuple(self._changes(done.events, before)), done.error)
 
     def cut_short(self, updates: int | None) -> None:
-        """From now on an error ends the loop after so many updates of the instance manager; None for no error."""
+        """Make later loops fail after this many updates of the instance manager, or never if None."""
         self._fault.left = updates
         self.cloud.is_down = updates == 0
 
@@ -180,8 +182,10 @@ class World:
                 was[event.instance] = Status[event.status.value]
 
     def _note_orders(self, before: Rows) -> None:
-        """What the loop has ordered. What was ordered for the state before, and errors that were read, are over; but
-        where one row got the instance that came for another, that one waits for what is still to come."""
+        """Record the loop's orders, and drop errors that were read and orders for earlier states.
+
+        If a row received another row's instance, that other row inherits the outstanding launch.
+        """
         moved = [e for e in self.autoscaler.instances if e.id not in before or e.history != before[e.id].history]
         failed = {i: request for i, (order, request) in self.orders.items() if order is Order.FAILED}
         to_come = [
@@ -208,16 +212,15 @@ class World:
                 case Ray.RAY_INSTALLING if self.installs.attempts[each.cloud_instance]:
                     self.orders[each.id] = Order.ASKED, ""
 
-    # ---- what it shows
+    # ---- observations
 
     @property
     def instances(self) -> dict[str, ManagedInstance]:
-        """The instances that are rows, the oldest first."""
+        """Return the instances that have rows, oldest first."""
         return {each.id: each for each in self.autoscaler.instances if each.id in self.row}
 
     def observed(self, ahead: Mapping[str, int] = MappingProxyType({})) -> dict[str, Value]:
-        """What the autoscaler and its world show, by the spec's cells. ``ahead``: how many changes of an instance are
-        not to be shown."""
+        """Return the state as cells of the spec, without the last ``ahead`` changes of each instance."""
         rows = {
             self.row[n]: replace(e, history=e.history[: len(e.history) - ahead.get(n, 0)])
             for n, e in self.instances.items()
@@ -235,7 +238,7 @@ class World:
         return seen
 
     def shown_orders(self) -> dict[str, Value]:
-        """The orders that are still to come, by the spec's cells."""
+        """Return the outstanding orders as cells of the spec."""
         orders = {row: self.orders[instance][0] for instance, row in self.row.items() if instance in self.orders}
         return {f"order[{name}]": orders.get(name, Order.NONE).name for name in self.names}
 
@@ -246,16 +249,16 @@ class World:
         busy = Node.IDLE if node.available == node.total else Node.BUSY
         return _NODES.get(node.status, busy)
 
-    # ---- what happens around it
+    # ---- environment
 
     def happen(self, call: Call) -> None:
-        """One action of the spec's world. Divergence if nobody has ordered it."""
+        """Perform an environment action. Raise Divergence if it lacks an order."""
         arguments = [self.instance_of(name) for name in call[1] if name in self.names]
         values = [name for name in call[1] if name not in self.names]
         getattr(self, f"_{call[0]}")(*arguments, *values)
 
     def exchange(self, instance: str, other: str) -> None:
-        """The rows of two instances change their parts."""
+        """Swap the rows of two instances."""
         self.row[instance], self.row[other] = self.row[other], self.row[instance]
 
     def may_be(self, instance: str, row: str) -> bool:
@@ -263,17 +266,17 @@ class World:
         return (row in self._second) == (self.managed(instance).type == SECOND)
 
     def prefer(self, group: str) -> None:
-        """The user lists one worker group first, which decides between groups that are alike."""
+        """List one worker group first, which breaks ties between identical groups."""
         types = {group: self.config.node_types[group], **self.config.node_types}
         self.config = replace(self.config, node_types=types)
 
     def waits_for_another(self, row: str) -> bool:
-        """Whether the launch that is still to come for a row is of another request than the row's own."""
+        """Whether the row's outstanding launch belongs to another row's request."""
         instance = self.instance_of(row)
         return instance in self.orders and self.orders[instance][1] != self.managed(instance).launch_request
 
     def instance_of(self, row: str) -> str:
-        """The instance that a row is now."""
+        """Return the row's current instance."""
         return next(instance for instance, name in self.row.items() if name == row)
 
     def managed(self, instance: str) -> ManagedInstance:
@@ -286,7 +289,7 @@ class World:
         return next((node for node in self.gcs.nodes.values() if node.cloud_instance == cloud), None)
 
     def _change(self, instance: str, **values: Any) -> None:
-        """The Ray node of an instance, which there is; work on it waits again unless it stays up."""
+        """Update an instance's Ray node. Its job is pending again unless the node stays up."""
         node = self._node_of(instance)
         assert node is not None
         if not values.get("status", node.status).is_up and node.status.is_up:
@@ -307,7 +310,7 @@ class World:
         self.constraint = int(size)
 
     def _take(self, instance: str, what: str, *kinds: Order) -> str:
-        """The order for an instance is carried out; the name of its launch request."""
+        """Carry out an instance's order, and return its launch request."""
         order, request = self.orders.pop(instance, (Order.NONE, ""))
         if order not in (kinds or (Order.ASKED,)):
             raise Divergence(f"{self.row[instance]}: Ray has not asked for {what}: {order.name}")
@@ -327,7 +330,7 @@ class World:
         self.cloud.errors.append(LaunchNodeError(request, self.managed(instance).type, 1))
 
     def _lose_order(self, instance: str) -> None:
-        """Nothing comes, and nothing is said."""
+        """Drop an order without a result or an error."""
         self._take(instance, "anything", Order.ASKED, Order.FORCED)
 
     def _start_ray(self, instance: str) -> None:
@@ -392,7 +395,7 @@ def _was_allocated(now: ManagedInstance, before: ManagedInstance) -> bool:
 
 
 def tries(each: ManagedInstance | None) -> int:
-    """Launches of an instance that timed out, as long as it is not there."""
+    """Return how many launches of a not yet allocated instance timed out."""
     if each is None or each.status not in (Ray.QUEUED, Ray.REQUESTED):
         return 0
     return len(each.times(Ray.REQUESTED)) - (each.status is Ray.REQUESTED)

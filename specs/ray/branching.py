@@ -1,4 +1,4 @@
-"""A world of Ray's autoscaler that branches: copies of it go their own ways, and every loop that may come is tried."""
+"""A copyable `World` that enumerates every possible next loop."""
 
 from __future__ import annotations
 
@@ -22,23 +22,25 @@ _TIME_OUTS: Final = {
 
 
 class BranchingWorld(World):
-    """A world, and how it tells one of its copies from another."""
+    """A world with copies and a key to compare them."""
 
     def copy(self) -> BranchingWorld:
-        """The same again, that goes its own way."""
+        """Return an independent copy."""
         return copy.deepcopy(self, {id(kept): kept for kept in (self.names, self.phases, self.config)})
 
     def with_rows(self, row: Mapping[str, str]) -> BranchingWorld:
-        """The same world, in which instances are other rows."""
+        """Return the same world with another assignment of instances to rows."""
         same = copy.copy(self)
         same.row = {**self.row, **row}
         return same
 
     def loops(self, errors: bool) -> Iterator[tuple[BranchingWorld, Ran, bool]]:
-        """Every loop that may come now, on a copy each: which idle nodes were idle for long, which instances have
-        booted where that matters, which worker group is listed first, and, for each state, since when a row has
-        to be in it to be stuck, as if the time out had been set so. With ``errors`` each of them is also cut short
-        after every number of updates; the flag says which are."""
+        """Yield every possible next loop, each on its own copy.
+
+        The choices are which nodes exceeded the idle timeout, which instances have booted, which worker group is listed
+        first, and each state's timeout. With ``errors``, each loop is also aborted after every possible number of
+        updates, and flagged as such.
+        """
         idle = [row for instance, row in self.row.items() if self.shown_node(self.managed(instance)) is Node.IDLE]
         groups = [name for name in self.config.node_types if name != "head"]
         for choice in itertools.product(subsets(idle), subsets(self._booting()), self._time_outs(), groups):
@@ -59,14 +61,14 @@ class BranchingWorld(World):
         return world, world.loop(stuck=stuck, idle=long)
 
     def _booting(self) -> list[str]:
-        """Instances of the cloud on which Ray is still to be installed."""
+        """Return the cloud instances on which Ray is still to be installed."""
         if self.config.disable_node_updaters:
             return []
         further = {e.cloud_instance for e in self.instances.values() if self.status(e.id) is not Status.ALLOCATED}
         return [name for name in self.cloud.instances if name not in further | {"head"}]
 
     def _time_outs(self) -> Iterator[Mapping[str, float]]:
-        """By their names in the configuration, in seconds."""
+        """Return the timeouts in seconds, by their names in the configuration."""
         now, there = self.now_ms + PAUSE_MS, [self.since(instance) for instance in self.instances]
         choices = []
         for status, name in _TIME_OUTS.items():
@@ -76,24 +78,24 @@ class BranchingWorld(World):
         return (dict(chosen) for chosen in itertools.product(*choices))
 
     def status(self, instance: str, ahead: int = 0) -> Status | None:
-        """Where an instance is, or was so many changes ago."""
+        """Return an instance's status ``ahead`` changes ago."""
         history = self.managed(instance).history
         return Status[history[-1 - ahead][0].value] if ahead < len(history) else None
 
     def since(self, instance: str, ahead: int = 0) -> tuple[Status, int]:
-        """The same of an instance that there was, and when that began, in milliseconds."""
+        """Return that status, and when it began in milliseconds."""
         status, at = self.managed(instance).history[-1 - ahead]
         return Status[status.value], at
 
     def moves(self, instance: str, ahead: int = 0) -> Iterator[tuple[Status, int, Status]]:
-        """What an instance has gone through in the last loop but for so many changes: from, since when, and to."""
+        """Return an instance's changes in the last loop, except the last ``ahead``, as (from, since, to)."""
         history = self.managed(instance).history
         for (was, since), (to, at) in itertools.pairwise(history[: len(history) - ahead]):
             if at == self.now_ms:
                 yield Status[was.value], since, Status[to.value]
 
     def key(self) -> Hashable:
-        """Equal for worlds that nothing tells apart that will happen: of times, only which is before which."""
+        """Return a key that is equal for worlds with the same future. Only the order of times matters."""
         there = list(self.instances.values())
         times = {each.id: tuple(each.times(each.status)) for each in there}
         order = sorted({at for each in times.values() for at in each})
@@ -104,7 +106,7 @@ class BranchingWorld(World):
             waits = self.status(each.id) in (
                 Status.QUEUED,
                 Status.REQUESTED,
-            )  # of these all times count, of others the last
+            )  # all times matter for these, and only the last for the others
             since = tuple(order.index(at) for at in (times[each.id] if waits else times[each.id][-1:]))
             asked, request = self.orders.get(each.id, (Order.NONE, ""))
             named = requests.index(each.launch_request) if waits else 0, requests.index(request) if request else 0
@@ -119,5 +121,5 @@ class BranchingWorld(World):
 
 
 def subsets(things: Sequence[str]) -> list[tuple[str, ...]]:
-    """All of them, from the empty one on."""
+    """Return all subsets, starting with the empty one."""
     return [each for n in range(len(things) + 1) for each in itertools.combinations(things, n)]

@@ -1,16 +1,13 @@
-"""The spec walks along with the reference's autoscaler, loop by loop: each loop has to be enabled steps of the spec.
+"""Checks that each loop of the reference autoscaler is a sequence of enabled steps of the spec.
 
-`Follower` carries out the spec's world actions on a `World`, runs a loop, and takes the spec's steps: each
-change of an instance is an action of the row that stands for it, between them the loop's phases change as far as the
-spec lets them, and afterwards both show the same.
+`Follower` applies environment actions to a `World` and runs a loop. Each change of an instance is an action on its row,
+with phase changes in between, and the states must agree afterwards.
 
-The spec's rows of one type are alike, Ray's launches have names. Where the cloud has an instance, Ray gives it to the
-row that was requested first; so the follower has two rows change their parts where the spec gives it to the other. An
-error of one launch while another is under way is left out (`Follower.may_happen`): if the failed row is given the
-instance of the other, its error is not heard and the other waits for its time out, while the spec fails the first.
-Where the error comes after the rows have changed parts, it names a request that no row waits for. Ray ignores it, so
-for the spec that order is lost, not failed.
-Time is told by the test, which may let it jump only where the spec lets rows be stuck (`Follower.may_jump`).
+The spec's rows of one type are interchangeable, but Ray gives a new instance to the row that was requested first, so
+the follower swaps rows where needed. A launch error during another launch is excluded (`Follower.may_happen`): if the
+failed row receives the other's instance, Ray misses the error and the other row waits for its timeout, while the spec
+fails the first row. An error after a swap names a request that no row waits for. Ray ignores it, so the spec treats the
+order as lost. The test may advance time only where the spec lets rows time out (`Follower.may_jump`).
 """
 
 from __future__ import annotations
@@ -26,15 +23,15 @@ from specs.ray.state import Loop
 from specs.ray.steps import actions_for
 
 JUMP_MS: Final = int(2 * TIME_OUT_S * 1000)
-"""Longer than any time out."""
+"""Longer than any timeout."""
 
 
 class NoRowLeft(Exception):
-    """The spec has a fixed number of rows, of which those that ended in this loop are free in the next."""
+    """The spec has no free row. Rows that ended in this loop are free only in the next."""
 
 
 class Follower(SpecWalk):
-    """The spec, walking along with an autoscaler."""
+    """Follows an autoscaler in the spec."""
 
     code = "Ray"
 
@@ -44,12 +41,12 @@ class Follower(SpecWalk):
         self.names = self.world.names
 
     def around(self) -> list[Call]:
-        """What may happen around the autoscaler now: enabled actions of the spec that `may_happen`."""
+        """Return the enabled environment actions that `may_happen`."""
         told = (call for call in self.walked.instances if hasattr(World, f"_{call[0]}"))
         return [call for call in told if self.is_enabled(call) and self.may_happen(call)]
 
     def may_happen(self, call: Call) -> bool:
-        """Whether both tell the same of it: see above."""
+        """Whether both sides treat the call alike. See the module docstring."""
         requested = [name for name in self.names if self.shown()[f"status[{name}]"] == Status.REQUESTED.name]
         if call[0] == "fail_launch":
             return len(requested) == 1
@@ -57,22 +54,23 @@ class Follower(SpecWalk):
         return call[0] != "launch_instance" or len(tries) == 1
 
     def may_jump(self) -> bool:
-        """Whether rows may be stuck: nothing that was asked for is still to come."""
+        """Whether rows may time out: no order is outstanding."""
         orders = [self.shown()[f"order[{name}]"] for name in self.names]
         free = scope_of(self.machine).timers is Timers.FREE
         return free or not {"ASKED", "FORCED"} & set(orders)
 
     def happen(self, call: Call) -> None:
-        """One action of the spec's world, in both."""
+        """Perform an environment action on both sides."""
         action, arguments = call
         unheard = action == "fail_launch" and self.world.waits_for_another(*arguments)
         self.world.happen(call)
         self.fire(("lose_order", arguments) if unheard else call)
 
     def loop(self, *, jumps: bool = False, idle: bool = True) -> list[Call]:
-        """A loop of the autoscaler, and what it is in the spec. ``jumps``: so late that what is stuck times out;
-        ``idle``: nodes without work have been idle for long. Divergence where the spec does not allow it, or both show
-        other states then."""
+        """Run a loop and follow it, or raise Divergence.
+
+        ``jumps``: time advances past every timeout. ``idle``: nodes without work have exceeded the idle timeout.
+        """
         done = self.world.loop(JUMP_MS if jumps else PAUSE_MS, idle=None if idle else ())
         taken = [self._taken(("begin_loop", ()))]
         for change in done.changes:
@@ -89,7 +87,7 @@ class Follower(SpecWalk):
         return call
 
     def _follow(self, change: Change) -> list[Call]:
-        """The steps that a change of an instance is: the phases up to it, and it."""
+        """Take the phase changes that lead up to a change of an instance, and then the change."""
         if change.source is None:
             free = [n for n in self.names if self.shown()[f"status[{n}]"] == Status.ABSENT.name]
             free = [row for row in free if self.world.may_be(change.instance, row)]
@@ -115,7 +113,7 @@ class Follower(SpecWalk):
         call = action, (rows[instance],)
         if self.is_enabled(call):
             return call
-        if action == "allocated":  # another row's, in the spec: they change parts
+        if action == "allocated":  # the spec gives it to another row, so swap them
             for other, row in rows.items():
                 alike = self.shown()[f"tries[{row}]"] == self.shown()[f"tries[{rows[instance]}]"]
                 if alike and self.world.may_be(instance, row) and self.is_enabled((action, (row,))):

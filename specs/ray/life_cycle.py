@@ -1,7 +1,7 @@
-"""The life cycle of an instance: its states, and the published table of what may follow which.
+"""The states of an instance and Ray's table of valid transitions.
 
-The table is that of ``InstanceUtil.get_valid_transitions`` in Ray's instance manager; its UNKNOWN, which nothing enters
-and nothing leaves, is left out. ABSENT is ours: a row that is in no use, so that the sort has a fixed size.
+The table is ``InstanceUtil.get_valid_transitions``, without the unused UNKNOWN. ABSENT is an addition for an unused
+row, so that the sort has a fixed size.
 """
 
 from __future__ import annotations
@@ -13,7 +13,7 @@ from specs.ray.parameters import Edition
 
 
 class Status(enum.Enum):
-    """Where a row of the instance manager is."""
+    """The status of a row in the instance manager."""
 
     ABSENT = 0
     QUEUED = 1
@@ -74,7 +74,7 @@ _NOT_IN_SEED: Final = {
 }
 
 STARTS: Final = (_S.ALLOCATED, _S.QUEUED, _S.TERMINATING)
-"""What a new row may begin as."""
+"""The states of a new row."""
 
 HAS_CLOUD_INSTANCE: Final = (
     _S.ALLOCATED,
@@ -98,16 +98,16 @@ COUNTED: Final = (
     _S.RAY_RUNNING,
     _S.RAY_STOP_REQUESTED,
 )
-"""States that can still lead to a running Ray: what the scheduler counts, against minimum, maximum and demand."""
+"""States that can still lead to a running Ray. The scheduler counts them against minimum, maximum and demand."""
 
 NOT_RUNNING_RAY: Final = (_S.QUEUED, _S.REQUESTED, _S.ALLOCATED, _S.RAY_INSTALLING, _S.RAY_STOP_REQUESTED)
-"""Of these, what the scheduler sees as a node that is not running yet: a drain that was requested too."""
+"""Those of them that the scheduler treats as not running, including a requested drain."""
 
 TO_TERMINATE: Final = (_S.RAY_STOPPED, _S.ALLOCATION_TIMEOUT, _S.RAY_INSTALL_FAILED, _S.TERMINATION_FAILED)
 """States from which every loop asks the cloud to terminate the instance."""
 
 BEFORE_RUNNING: Final = (_S.ALLOCATED, _S.RAY_INSTALLING, _S.ALLOCATION_TIMEOUT, _S.RAY_INSTALL_FAILED)
-"""States that RAY_RUNNING cannot lead to: a Ray node that runs makes these RAY_RUNNING, whatever the table says."""
+"""States that RAY_RUNNING cannot reach. A running Ray node moves them to RAY_RUNNING regardless of the table."""
 
 BEFORE_STOPPING: Final = (*BEFORE_RUNNING, _S.RAY_RUNNING, _S.RAY_STOP_REQUESTED)
 """States that RAY_STOPPING cannot lead to."""
@@ -117,7 +117,7 @@ BEFORE_STOPPED: Final = (*BEFORE_STOPPING, _S.RAY_STOPPING)
 
 
 def published(edition: Edition) -> dict[Status, tuple[Status, ...]]:
-    """The table of an edition: what may follow each state."""
+    """Return the successors of each state in an edition."""
     out = _NOT_IN_SEED if edition is Edition.SEED else set()
     return {
         source: tuple(t for t in targets if (source, t) not in out)

@@ -1,4 +1,4 @@
-"""What must happen at last, if loops go on and the world is not against it forever."""
+"""Liveness properties of the ray spec and their fairness assumptions."""
 
 from __future__ import annotations
 
@@ -10,20 +10,17 @@ from specs.ray.state import Instance, State
 
 
 class Assumed:
-    """Fairness of the actions of this machine, by name; what the parameters leave out is not needed.
-
-    By name, for the actions are declared in many functions.
-    """
+    """Collects fairness by action name, because actions are declared in many functions and some are optional."""
 
     def __init__(self, m: Machine) -> None:
         self.actions = {action.name: action for action in m.actions}
 
     def loops(self) -> list[Fairness]:
-        """Loops are begun and end, and each does what it has to."""
+        """Assume that loops start, do their mandatory steps and end."""
         names = ("begin_loop", "next_phase")
         rows = ("allocated", "launch_failed", "terminated", "ray_running", "ray_stopped", "termination_failed", "adopt")
         steps = ("queue_instance", "terminate", "launch")
-        # what a lowered maximum demands, whether the table has it or not: a loop does not end before it
+        # A loop cannot end before it enforces a lowered maximum, even by an invalid transition.
         over = ("cancel_queued", "terminate_unstarted", "drain_over_maximum", "drain_unstarted", "drain_again")
         every = (*rows, *steps, *over, "ray_stopping", "ray_node_missing", "drain_rejected", "install_failed")
         return [
@@ -32,12 +29,12 @@ class Assumed:
         ]
 
     def often(self, *names: str) -> list[Fairness]:
-        """What is possible again and again happens, for each row."""
+        """Assume strong fairness for each row."""
         return [strong(each(self.actions[n])) for n in names if n in self.actions]
 
 
 def declare_liveness(m: Machine, s: State) -> None:
-    """Not for loops that an error may abort each time."""
+    """Declare liveness, unless errors can abort every loop."""
     assumed = Assumed(m)
     if s.scope.errors:
         return
@@ -57,7 +54,7 @@ def declare_liveness(m: Machine, s: State) -> None:
         ends = (Status.ALLOCATED, Status.ALLOCATION_FAILED, Status.TERMINATED)
         return s.status[i] == Status.REQUESTED, among(s.status[i], *ends)
 
-    # with losses, timers that are never up leave rows of lost instances for ever, and free ones beat every boot
+    # With losses, timers that never fire leave lost instances' rows forever, and free ones can beat every boot.
     unsettled = (s.scope.vanish or s.scope.crash) and s.scope.timers is not Timers.SLOW
     if not (s.scope.drains or s.scope.reconfigure or s.scope.late_launches or unsettled):
         moves = ("launch_instance", "start_ray", "place_job", "install", "finish_job", "terminate_instance")

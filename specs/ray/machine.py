@@ -1,7 +1,7 @@
-"""Ray's autoscaler v2: a reconciler syncs its rows with the cloud and the GCS, decides, and tells its subscribers.
+"""Ray's autoscaler v2: a reconciler syncs its rows with the cloud and the GCS, decides, and notifies subscribers.
 
-Sources are the design text "Autoscaler v2" of Ray 2.48 (the rules R1 to R19 of README.md), and the published table of
-transitions of 2.48 and 2.60. The cloud, Ray and the users are adversaries: see `specs.ray.world`.
+The sources are the design document "Autoscaler v2" of Ray 2.48 (rules R1 to R19 in README.md), and the transition
+tables of 2.48 and 2.60. The cloud, Ray and the users are adversarial: see `specs.ray.world`.
 """
 
 from __future__ import annotations
@@ -97,13 +97,13 @@ def ray(
 
 
 class Phases:
-    """What each phase of a loop has to do, ``order`` of the phases, and when one follows another."""
+    """The mandatory actions of each phase of a loop, and the ``order`` of the phases."""
 
     def __init__(self, m: Machine, s: State, must: Mapping[Loop, Actions], order: Sequence[Loop]) -> None:
         self._machine, self._state, self._must, self.order = m, s, must, tuple(order)
 
     def done(self) -> Expr:
-        """Whether the phase has done all that it has to."""
+        """Whether no mandatory action of the current phase is enabled."""
         s = self._state
         left = s.loop != Loop.REST
         for phase, actions in self._must.items():
@@ -112,7 +112,7 @@ class Phases:
         return left
 
     def following(self, order: Sequence[Loop]) -> Expr:
-        """The next phase in ``order``; after the last, a pause."""
+        """The next phase in ``order``, or the pause after the last."""
         s = self._state
         then: Expr = ite(s.loop == order[-1], Loop.REST, order[0])
         for phase, after_it in pairwise(order):

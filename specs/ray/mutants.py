@@ -1,4 +1,4 @@
-"""Faults of the ray spec: the museum of real reports, and seeded ones, at least one for each property."""
+"""Mutants of the ray spec: upstream bugs, and seeded faults so that each property has one."""
 
 from __future__ import annotations
 

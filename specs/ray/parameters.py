@@ -1,4 +1,4 @@
-"""The parameters of the ray spec, and what sizes make sense together."""
+"""The parameters of the ray spec and their validation."""
 
 from __future__ import annotations
 
@@ -11,13 +11,13 @@ from typing import Any, Final
 from specs._support.parameters import check_size
 
 CALM: Final[Mapping[str, Any]] = MappingProxyType({"vanish": False, "crash": False})
-"""A world in which nothing is lost."""
+"""Parameters for an environment that loses nothing."""
 
 MAX_INSTANCES = 6
 
 
 class Edition(enum.Enum):
-    """Which Ray."""
+    """The Ray release."""
 
     SEED = "seed"
     """Ray 2.48, which the design text describes."""
@@ -27,19 +27,19 @@ class Edition(enum.Enum):
 
 
 class Timers(enum.Enum):
-    """When a row counts as stuck."""
+    """When a row may time out."""
 
     OFF = "off"
     """Never."""
     SLOW = "slow"
-    """Only where nothing that it waits for is still to come: timeouts are minutes."""
+    """Only when nothing that it waits for is outstanding, because timeouts take minutes."""
     FREE = "free"
     """At any time: a boot or a launch may take longer than its timeout."""
 
 
 @dataclass(frozen=True)
 class Scope:
-    """Checked parameters; `specs.ray.machine.ray` says what each means."""
+    """Validated parameters, described in `specs.ray.machine.ray`."""
 
     edition: Edition
     instances: int

@@ -1,4 +1,4 @@
-"""What must hold of the ray spec in every state and step, and what must be reachable so that it says something."""
+"""Safety properties and reachability checks of the ray spec."""
 
 from __future__ import annotations
 
@@ -8,11 +8,11 @@ from specs.ray.parameters import Scope, Timers
 from specs.ray.state import Instance, Loop, Node, Order, State
 
 ACTIVE = (Status.REQUESTED, Status.RAY_INSTALLING, Status.RAY_STOP_REQUESTED, Status.TERMINATING)
-"""States on whose entry a subscriber is told to do something."""
+"""States whose entry sends an order to a subscriber."""
 
 
 def declare_properties(m: Machine, s: State) -> None:
-    """All of these."""
+    """Declare all properties."""
     for source, targets in published(s.scope.edition).items():
         if can_be(s.scope, source):
             _is_left_as_published(m, source, s, tuple(t for t in targets if can_be(s.scope, t)))
@@ -83,7 +83,7 @@ def _rows(m: Machine, s: State) -> None:
 
 
 def _enters_active(s: State, i: Instance) -> Expr:
-    """Whether the row enters any of the states in which a subscriber works for it."""
+    """Whether the row enters an ACTIVE state."""
     entered = _enters(s, i, ACTIVE[0])
     for status in ACTIVE[1:]:
         entered = entered | _enters(s, i, status)

@@ -1,14 +1,11 @@
-"""The reference's autoscaler makes the runs of the spec: what `specs._support.replaying` needs to know of it.
+"""Replays the runs of the ray spec on the reference autoscaler.
 
-The spec goes step by step and is free where the program is not: which rows change first, which nodes were idle for
-long, who is stuck. So a subject is all ways in which the program can have come along so far. Where the spec begins a
-loop, each of them runs a whole one for every choice that is the world's: which nodes were idle for long, and, state by
-state, since when a row has to be in it to be stuck, as if the user had changed the time out. Then the spec's steps
-decide: a way is left if it has made the same changes, row by row and phase by phase, and nothing more when the loop is
-over. Which row of the spec a new instance is, is open as long as nothing tells.
+The spec chooses which rows change first, which nodes are idle and which rows time out, but the program is
+deterministic. So a subject is the set of all program runs ("ways") that match so far. When the spec begins a loop, each
+way runs a whole loop for every choice of idle nodes and timeouts. A way survives if it makes the spec's changes, by row
+and phase, and no others. A new instance's row stays undecided until a step determines it.
 
-The changes of one loop have an order between rows in the program and none here: what is compared is what a row goes
-through.
+Only each row's own sequence of changes is compared, not the order between rows.
 """
 
 from __future__ import annotations
@@ -34,14 +31,16 @@ _CHOSEN: Final[Mapping[str, Sequence[str]]] = {
     "oldest_request": ("allocated",),
     "over_maximum": ("cancel_queued", "terminate_unstarted", "drain_over_maximum"),
 }
-"""Of what the spec does with any row, and Ray with one that its order names."""
+"""Reasons for steps that the spec takes on any row, and Ray only in a fixed order."""
 
 
 @dataclass(frozen=True)
 class Way:
-    """A world after the loop that the spec is in. ``left``: what each instance still goes through in the loop, by the
-    spec's steps that are to come; ``error``: why the loop ends early then; ``is_cut``: by an error that was put in,
-    so the way serves for ``abort_loop`` and vouches for no other step."""
+    """A world after the spec's current loop.
+
+    ``left`` has each instance's changes that the spec has yet to take, and ``error`` says why the loop then ends early.
+    ``is_cut``: the error was injected, so this way justifies only ``abort_loop``.
+    """
 
     world: BranchingWorld
     left: Mapping[str, tuple[Status, ...]] = field(default_factory=dict)
@@ -49,7 +48,7 @@ class Way:
     is_cut: bool = False
 
     def key(self) -> Hashable:
-        """Equal for ways that nothing tells apart."""
+        """Return a key that is equal for equivalent ways."""
         return (
             self.world.key(),
             tuple(sorted((i, tuple(s.name for s in left)) for i, left in self.left.items())),
@@ -58,12 +57,12 @@ class Way:
         )
 
     def shown(self, loop: Value) -> Mapping[str, Value]:
-        """The spec's cells; orders between loops only, for a loop that has ended has given all of them."""
+        """Return the spec's cells. Orders are included only between loops, because this loop already gave all."""
         seen = self.world.observed({instance: len(left) for instance, left in self.left.items()})
         return seen | self.world.shown_orders() if loop == _REST else seen
 
     def begun(self, errors: bool) -> Iterator[Way]:
-        """Every loop that may come now."""
+        """Return every possible next loop."""
         for world, ran, is_cut in self.world.loops(errors):
             left: dict[str, tuple[Status, ...]] = {}
             for change in ran.changes:
@@ -90,28 +89,28 @@ class Way:
         return any(self.world.row.get(instance, row) != row for instance in changing)
 
     def is_unheard(self, row: str) -> bool:
-        """Whether the error of the row's launch was told of another's, and the row waits."""
+        """Whether the row still waits because its launch error named another request."""
         instance = self.world.instance_of(row)
         return instance in self.world.unheard and instance not in self.left
 
     def fails_in_another_group(self, row: str) -> bool:
-        """Whether the loop has heard that the row's request has failed for another worker group."""
+        """Whether the loop saw the row's request fail for another worker group."""
         mine = self.world.managed(self.world.instance_of(row))
         same = (e for e in self.world.instances.values() if e.launch_request == mine.launch_request)
         return any(e.type != mine.type and self.world.status(e.id) is Status.ALLOCATION_FAILED for e in same)
 
     def has_ended(self, row: str = "") -> bool:
-        """Whether an error ends the loop before it does anything more, or anything more with the row."""
+        """Whether an error ends the loop before its next change, or its next change of the row."""
         rows = {self.world.row.get(instance, "") for instance in self.left}
         return bool(self.error) and not (rows & {row} if row else rows)
 
     def is_new(self, row: str) -> bool:
-        """Whether the row has come to its state in this loop."""
+        """Whether the row entered its state in this loop."""
         instance = self.world.instance_of(row)
         return self.world.since(instance, len(self.left.get(instance, ())))[1] == self.world.now_ms
 
     def is_late(self) -> bool:
-        """Whether someone is still to be stuck who is in a state no shorter than one who was stuck in this loop."""
+        """Whether a row has yet to time out that entered its state no later than one that did in this loop."""
         was_stuck: dict[Status, int] = {}
         for instance in self.world.row:
             for status, since, to in self.world.moves(instance, len(self.left.get(instance, ()))):
@@ -133,12 +132,12 @@ class Way:
         return any(self._order(phase) > self._order(loop) for phase in phases)
 
     def lacks_a_row(self, absent: Sequence[str]) -> bool:
-        """Whether the loop still makes an instance that none of the ``absent`` rows may be."""
+        """Whether the loop still creates an instance that fits none of the ``absent`` rows."""
         new = (instance for instance in self.left if self._status(instance) is None)
         return any(not any(self.world.may_be(instance, row) for row in absent) for instance in new)
 
     def goes_on_in_another_group(self, row: str) -> bool:
-        """Whether the loop has made an instance, and still makes one of another worker group than the row's."""
+        """Whether the loop has created an instance, and creates another in a different group than the row's."""
         return self.lacks_a_row([row]) and any(self.is_new(each) for each in self.world.row.values())
 
     def _status(self, instance: str) -> Status | None:
@@ -153,7 +152,7 @@ class Way:
 
 
 def _may_pack(shown: NamedState, row: str) -> bool:
-    """Whether Ray's scheduler may give what is waited for to the row's node, or else to another that is free."""
+    """Whether Ray's scheduler may pack the pending demand on the row's node or on another free one."""
     others = {cell[7:-1]: value for cell, value in shown.items() if cell.startswith("status[") and cell[7:-1] != row}
     free = [name for name, status in others.items() if status in _FREE and shown[f"node[{name}]"] != Node.BUSY.name]
     return bool(free) and bool(shown["pending"] or shown["constraint"])
@@ -169,7 +168,7 @@ Ways = tuple[Way, ...]
 
 
 class RayReplayer:
-    """Ray's autoscaler, making the runs of a machine whose loops are atomic."""
+    """Replays a machine with atomic loops on the reference autoscaler."""
 
     code = "Ray"
     excuses: ClassVar[Mapping[str, str]] = {
@@ -193,11 +192,11 @@ class RayReplayer:
         self._machine = machine
 
     def start(self) -> Ways:
-        """A cluster of a head, which the autoscaler has found."""
+        """Return a cluster whose head the autoscaler has found."""
         return (Way(BranchingWorld(self._machine)),)
 
     def perform(self, subject: Ways, call: Call, before: NamedState, after: NamedState) -> Ways | Excused:
-        """The ways that go on like this."""
+        """Return the ways that take this step."""
         made, why = self._made(subject, call, before, after)
         shown: list[Way] = []
         for way in made:
@@ -221,7 +220,7 @@ class RayReplayer:
         return tuple({way.key(): way for way in shown}.values())
 
     def _excuse(self, ways: Ways, call: Call, before: NamedState) -> str:
-        """For which reason no way goes on with this step; empty if for none."""
+        """Return the reason why no way takes this step, or an empty string."""
         absent = [cell[7:-1] for cell, value in before.items() if value == Status.ABSENT.name]
         action = call[0]
         for reason, alike in _CHOSEN.items():
@@ -271,9 +270,8 @@ class RayReplayer:
         return made, why
 
     def observed(self, subject: Ways, shown: NamedState) -> Mapping[str, Value]:
-        """What all ways show."""
+        """Return the cells on which all ways agree."""
         return subject[0].shown(shown["loop"])
 
     def key(self, subject: Ways) -> Hashable:
-        """Equal for the same ways."""
         return frozenset(way.key() for way in subject)

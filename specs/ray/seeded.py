@@ -1,4 +1,4 @@
-"""Seeded faults of the ray spec: what the museum leaves without a mutant."""
+"""Seeded faults for the properties that no upstream bug violates."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ _mutant: Final = Faults(ray, CALM)
 
 
 def _moves(source: Status, target: Status, phase: Loop) -> Edit:
-    """One more action, which takes a row where it does not belong."""
+    """Add an action that makes an invalid transition."""
 
     def write(m: Machine) -> Callable[[Instance], None]:
         s = m.attached(State)

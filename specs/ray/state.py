@@ -1,4 +1,4 @@
-"""What a state of the ray spec consists of, and the words that guards and properties are made of."""
+"""The state of the ray spec, and the expressions that guards and properties use."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ class Instance(Sort):
 
 
 class Loop(enum.Enum):
-    """Where the reconciler is. One loop goes through all of these in this order; 2.48 launches before it terminates."""
+    """The reconciler's phases in order. Ray 2.48 launches before it terminates."""
 
     REST = 0
     SYNC = 1
@@ -26,18 +26,18 @@ class Loop(enum.Enum):
 
 
 class Order(enum.Enum):
-    """What a subscriber was told to do for a row: launch, install Ray, drain, terminate, by the row's state."""
+    """The state of a row's request to a subscriber. The row's status says which: launch, install, drain or terminate."""
 
     NONE = 0
     ASKED = 1
     FORCED = 2
     """A drain that no busy node can refuse."""
     FAILED = 3
-    """It reported an error, which no loop has read yet."""
+    """The subscriber reported an error that no loop has read yet."""
 
 
 class Node(enum.Enum):
-    """What the GCS says of the Ray node on an instance."""
+    """The GCS's status of an instance's Ray node."""
 
     NONE = 0
     IDLE = 1
@@ -49,15 +49,15 @@ class Node(enum.Enum):
 class State:
     """The variables.
 
-    The instance manager's: ``status`` of each row and ``tries``, its launches that timed out. The subscribers':
-    ``order``. The world's: ``cloud``, whether the cloud lists the row's instance; ``node``, its Ray node; ``extra``,
-    instances of the cloud that no row names yet; ``late``, launches that the autoscaler has given up and the cloud has
-    not; ``pending``, jobs that wait for a node; each takes a whole one. The user's: ``most``, the maximum that the
-    configuration has now, and ``constraint``, what request_resources asked for. ``chosen`` counts what the
-    phase of the loop has chosen so far: nodes that are idle for too long, then launches.
+    Instance manager: each row's ``status``, and ``tries``, its launches that timed out. Subscribers: ``order``.
+    ``chosen`` counts the current phase's choices so far: idle nodes, then launches.
 
-    The ``seen`` ones are what the loop has read of the world: with a split loop a copy that grows old, else the world
-    itself, which stands still meanwhile.
+    Environment: ``cloud``, whether the cloud lists the row's instance; ``node``, its Ray node; ``extra``, cloud
+    instances without a row; ``late``, abandoned launches that may still succeed; ``pending``, jobs that wait for a
+    whole node. User: ``most``, the configured maximum, and ``constraint``, the value of request_resources.
+
+    The ``seen`` variables are the loop's inputs: a snapshot if the loop is split, and otherwise the environment itself,
+    which does not change during a loop.
     """
 
     def __init__(self, m: Machine, scope: Scope) -> None:
@@ -76,7 +76,7 @@ class State:
         self.most = m.scalar("most", range(scope.max_workers + 1), init=scope.max_workers)
         self.constraint = m.scalar("constraint", range(scope.request_resources + 1), init=0)
         if scope.types > 1:
-            # Which rows are of the second worker group; and how many of ``extra`` and ``chosen`` are.
+            # The rows of the second worker group, and its part of ``extra`` and ``chosen``.
             half = scope.instances // 2
             self.second = m.constant("second", Instance, [0] * (scope.instances - half) + [1] * half)
             self.extra_second = m.scalar("extra_second", self.extra.domain, init=0)
@@ -101,7 +101,7 @@ class State:
             self.seen_pending.next = self.pending
 
     def name_extra(self, i: Instance) -> None:
-        """The row names an instance of the cloud that none has named."""
+        """Assign an unclaimed cloud instance to the row."""
         self.extra.next = self.extra - 1
         if self.scope.types > 1:
             self.extra_second.next = self.extra_second - self.second[i]
@@ -117,13 +117,13 @@ class State:
         return self.second[i] == self.second[j]
 
     def seen_extra_for(self, i: Instance) -> Expr:
-        """Instances that no row names, of the row's type."""
+        """Unclaimed instances of the row's type."""
         if self.scope.types == 1:
             return self.seen_extra
         return ite(self.second[i] == 1, self.extra_second, self.extra - self.extra_second)
 
     def chosen_of(self, i: Instance) -> Expr:
-        """What the phase has chosen of the row's group."""
+        """The current phase's choices in the row's group."""
         if self.scope.types == 1:
             return self.chosen
         return ite(self.second[i] == 1, self.chosen_second, self.chosen - self.chosen_second)
@@ -142,20 +142,20 @@ class State:
         return count_(self.counts(j) & (self.status[j] != draining) & self.same_group(i, j) for j in Instance)
 
     def choose(self, i: Instance, counts: bool = True) -> None:
-        """Part of an action: the phase has chosen the row; it ``counts`` as chosen."""
+        """Record that the phase chose the row, if it ``counts``."""
         one = 1 if counts else 0
         self.chosen.next = self.chosen + one
         if self.scope.types > 1:
             self.chosen_second.next = self.chosen_second + one * self.second[i]
 
     def choose_none(self) -> None:
-        """Part of an action: the next phase has chosen nothing."""
+        """Reset the choices for the next phase."""
         self.chosen.next = 0
         if self.scope.types > 1:
             self.chosen_second.next = 0
 
     def add_extra(self, i: Instance) -> None:
-        """Part of an action: the cloud has one more instance, of the row's type, that no row names."""
+        """Add an unclaimed cloud instance of the row's type."""
         self.extra.next = self.extra + 1
         if self.scope.types > 1:
             self.extra_second.next = self.extra_second + self.second[i]
@@ -176,7 +176,7 @@ class State:
         return among(self.node[i], Node.IDLE, Node.BUSY)
 
     def seen_up(self, i: Instance) -> Expr:
-        """Whether the loop has read so."""
+        """`up`, as the loop read it."""
         return among(self.seen_node[i], Node.IDLE, Node.BUSY)
 
     # ---- all rows
@@ -194,7 +194,7 @@ class State:
         return count_(self.status[i] == Status.RAY_RUNNING for i in Instance)
 
     def free(self) -> Expr:
-        """Nodes, now or soon, that the simulation can put a pending job on: one whose drain was requested too."""
+        """Nodes on which the simulation can place a pending job, including starting and drain-requested ones."""
         return count_(
             self.counts(i) & ((self.status[i] != Status.RAY_RUNNING) | (self.seen_node[i] == Node.IDLE))
             for i in Instance
@@ -209,7 +209,7 @@ class State:
         return count_(self.node[i] == Node.BUSY for i in Instance)
 
     def needed(self) -> Expr:
-        """The nodes that jobs use or wait for, or that minimum or request_resources want: the most of the three."""
+        """The largest of three node counts: for jobs, for the minimum and for request_resources."""
         wanted = self.counted() - self.free() + self.seen_pending
         for floor in (self.constraint, self.scope.types * self.scope.min_workers):
             wanted = ite(wanted < floor, floor, wanted)

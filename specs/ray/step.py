@@ -1,4 +1,4 @@
-"""The step phase of a loop: stuck rows, scaling decisions, and what the subscribers are told (R5)."""
+"""The step phase of a loop: timeouts, scaling decisions and orders to subscribers (R5)."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from specs.ray.sync import Actions
 
 
 def declare_stuck(m: Machine, s: State) -> Actions:
-    """Nodes that the GCS has forgotten, and rows that stay in a state for too long. Returns what has to happen."""
+    """Declare timeouts and the loss of nodes from the GCS. Return the mandatory actions."""
     must: Actions = []
     if s.scope.current and s.scope.crash:
 
@@ -34,7 +34,7 @@ def _stuck(s: State, i: Instance, status: Status) -> Expr:
     stuck = (s.loop == Loop.STUCK) & (s.status[i] == status)
     if s.scope.timers is Timers.SLOW:
         stuck = stuck & (s.order[i] == Order.NONE)
-    if s.scope.split:  # nor has anything come that the loop has not read
+    if s.scope.split:  # and no unread input has arrived
         all_read = s.cloud[i] == s.seen_cloud[i]
         if status is Status.REQUESTED:
             all_read = s.extra == s.seen_extra
@@ -46,7 +46,7 @@ def _stuck(s: State, i: Instance, status: Status) -> Expr:
 
 def _requests_time_out(m: Machine, s: State) -> None:
     def give_up(i: Instance) -> None:
-        """Whatever the cloud makes of the old request comes too late for this row."""
+        """Abandon the old request. A later instance from it does not belong to this row."""
         if s.scope.late_launches:
             late = choose(bool, "late")
             require(implies(late, (s.order[i] == Order.ASKED) & (s.late < s.scope.late_launches)))
@@ -73,7 +73,7 @@ def _requests_time_out(m: Machine, s: State) -> None:
 
 
 def _others_time_out(m: Machine, s: State, first: Actions) -> None:
-    """``first``: what the loop has done before it looks at the clock."""
+    """``first`` lists the actions that the loop takes before it checks timeouts."""
 
     def stuck(i: Instance, status: Status) -> Expr:
         now = _stuck(s, i, status)
@@ -116,7 +116,7 @@ def _others_time_out(m: Machine, s: State, first: Actions) -> None:
 
 
 def declare_scale(m: Machine, s: State) -> Actions:
-    """The scheduler's decisions, one row at a time. Returns those that have to be made."""
+    """Declare the scheduler's decisions, one row at a time. Return the mandatory ones."""
     must: Actions = []
     if s.scope.reconfigure or (s.scope.late_launches and s.scope.max_workers < s.scope.instances):
         must.extend(_terminate_over_maximum(m, s))
@@ -164,19 +164,19 @@ def _terminate_over_maximum(m: Machine, s: State) -> Actions:
         return (s.loop == Loop.SCALE) & (s.counted() - s.chosen > s.most)
 
     def chosen() -> None:
-        """It still counts, in this decision no longer."""
+        """The row still counts, but not in this decision."""
         s.chosen.next = s.chosen + (0 if scope.repaired else 1)
 
     def drain_again(i: Instance) -> None:
-        """More rows than the maximum: a row that is asked to drain already is one of those that do not run Ray, and is
-        chosen again."""
+        """The cluster exceeds its maximum, and a row whose drain was already requested is chosen again, because it
+        counts as not running Ray.
+        """
         require(over(), s.status[i] == Status.RAY_STOP_REQUESTED, s.chosen == 0)
         s.order[i] = Order.FORCED
         chosen()
 
     def cancel_queued(i: Instance) -> None:
-        """More rows than the maximum: those that do not run Ray yet go first, and this one was not asked for yet.
-        2.48 wants to drain it (ray#59219)."""
+        """The cluster exceeds its maximum, so a queued instance is cancelled. Ray 2.48 tries to drain it (ray#59219)."""
         require(over(), s.status[i] == Status.QUEUED)
         s.status[i] = Status.TERMINATED if scope.current else Status.RAY_STOP_REQUESTED
         s.order[i] = Order.NONE if scope.current else Order.FORCED
@@ -192,8 +192,9 @@ def _terminate_over_maximum(m: Machine, s: State) -> Actions:
         s.order[i] = Order.ASKED
 
     def drain_unstarted(i: Instance) -> None:
-        """More rows than the maximum: what runs no Ray is drained all the same, for anything that is neither queued
-        nor has an instance counts as running."""
+        """The cluster exceeds its maximum, and an instance that does not run Ray is drained, because every row that is
+        neither queued nor allocated is treated as running.
+        """
         require(over(), among(s.status[i], *drained))
         s.status[i] = Status.RAY_STOP_REQUESTED
         s.order[i] = Order.FORCED
@@ -214,7 +215,7 @@ def _terminate_over_maximum(m: Machine, s: State) -> Actions:
         chosen()
 
     must: Actions = [terminate_unstarted, drain_over_maximum]
-    if scope.reconfigure:  # else rows over the maximum were adopted, and what is queued was wanted before
+    if scope.reconfigure:  # otherwise the excess rows were adopted, and the queued ones were needed earlier
         must.append(m.action(cancel_queued))
     if scope.reconfigure and not scope.repaired:
         must.extend((m.action(drain_unstarted), m.action(drain_again)))
@@ -222,7 +223,7 @@ def _terminate_over_maximum(m: Machine, s: State) -> Actions:
 
 
 def declare_terminate(m: Machine, s: State) -> Actions:
-    """Every loop asks the cloud to take back what is done with."""
+    """Declare the termination of finished instances."""
 
     @m.action
     def terminate(i: Instance) -> None:
@@ -238,7 +239,7 @@ def declare_terminate(m: Machine, s: State) -> Actions:
 
 
 def declare_launch(m: Machine, s: State) -> Actions:
-    """Queued rows become requests."""
+    """Declare the launch of queued rows."""
 
     @m.action
     def launch(i: Instance) -> None:
@@ -256,7 +257,7 @@ def declare_launch(m: Machine, s: State) -> Actions:
 
 
 def declare_install(m: Machine, s: State) -> None:
-    """New instances get Ray, if they have booted."""
+    """Declare the installation of Ray on booted instances."""
 
     @m.action
     def install(i: Instance) -> None:

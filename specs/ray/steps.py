@@ -1,4 +1,4 @@
-"""Which actions of the spec a change of a row is, and in which phase of the loop each of them is."""
+"""Maps a row's status changes to actions of the spec, and those to phases of the loop."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ _STEPS: Final[Mapping[tuple[S | None, S], tuple[str, ...]]] = {
     (S.RAY_STOP_REQUESTED, S.RAY_RUNNING): ("drain_rejected", "drain_timed_out"),
     (S.TERMINATING, S.TERMINATION_FAILED): ("termination_failed", "termination_timed_out"),
 }
-"""What a change of a row is: from, to, and the actions that it may be."""
+"""The actions for each (from, to) pair."""
 _ANY: Final[Mapping[S, tuple[str, ...]]] = {
     S.RAY_RUNNING: ("ray_running",),
     S.RAY_STOPPING: ("ray_stopping",),
@@ -32,7 +32,7 @@ _ANY: Final[Mapping[S, tuple[str, ...]]] = {
     S.TERMINATED: ("terminated",),
     S.TERMINATING: ("terminate",),
 }
-"""The same, wherever it comes from."""
+"""The actions for each target, from any status."""
 
 _PHASES: Final[Mapping[Loop, tuple[str, ...]]] = {
     Loop.STUCK: (
@@ -53,10 +53,10 @@ _PHASE: Final = {action: phase for phase, actions in _PHASES.items() for action 
 
 
 def actions_for(source: S | None, target: S) -> tuple[str, ...]:
-    """What the change may be; ``source`` is None for a new row."""
+    """Return the actions that can make this change. ``source`` is None for a new row."""
     return (*_STEPS.get((source, target), ()), *_ANY.get(target, ()))
 
 
 def phase_of(action: str) -> Loop:
-    """Where a loop does this."""
+    """Return the phase of an action."""
     return _PHASE.get(action, Loop.SYNC)

@@ -1,4 +1,4 @@
-"""The sync phase of a loop: rows follow what the cloud and the GCS say (R4). A row moves once for each cause."""
+"""The sync phase of a loop: rows follow the cloud and the GCS (R4), with one change per cause."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ def declare_begin(m: Machine, s: State) -> None:
 
 
 def declare_sync(m: Machine, s: State) -> Actions:
-    """The passive transitions. Returns them: the phase ends where none is left."""
+    """Declare and return the passive transitions. The phase ends when none is enabled."""
     return [*_cloud(m, s), *_ray_nodes(m, s), *_errors(m, s)]
 
 
@@ -41,7 +41,7 @@ def _cloud(m: Machine, s: State) -> Actions:
 
         Design rule: R11.
         """
-        lost = s.order[i] == Order.NONE  # or it has come: rows are alike, so it may as well come for such a one
+        lost = s.order[i] == Order.NONE  # or it has arrived: rows are interchangeable, so it may as well be this one's
         others = all_((s.status[j] != Status.REQUESTED) | (s.order[j] != Order.NONE) for j in Instance)
         if s.scope.types > 1:
             others = all_(
@@ -95,7 +95,7 @@ def _cloud(m: Machine, s: State) -> Actions:
 
 
 def _count_late(s: State, i: Instance) -> None:
-    """The instance came for another row; what was launched for this one is still to come."""
+    """The instance was launched for another row, and this row's own launch is still outstanding."""
     if s.scope.late_launches:
         fits = (s.order[i] == Order.ASKED) & (s.late < s.scope.late_launches)
         s.late.next = s.late + ite(fits, 1, 0)

@@ -1,6 +1,6 @@
-"""Faults that people really met, each by what its report names as the cause. README.md lists those left out.
+"""Mutants for reported Ray bugs, each by its reported root cause. README.md lists the omitted reports.
 
-``repaired`` scopes are those in which the current edition itself holds: see README.md, "Findings".
+Scopes use ``repaired`` where the current edition would otherwise violate a property. See "Findings" in README.md.
 """
 
 from __future__ import annotations
@@ -35,7 +35,7 @@ def _drains_installing(m: Machine) -> Callable[[Instance], None]:
 
 
 def _refuses(status: Status) -> Write:
-    """The assertion on the table fails: the row stays, and the rest of the loop is left out."""
+    """The transition assertion fails, so the row is unchanged and the loop aborts."""
 
     def write(m: Machine) -> Callable[[Instance], None]:
         s = m.attached(State)
@@ -81,7 +81,7 @@ def _swallows_capped_requests(m: Machine) -> Callable[[Instance], None]:
     s = m.attached(State)
 
     def take_as_done(i: Instance) -> None:
-        """The group has its maximum of instances: nothing is patched, nothing is said, no retry will be looked at."""
+        """The group is at its maximum, so the request is dropped without a patch, an error or a retry."""
         require(s.loop == Loop.REST, s.status[i] == Status.REQUESTED, s.order[i] == Order.ASKED)
         require(count_(s.cloud[j] for j in Instance) + s.extra >= s.most)
         s.order[i] = Order.NONE

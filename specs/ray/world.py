@@ -1,6 +1,6 @@
-"""What happens outside of the autoscaler: users, Ray's own scheduler, the cloud, and the orders that reach it.
+"""The autoscaler's environment: users, Ray's scheduler, the cloud, and the results of orders.
 
-None of it changes a row: the next sync sees the results (R15). With an atomic loop it happens between loops only.
+It never changes a row: the next sync sees its effects (R15). If loops are atomic, it acts only between them.
 """
 
 from __future__ import annotations
@@ -11,7 +11,7 @@ from specs.ray.state import Instance, Loop, Node, Order, State
 
 
 def declare_world(m: Machine, s: State) -> None:
-    """All of it, as the parameters have it."""
+    """Declare the environment's actions."""
     _jobs(m, s)
     _users(m, s)
     _launches(m, s)
@@ -22,12 +22,12 @@ def declare_world(m: Machine, s: State) -> None:
 
 
 def _outside(s: State) -> Expr:
-    """Whether the world may move."""
+    """Whether the environment may act."""
     return (s.loop == Loop.REST) if not s.scope.split else s.extra >= 0
 
 
 def _asked(s: State, i: Instance, status: Status) -> Expr:
-    """Whether the order that belongs to ``status`` is on its way."""
+    """Whether the order for ``status`` is outstanding."""
     return _outside(s) & (s.status[i] == status) & (s.order[i] == Order.ASKED)
 
 
@@ -59,7 +59,7 @@ def _jobs(m: Machine, s: State) -> None:
 
 
 def _users(m: Machine, s: State) -> None:
-    # Between loops, a split one too: only the step phase reads this, and as it was when the loop began.
+    # Only between loops, even split ones: the step phase reads the value from the start of the loop.
     if s.scope.request_resources:
 
         @m.action
@@ -246,5 +246,5 @@ def _losses(m: Machine, s: State) -> None:
 
 
 def _requeue(s: State, i: Instance) -> None:
-    """What runs on the node waits again."""
+    """Make the node's job pending again."""
     s.pending.next = s.pending + ite(s.node[i] == Node.BUSY, 1, 0)

@@ -1,14 +1,10 @@
-"""The Volcano reference and its spec, side by side: which action an event or a step of a session is, what both show.
+"""Binds the volcano spec to the reference scheduler with gang, drf, proportion and allocate.
 
-``subject_for`` makes the scheduler that a machine's parameters describe: every task one unit of ``vcore``, gang, drf,
-proportion and allocate, nothing else. ``Follower`` walks the spec along: it hears of each event, and in a session of
-each step, and each must be an enabled action of the spec, after which the two must show the same. ``SpecReplayer`` goes
-the other way: what the spec enables the reference must be able to do. Preempt and reclaim are bound in
-`specs.volcano.reclaim.binding`.
+Every task takes one unit of ``vcore``. ``Follower`` checks that each event and session step is an enabled action and
+that the states agree. ``SpecReplayer`` checks the converse. `specs.volcano.reclaim.binding` binds preempt and reclaim.
 
-What is seen differently: the reference takes up a ready job again and again while it has tasks that it did not look at,
-though none of them can be placed; the spec takes it up once, and what follows is no step. A session in which no job
-wants anything is no step either. Not bound: ``memory``, ``slow_ends``, ``repaired``.
+The reference revisits a ready job while it has untried tasks, even if none fits. The spec visits it once and ignores
+the rest. It also ignores a session without pending tasks. ``memory``, ``slow_ends`` and ``repaired`` are not bound.
 """
 
 from __future__ import annotations
@@ -58,7 +54,7 @@ Place = tuple[str, str, str]
 
 @dataclass(frozen=True, slots=True)
 class Subject:
-    """The code under test for one machine: its configuration and nodes, its queues, and the jobs that may come."""
+    """The configuration, nodes, queues and possible jobs for one machine."""
 
     configuration: Configuration
     nodes: tuple[Node, ...]
@@ -68,7 +64,7 @@ class Subject:
     is_static: bool
 
     def scheduler(self) -> Scheduler:
-        """A new one; the jobs of a layout of one session are there from the start."""
+        """Return a new scheduler. In a one-session layout it already has all jobs."""
         scheduler = Scheduler(self.configuration, self.nodes, self.queues)
         for namespace, weight in self.weights.items():
             scheduler.set_quota(namespace, "weight", weight)
@@ -84,7 +80,7 @@ def job_name(place: Place) -> str:
 
 
 def subject_for(machine: Machine) -> Subject:
-    """What the parameters of a volcano machine describe. ValueError for parameters that are not bound."""
+    """Build the subject for a machine. Raise ValueError for parameters that are not bound."""
     p: Mapping[str, Any] = machine.parameters
     for name, unbound in (("memory_capacity", 0), ("slow_ends", 0), ("repaired", False)):
         if p[name] != unbound:
@@ -128,18 +124,18 @@ def _scope(p: Mapping[str, Any]) -> Scope:
 
 
 class SessionReader:
-    """Which call of the spec each step of one session is."""
+    """Translates the steps of one session into calls of the spec."""
 
     def __init__(self, subject: Subject) -> None:
         self._places = {job_name(place): place for place in subject.jobs}
         self.turn: Place | None = None
-        """The job whose statement is open, in the spec's eyes."""
+        """The job whose statement is open in the spec."""
         self._placed = 0
         self._has_failed = False
         self._out: set[Place] = set()
 
     def read(self, step: Step) -> Call | None:
-        """The call; None for a step that the spec does not see."""
+        """Return the call, or None for a step that the spec does not see."""
         place = self._places.get(step.job, ("", "", ""))
         match step.kind:
             case StepKind.OPEN:
@@ -166,7 +162,7 @@ class SessionReader:
 
 
 class Follower(SessionFollower[Subject, Scheduler]):
-    """The spec, walking along with a scheduler, whose observer it becomes."""
+    """Follows a scheduler in the spec, as its observer."""
 
     def __init__(self, machine: Machine, subject: Subject, scheduler: Scheduler) -> None:
         super().__init__(machine, subject, scheduler)
@@ -174,7 +170,7 @@ class Follower(SessionFollower[Subject, Scheduler]):
         self._reader = SessionReader(subject)
 
     def follow(self, record: Record) -> None:
-        """Take the action that an event outside a session is. Divergence if it is not enabled, or the states differ."""
+        """Take the action of an event between sessions. Raise Divergence if it is disabled or the states differ."""
         place = self._places.get(record.subject)
         match record.event:
             case EventName.ADD_JOB if place:
@@ -197,7 +193,7 @@ class Follower(SessionFollower[Subject, Scheduler]):
         self._compare(record)
 
     def step(self, step: Step) -> None:
-        """Take the action that a step of a session is."""
+        """Take the action of a session step."""
         if step.kind is StepKind.OPEN:
             self._is_idle = not self.is_enabled(("open_session", ()))
             self._reader = SessionReader(self.subject)
@@ -208,7 +204,7 @@ class Follower(SessionFollower[Subject, Scheduler]):
             self._compare(step)
 
     def _compare(self, what: Record | Step) -> None:
-        """Of the cells that this scope of the spec has."""
+        """Compare the cells that exist in this scope."""
         shown = self.shown()
         is_over = ("close_session", ()) in self.taken
         seen = observed(self.subject, self.scheduler, self._reader.turn, self._is_idle, is_over)
@@ -218,9 +214,10 @@ class Follower(SessionFollower[Subject, Scheduler]):
 def observed(
     subject: Subject, scheduler: Scheduler, turn: Place | None, is_idle: bool = False, is_over: bool = False
 ) -> dict[str, Value]:
-    """What the scheduler shows, by the spec's cells: who runs, what the open statement placed, whose turn it is, what
-    the plugins count, what each namespace weighs. ``is_idle``: the session is one in which no job wants anything;
-    ``is_over``: there was a session."""
+    """Return the scheduler's state as cells of the spec.
+
+    ``is_idle``: no job has pending tasks in this session. ``is_over``: a session has run.
+    """
     seen: dict[str, Value] = {}
     for place in subject.jobs:
         cell = f"[{', '.join(place)}]"
@@ -253,7 +250,7 @@ def _count(job: Job | None, *statuses: TaskStatus) -> int:
 
 
 class Chosen(Ties):
-    """Ties go as the spec's run has them: ``turns`` are its turns, ``taken`` of which have been."""
+    """Breaks ties as the spec's run does. ``taken`` of its ``turns`` are over."""
 
     def __init__(self, turns: Sequence[Place]) -> None:
         self._turns, self.taken = turns, 0
@@ -276,8 +273,7 @@ Point = SessionPoint[Scheduler]
 
 
 class SpecReplayer:
-    """Leads a scheduler along runs of the spec. What the plugins' orders leave open goes as the
-    run has it, what they decide goes as they decide: there is nothing to excuse."""
+    """Drives a scheduler along the spec's runs. The run only breaks the plugins' ties, so nothing is excused."""
 
     code = "reference"
     excuses: Mapping[str, str] = MappingProxyType({})
@@ -301,7 +297,7 @@ class SpecReplayer:
         return {cell: value for cell, value in subject.shows.items() if cell in shown}
 
     def key(self, subject: Point) -> Hashable:
-        """Tasks of a job are alike, so only how many are where counts."""
+        """A job's tasks are interchangeable, so only their counts matter."""
         base = subject.base
         jobs = tuple(
             (job.name, job.phase, job.min_available, frozenset(Counter((t.status, t.node) for t in tasks).items()))
@@ -315,7 +311,7 @@ class SpecReplayer:
         return Point(base, session, observed(self.subject, base, None, is_over=is_over))
 
     def _happen(self, scheduler: Scheduler, action: str, arguments: tuple[str, ...]) -> Record:
-        """The event that an action between two sessions is."""
+        """Apply the event for an action between sessions."""
         if action == "change_quota":
             namespace, quota, weight = arguments
             return scheduler.set_quota(namespace, quota, int(weight))
@@ -339,7 +335,7 @@ class SpecReplayer:
         raise Divergence("this step needs an open session")
 
     def _lead(self, base: Scheduler, session: tuple[Call, ...]) -> Point:
-        """The session, anew from its beginning, up to its last call. Divergence if it cannot be led there."""
+        """Rerun the session up to its last call, or raise Divergence."""
         scheduler = copy.deepcopy(base)
         ties = Chosen([(q, n, j) for _, (q, n, j) in (call for call in session if call[0] == "pop_job")])
         scheduler.ties = ties

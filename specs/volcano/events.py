@@ -1,4 +1,4 @@
-"""What happens to the volcano spec from outside, each as often as its parameter says."""
+"""External events of the volcano spec. A parameter limits how often each happens."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from specs.volcano.state import Job, Namespace, Phase, Queue, Quota, Session, St
 
 
 def declare_events(m: Machine, s: State, events: Events) -> list[Callable[..., Any]]:
-    """All that may happen in this scope. Returns the actions that bring units back."""
+    """Declare the events of this scope. Return the actions that restore capacity."""
     back = []
     if events.quota_changes:
         _quotas(m, s)

@@ -1,8 +1,8 @@
-"""Volcano's allocate action with namespace fair share: queues by deserved share, namespaces by weight, jobs as gangs.
+"""Volcano's allocate action: queues by deserved share, namespaces by weight, jobs as gangs.
 
-The design is "Namespace fair share" of May 2019; it was released and in 2023 removed again. README.md beside this file
-lists its rules (V1 to V11), what of this spec follows each, and where today's code differs (parameter ``edition``).
-Every task takes one unit of the cluster, and, where wanted, some memory.
+The design is "Namespace fair share" of May 2019, which was released and then removed in 2023. README.md lists its rules
+V1 to V11 and where the current code differs (``edition``). Every task takes one unit of the cluster, and optionally
+some memory.
 """
 
 from __future__ import annotations

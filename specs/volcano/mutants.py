@@ -1,4 +1,4 @@
-"""Faults of the volcano spec: reports that people filed, and at least one for each property."""
+"""Mutants of the volcano spec: upstream bugs, and at least one fault for each property."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ _ENDS: Final = ("all_jobs_can_end", "every_submitted_job_ends")
 _ONE_BY_ONE: Final = {"size": 2, "minimum": 1, "namespaces": 1}
 """A queue has its turn again before it has all that it deserves."""
 _QUEUES: Final = "(in_queue[q] * ite("
-"""What the guard about the order of queues says, and no other."""
+"""Text that occurs only in the guard on queue order."""
 _JobAction = Callable[[Queue, Namespace, Job], None]
 
 
@@ -73,13 +73,13 @@ def _seen_at_once(m: Machine) -> Callable[[Namespace, Quota], None]:
 
 
 def _without_default(value: Expr) -> Expr:
-    """From the highest quota, or 1, to the highest quota."""
+    """Drop the default of 1 from the highest quota."""
     assert isinstance(value, Ite)
     return value.otherwise
 
 
 def _lowest(value: Expr) -> Expr:
-    """From the highest quota, or 1, to the lowest."""
+    """Use the lowest quota instead of the highest."""
     assert isinstance(value, Ite)
     highest = value.otherwise
     assert isinstance(highest, Quantified)

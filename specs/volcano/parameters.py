@@ -12,20 +12,19 @@ from specs._support.parameters import check_size
 MOST = 4
 MAX_UNITS = 32
 HEAVIEST = 2
-"""The highest weight that a changed quota may say."""
+"""The highest weight that a changed quota may have."""
 
 
 class Edition(enum.Enum):
-    """Whose order of jobs."""
+    """The order of jobs."""
 
     SEED = "seed"
     """The design of 2019: a queue, a namespace of that queue, a job of that namespace."""
     DESIGN = SEED
     SHIPPED = "shipped"
-    """What was released: a namespace first, by its share in all queues together, then a queue."""
+    """The released code: a namespace by its share over all queues, then a queue."""
     CURRENT = "current"
-    """The code of August 2026, since 2023 without namespaces: a queue, then its jobs by DRF share; and a queue is never
-    given more than it deserves."""
+    """The code of August 2026: a queue, never beyond its deserved share, then its jobs by DRF share."""
 
 
 class Layout(enum.Enum):
@@ -34,12 +33,12 @@ class Layout(enum.Enum):
     GRID = "grid"
     """``jobs`` jobs for each namespace in each queue, submitted at any time, each finishes."""
     CASE1 = "case1"
-    """The design's first case; like the others below it is one session, in which nothing ends."""
+    """The design's first case. This and the following layouts have one session, in which no job ends."""
     CASE2 = "case2"
     CASE3 = "case3"
-    """The request of ns1 in q1 is blank; taken as enough for the queue's share."""
+    """The design leaves the request of ns1 in q1 blank. Here it is enough for the queue's share."""
     CASE3_BLANK = "case3_blank"
-    """The same, taken as no request at all."""
+    """The same, with no request."""
     EXAMPLE = "example"
     """The design's example: job1 and job2 of ns1, job3 and job4 of ns2, in one queue."""
     MOTIVATION = "motivation"
@@ -59,8 +58,7 @@ class Events:
 
 @dataclass(frozen=True)
 class Static:
-    """A layout of one session. ``jobs``: per queue, per namespace, the sizes of its jobs; a job is ready with one
-    task, but in the example with all."""
+    """A one-session layout. ``jobs``: job sizes by queue and namespace. minAvailable is 1, except in the example."""
 
     capacity: int
     queue_weights: tuple[int, ...]
@@ -81,7 +79,7 @@ STATIC = {
 
 @dataclass(frozen=True)
 class Scope:
-    """Checked parameters. ``sizes``: per queue, per namespace, the tasks of each job, 0 for no job."""
+    """Validated parameters. ``sizes``: the tasks of each job by queue and namespace, or 0 for no job."""
 
     capacity: int
     queue_weights: tuple[int, ...]
@@ -112,7 +110,7 @@ class Scope:
 
 @dataclass(frozen=True)
 class Sizes:
-    """The numbers of a scope, as parameters: those of the grid, which a layout of one session replaces by its own."""
+    """The numeric parameters of the grid. A one-session layout replaces them with its own."""
 
     queues: int = 2
     namespaces: int = 2
@@ -127,7 +125,7 @@ class Sizes:
 
 
 def scope(layout: Layout, edition: Edition, sizes: Sizes) -> Scope:
-    """The scope of a spec, or ValueError that names the parameter, what was found and what is possible."""
+    """Return the scope, or raise ValueError for an invalid parameter."""
     if layout is not Layout.GRID:
         s = STATIC[layout]
         _check_fixed(layout, s, sizes)
@@ -167,7 +165,7 @@ def scope(layout: Layout, edition: Edition, sizes: Sizes) -> Scope:
 
 
 def _check_fixed(layout: Layout, static: Static, sizes: Sizes) -> None:
-    """ValueError for a number that the layout would not heed: it is neither the layout's own nor the default one."""
+    """Raise ValueError for a number that the layout would ignore: neither its own nor the default."""
     own = Sizes(
         queues=len(static.queue_weights),
         namespaces=len(static.namespace_weights),

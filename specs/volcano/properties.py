@@ -1,4 +1,4 @@
-"""What must hold of the volcano spec, and what must be reachable so that it says something."""
+"""Properties and reachability checks of the volcano spec."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ class Life:
 
     finish: Callable[..., Any]
     back: list[Callable[..., Any]]
-    """What brings units back that are away."""
+    """The actions that restore capacity."""
 
 
 def declare(m: Machine, s: State, events: Events, life: Life | None) -> None:

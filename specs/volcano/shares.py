@@ -10,7 +10,7 @@ from fractions import Fraction
 
 
 def deserved(total: int, weights: Sequence[int], requests: Sequence[int]) -> list[Fraction]:
-    """What each queue deserves of ``total``: shared by weight, nobody beyond its request, the rest shared again."""
+    """Share ``total`` by weight, cap each queue at its request, and share the remainder again."""
     share = [Fraction(0)] * len(weights)
     unmet = [i for i, request in enumerate(requests) if request > 0]
     remaining = Fraction(total)

@@ -1,6 +1,6 @@
-"""What a state of the volcano spec consists of: jobs, shares and the orders that are made of them.
+"""The state of the volcano spec: jobs, shares and their orders.
 
-Shares are fractions; two of them are compared by cross-multiplied integers, so nothing is ever rounded.
+Shares are fractions and are compared by cross-multiplication, so nothing is rounded.
 """
 
 from __future__ import annotations
@@ -60,11 +60,11 @@ def smaller(a: Expr | int, b: Expr | int) -> Expr:
 class State:
     """The variables.
 
-    ``bound``: tasks of a job that run; ``tentative``: tasks that the open statement has placed; ``turn``: the job of
-    that statement; ``tried``: out of this session's queues. ``in_queue`` and ``in_namespace`` are what the plugins
-    proportion and drf keep count of. ``weight``: a namespace's weight as the session sees it. With jobs that end
-    slowly: ``going`` units still run down, and ``piped`` tasks are promised a place among them, for this session. With
-    binds that fail, in the current edition: ``lost`` tasks of a job are on no list until the next session.
+    ``bound``: a job's running tasks. ``tentative``: tasks placed by the open statement, whose job is ``turn``.
+    ``tried``: jobs that have left this session's queues. ``in_queue`` and ``in_namespace``: the counters of proportion
+    and drf. ``weight``: a namespace's weight in the session. With slow ends, ``going`` units are being released, and
+    ``piped`` tasks are pipelined onto them for this session. After a failed bind in the current edition, ``lost`` tasks
+    are on no list until the next session.
     """
 
     def __init__(self, m: Machine, scope: Scope, edition: Edition, repaired: bool, events: Events) -> None:
@@ -107,7 +107,7 @@ class State:
         }
         if events.quota_changes:
             m.sort(Quota, 2, symmetric=True)
-            # 0: the quota has no weight, or one that is no positive integer
+            # 0: the quota has no weight, or an invalid one
             self.quota = m.variable("quota", (Namespace, Quota), range(HEAVIEST + 1), init=0)
         if events.drains:
             self.down = m.scalar("down", range(events.drains + 1), init=0)
@@ -135,12 +135,12 @@ class State:
         return least + ite(self.policy[q, n, j], 1, 0) if self.scales else least
 
     def placed(self, q: Queue, n: Namespace, j: Job) -> Expr:
-        """Its tasks that are bound, or that the statement has placed or promised a place."""
+        """The job's tasks that are bound, or placed or pipelined by the statement."""
         placed = self.bound[q, n, j] + self.tentative[q, n, j]
         return placed + self.piped[q, n, j] if self.slow else placed
 
     def goal(self, q: Queue, n: Namespace, j: Job) -> Expr:
-        """Where its statement stops: minAvailable, and for a job that is ready one task more."""
+        """The task count at which the statement stops: minAvailable, or one more task for a ready job."""
         return larger(self.least(q, n, j), self.bound[q, n, j] + 1)
 
     def is_ready(self, q: Queue, n: Namespace, j: Job) -> Expr:
@@ -152,7 +152,7 @@ class State:
         return (self.bound[q, n, j] > 0) & ~self.is_ready(q, n, j)
 
     def minimum_of_pods(self, q: Queue, n: Namespace, j: Job) -> Expr:
-        """minAvailable of the job whose pods the scheduler knows, whatever it knows of the PodGroup."""
+        """minAvailable according to the job's pods, even if the scheduler's PodGroup is stale."""
         least = self.minimum[q, n, j]
         return least + ite(self.pods[q, n, j], 1, 0) if self.scales else least
 
@@ -177,7 +177,7 @@ class State:
         return self.placed(q, n, j) + self.lost[q, n, j] < self.total(q, n, j)
 
     def undo(self, q: Queue, n: Namespace, j: Job) -> None:
-        """In an action: what the statement of a job did is undone."""
+        """Discard a job's statement."""
         done = self.placed(q, n, j) - self.bound[q, n, j]
         self.in_queue[q] -= done
         self.in_namespace[q, n] -= done
@@ -186,7 +186,7 @@ class State:
             self.piped[q, n, j] = 0
 
     def forget(self, q: Queue, n: Namespace, j: Job, tasks: Expr | int) -> None:
-        """In an action: tasks of a job are gone."""
+        """Remove tasks of a job."""
         self.bound[q, n, j] -= tasks
         self.in_queue[q] -= tasks
         self.in_namespace[q, n] -= tasks
@@ -194,7 +194,7 @@ class State:
     # ---- cluster and queues
 
     def highest_quota(self, n: Namespace) -> Expr:
-        """The highest weight that a quota of a namespace says, or 1."""
+        """The highest weight among a namespace's quotas, or 1."""
         return larger(1, max_(self.quota[n, k] for k in Quota))
 
     def someone_has_the_turn(self) -> Expr:
@@ -202,12 +202,12 @@ class State:
         return any_(self.turn[q, n, j] for q in Queue for n in Namespace for j in Job)
 
     def used(self) -> Expr:
-        """Units that are bound or placed by the statement, and those that still run down."""
+        """Units that are bound, placed by the statement, or being released."""
         here = sum_(self.bound[q, n, j] + self.tentative[q, n, j] for q in Queue for n in Namespace for j in Job)
         return here + self.going if self.slow else here
 
     def memory_used(self) -> Expr:
-        """Memory likewise."""
+        """The same for memory."""
         return sum_(
             (self.bound[q, n, j] + self.tentative[q, n, j]) * self.memory[n]
             for q in Queue
@@ -226,8 +226,7 @@ class State:
         return sum(self.scope.queue_weights)
 
     def deserved(self, q: Queue) -> Expr:
-        """What the queue deserves, times all weights: its part by weight, or what the other one leaves, and never
-        beyond its request."""
+        """The deserved share times all weights: by weight, or what the other queue leaves, capped at the request."""
         capacity, everyone = self.scope.capacity, self.all_weights
         others = sum_(ite(p != q, self.request(p), 0) for p in Queue)
         share = larger(self.queue_weight[q] * capacity, (capacity - others) * everyone)
@@ -250,20 +249,20 @@ class State:
         return fits & self.may_have_more(q)
 
     def may_have_more(self, q: Queue) -> Expr:
-        """Allocatable, which the current edition asks for each task: whether it, too, is within what is deserved."""
+        """Allocatable, which the current edition checks per task: whether one more is within the deserved share."""
         if not self.is_today:
             return lift(True)
         return (self.in_queue[q] + 1) * self.all_weights <= self.deserved(q)
 
     def will_fit(self, q: Queue) -> Expr:
-        """Whether one more task may be promised a place: among what is free or runs down, and is not promised yet."""
+        """Whether one more task can be pipelined onto unpromised units that are free or being released."""
         promised = sum_(self.piped[p, k, i] for p in Queue for k in Namespace for i in Job)
         taken = self.used() - self.going + promised
         taken = taken + self.down if self.drains else taken
         return (taken < self.scope.capacity) & self.may_have_more(q)
 
     def gang_fits(self, q: Queue, n: Namespace, j: Job) -> Expr:
-        """Whether all that the job lacks of minAvailable may be placed, by what is bound."""
+        """Whether the tasks that the job lacks of minAvailable fit beside the bound ones."""
         more = self.least(q, n, j) - self.bound[q, n, j]
         bound = sum_(self.bound[p, k, i] for p in Queue for k in Namespace for i in Job)
         taken = bound + more + self.down if self.drains else bound + more
@@ -294,7 +293,7 @@ class State:
         return self.in_namespace[q, n] * self.dominant[n]
 
     def queue_is_first(self, q: Queue, n: Namespace) -> Expr:
-        """Whether no other queue, of those with a candidate, has a smaller part of what it deserves."""
+        """Whether no other queue with a candidate uses a smaller fraction of its deserved share."""
         shipped = self.edition is Edition.SHIPPED
         return all_(
             implies(
@@ -305,7 +304,7 @@ class State:
         )
 
     def namespace_is_first(self, q: Queue, n: Namespace) -> Expr:
-        """Whether no other namespace, of those with a candidate, has a smaller share by weight: u1/w1 < u2/w2."""
+        """Whether no other namespace with a candidate has a smaller weighted share: u1/w1 < u2/w2."""
         return all_(
             implies(
                 any_(self.has_candidate(p, k) for p in Queue)
@@ -317,8 +316,7 @@ class State:
         )
 
     def job_is_first(self, q: Queue, n: Namespace, j: Job) -> Expr:
-        """Whether no other job comes before: gangs that are not ready do, then those with a smaller share. Repaired, a
-        gang that lost a task comes before all (volcano#5805)."""
+        """Whether the job is first: unready gangs, then by share. If repaired, broken gangs precede all (volcano#5805)."""
         anyone = self.edition is Edition.CURRENT
         return all_(
             implies(

@@ -1,5 +1,4 @@
-"""YuniKorn's gang scheduling as a state machine: its design of 2020/21, and its code of today. README.md says what both
-are."""
+"""YuniKorn's gang scheduling as a state machine: the design of 2020/21 and the current code. See README.md."""
 
 from specs.yunikorn.machine import yunikorn
 from specs.yunikorn.parameters import Edition, Queues, Timers

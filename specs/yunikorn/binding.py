@@ -1,16 +1,12 @@
-"""The YuniKorn reference and its spec, side by side: which actions an event of the core is, and what both show of a
-state.
+"""Binds the design edition of the yunikorn spec to the reference core.
 
-`subject_for` makes the cluster that a machine's parameters describe: gangs of one task group, every member one unit of
-``vcore``. `Follower` walks the spec along with a core: each record must be enabled actions of the spec, and afterwards
-the two must show the same. Only this module of `specs` knows `reference`.
+Gangs have one task group, and every member takes one unit of ``vcore``. `Follower` checks that each record of the core
+is a sequence of enabled actions and that the states agree.
 
-The spec asks for a real pod and starts its replacement in one action, the core in two events; the follower takes the
-first as no step and the second as the action. In between it counts the ask as unseen: the core shows one more than the
-spec, and runs where the spec still waits. A completed clean-up is the other way round: the core ends an application
-with its last confirmed release, the spec in an action of its own. ``SUBMIT`` alone shows nothing: the spec's
-applications become visible with their asks. Cordons are the reason, which the spec leaves out, why a replacement has to
-go elsewhere.
+The spec requests a real pod and starts its replacement in one action, and the core in two events. The follower ignores
+the first and counts the ask as unseen: the core then has one more ask, and runs while the spec waits. Conversely, the
+core ends an application with its last confirmed release, and the spec in a separate action. ``SUBMIT`` is invisible
+until the application has asks. Cordons force a replacement onto another node; the spec omits the reason.
 """
 
 from __future__ import annotations
@@ -47,14 +43,14 @@ UNIT = 1000
 
 @dataclass(frozen=True, slots=True)
 class Subject:
-    """The code under test for one machine: its cluster and its options."""
+    """The cluster and options for one machine."""
 
     cluster: Cluster
     options: Options
 
 
 def subject_for(machine: Machine) -> Subject:
-    """What the parameters of a yunikorn machine describe, for the reference. The names are the machine's own."""
+    """Build the subject for a machine, using the machine's names."""
     p: Mapping[str, Any] = machine.parameters
     checked = scope(
         p["apps"],
@@ -88,11 +84,10 @@ def subject_for(machine: Machine) -> Subject:
 
 
 def environment_for(machine: Machine, cordons: int = 1) -> Environment:
-    """What may happen around the core under ``machine``'s timers; ``cordons`` nodes may be cordoned at once, which the
-    spec follows for one.
+    """Return the environment for the machine's timers. ``cordons`` nodes may be cordoned; the spec follows one.
 
-    The spec's timer of waiting applications is always there: with timers off it is as slow as with slow ones, and only
-    placeholder timeouts are missing (``Follower.may_happen``).
+    The timer of Waiting applications always exists. With timers off it is slow, and only placeholder timeouts are
+    excluded (``Follower.may_happen``).
     """
     timers = Timers(machine.parameters["timers"])
     return Environment(CoreTimers.FREE if timers is Timers.FREE else CoreTimers.SLOW, cordons=cordons)
@@ -103,7 +98,7 @@ def _sizes(value: int | list[int]) -> int | tuple[int, ...]:
 
 
 def calls(record: Record) -> list[Call]:
-    """The actions of the spec that ``record`` is, in order; none where the spec does not see it."""
+    """Return the actions of ``record`` in order, or none if the spec does not see it."""
     event = record.event
     a, n = event.application, event.node
     match event.name:
@@ -166,7 +161,7 @@ _STATES = {
 
 
 def observed(core: Core) -> dict[str, Value]:
-    """What a core shows, by the spec's cells: all of them but ``late``, which is the spec's own note of the shim."""
+    """Return the core's state as all cells of the spec except ``late``, which belongs to the shim."""
     seen: dict[str, Value] = {}
     for application in core.cluster.applications:
         name = application.name
@@ -186,16 +181,16 @@ def observed(core: Core) -> dict[str, Value]:
 
 
 def _released(core: Core, name: str) -> int:
-    """Placeholders of ``name`` that are gone: members asked for, less those that are pending or allocated."""
+    """Count the released placeholders: those requested, minus those pending or allocated."""
     app = core.applications[name]
     return sum(count.asked for count in app.groups.values()) - len(app.placeholder_asks) - len(app.placeholders)
 
 
 class Follower(SpecWalk):
-    """The spec, walking along with a core.
+    """Follows a core in the spec.
 
-    ``state`` is the spec's raw state, ``unseen`` the real asks per application that the core has and the spec does not
-    see yet. Followers of one machine share what they have worked out.
+    ``state`` is the spec's raw state, and ``unseen`` counts each application's real asks that only the core has.
+    Followers of one machine share a cache.
     """
 
     code = "core"
@@ -206,26 +201,26 @@ class Follower(SpecWalk):
         self._timers = Timers(machine.parameters["timers"])
 
     def fork(self) -> Follower:
-        """A second follower where this one is."""
+        """Return an independent copy."""
         other = Follower(self.machine)
         other.state, other.unseen = self.state, dict(self.unseen)
         return other
 
     def ways(self, state: State) -> Iterator[tuple[Call, State]]:
-        """Every enabled action of the spec in ``state``, and the state after it. Divergence at a faulty step."""
+        """Return each enabled action with its successor. Raise Divergence at a faulty step."""
         for call in self.walked.instances:
             if self.walked.after(state, call) is not None:
                 yield call, self.after(state, call)
 
     def after(self, state: State, call: Call) -> State:
-        """Where ``call`` leads from ``state``. Divergence where it is not enabled, or its step is a fault."""
+        """Return the state after ``call``. Raise Divergence if it is disabled or faulty."""
         return self.walked.step(state, call)
 
     def may_happen(self, core: Core, event: Event) -> bool:
-        """Whether ``event``, which the core's environment offers, is within what the spec models.
+        """Whether the spec models ``event``.
 
-        The spec submits in order; its shim asks for a real pod when there is a placeholder for it to replace, or late,
-        as often as the spec says.
+        It submits in order. Its shim requests a real pod only for an existing placeholder, or late a limited number of
+        times.
         """
         match event.name:
             case EventName.SUBMIT | EventName.ASK_PLACEHOLDERS:
@@ -241,17 +236,14 @@ class Follower(SpecWalk):
         return True
 
     def follow(self, core: Core, record: Record) -> list[Call]:
-        """Take the steps that ``record``, the last event of ``core``, is; the steps taken.
-
-        Divergence if one is not enabled, or if the states differ afterwards.
-        """
+        """Take and return the steps of the core's last ``record``. Raise Divergence on any difference."""
         name = record.event.application
         taken = calls(record)
         if record.event.name is EventName.ASK_REAL and self._has_free_placeholder(core, name):
             self.unseen[name] += 1
             taken = []
         elif record.event.name is EventName.START_REPLACEMENT:
-            # asks are alike: whichever the core took, the spec takes one that it has not seen, if there is one
+            # Asks are interchangeable, so the spec takes an unseen one if there is any.
             if self.unseen[name]:
                 self.unseen[name] -= 1
             else:
@@ -270,6 +262,6 @@ class Follower(SpecWalk):
         self.compare(record, observed(core), expected)
 
     def _has_free_placeholder(self, core: Core, name: str) -> bool:
-        """Whether there is a placeholder for one more real ask than those that the spec does not see yet."""
+        """Whether a placeholder is left for another real ask, after the unseen ones."""
         unmarked = sum(not p.marked for p in core.applications[name].placeholders.values())
         return unmarked > self.unseen[name]

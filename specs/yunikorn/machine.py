@@ -1,7 +1,6 @@
-"""YuniKorn's gang scheduling as a state machine, in two editions: as it was designed, and as its code has it.
+"""YuniKorn's gang scheduling in two editions: the design document and the current code.
 
-Each edition has a folder of its own, with a README that says what is modelled and what it shows; what they answer
-differently is in editions.md. Rules Y1 to Y30 are those of the design document.
+Each edition has its own folder and README, and editions.md compares them. Y1 to Y30 are rules of the design document.
 """
 
 from __future__ import annotations

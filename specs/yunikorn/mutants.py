@@ -1,4 +1,4 @@
-"""Faults of the yunikorn spec: those of the design's edition, and the museum of today's."""
+"""Mutants of both editions of the yunikorn spec."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""What the parameters of both editions of the yunikorn spec can be."""
+"""Parameter types that both editions of the yunikorn spec share."""
 
 from __future__ import annotations
 
@@ -6,7 +6,7 @@ import enum
 
 
 class Edition(enum.Enum):
-    """Which YuniKorn."""
+    """The version of YuniKorn."""
 
     SEED = "seed"
     """The design document of 2020/21."""
@@ -25,13 +25,11 @@ class Queues(enum.Enum):
 
 
 class Timers(enum.Enum):
-    """When the placeholder timeout may fire. The timer of Waiting, or Completing, applications is always there; without
-    it none completes."""
+    """When the placeholder timeout may fire. The timer of Waiting or Completing applications always exists."""
 
     OFF = "off"
     """Never."""
     SLOW = "slow"
-    """Only while no message is on its way, or waits for its confirmation: timers run for minutes, messages for
-    milliseconds."""
+    """Only while no message or confirmation is outstanding: timers take minutes, and messages milliseconds."""
     FREE = "free"
     """At any time."""

@@ -1,9 +1,8 @@
-"""Runs of the YuniKorn spec, made by the reference: the other direction of ``binding.py`` beside this file.
+"""Replays the runs of the design edition on the reference core: the converse of ``binding.py``.
 
-The core's methods take what they are to choose, so every step of the spec has to be one that the core makes: which
-placeholder, and which node. Why a node refuses a real pod the spec leaves out; here it is a cordon, for as long as the
-step takes. The core completes an application with its last confirmed release, the spec in an action of its own; what
-the spec does in between is excused.
+The core's methods take the placeholder and node as arguments, so the core must accept every step of the spec. A
+temporary cordon makes a node reject a real pod. The core completes an application with its last confirmed release, and
+the spec in a separate action. The spec's steps in between are excused.
 """
 
 from __future__ import annotations
@@ -28,7 +27,7 @@ CLOSED = "completed with the last release"
 
 
 class Replayer:
-    """Makes a machine's steps with a core."""
+    """Performs a machine's steps on a core."""
 
     code = "core"
     excuses: ClassVar[Mapping[str, str]] = {
@@ -39,11 +38,9 @@ class Replayer:
         self.subject = subject_for(machine)
 
     def start(self) -> Core:
-        """A core that knows the applications, with nothing submitted."""
         return Core(self.subject.cluster, self.subject.options)
 
     def perform(self, subject: Core, call: Call, before: NamedState, after: NamedState) -> Core | Excused:
-        """A copy of the core that has made the step. Divergence if it refuses."""
         name, (a, *where) = call
         if _completed_early(subject, a, before):
             return subject if name == "complete" else Excused(CLOSED)
@@ -55,7 +52,7 @@ class Replayer:
         return core
 
     def observed(self, subject: Core, shown: NamedState) -> Mapping[str, Value]:
-        """What the core shows, but for an application that has completed a step earlier than in the spec."""
+        """Return the core's state, except for an application that completed one step before the spec's."""
         seen = observed(subject)
         for name in subject.applications:
             if _completed_early(subject, name, shown):
@@ -63,7 +60,6 @@ class Replayer:
         return seen
 
     def key(self, subject: Core) -> Hashable:
-        """All that decides what the core does next."""
         return fingerprint(subject)
 
 
@@ -77,7 +73,7 @@ def _completed_early(core: Core, name: str, shown: NamedState) -> bool:
 
 
 def _made(core: Core, name: str, a: str, where: Sequence[str]) -> None:
-    """Has the core make one step, of which the outcome must be that of the action. Divergence if it is not."""
+    """Make the core take one step. Raise Divergence if its result differs from the action's."""
     match name:
         case "reject_fair" | "reject_oversized":
             _is(core.submit(a), Outcome.REJECTED)
@@ -112,7 +108,7 @@ def _made(core: Core, name: str, a: str, where: Sequence[str]) -> None:
 
 
 def _confirm_replacement(core: Core, name: str, a: str, where: Sequence[str]) -> None:
-    """A confirmed replacement goes where the spec has it go: all nodes that do not take the pod are cordoned."""
+    """Confirm a replacement on the spec's node by cordoning all others."""
     key = _marked(core, a, where[0], parked=True)
     match name, *where:
         case "confirm_on_same_node", node:
@@ -166,15 +162,15 @@ def _marked(core: Core, a: str, node: str, parked: bool) -> int:
     return _on((p for p in placeholders if p.marked and (p.parked is not None) == parked), node)
 
 
-# --- copies of a core, and what tells two apart ---
+# --- copies and keys of a core ---
 
 
 FIXED: Final = frozenset((Application, Cluster, Constraints, Node, Options, Queue, Resources, Ask))
-"""What no core changes."""
+"""Types that a core never modifies."""
 
 
 def fingerprint(core: Core) -> Hashable:
-    """All of a core that decides what it does next, and its sums and lines, but for the keys of pods."""
+    """Return the state that determines a core's future, with its sums and queues but without pod keys."""
     applications = tuple(
         None if app is None else (
             app.state,

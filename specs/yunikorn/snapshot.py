@@ -1,4 +1,4 @@
-"""Copies of running code: any number of them from one, with what never changes shared between all."""
+"""Fast copies of a scheduler's state, which share its immutable parts."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ T = TypeVar("T")
 
 
 class Snapshot(Generic[T]):
-    """``value`` to go on from, any number of times. Objects of a type in ``fixed`` are shared, all others copied."""
+    """A restorable copy of ``value``. Objects whose type is in ``fixed`` are shared."""
 
     def __init__(self, value: T, fixed: frozenset[type]) -> None:
         self._shared: list[object] = []
@@ -22,7 +22,7 @@ class Snapshot(Generic[T]):
         self._bytes = buffer.getvalue()
 
     def restore(self) -> T:
-        """A copy."""
+        """Return a new copy."""
         unpickler = pickle.Unpickler(io.BytesIO(self._bytes))
         unpickler.persistent_load = self._shared.__getitem__  # type: ignore[method-assign]
         copied: Any = unpickler.load()

@@ -1,8 +1,8 @@
-"""Slices: small machines that stand for a large one in proofs about any size.
+"""Slices: abstractions of a spec for proofs about any size.
 
-A slice forgets variables of the full machine and permits more steps. What holds in every run of the slice holds in
-every run of the full machine, if the full machine starts where the slice starts, and each of its steps is a step of the
-slice or changes nothing that the slice sees. `specs._support.slices.check` looks at all states and steps of one size.
+A slice drops variables of the full machine and allows more steps. Its safety properties carry over if the initial
+states correspond and each full step is a step of the slice or a stutter. `specs._support.slices.check` checks this for
+one size.
 """
 
 from __future__ import annotations
@@ -16,25 +16,24 @@ from model.language import Expr, Machine, Sort
 from specs._support.editions import of_edition
 
 View: TypeAlias = Callable[[Machine], Mapping[str, Callable[..., "Expr | int"]]]
-"""For a full machine, what each variable of the slice is there: of the elements that index it, an expression."""
+"""Maps each variable of the slice to a function from its indices to an expression over the full machine."""
 
 
 class SliceError(UserError):
-    """A slice that does not speak of all of the full machine, or of something that this does not have; or of which
-    something is said to follow that does not."""
+    """The slice omits part of the full machine, names something that it lacks, or claims a false implication."""
 
 
 @dataclass(frozen=True)
 class Slice:
-    """``small`` is a slice of ``full``.
+    """``small`` is an abstraction of ``full``.
 
-    ``scale``: the parameters of the slice for those of the full spec, all of them, and ValueError for a scope that it
-    is no slice of. ``view``: the state of the slice in a state of the full machine. A sort of both machines has the
-    same elements in both; one of ``elements`` has an element for each combination of elements of these sorts of the
-    full machine, and the view is given those; an element of another one is given as its number, from 0. ``actions``:
-    for an action of the full spec those of the slice that its steps are. ``removed``: variables that the slice does not
-    see, and actions that change nothing that it sees, each with the reason. ``follows``: a property of the full spec
-    holds in every state, or step, in which these of the slice hold.
+    ``scale`` maps all full parameters to the slice's, or raises ValueError for an unsupported scope. ``view`` gives the
+    slice's state in terms of the full state. A sort that both machines have is shared. A sort in ``elements`` is the
+    product of the listed full sorts, whose elements the view receives. For any other sort, the view receives an index
+    from 0.
+
+    ``actions`` maps each full action to the slice's. ``removed`` gives the reason for each dropped variable and each
+    stuttering action. ``follows`` maps a full property to the slice's properties that imply it.
     """
 
     full: Callable[..., Machine]
@@ -47,18 +46,17 @@ class Slice:
     elements: Mapping[type[Sort], tuple[type[Sort], ...]] = field(default_factory=dict)
 
     def parameters(self, given: Mapping[str, Any]) -> dict[str, Any]:
-        """All parameters of the full spec, as given or by default."""
+        """Return all parameters of the full spec, with defaults filled in."""
         return of_edition(self.full, given)
 
     def machines(self, given: Mapping[str, Any]) -> tuple[Machine, Machine]:
-        """The full machine in the scope of these parameters, and the slice that stands for it. ValueError for a scope
-        that it is no slice of, or that makes no sense."""
+        """Build the full machine and its slice. Raise ValueError for an invalid or unsupported scope."""
         values = self.parameters(given)
         return self.full(**values), self.small(**self.scale(values))
 
 
 def one_number(name: str, value: int | Sequence[int]) -> int:
-    """``value`` if it is the same for all. ValueError if it is not."""
+    """Return the value that all elements share, or raise ValueError."""
     values = {value} if isinstance(value, int) else set(value)
     if len(values) != 1:
         raise ValueError(f"a slice needs a single value of {name}, not {value}")

@@ -1,4 +1,4 @@
-"""Whether a slice is one, at a given size: every step of the full machine is compared with it."""
+"""Checks at one size that every step of the full machine is a step of its slice."""
 
 from __future__ import annotations
 
@@ -32,8 +32,7 @@ _WIDTH: Final = 80
 
 @dataclass(frozen=True, slots=True)
 class BadStep:
-    """A step of the full machine, after ``distance`` others, that is none of the slice: the states as the slice sees
-    them, and why. ``call`` is empty for an initial state."""
+    """A full step, at depth ``distance``, that the slice does not allow. ``call`` is empty for an initial state."""
 
     call: str
     distance: int
@@ -45,7 +44,7 @@ class BadStep:
 
     @property
     def text(self) -> str:
-        """The step for people: what changes in the full machine, and in the slice."""
+        """Describe what the step changes in the full machine and in the slice."""
         if not self.call:
             return "\n    ".join(
                 [f"an initial state of the full spec is not one of the slice: {self.why}", *summary(self.after)]
@@ -63,7 +62,6 @@ class BadStep:
         )
 
     def to_json(self) -> BadStepJson:
-        """The step: null as ``call`` for an initial state."""
         return {
             "call": self.call or None,
             "step": self.distance + 1 if self.call else 0,
@@ -82,12 +80,11 @@ def _told(title: str, after: NamedState, before: NamedState) -> str:
 
 @dataclass(frozen=True, slots=True)
 class SliceReport:
-    """What was compared: ``states`` of the full machine, which are ``slice_states`` to the slice, and ``steps``, of
-    which ``stutters`` change nothing that it sees.
+    """The result of a comparison.
 
-    ``seen_as``: for each action of the full machine those of the slice that its steps were. ``first_bad`` is a step
-    that is none of the slice, and to which no run is shorter; steps that begin farther from the start are then not
-    compared.
+    The full machine's ``states`` project to ``slice_states``, and ``stutters`` of its ``steps`` are invisible to the
+    slice. ``seen_as`` maps each full action to the slice's actions that matched it. ``first_bad`` is a disallowed step
+    at the smallest depth. Deeper steps are not compared then.
     """
 
     states: int
@@ -99,11 +96,10 @@ class SliceReport:
 
     @property
     def is_slice(self) -> bool:
-        """Whether every step was one of the slice."""
+        """Whether the slice allows every step."""
         return self.first_bad is None
 
     def to_json(self) -> RefinementJson:
-        """The counts, what actions were, and the first bad step, null if there is none."""
         return {
             "states": self.states,
             "slice_states": self.slice_states,
@@ -115,10 +111,10 @@ class SliceReport:
 
 
 def check_slice(slice_: Slice, *, max_states: int = MAX_STATES, **parameters: Any) -> SliceReport:
-    """Compare every step of the full spec, in the scope of ``parameters``, with the slice.
+    """Compare every step of the full spec with the slice.
 
-    SliceError if something of the full spec is neither seen nor said to be removed; ValueError for a scope that the
-    slice does not have; GraphTooLarge past ``max_states``.
+    Raise SliceError if part of the spec is neither mapped nor removed, ValueError for an unsupported scope, and
+    GraphTooLarge above ``max_states``.
     """
     return compare(slice_, *slice_.machines(parameters), max_states=max_states)
 
@@ -132,10 +128,9 @@ def compare(
     progress: Callable[[Progress], None] | None = None,
     deadline: Deadline | None = None,
 ) -> SliceReport:
-    """The same for machines at hand: ``full`` may be a mutant. Its faulty steps lead nowhere, and are not compared.
+    """Compare two given machines. ``full`` may be a mutant, whose faulty steps are skipped.
 
-    Of a slice it is proved that the properties which are said to follow do: see `check_follows`.
-    OutOfTime past ``deadline``.
+    If the slice allows every step, also run `check_follows`. Raise OutOfTime after ``deadline``.
     """
     deadline = deadline or Deadline(None)
     projection = projection_of(slice_, full, small)
@@ -151,12 +146,12 @@ def compare(
 
 
 def check_names(slice_: Slice, full: Machine, small: Machine) -> None:
-    """SliceError if something of ``full`` is neither seen by the slice nor removed, or both."""
+    """Raise SliceError unless each part of ``full`` is either mapped or removed."""
     projection_of(slice_, full, small)
 
 
 class _Comparison:
-    """All steps of the full machine, merged by what the slice sees of them."""
+    """The steps of the full machine, grouped by their projection."""
 
     def __init__(self, slice_: Slice, full: Machine, projection: Projection, steps: Steps, deadline: Deadline) -> None:
         self._deadline: Final = deadline
@@ -181,7 +176,7 @@ class _Comparison:
         return list(known), classes
 
     def report(self) -> SliceReport:
-        """Everything compared, from the start on, until a step is none of the slice."""
+        """Compare steps in order of depth, up to the first that the slice does not allow."""
         number_of = {name: i for i, name in enumerate(self._actions)}
         action_of = np.array([number_of[i.action.name] for i in self._full.instances], np.int64)
         seen: dict[str, set[str]] = {}
@@ -260,7 +255,7 @@ class _Comparison:
         )
 
     def _differs(self, instance: Instance, before: Raw, after: Raw) -> tuple[tuple[int, int], str]:
-        """How far an instance of the slice is from being this step, and what is in its way."""
+        """Return how far an action instance of the slice is from this step, and why it does not match."""
         call, env = self._small.call(instance), instance.environment()
         needed = [g.condition for g in instance.action.guards if not self._small.evaluate(g.condition, before, env)]
         if needed:

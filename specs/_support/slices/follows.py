@@ -1,4 +1,4 @@
-"""Whether the properties that are said to follow from a slice's do, proved by z3 for all states of one size."""
+"""Proves with z3, for one size, that the slice's properties imply those of the full spec."""
 
 from __future__ import annotations
 
@@ -20,11 +20,10 @@ from specs._support.slices.view import cells_of, projection_of
 
 
 def check_follows(slice_: Slice, full: Machine, small: Machine, deadline: Deadline | None = None) -> tuple[str, ...]:
-    """Prove what is said to follow, for all states of ``full``, reachable or not, and all pairs of them; and that a
-    step which changes nothing that the slice sees keeps what is claimed of the slice's steps.
+    """Prove the declared implications for all states and pairs of states of ``full``, reachable or not.
 
-    Returns the names of the properties of ``full`` that were proved. SliceError for one that does not follow, or for
-    names that are none; OutOfTime past ``deadline``.
+    Also prove that stuttering steps satisfy the slice's step properties. Return the names of the proved properties.
+    Raise SliceError for a false implication or an unknown name, and OutOfTime after ``deadline``.
     """
     projection_of(slice_, full, small)
     question = _Question(slice_, full, small, deadline or Deadline(None))
@@ -35,7 +34,7 @@ def check_follows(slice_: Slice, full: Machine, small: Machine, deadline: Deadli
 
 
 class _Question:
-    """Two states of the full machine, and what the slice sees of them."""
+    """Two states of the full machine and their projections."""
 
     def __init__(self, slice_: Slice, full: Machine, small: Machine, deadline: Deadline) -> None:
         self._deadline: Final = deadline
@@ -60,7 +59,7 @@ class _Question:
         return [self._encoding.holds(node, view) for node in seen]
 
     def follows(self, name: str, premises: tuple[str, ...]) -> None:
-        """SliceError if it does not."""
+        """Raise SliceError unless ``premises`` imply the property."""
         of_step = self._kinds[name] is PropertyKind.STEP
         for premise in premises:
             if premise not in self._premises:
@@ -84,7 +83,7 @@ class _Question:
         return self._slice.holds(self._premises[name], View(self._seen[before], self._seen[after]))
 
     def _refuse(self, formulas: list[Formula], why: str) -> None:
-        """SliceError with a state if all the ``formulas`` can be true."""
+        """Raise SliceError with a model if ``formulas`` are satisfiable."""
         solver = self._encoding.words.solver()
         solver.add(*formulas)
         model = ask(solver, self._deadline)
@@ -94,14 +93,13 @@ class _Question:
 
 
 class _Wide(Graph):
-    """Expressions of the slice in which a cell has the bounds of what is seen as it, even those beyond its domain."""
+    """Encodes the slice's expressions with the bounds of the projected values, which may exceed a cell's domain."""
 
     def __init__(self, seen: Sequence[Node]) -> None:
         super().__init__()
         self._seen: Final = seen
 
     def cell(self, number: int, values: range, boolean: bool, after: bool = False) -> Node:
-        """The value of a cell."""
         seen = self._seen[number]
         return super().cell(number, range(seen.low, seen.high + 1), boolean, after)
 
@@ -111,7 +109,7 @@ def _is_read(kind: PropertyKind) -> bool:
 
 
 def _without_steps(machine: Machine, graph: Graph) -> Program:
-    """A program that only has expressions."""
+    """Return a program that has expressions but no steps."""
     return Program(machine, graph, (), (), (), graph.truth(True), graph.truth(True), (), ())
 
 

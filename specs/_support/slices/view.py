@@ -1,4 +1,4 @@
-"""What a slice sees of its full machine: each of its cells as an expression there."""
+"""Projects the full machine onto its slice: each cell of the slice as an expression."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ from specs._support.slices import Slice, SliceError
 
 
 def projection_of(slice_: Slice, full: Machine, small: Machine) -> Projection:
-    """SliceError if something of ``full`` is neither seen by the slice nor removed, or both."""
+    """Return the projection. Raise SliceError unless each part of ``full`` is either mapped or removed."""
     projection = Projection(slice_, full.finish(), small.finish())
     removed, mapped, reads = slice_.removed.keys(), slice_.actions.keys(), projection.reads
     variables = [v.name for v in full.variables]
@@ -47,18 +47,18 @@ class Projection:
         self.reads: Final = {e.variable.name for expr, _ in self._exprs for e in walk(expr) if isinstance(e, Read)}
 
     def of(self, raw: NDArray[np.int64]) -> NDArray[np.int64]:
-        """Shape (n, cells of the slice), for states of shape (n, cells of the full machine)."""
+        """Map an array of shape (n, full cells) to one of shape (n, slice cells)."""
         return np.stack([self._columns.value(expr, raw, env) for expr, env in self._exprs], axis=1)
 
     def outside(self, raw: Raw) -> str:
-        """Which value the slice has no room for, if any."""
+        """Describe a value that is outside its domain in the slice, if there is one."""
         for cell, value in self._both(raw):
             if value not in self.small.values(cell.variable.domain):
                 return f"{self.small.show_cell(cell)} is {value}, outside {describe_domain(cell.variable.domain)}"
         return ""
 
     def named(self, raw: Raw) -> NamedState:
-        """A state of the slice in its words, with a number where it has no room for the value."""
+        """Decode a state of the slice. A value outside its domain stays a number."""
         inside = [v if v in (r := self.small.values(c.variable.domain)) else r.start for c, v in self._both(raw)]
         outside = {self.small.show_cell(c): v for (c, v), i in zip(self._both(raw), inside, strict=True) if v != i}
         return {**named_state(self.small, inside), **outside}
@@ -68,7 +68,7 @@ class Projection:
 
 
 def cells_of(slice_: Slice, full: Machine, small: Machine) -> Iterator[tuple[Expr, Mapping[int, int]]]:
-    """For each cell of ``small`` its expression over ``full``, and the elements that its symbols stand for."""
+    """Return each cell of ``small`` as an expression over ``full``, with the values of its symbols."""
     view, names = slice_.view(full), [v.name for v in small.variables]
     if differ := sorted(view.keys() ^ set(names)):
         raise SliceError(f"{small.name}: the view of {full.name} and the slice differ in {', '.join(differ)}")
@@ -87,8 +87,7 @@ def cells_of(slice_: Slice, full: Machine, small: Machine) -> Iterator[tuple[Exp
 def _elements(
     slice_: Slice, full: Machine, small: Machine, sort: type[Sort], position: int
 ) -> list[tuple[Sort | None, int]]:
-    """The elements of ``full`` that an element of the slice stands for, each as a symbol and its number; or no symbol
-    and its own number."""
+    """Return the (symbol, index) pairs of ``full`` for an element of the slice, or no symbol and its own index."""
     if sort not in slice_.elements and sort not in full.sorts:
         return [(None, position)]
     sorts = slice_.elements.get(sort, (sort,))

@@ -1,7 +1,6 @@
-"""The slice of `kubernetes`: the part of the PodGroup cycle that decides node usage and gangs.
+"""The slice of `kubernetes` that decides node usage and gangs.
 
-A cycle proposes nodes for pods of one group, one by one, and takes them on the nodes at once; it ends with a decision
-for all of them, or gives all of them back.
+A cycle proposes nodes for a group's pods one by one, and charges each node at once. It then commits or releases all.
 """
 
 from __future__ import annotations
@@ -16,8 +15,8 @@ def kubernetes_slice(
 ) -> Machine:
     """The PodGroup cycle's nodes and gangs, for proofs about any number of groups and nodes.
 
-    ``groups`` gangs of ``pods`` pods, of which ``min_count`` have to be placed; ``nodes`` nodes for ``capacity`` pods
-    each; ``failures`` bindings may fail. ValueError for sizes that make no sense.
+    ``groups`` gangs have ``pods`` pods, of which ``min_count`` must be placed, on ``nodes`` nodes that hold
+    ``capacity`` pods each. ``failures`` bindings may fail. Raises ValueError for invalid sizes.
     """
     for name, value in (("groups", groups), ("pods", pods), ("nodes", nodes), ("capacity", capacity)):
         check_size(name, value)

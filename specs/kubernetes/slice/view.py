@@ -1,4 +1,4 @@
-"""What the slice is of the full spec: its state there, which actions are which, and what is left out."""
+"""Maps the full spec's state and actions to the slice, and lists what the slice omits."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ def _scale(full: Mapping[str, Any]) -> dict[str, Any]:
     if full["cycle"] is not Cycle.POD_GROUP:
         raise ValueError(f"the slice of kubernetes requires cycle=pod_group, found {full['cycle'].value}")
     if full["late"]:
-        # Decisions that count pods which are gone leave it; small sizes have none of them.
+        # The slice does not allow decisions that count deleted pods. Small sizes have none.
         raise ValueError("the slice of kubernetes requires late=false, found true")
     if full["memory"]:
         raise ValueError(f"the slice of kubernetes requires nodes with one resource, memory=0, found {full['memory']}")

@@ -32,7 +32,7 @@ Node = autoscaler_pb2.NodeStatus
 
 @dataclass
 class Config:
-    """What the reconciler asks its configuration: one worker group of nodes with one CPU."""
+    """The reconciler's configuration: one worker group of nodes with one CPU."""
 
     least: int = 0
     most: int = 2
@@ -41,7 +41,6 @@ class Config:
     provider: Any = Provider.UNKNOWN
 
     def get_node_type_configs(self) -> dict[str, Any]:
-        """The groups of nodes."""
         head = NodeTypeConfig(name="head", resources={"CPU": 0}, min_worker_nodes=0, max_worker_nodes=1)
         worker = NodeTypeConfig(
             name=WORKER, resources={"CPU": 1}, min_worker_nodes=self.least, max_worker_nodes=self.most
@@ -55,15 +54,12 @@ class Config:
         """No limit for all nodes together."""
 
     def get_upscaling_speed(self) -> float:
-        """Launches per running node."""
         return 1.0
 
     def get_max_concurrent_launches(self) -> int:
-        """Launches under way."""
         return 10
 
     def get_instance_reconcile_config(self) -> Any:
-        """The timeouts of Ray."""
         return InstanceReconcileConfig()
 
     def disable_node_updaters(self) -> bool:
@@ -75,20 +71,18 @@ class Config:
         return True
 
     def get_idle_timeout_s(self) -> int:
-        """When an idle node is terminated."""
         return self.idle_seconds
 
     def get_pending_idle_timeout_s(self) -> None:
         """Pending nodes are not idle."""
 
     def get_provider_instance_type(self, name: str) -> str:
-        """Of a group."""
         return name
 
 
 @dataclass
 class Cluster:
-    """A head that runs, and what the script adds. ``asked`` are the orders that subscribers got."""
+    """A running head, plus the nodes that the script adds. ``asked`` lists the orders sent to subscribers."""
 
     config: Config = field(default_factory=Config)
     cloud: dict[str, Any] = field(default_factory=dict)
@@ -110,7 +104,7 @@ class Cluster:
         self.loop("only the head runs")
 
     def notify(self, events: list[Any]) -> None:
-        """Called by the instance manager, as every subscriber is."""
+        """Receive events as a subscriber of the instance manager."""
         self.asked += [Instance.InstanceStatus.Name(event.new_instance_status) for event in events]
 
     def add_instance(self, name: str, head: bool = False) -> None:
@@ -125,8 +119,8 @@ class Cluster:
         )
 
     def add_node(self, instance: str, status: Any, idle_seconds: int = 0) -> None:
-        """The GCS lists a Ray node on an instance, in some status; instead of what it said of that node before."""
-        # By this resource the reconciler knows the head.
+        """Add or replace the GCS entry of an instance's Ray node."""
+        # The reconciler recognises the head by this resource.
         total = {"node:__internal_head__": 1} if instance == "head" else {"CPU": 1}
         self.nodes[instance] = autoscaler_pb2.NodeState(
             node_id=f"node-{instance}".encode(),
@@ -139,8 +133,7 @@ class Cluster:
         )
 
     def loop(self, what: str, seconds: int = 5, fails: bool = False) -> None:
-        """One loop of the reconciler, ``seconds`` after the last; prints what became of it. ``fails``: the scheduler
-        raises an error, as any error of a loop would."""
+        """Run one loop ``seconds`` after the last, and print its result. ``fails``: the scheduler raises an error."""
         self.loops += 1
         self.now += seconds * SECOND
         request = autoscaler_pb2.ResourceRequest(resources_bundle={"CPU": 1})

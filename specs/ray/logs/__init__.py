@@ -1,1 +1,1 @@
-"""What Ray logs, as records of its spec: the lines of the instance manager, and the events of the autoscaler."""
+"""Readers of Ray's logs: the instance manager's lines and the autoscaler's events."""

@@ -1,11 +1,8 @@
-"""Ray's instance manager, as it logs: each change of an instance is a line of monitor.log, or of the autoscaler's
-container, at level INFO.
+"""Reads the instance manager's INFO lines from monitor.log or the autoscaler container's log.
 
-A line tells of a step of the spec that sets the status of this row to that value; which action it is, the spec knows.
-What no line says: the loop's phases, the world around, and where a loop begins; these steps are unobserved. A record
-may stand twice, once for each of Ray's two log handlers. A line is written before the change is checked, and a batch
-of changes takes effect as a whole: in a loop that failed, nobody can tell which lines did, so these are a gap. Ray's
-head node is an instance that the spec does not have: it is the one that the first loop finds, and is left out.
+Each line is some step that sets a row's status. Phases, loop boundaries and the environment are unobserved. A line may
+appear twice, once per log handler. Ray logs a change before validating it and applies a batch atomically, so the lines
+of a failed loop are a gap. The spec has no head node, so the instances that the first loop adopts are omitted.
 """
 
 from __future__ import annotations
@@ -33,7 +30,7 @@ _TIME: Final = re.compile(r"(\d{4}-\d\d-\d\d \d\d:\d\d:\d\d),(\d{3})")
 _BEGINS: Final = re.compile(r"Calculating hashes for file mounts")
 _FAILS: Final = re.compile(r"Invalid status transition from|AssertionError|No autoscaling state to report")
 _PAUSE: Final = timedelta(seconds=2)
-"""Loops are five seconds apart; within one, lines follow each other at once."""
+"""Loops are five seconds apart, and the lines of one loop follow each other closely."""
 _CONSOLE: Final = " - INFO - "
 _EDGES: Final = {source.name: targets for source, targets in published(Edition.CURRENT).items()}
 _LATE_EDGES: Final = {
@@ -41,12 +38,12 @@ _LATE_EDGES: Final = {
 } | {("ALLOCATED", "RAY_STOPPED"), ("RAY_INSTALLING", "RAY_STOPPED")}
 """Transitions that may need a late start or an aborted loop."""
 _OVER: Final = frozenset({"TERMINATED", "ALLOCATION_FAILED"})
-"""An instance that has come to one of these stays there, and its row is free from the next loop on."""
+"""Final states. The row is free from the next loop on."""
 
 
 @dataclass(frozen=True, slots=True)
 class Change:
-    """One line: the instance's change, and where it stands."""
+    """A change of an instance, and its line."""
 
     line: int
     at: datetime
@@ -68,13 +65,12 @@ class Loop:
 
 
 def looks_like(text: str) -> bool:
-    """Whether ``text``, a piece of a file, has such lines."""
+    """Return whether the start of a file has this format."""
     return _CHANGE.search(text) is not None
 
 
 def read(machine: Machine, lines: Iterable[str], name: str) -> Log:
-    """The log in ``lines``; ``name`` is what messages call the file. FileError where no line tells of an instance, or
-    one that does has no time."""
+    """Read the file ``name``. Raise FileError if it has no instance lines, or one without a time."""
     loops = list(_loops(lines, name))
     heads = _heads(loops, name)
     observed = list(_observed(machine))
@@ -164,7 +160,7 @@ def _loops(lines: Iterable[str], name: str) -> Iterator[Loop]:
 
 
 def _told(lines: Iterable[str], name: str) -> Iterator[Change | int]:
-    """Changes; the number of a line with which a loop begins; minus that of one that says that the loop failed."""
+    """Yield changes, the line number of a loop's start, or the negated line number of a loop's failure."""
     for number, text in enumerate(lines, 1):
         found = _CHANGE.search(text)
         if found is None:
@@ -188,7 +184,7 @@ def _told(lines: Iterable[str], name: str) -> Iterator[Change | int]:
 
 
 def _once(told: Iterable[Change | int]) -> list[Change | int]:
-    """Without what one of two handlers repeats."""
+    """Drop the second log handler's copies."""
     some = list(told)
     kinds = {c.console for c in some if isinstance(c, Change)}
     return some if len(kinds) < 2 else [c for c in some if not (isinstance(c, Change) and c.console)]
@@ -208,7 +204,7 @@ def _records(loops: Iterable[Loop], heads: set[str], observed: Sequence[Pattern]
                 gone.append(change.instance)
             if loop.failed_at is None:
                 name, where = change.instance, f"line {change.line}"
-                if change.source not in (None, status.get(name)):  # else the line before has said so
+                if change.source not in (None, status.get(name)):  # otherwise the previous line established it
                     yield Record(where, state={f"status[{name}]": change.source}, told=change.text)
                 status[name] = change.target
                 patterns = tuple(Pattern(p.action, dict.fromkeys(p.arguments, (name,))) for p in observed)
@@ -219,7 +215,7 @@ def _records(loops: Iterable[Loop], heads: set[str], observed: Sequence[Pattern]
 
 
 def _observed(machine: Machine) -> Iterator[Pattern]:
-    """Actions that set the status of a row, with the parameter that says of which."""
+    """Yield the actions that set a row's status, with the parameter that names the row."""
     for action in machine.actions:
         rows = [s.name for s in action.parameters if s.domain is Instance]
         if rows and any(u.variable.name == "status" for u in action.updates):

@@ -1,4 +1,4 @@
-"""Volcano's reclaim as a state machine: a queue takes back what it deserves. The README.md of specs/volcano has it."""
+"""Volcano's reclaim action as a state machine. See README.md."""
 
 from specs.volcano.reclaim.machine import volcano_reclaim
 from specs.volcano.reclaim.state import Claims, Job, Needs, Node, Phase, Queue, Stage

@@ -1,8 +1,7 @@
-"""Volcano's reference beside the volcano_reclaim spec: which action an event or a step of a session is, what both show.
+"""Binds the volcano_reclaim spec to the reference scheduler with priority, gang and capacity in one tier.
 
-``subject_for`` makes the scheduler that a machine's parameters describe: priority, gang and capacity in one tier, every
-queue deserving an equal part. ``Follower`` walks the spec along with it, ``SpecReplayer`` leads it along runs of the
-spec. README.md says what is seen differently, and what is not bound.
+All queues deserve equal shares. ``Follower`` checks the reference against the spec, and ``SpecReplayer`` the converse.
+README.md lists the differences and what is not bound.
 """
 
 from __future__ import annotations
@@ -43,14 +42,14 @@ from specs._support.walking import Call, Divergence
 from specs.volcano.reclaim import state as spec
 
 UNIT: Final = 6000
-"""Milli-cores in a unit of the spec: a half and a third of it are whole."""
+"""Milli-cores per unit of the spec, divisible by two and three."""
 
 _COUNTS: Final = ("running", "binding", "tentative", "releasing", "pipelined", "evicting", "piped")
 
 
 @dataclass(frozen=True, slots=True)
 class Subject:
-    """The code under test for one machine. ``jobs`` are those that may come, named as ``queue1/job1``."""
+    """The cluster for one machine. ``jobs`` lists the possible jobs, named like ``queue1/job1``."""
 
     configuration: Configuration
     nodes: tuple[Node, ...]
@@ -58,18 +57,18 @@ class Subject:
     jobs: Mapping[str, JobSpec]
 
     def scheduler(self) -> Scheduler:
-        """A new one, without jobs."""
+        """Return a new scheduler without jobs."""
         return Scheduler(self.configuration, self.nodes, self.queues)
 
     def shared(self, scheduler: Scheduler, *more: object) -> dict[int, object]:
-        """A memo for ``deepcopy`` of what a scheduler never changes, and ``more``: copying it would take longest."""
+        """Return a ``deepcopy`` memo of the scheduler's immutable parts and ``more``, which are slow to copy."""
         of_tasks = (part for task in scheduler.tasks.values() for part in (task.spec, task.shape, task.resreq))
         given = (self, self.configuration, *self.nodes, *scheduler.queues.values(), *self.jobs.values())
         return {id(each): each for each in (*given, *of_tasks, scheduler.ties, *more)}
 
 
 def subject_for(machine: Machine) -> Subject:
-    """What the parameters of a volcano_reclaim machine describe. ValueError for parameters that are not bound."""
+    """Build the subject for a machine. Raise ValueError for parameters that are not bound."""
     p: Mapping[str, Any] = machine.parameters
     for name, today in (("claims", spec.Claims.WITHIN), ("needs", spec.Needs.STARVING), ("repaired", False)):
         if as_text(p[name]) != as_text(today):
@@ -97,21 +96,21 @@ def subject_for(machine: Machine) -> Subject:
 
 
 def _place(name: str) -> tuple[str, ...]:
-    """The spec's queue and job, of the name of a job or a task."""
+    """Return the spec's queue and job for the name of a job or task."""
     return tuple(name.split("/")[:2])
 
 
 class Reader:
-    """Which call of the spec each step of a scheduler's sessions is, and what the scheduler shows then."""
+    """Translates session steps into calls of the spec, and the scheduler's state into cells."""
 
     def __init__(self, subject: Subject, scheduler: Scheduler) -> None:
         self._subject, self._scheduler = subject, scheduler
         self._turn = ""
         self._operations: list[Step] = []
-        """Of the statement that is open."""
+        """The operations of the open statement."""
 
     def read(self, step: Step) -> Call | None:
-        """The call; None for a step that is one call together with the next."""
+        """Return the call, or None for a step that forms one call with the next."""
         place = _place(step.job)
         match step.kind:
             case StepKind.OPEN:
@@ -142,7 +141,7 @@ class Reader:
         raise Divergence(f"{step}: the spec has no such step")
 
     def observed(self) -> dict[str, Value]:
-        """By the spec's cells: the action, whose turn it is, each job's phase, and its tasks by status and node."""
+        """Return the action, the turn, each job's phase and its tasks, as cells of the spec."""
         session = self._scheduler.session
         seen: dict[str, Value] = {"stage": session.action.upper() if session else spec.Stage.CLOSED.name}
         counts = Counter(
@@ -173,7 +172,7 @@ class Reader:
 
 
 class Follower(SessionFollower[Subject, Scheduler]):
-    """The spec, walking along with a scheduler, whose observer it becomes."""
+    """Follows a scheduler in the spec, as its observer."""
 
     def __init__(self, machine: Machine, subject: Subject, scheduler: Scheduler) -> None:
         super().__init__(machine, subject, scheduler)
@@ -181,8 +180,7 @@ class Follower(SessionFollower[Subject, Scheduler]):
         self._evicted_from: dict[str, str] = {}
 
     def follow(self, record: Record) -> None:
-        """Take the action that an event is; a session has been followed already. Divergence if it is not enabled, or
-        the states differ."""
+        """Take the action of an event other than a session. Raise Divergence if it is disabled or the states differ."""
         place = _place(record.subject)
         match record.event:
             case EventName.ADD_JOB:
@@ -198,7 +196,7 @@ class Follower(SessionFollower[Subject, Scheduler]):
         self.compare(record, self._reader.observed())
 
     def step(self, step: Step) -> None:
-        """Take the action that a step of a session is. A session without any job is no step."""
+        """Take the action of a session step. A session without jobs has none."""
         if self.scheduler.jobs and (call := self._reader.read(step)):
             self._take(call[0], *call[1])
             self.compare(step, self._reader.observed())
@@ -208,8 +206,10 @@ class Follower(SessionFollower[Subject, Scheduler]):
 
 
 class Chosen(Ties):
-    """Ties go as the spec's run has them; ``ahead`` are the calls of the session that are still to come. Turns and
-    nodes go to the smallest key, victims are those with the largest."""
+    """Breaks ties as the spec's run does. ``ahead`` lists the session's remaining calls.
+
+    Turns and nodes go to the smallest key, and victims have the largest.
+    """
 
     def __init__(self, calls: Sequence[Call]) -> None:
         self.ahead = calls
@@ -222,7 +222,7 @@ class Chosen(Ties):
         return (victim[0] == queue if victim else self._when((queue,)), *super().queue(queue))
 
     def task(self, task: Task) -> Key:
-        """After the run's victim come tasks that gang protects: they keep capacity from giving any other."""
+        """Order tasks that gang protects after the run's victim, so that capacity offers no other."""
         is_protected = task.job.ready_task_num <= task.job.min_available
         return (_place(task.name) == self._victim(), is_protected, *super().task(task))
 
@@ -234,7 +234,7 @@ class Chosen(Ties):
         return arguments[2:4] if action == "evict" else ()
 
     def _when(self, who: tuple[str, ...]) -> int:
-        """Counted from the end, so that keys taken at different times can be compared."""
+        """Count from the end, so that keys from different times are comparable."""
         numbered = enumerate(self.ahead, -len(self.ahead))
         return next((n for n, (_, arguments) in numbered if arguments[: len(who)] == who), 0)
 
@@ -243,7 +243,7 @@ Led = SessionPoint[Scheduler]
 
 
 class SpecReplayer:
-    """The spec is free only where the reference asks its ``Ties``: nothing is excused."""
+    """The spec chooses only where the reference consults its ``Ties``, so nothing is excused."""
 
     code = "reference"
     excuses: Mapping[str, str] = MappingProxyType({})
@@ -275,7 +275,7 @@ class SpecReplayer:
         return subject.shows
 
     def key(self, subject: Led) -> Hashable:
-        """Tasks of a job are alike, and the run decides what their age would."""
+        """A job's tasks are interchangeable, and the run decides in place of their age."""
         tasks = Counter((t.job.name, t.job.phase, t.status, t.node) for t in subject.base.tasks.values())
         return frozenset(tasks.items()), subject.session
 

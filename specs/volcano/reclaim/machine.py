@@ -1,7 +1,7 @@
-"""Volcano's sessions with evictions: enqueue, allocate, preempt within a queue, reclaim across queues.
+"""Volcano's sessions with evictions: enqueue, allocate, preempt within a queue, and reclaim across queues.
 
-Queues deserve equal parts of the cluster and may borrow the rest, as under the capacity plugin. README.md in the folder
-above lists what follows which rule, what today's code violates, and the reports that the mutants re-create.
+Queues deserve equal shares and may borrow the rest, as under the capacity plugin. README.md lists the rules, findings
+and upstream bugs.
 """
 
 from __future__ import annotations
@@ -88,7 +88,7 @@ def _jobs(m: Machine, s: State) -> Callable[..., Any]:
 
 
 def start(s: State, stage: Stage, lines_up: Callable[[Queue, Job], Expr]) -> None:
-    """The writes with which an action of the session begins. Who has a turn in it is decided now."""
+    """Start an action of the session, and decide which jobs get a turn in it."""
     for q in Queue:
         s.serving[q] = False
         for j in Job:

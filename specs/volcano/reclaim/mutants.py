@@ -1,4 +1,4 @@
-"""Faults of the volcano_reclaim spec: reports that people filed, and at least one for each property."""
+"""Mutants of the volcano_reclaim spec: upstream bugs, and at least one fault for each property."""
 
 from __future__ import annotations
 

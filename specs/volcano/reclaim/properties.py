@@ -1,4 +1,4 @@
-"""What must hold of the volcano_reclaim spec, and what must be reachable so that it says something."""
+"""Properties and reachability checks of the volcano_reclaim spec."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from specs.volcano.reclaim.state import Job, Needs, Node, Phase, Queue, Stage, S
 
 
 def declare(m: Machine, s: State, fair: list[Callable[..., Any]]) -> None:
-    """All properties. ``fair``: the actions between sessions that are not put off forever."""
+    """Declare all properties. ``fair`` lists the fair actions between sessions."""
     _declare_safety(m, s)
     _declare_evictions(m, s)
     if s.queues > 1:
@@ -139,7 +139,7 @@ def _declare_progress(m: Machine, s: State, fair: list[Callable[..., Any]]) -> N
         """From every reachable state, all jobs can still finish (volcano#377)."""
         return all_(s.phase[q, j] == Phase.DONE for q in Queue for j in Job)
 
-    # Progress ends a session. Each session disables what happens between two, so that needs strong fairness.
+    # Each session disables the actions between sessions, so those need strong fairness.
     fairness = [m.progress(), *(strong(each(step)) for step in fair)]
 
     @m.leads_to(fairness=fairness)

@@ -1,4 +1,4 @@
-"""What a state of the volcano_reclaim spec consists of."""
+"""The state of the volcano_reclaim spec."""
 
 from __future__ import annotations
 
@@ -60,7 +60,7 @@ class Claims(enum.Enum):
 
 
 class Needs(enum.Enum):
-    """For whom a queue may reclaim."""
+    """The jobs for which a queue may reclaim."""
 
     STARVING = "starving"
     """For a job with fewer than minAvailable tasks."""
@@ -70,7 +70,7 @@ class Needs(enum.Enum):
 
 @dataclass(frozen=True, slots=True)
 class Rules:
-    """The parameters that are no sizes, as `volcano_reclaim` describes them."""
+    """The parameters other than sizes. See `volcano_reclaim`."""
 
     gang: bool
     claims: Claims
@@ -82,12 +82,11 @@ class Rules:
 class State:
     """The variables.
 
-    A job's tasks on a node are ``running``, ``binding`` (bound in this session, and so no victims yet), ``tentative``
-    (allocated, but not bound), ``releasing`` (evicted, but not gone yet) or ``pipelined`` (waiting for room there); the
-    others are pending. ``evicting`` and ``piped`` are what the open statement does: victims and tasks that it would
-    pipeline. ``turn``: the job of that statement. ``serving``: the queue whose jobs preempt or reclaim goes through.
-    ``clearing``: the node on which room is being made for the next task. ``calm``: the job ran through the last
-    session, and none of its tasks was placed or on its way out.
+    A job's tasks on a node are ``running``, ``binding`` (bound in this session, so not yet evictable), ``tentative``
+    (allocated but not bound), ``releasing`` (evicted but not gone) or ``pipelined`` (waiting for room). The rest are
+    pending. ``evicting`` and ``piped`` are the victims and pipelined tasks of the open statement, and ``turn`` is its
+    job. ``serving``: the queue that preempt or reclaim is processing. ``clearing``: the node being freed for the next
+    task. ``calm``: the job ran throughout the last session, with no task placed or leaving.
     """
 
     def __init__(
@@ -142,7 +141,7 @@ class State:
         return sum_(self.staying(q, j, n) + self.binding[q, j, n] for n in Node)
 
     def ready(self, q: Queue, j: Job) -> Expr:
-        """ReadyTaskNum: these, and those that are allocated."""
+        """ReadyTaskNum: bound and allocated tasks."""
         return sum_(self.staying(q, j, n) + self.binding[q, j, n] + self.tentative[q, j, n] for n in Node)
 
     def waiting(self, q: Queue, j: Job) -> Expr:
@@ -150,7 +149,7 @@ class State:
         return sum_(self.pipelined[q, j, n] + self.piped[q, j, n] for n in Node)
 
     def pending(self, q: Queue, j: Job) -> Expr:
-        """Tasks that have no place and none in prospect."""
+        """Tasks that are neither placed nor pipelined."""
         return self.size - sum_(self.holding(q, j, n) for n in Node) - self.waiting(q, j)
 
     def is_ready(self, q: Queue, j: Job) -> Expr:
@@ -162,11 +161,11 @@ class State:
         return self.ready(q, j) + self.waiting(q, j) < self.minimum
 
     def is_pipelined(self, q: Queue, j: Job) -> Expr:
-        """JobPipelined: whether at least minAvailable do."""
+        """JobPipelined: whether at least minAvailable tasks run or are pipelined."""
         return ~self.is_starving(q, j)
 
     def wants(self, q: Queue, j: Job) -> Expr:
-        """Whether it is Inqueue, has pending tasks, and is valid: it has minAvailable beside those that go."""
+        """Whether the job is Inqueue, has pending tasks, and has minAvailable tasks that are not leaving."""
         is_valid = self.size - sum_(self.releasing[q, j, n] for n in Node) >= self.minimum
         return (self.phase[q, j] == Phase.INQUEUE) & (self.pending(q, j) > 0) & is_valid
 
@@ -176,8 +175,7 @@ class State:
         return any_((self.piped[q, j, n] > 0) | (allocates & (self.tentative[q, j, n] > 0)) for n in Node)
 
     def goes_on(self, q: Queue, j: Job) -> Expr:
-        """Whether its statement tries another task: in allocate until the job is ready, in preempt and reclaim while it
-        starves; at least one."""
+        """Whether the statement tries another task: the first, then until ready (allocate) or no longer starving."""
         is_short = ite(self.stage == Stage.ALLOCATE, ~self.is_ready(q, j), self.is_starving(q, j))
         return (self.pending(q, j) > 0) & (is_short | ~self.has_placed(q, j))
 
@@ -199,7 +197,7 @@ class State:
         return self.room - sum_(self.units(q, self.holding(q, j, n)) for q in Queue for j in Job)
 
     def future_idle(self, n: Node) -> Expr:
-        """Room that is free, or will be, and for which nobody waits."""
+        """Room that is or will be free, and is not promised to a pipelined task."""
         soon = sum_(self.units(q, self.releasing[q, j, n] + self.evicting[q, j, n]) for q in Queue for j in Job)
         return (
             self.idle(n)
@@ -208,11 +206,11 @@ class State:
         )
 
     def units(self, q: Queue, tasks: Expr) -> Expr:
-        """What so many tasks of a queue take."""
+        """The units that ``tasks`` tasks of a queue take."""
         return tasks if self.widths is None else tasks * self.widths[q]
 
     def width(self, q: Queue) -> Expr | int:
-        """What one takes."""
+        """The units that one task takes."""
         return 1 if self.widths is None else self.widths[q]
 
     def victims_for(self, q: Queue, tasks: Expr) -> Expr:
@@ -224,7 +222,7 @@ class State:
         return self.future_idle(n) >= self.width(q)
 
     def fits_now(self, q: Queue, n: Node) -> Expr:
-        """Whether it need not wait for that room."""
+        """Whether the task fits without waiting for evictions."""
         return self.fits(q, n) & (self.idle(n) >= self.width(q))
 
     def is_open(self, n: Node) -> Expr:
@@ -265,8 +263,7 @@ class State:
         return any_(self.line[q, j] == Line.WAITS for j in Job)
 
     def is_first(self, q: Queue) -> Expr:
-        """Whether no other queue with a job that waits for its turn has less. All deserve the same, so that a share is
-        told by what is allocated."""
+        """Whether no other waiting queue has a lower share. Deserved shares are equal, so allocations are compared."""
         return all_(implies(self.has_line(p), self.allocated(q) <= self.allocated(p)) for p in Queue)
 
     def is_next(self, q: Queue, j: Job) -> Expr:

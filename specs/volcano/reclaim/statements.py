@@ -32,7 +32,7 @@ def declare_statements(m: Machine, s: State) -> None:
 
 
 def may_pipeline(s: State, q: Queue, n: Node) -> Expr:
-    """Whether the action that runs would take a node that will have room for the task."""
+    """Whether the current action would pipeline the task on a node."""
     in_reclaim = s.may_claim(q) if s.rules.repaired else s.may_claim(q) & (s.clearing[n] | s.has_reclaimees(q, n))
     return ite(
         s.stage == Stage.ALLOCATE,
@@ -68,7 +68,7 @@ def _placing(m: Machine, s: State) -> tuple[_Action, _Action]:
 
 
 def _evict(s: State, q: Queue, j: Job, p: Queue, i: Job, n: Node) -> None:
-    """What preempt and reclaim both ask of a victim, and what they do with it."""
+    """The guards and updates of an eviction that preempt and reclaim share."""
     require(s.staying(p, i, n) > 0, s.is_open(n), s.goes_on(q, j), ~s.fits(q, n))
     if s.rules.repaired:
         require(~s.some_node_fits(q))

@@ -1,9 +1,9 @@
-"""Which tasks of a node the plugins give to reclaim, and which of them goes first.
+"""The victims that the plugins offer to reclaim on a node, and their order.
 
-Each plugin chooses among all candidates of the node, and victims are what all of them chose. Capacity goes through a
-queue's candidates, the last job first, until the queue would have no more than it deserves. So tasks that gang protects
-can use up all that capacity gives. Among jobs that no plugin orders that depends on the age of their pods, which the
-spec leaves open: a task *may be* a victim if it is one in some such order, and *must be* if it is one in all.
+Victims are the intersection of each plugin's choice among the node's candidates. Capacity takes a queue's candidates,
+last job first, until the queue is down to its deserved share, so tasks that gang protects can use up its whole choice.
+Among equal jobs the order depends on pod age, which the spec leaves open: a task *may* be a victim if it is one in some
+order, and *must* be if it is one in all.
 """
 
 from __future__ import annotations
@@ -13,7 +13,7 @@ from specs.volcano.reclaim.state import Job, Node, Queue, State
 
 
 def can_spare(s: State, p: Queue, i: Job, n: Node) -> Expr:
-    """Whether the job has a candidate on the node that gang gives, if it is asked."""
+    """Whether the job has a candidate on the node that the gang plugin, if enabled, allows."""
     is_there = s.staying(p, i, n) > 0
     return is_there & (s.ready(p, i) > s.minimum) if s.rules.gang else is_there
 
@@ -23,7 +23,7 @@ def _exceeds_without(s: State, p: Queue, units: Expr | int) -> Expr:
 
 
 def may_be_given(s: State, p: Queue, i: Job, n: Node) -> Expr:
-    """Whether capacity gives a task of the job, if that is the first of its equals."""
+    """Whether capacity offers a task of the job, if the job comes first among its equals."""
     if s.jobs == 1 or s.room == 1:
         return ~s.deserves(p, 0)
     ahead = sum_(ite(s.comes_before(p, i, k), s.staying(p, k, n), 0) for k in Job)
@@ -31,7 +31,7 @@ def may_be_given(s: State, p: Queue, i: Job, n: Node) -> Expr:
 
 
 def must_be_given(s: State, p: Queue, i: Job, n: Node) -> Expr:
-    """Whether it does so even after the tasks of equal jobs that gang protects."""
+    """Whether capacity offers it even after the protected tasks of equal jobs."""
     if s.jobs == 1 or s.room == 1:
         return ~s.deserves(p, 0)
 
@@ -56,8 +56,7 @@ def is_last_queue(s: State, p: Queue, n: Node) -> Expr:
 
 
 def are_enough(s: State, q: Queue, n: Node) -> Expr:
-    """ValidateVictims: whether a task of ``q`` would fit the node without all victims. Where all tasks are equally wide
-    one victim is enough, and this need not be asked."""
+    """ValidateVictims: whether a task of ``q`` fits once all victims are gone. Not needed if all tasks are equal."""
 
     def spare(p: Queue, i: Job) -> Expr:
         here, beyond = s.staying(p, i, n), s.ready(p, i) - s.minimum

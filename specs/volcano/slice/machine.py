@@ -1,7 +1,6 @@
-"""The slice of `volcano`: the part of the allocate action that decides capacity and gangs.
+"""The slice of `volcano` that decides capacity and gangs.
 
-A statement places tasks of one job, one by one, and takes their units at once; it is committed with minAvailable tasks,
-or discarded.
+A statement places a job's tasks one by one, and charges each at once. It is committed at minAvailable, or discarded.
 """
 
 from __future__ import annotations
@@ -20,8 +19,8 @@ def volcano_slice(
 ) -> Machine:
     """Volcano's statements, gangs and usage, for proofs about any number of queues and jobs.
 
-    ``jobs`` jobs of each queue, of ``size`` tasks of which ``minimum`` have to run; ``capacity`` units of the cluster,
-    for one task each; ``drains`` tasks may be lost with their nodes. ValueError for sizes that make no sense.
+    Each queue has ``jobs`` jobs of ``size`` tasks, of which ``minimum`` must run. The cluster holds ``capacity`` tasks,
+    and ``drains`` tasks may be lost with their nodes. Raises ValueError for invalid sizes.
     """
     for name, value in (("queues", queues), ("jobs", jobs), ("size", size), ("capacity", capacity)):
         check_size(name, value)

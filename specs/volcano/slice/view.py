@@ -1,4 +1,4 @@
-"""What the slice is of the full spec: its state there, which actions are which, and what is left out."""
+"""Maps the full spec's state and actions to the slice, and lists what the slice omits."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""YuniKorn's gang scheduling as its code has it today, as a state machine; README.md lists what it shows."""
+"""YuniKorn's current gang scheduling code as a state machine. See README.md."""
 
 from specs.yunikorn.current.machine import yunikorn_current
 from specs.yunikorn.current.parameters import Recovery, Style

@@ -1,15 +1,13 @@
-"""The core of today's YuniKorn, the reference and its spec side by side.
+"""Binds the current edition of the yunikorn spec to the reference partition.
 
-`Follower` walks the spec along with a partition. What the core decides, the partition decides: its cycle's result must
-be an enabled action of the spec (``cycle``). What shim, pods and timers do is a step of the spec, chosen by whoever
-drives, and told to the partition (``happen``). Afterwards both must show the same of the core: states, asks,
-placeholders and where they are, marks and links, counters, timers, and what nodes, queues and the user use.
+The partition makes the core's decisions, and each must be an enabled action (``cycle``). The driver chooses the steps
+of the shim, pods and timers, and applies them to both (``happen``). Afterwards both must agree on states, asks,
+placeholders, marks, links, counters, timers and usage.
 
-The core handles a removal in one event, the spec in up to four steps; the follower takes them together. Which of the
-placeholders that are alike the partition takes is its own business: they are told apart by name, as the spec's members
-are. Where the books of the code itself go wrong the reference does not follow (``is_followed``). Left out: a second
-resource and the autoscaler; and what only ``replayer.py`` has, where the spec goes
-first: removals of nodes, which the spec takes apart, and messages of single asks.
+The core handles a removal in one event and the spec in up to four steps, which the follower takes together.
+Placeholders are matched to the spec's members by name. The reference does not reproduce upstream's accounting bugs
+(``is_followed``). A second resource and the autoscaler are not bound. Only ``replayer.py`` covers node removals and
+asynchronous asks.
 """
 
 from __future__ import annotations
@@ -45,9 +43,9 @@ from specs.yunikorn.current.parameters import Style
 from specs.yunikorn.parameters import Queues
 
 GROUP = "members"
-"""The task group where there is only one: the spec has no name for it."""
+"""The name of the task group if there is only one."""
 UNIT = "vcore"
-"""What a unit of the spec is of, for the reference."""
+"""The resource that the spec's units measure."""
 
 CYCLE = (
     "allocate_placeholder",
@@ -58,7 +56,7 @@ CYCLE = (
 )
 """Actions that the core decides on: ``cycle`` takes them."""
 REMOVAL = ("node_step", "queue_step", "ask_step")
-"""The rest of a removal, after its first step."""
+"""The steps of a removal after the first."""
 
 _REASONS = {
     spec.Reason.REPLACED.name: TerminationType.PLACEHOLDER_REPLACED,
@@ -72,7 +70,7 @@ _MARKS = {reason: name for name, reason in _REASONS.items()}
 
 @dataclass(frozen=True)
 class Sizes:
-    """What the parameters of a machine say of applications and pods, with the machine's own names."""
+    """The applications and pods of a machine, with the machine's names."""
 
     members: tuple[str, ...]
     groups: tuple[str, ...]
@@ -86,7 +84,6 @@ class Sizes:
 
     @classmethod
     def of(cls, machine: Machine) -> Sizes:
-        """Those of ``machine``."""
         p: Mapping[str, Any] = machine.parameters
         queues = machine.sorts[spec.Queue].names
         turns = len(queues) if Queues(p["queues"]) is Queues.TWO_LEAVES else 1
@@ -103,12 +100,12 @@ class Sizes:
         )
 
     def group_of(self, member: str) -> str:
-        """Placeholders take turns."""
+        """Placeholders are assigned to groups in turn."""
         return self.groups[self.members.index(member) % len(self.groups)]
 
 
 def partition_for(machine: Machine) -> Partition:
-    """The partition that the parameters of a machine describe, with the machine's own names."""
+    """Build the partition for a machine, using the machine's names."""
     p: Mapping[str, Any] = machine.parameters
     limits = (Limit(users=("user",), resources=Resources({UNIT: p["user_limit"]})),) if p["user_limit"] else ()
     leaf = Resources({UNIT: p["leaf_quota"]}) if p["leaf_quota"] else None
@@ -124,10 +121,10 @@ def partition_for(machine: Machine) -> Partition:
 
 
 class Subject:
-    """The code under test: a partition, and what has happened to it that it does not keep.
+    """A partition, with the history that it does not keep.
 
-    ``applications`` are those that have come, also when they have left; ``marks`` the reasons for which the shim was
-    asked to release placeholders; ``reals`` how many real pods have asked.
+    ``applications`` includes those that have left. ``marks`` has the reason for each requested release, and ``reals``
+    counts the requested real pods.
     """
 
     def __init__(self, machine: Machine) -> None:
@@ -138,10 +135,10 @@ class Subject:
         self.reals = 0
 
     def is_followed(self, call: Call) -> bool:
-        """Whether the books of the code stay right in this step.
+        """Whether the step avoids the two upstream accounting bugs that the reference does not reproduce.
 
-        A placeholder that goes, for another reason than its replacement, takes the real pod with it that is parked
-        behind it; and an application completes while one is parked. Both are findings, and not the reference's.
+        These are the loss of a parked real pod whose placeholder is released for another reason, and the completion of
+        an application with a parked pod.
         """
         if self.scope.repaired or not call[0].startswith("confirm"):
             return True
@@ -153,11 +150,10 @@ class Subject:
             and app.state is not ApplicationState.COMPLETING
         )
 
-    # --- what an action of the spec is for the partition ---
+    # --- applying the spec's actions to the partition ---
 
     def tell(self, call: Call, before: NamedState) -> bool:
-        """A step of shim, pods or timers happens to the partition; ``before`` is where the spec was. False: it is none
-        that the core sees."""
+        """Apply a step of the shim, pods or timers from the spec state ``before``. Return False if the core ignores it."""
         name, (a, *rest) = call[0], call[1] or ("",)
         core = self.partition
         match name:
@@ -205,8 +201,7 @@ class Subject:
         self.partition.update_allocation(Allocation(f"{a}/{member}", a, size, "", self.scope.group_of(member), True))
 
     def _restart(self, before: NamedState) -> None:
-        """A new partition, which is told of the applications that live and of their pods that are bound, the oldest
-        first."""
+        """Recover the live applications and their bound pods, oldest first, in a new partition."""
         old, self.partition = self.partition, anew(self.partition)
         self.marks.clear()
         for a, app in old.applications.items():
@@ -219,7 +214,7 @@ class Subject:
             self.partition.drain_node(node, schedulable=True)
 
     def _raise_limits(self) -> None:
-        """Every limit is one unit more."""
+        """Raise every limit by one unit."""
         for name, queue in self.partition.queues.items():
             limits = tuple(replace(x, resources=x.resources + Resources({UNIT: 1})) for x in queue.config.limits)
             self.partition.set_config(name, limits=limits)
@@ -229,7 +224,7 @@ class Subject:
         return AddApplication(name, f"root.batch.{self.scope.leaf[name]}", ask, self.scope.style, 60_000, "user")
 
     def listen(self) -> list[tuple[str, str]]:
-        """Takes what the core has told; the placeholders that it gives up because they are too small."""
+        """Consume the core's messages. Return the placeholders that it released as too small."""
         cancelled: list[tuple[str, str]] = []
         for message in self.partition.drain_outbox():
             for release in message.released if isinstance(message, AllocationResponse) else ():
@@ -243,11 +238,11 @@ class Subject:
     # --- comparing ---
 
     def observed(self, shown: NamedState) -> dict[str, Value]:
-        """What the partition shows of the core, by the spec's cells; the spec shows ``shown``."""
+        """Return the partition's state as cells of the spec, whose own state is ``shown``."""
         seen: dict[str, Value] = {}
         core = self.partition
         for a, app in self.applications.items():
-            # a removed application is in no state any more; an expired one is what had ended, days later
+            # A removed application has no state. An expired one ended days earlier.
             if not shown[f"removed[{a}]"]:
                 expired = shown[f"core[{a}]"] == spec.Core.EXPIRED.name and app.state in _ENDS
                 seen[f"core[{a}]"] = spec.Core.EXPIRED.name if expired else app.state.value.upper()
@@ -294,7 +289,7 @@ class Subject:
 
 
 class Follower(SpecWalk):
-    """The spec, walking along with a partition. Divergence at the first difference."""
+    """Follows a partition in the spec, and raises Divergence at the first difference."""
 
     code = "core"
 
@@ -304,17 +299,16 @@ class Follower(SpecWalk):
 
     @property
     def partition(self) -> Partition:
-        """The partition that it walks along with."""
         return self.subject.partition
 
     def options(self) -> Iterator[Call]:
-        """Enabled steps of the spec that are not the core's to decide, and that the reference follows."""
+        """Return the enabled steps that the core does not decide and that the reference follows."""
         for call in self.walked.instances:
             if call[0] not in (*CYCLE, *REMOVAL) and self.is_enabled(call) and self.subject.is_followed(call):
                 yield call
 
     def happen(self, call: Call) -> None:
-        """A step of shim, pods or timers happens to both."""
+        """Apply a step of the shim, pods or timers to both."""
         before = self.shown()
         self.fire(call)
         while (
@@ -326,7 +320,7 @@ class Follower(SpecWalk):
         self.compare(_text(call), self.subject.observed(self.shown()))
 
     def cycle(self) -> bool:
-        """The core schedules once; False where it finds nothing to do."""
+        """Run one scheduling cycle. Return False if it did nothing."""
         result = self.partition.schedule()
         cancelled = self.subject.listen()
         for app, member in cancelled:
@@ -343,7 +337,7 @@ def _must(done: bool, message: str) -> None:
 
 
 def call_of(result: Result) -> Call:
-    """The action that a cycle's result is."""
+    """Return the action for a cycle's result."""
     request = result.request
     a, _, member = request.key.partition("/")
     if result.type is ResultType.REPLACED and request.link is not None:

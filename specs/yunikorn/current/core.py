@@ -1,4 +1,4 @@
-"""Actions of the core: the scheduling cycle, and what it does with the shim's confirmations."""
+"""Actions of the core: the scheduling cycle, and the handling of the shim's confirmations."""
 
 from __future__ import annotations
 
@@ -33,9 +33,9 @@ from specs.yunikorn.current.state import (
 
 
 def declare_cycle(m: Machine, s: State) -> None:
-    """One scheduling cycle: it finds one allocation or one replacement.
+    """Declare the scheduling cycle, which makes one allocation or replacement.
 
-    Node predicates may refuse anything for reasons that are not modelled, so any fitting choice is possible.
+    Node predicates are not modelled and may reject anything, so any fitting choice is possible.
     """
     scope = s.scope
 
@@ -56,7 +56,7 @@ def declare_cycle(m: Machine, s: State) -> None:
         if scope.max_apps:
             require(may_run(a))
         first, last = s.allocated(a) == 0, s.allocated(a) + 1 == scope.size
-        # with the repairs also of an application that was completing before its other asks came
+        # if repaired, also for an application that was Completing before its other asks arrived
         waits = among(s.core[a], Core.ACCEPTED, Core.RUNNING) if scope.repaired else s.core[a] == Core.ACCEPTED
         starts = first & waits & (s.placeholder_timer[a] == Timer.OFF)
         move(s, a, ite(last, by_run(s.core[a]), s.core[a]), allocates=True)
@@ -131,7 +131,7 @@ def declare_cycle(m: Machine, s: State) -> None:
 
 
 def has_free_placeholder(s: State, a: App, p: Member, n: Node) -> Expr:
-    """Whether a placeholder of the group of ``p`` is on the node that nobody wants back."""
+    """Whether the node has an unreleased placeholder in the group of ``p``."""
     return any_(s.groups.alike(p, q) & s.placed[a, q, n] & (s.mark[a, q] == Reason.NONE) for q in Member)
 
 
@@ -146,7 +146,7 @@ def handled(s: State, a: App, p: Member, *reasons: Reason) -> Expr:
 
 
 def swap_on_same_node(s: State, a: App, p: Member, n: Node) -> None:
-    """The real pod takes the place of its placeholder, whatever that means for the application's state."""
+    """Put the real pod in its placeholder's place, without changing the application's state."""
     swap(s, a, p)
     s.placed[a, p, n] = False
     s.linked[a, p, n] = False
@@ -156,14 +156,13 @@ def swap_on_same_node(s: State, a: App, p: Member, n: Node) -> None:
 
 
 def read_parked(s: State, a: App, p: Member, reads: Operand = True) -> None:
-    """The core ``reads`` the placeholder of a confirmed replacement, and the real pod that is parked behind it: where
-    one of them is not there it crashes."""
+    """If the core ``reads`` a replaced placeholder and its parked real pod, it crashes when either is missing."""
     there = (s.placeholder[a, p] == Placeholder.ALLOCATED) & s.has_link(a, p)
     s.crashed.next = s.crashed | (lift(reads) & ~there)
 
 
 def move_by_replacement(s: State, a: App) -> None:
-    """The placeholder's removal may change the state, and then the allocation of the real pod."""
+    """Apply the state changes of the placeholder's removal and then of the real pod's allocation."""
     left = left_by_placeholder(s, a)
     move(s, a, after_replacement(s, a, left), Core.COMPLETED, Core.FAILED, through=left)
 
@@ -178,8 +177,9 @@ def swap(s: State, a: App, p: Member) -> None:
 
 
 def replaced_by_nothing(s: State, a: App, p: Member, n: Node, finds: Operand) -> None:
-    """The confirmation of a replacement without a real pod, of which only the placeholder goes. What of the pod is to
-    be read is read if it ``finds`` one."""
+    """Confirm a replacement that has no real pod: only the placeholder goes. The core reads the pod if it ``finds``
+    one.
+    """
     require(handled(s, a, p, Reason.REPLACED), s.placed[a, p, n], ~s.has_link(a, p))
     move(s, a, left_by_placeholder(s, a), Core.COMPLETED, Core.FAILED)
     read_parked(s, a, p, finds)
@@ -192,8 +192,7 @@ def replaced_by_nothing(s: State, a: App, p: Member, n: Node, finds: Operand) ->
 
 
 def found_no_more(s: State, a: App, p: Member, finds: Operand) -> None:
-    """A confirmation for a placeholder that the core has no more. If it ``finds`` one that is replaced, it goes on to
-    read the real pod."""
+    """Confirm a placeholder that the core no longer has. If it ``finds`` a replaced one, it reads the real pod."""
     require(s.confirm[a, p] != Reason.NONE, ~s.asked[a, p], ~s.removing())
     require(~among(s.placeholder[a, p], Placeholder.PENDING, Placeholder.ALLOCATED))
     read_parked(s, a, p, (s.confirm[a, p] == Reason.REPLACED) & finds)
@@ -201,12 +200,12 @@ def found_no_more(s: State, a: App, p: Member, finds: Operand) -> None:
 
 
 def left_by_placeholder(s: State, a: App) -> Expr:
-    """The state after a placeholder allocation is removed: with the last one it may change."""
+    """Return the state after a placeholder allocation is removed. Only the last one can change it."""
     return after_last_placeholder(s, a, ends_with_last_placeholder(s, a))
 
 
 def removed(s: State, a: App, p: Member, n: Node) -> None:
-    """The confirmation that a placeholder is gone which nothing replaces."""
+    """Confirm the release of a placeholder that is not replaced."""
     scope = s.scope
     require(handled(s, a, p, Reason.TIMEOUT, Reason.PREEMPTED, Reason.STOPPED), s.placed[a, p, n])
     failed = (s.core[a] == Core.FAILING) & (s.allocated(a) == 1)
@@ -225,13 +224,12 @@ def removed(s: State, a: App, p: Member, n: Node) -> None:
 
 
 def nothing_else(s: State, a: App) -> Expr:
-    """Whether a placeholder ask is the last thing that the application has, but for allocated placeholders."""
+    """Whether the application has only this ask and allocated placeholders."""
     return (s.pending_placeholders(a) == 1) & (s.real_asks[a] == 0) & (s.running_pods(a) == 0)
 
 
 def ask_removed(s: State, a: App, p: Member, last: Expr) -> None:
-    """The confirmation that a pending placeholder is gone; with the ``last`` of what it has an application
-    completes."""
+    """Confirm the release of a pending placeholder. The application completes if it was the ``last``."""
     require(handled(s, a, p, Reason.STOPPED), s.placeholder[a, p] == Placeholder.PENDING)
     done = last & ~among(s.core[a], Core.FAILING, Core.COMPLETING)
     move(s, a, ite(done, by_complete(s.core[a]), s.core[a]))
@@ -242,8 +240,10 @@ def ask_removed(s: State, a: App, p: Member, last: Expr) -> None:
 
 
 def unpark(s: State, a: App, p: Member, failed: Expr) -> None:
-    """What an application that has failed asked for fails with it. The real pod that is parked behind a placeholder
-    that is gone for another reason should be pending again; that it is not is a finding."""
+    """Drop the parked real pod of a released placeholder if the application has failed.
+
+    Otherwise the pod should be pending again. That it is not is a finding.
+    """
     parked = ite(s.has_link(a, p), 1, 0) if s.scope.repaired else 0
     s.ended[a] += ite(failed, s.real_asks[a] + parked, 0)
     for g in s.groups.each():
@@ -257,8 +257,7 @@ def unpark(s: State, a: App, p: Member, failed: Expr) -> None:
 
 
 def declare_confirmations(m: Machine, s: State) -> None:
-    """The shim has released a placeholder. One goroutine handles what the shim says: the application first, then the
-    node, then the queue."""
+    """Declare the handling of confirmed releases. One goroutine updates the application, the node, then the queue."""
     scope = s.scope
     less = scope.placeholder - scope.real
 

@@ -1,5 +1,7 @@
-"""What the environment does: pods are deleted, binds fail, placeholders are preempted, nodes and applications removed,
-and the scheduler restarts. Each may happen a few times only."""
+"""Environment events: deletions, failed binds, preemptions, node and application removals, and restarts.
+
+A parameter limits how often each happens.
+"""
 
 from __future__ import annotations
 
@@ -31,7 +33,7 @@ from specs.yunikorn.current.state import (
 
 
 def declare_events(m: Machine, s: State) -> None:
-    """All that the parameters allow."""
+    """Declare the events that the parameters allow."""
     scope = s.scope
     if scope.deletions:
         _declare_deletion(m, s)
@@ -112,7 +114,7 @@ def _declare_node_removal(m: Machine, s: State) -> None:
             s.linked[a, p, k] = False
         s.replaced.add(a, p, ite(elsewhere, 1, 0))
         s.timed_out.add(a, p, ite(elsewhere, 0, 1))
-        # its pod is gone with the node, whatever the shim was asked to do
+        # the pod is lost with its node, regardless of any requested release
         s.release[a, p] = Reason.STOPPED
         s.user_used.next -= ite(elsewhere, less, scope.placeholder)
         s.parent_used.next -= ite(elsewhere, less, scope.placeholder)

@@ -1,7 +1,4 @@
-"""Task groups: what an application has of each, where it has several.
-
-With one group there is no sort of groups: a variable is one number of each application, as if there were none.
-"""
+"""Per-task-group variables. With one group there is no group sort, and a variable is indexed by application only."""
 
 from __future__ import annotations
 
@@ -17,7 +14,7 @@ class Group(Sort):
 
 
 class Groups:
-    """The task groups of each application; ``member`` is the sort of its placeholders, of which there are ``size``."""
+    """The task groups of an application. ``member`` is the sort of its ``size`` placeholders."""
 
     def __init__(self, m: Machine, member: type[Sort], size: int, number: int) -> None:
         self.several = number > 1
@@ -27,11 +24,11 @@ class Groups:
             self._number = m.constant("group_number", Group, list(range(number)))
 
     def each(self) -> Iterable[Group | None]:
-        """For a for statement: every group; None is the only one."""
+        """Iterate over the groups. A single group is None."""
         return Group if self.several else (None,)
 
     def chosen(self) -> Group | None:
-        """Any group, in an action."""
+        """Choose any group in an action."""
         return choose(Group, "group") if self.several else None
 
     def has(self, g: Group | None, p: Any) -> Operand:
@@ -43,14 +40,14 @@ class Groups:
         return self._group_of[p] == self._group_of[q] if self.several else True
 
     def within(self, g: Group | None, p: Any, value: Expr) -> Expr:
-        """``value``, a condition, of a placeholder of the group."""
+        """Restrict the condition ``value`` to placeholders of the group."""
         return value if g is None else value & self.has(g, p)
 
 
 class Grouped:
-    """A number for each application, and for each of its task groups if there are several.
+    """A number per application and task group.
 
-    ``x[a, g]`` is that of a group, ``x[a]`` of all together; zero can be written to all at once.
+    ``x[a, g]`` is one group's and ``x[a]`` the total. Assigning zero to the total clears all groups.
     """
 
     def __init__(self, m: Machine, groups: Groups, name: str, app: type[Sort], values: range, init: int) -> None:
@@ -77,13 +74,13 @@ class Grouped:
             raise ValueError("only one task group can be written at a time")
 
     def of(self, a: Any, p: Any) -> Expr:
-        """The number of the group that placeholder ``p`` is of."""
+        """Return the number for the group of placeholder ``p``."""
         if not self._groups.several:
             return lift(self._variable[a])
         return sum_(ite(self._groups.has(g, p), self._variable[a, g], 0) for g in Group)
 
     def add(self, a: Any, p: Any, value: Operand) -> None:
-        """``value`` more for the group of placeholder ``p``."""
+        """Add ``value`` to the group of placeholder ``p``."""
         if not self._groups.several:
             self._variable[a] += value
             return
@@ -92,7 +89,7 @@ class Grouped:
                 self._variable[a, g] += value
 
     def take(self, a: Any, p: Any) -> None:
-        """One less for the group of placeholder ``p``."""
+        """Subtract one from the group of placeholder ``p``."""
         if not self._groups.several:
             self._variable[a] -= 1
             return

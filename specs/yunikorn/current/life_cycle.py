@@ -1,7 +1,4 @@
-"""Which states may follow which, in the core and in the shim, as YuniKorn publishes it in its state machines.
-
-The tables are written by hand; no action is derived from them.
-"""
+"""The transition tables of the core's and the shim's state machines. No action is derived from them."""
 
 from __future__ import annotations
 
@@ -50,7 +47,7 @@ TASK: Final[Mapping[Task, tuple[Task, ...]]] = {
 
 
 def declare_life_cycles(m: Machine, s: State) -> None:
-    """One property for each state of the core in which an application lives, one for the shim, one for tasks."""
+    """Declare one property per live core state, one for the shim's applications, and one for its tasks."""
     scope = s.scope
 
     def leaves(source: Core) -> Expr:
@@ -86,7 +83,7 @@ def declare_life_cycles(m: Machine, s: State) -> None:
 
 
 def restarts(s: State) -> Operand:
-    """Whether the step is a restart, after which nothing is as before."""
+    """Whether the step is a restart, which may change any state."""
     return (after(s.restarts) != s.restarts) if s.scope.restarts else False
 
 

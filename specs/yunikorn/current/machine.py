@@ -1,7 +1,7 @@
 """YuniKorn gang scheduling as implemented in 2026: core and shim, and the messages between them.
 
-README.md beside this file lists what is modelled, and what differs from the design of 2020/21 (the seed edition).
-Rules Y1 to Y30 are those of the design document; YUNIKORN-1900 and the like are reports of the YuniKorn project.
+README.md lists what is modelled and how it differs from the design of 2020/21. Y1 to Y30 are rules of the design
+document, and IDs such as YUNIKORN-1900 are upstream reports.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""What the events of the core's application state machine lead to, and what leaving and entering a state does."""
+"""The events of the core's application state machine, and the effects of entering and leaving states."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from specs.yunikorn.current.state import App, Core, Member, Node, Placeholder, Q
 
 
 def by_run(state: Expr) -> Expr:
-    """After runApplication; where the table has no such edge, the event is refused and the state kept."""
+    """The state after runApplication. An event without a transition leaves the state unchanged."""
     return ite(
         among(state, Core.NEW, Core.RESUMING),
         Core.ACCEPTED,
@@ -41,10 +41,10 @@ def by_resume(state: Expr) -> Expr:
 
 
 def move(s: State, a: App, new: Expr, *tells: Core, allocates: Operand = False, through: Expr | None = None) -> None:
-    """The application goes to state ``new``: the timer of Completing, running applications, and the shim is told.
+    """Move the application to ``new``, update the Completing timer and the running count, and notify the shim.
 
-    ``tells``: states of which the shim is told. ``allocates``: something was allocated to it. While it is still
-    Accepted it counts as running for the limit. ``through``: the state that it is in on its way, if there is one.
+    ``tells``: the states that are reported to the shim. ``allocates``: it received an allocation, so it counts as
+    running even while Accepted. ``through``: an intermediate state, if any.
     """
     old = s.core[a]
     s.completing_timer[a] = (new == Core.COMPLETING) & (s.completing_timer[a] | (old != Core.COMPLETING))
@@ -52,7 +52,7 @@ def move(s: State, a: App, new: Expr, *tells: Core, allocates: Operand = False, 
         # incRunningApps is guarded: it never counts more than the limit
         starts, stops = (old != Core.RUNNING) & (new == Core.RUNNING), (old == Core.RUNNING) & (new != Core.RUNNING)
         if through is not None:
-            # counted out and in again: nothing changes, unless the count is wrong and there is nothing to take off
+            # decremented and incremented: no change, unless the count was wrongly zero
             again = (old == Core.RUNNING) & (through == Core.COMPLETING) & (new == Core.RUNNING)
             starts = starts | (again & (s.running_apps == 0))
         s.running_apps.next += ite(starts & (s.running_apps < s.scope.max_apps), 1, 0) - ite(
@@ -69,7 +69,7 @@ def move(s: State, a: App, new: Expr, *tells: Core, allocates: Operand = False, 
 
 
 def use(s: State, a: App, n: Node, units: int) -> None:
-    """An allocation: node, queues and user count it."""
+    """Charge an allocation to its node, queues and user."""
     s.node_used[n] += units
     for q in Queue:
         with when(s.in_leaf(a, q)):
@@ -79,21 +79,20 @@ def use(s: State, a: App, n: Node, units: int) -> None:
 
 
 def leave(s: State, a: App, n: Node, pod: Size) -> None:
-    """A removal: the node and then the queue are still to be told; see `node_step` and `queue_step`."""
+    """Start a removal. The node and then the queue are updated later, in `node_step` and `queue_step`."""
     leave_node(s, n, pod)
     s.due_queue[a] += pod.units
 
 
 def leave_node(s: State, n: Node, pod: Size) -> None:
-    """A removal of which only the node is told."""
+    """Start a removal that updates only the node."""
     s.due_node[n] += pod.units
     if s.due_memory is not None:
         s.due_memory[n] += pod.memory
 
 
 def ends_with_last_placeholder(s: State, a: App, asks: Operand = False) -> Expr:
-    """Whether a placeholder allocation is the last one, and its removal raises an event; ``asks``: a real ask is
-    pending again by then."""
+    """Whether removing this placeholder, as the last one, raises an event. ``asks``: a real ask is pending again."""
     state = s.core[a]
     done = ((state == Core.COMPLETING) & ~s.completing_timer[a]) | (s.idle(a) & ~lift(asks))
     if s.scope.repaired:
@@ -102,7 +101,7 @@ def ends_with_last_placeholder(s: State, a: App, asks: Operand = False) -> Expr:
 
 
 def after_last_placeholder(s: State, a: App, ends: Expr) -> Expr:
-    """The state after a placeholder allocation is removed; it changes only if that ``ends`` something."""
+    """The state after a placeholder allocation is removed. It changes only if ``ends`` holds."""
     state = s.core[a]
     failed_or_resumed = ite(state == Core.FAILING, Core.FAILED, Core.ACCEPTED)
     event = ite(among(state, Core.FAILING, Core.RESUMING), failed_or_resumed, by_complete(state))
@@ -110,7 +109,7 @@ def after_last_placeholder(s: State, a: App, ends: Expr) -> Expr:
 
 
 def after_replacement(s: State, a: App, left: Expr) -> Expr:
-    """The state once a real pod is allocated that replaces a placeholder, whose removal has led to ``left``."""
+    """The state after a replacing pod is allocated. ``left`` is the state after its placeholder's removal."""
     # the last placeholder's allocation made the application run, so the first replacement does not
     runs = (s.running_pods(a) > 0) | (left == Core.COMPLETING)
     if s.scope.repaired:
@@ -120,19 +119,18 @@ def after_replacement(s: State, a: App, left: Expr) -> Expr:
 
 
 def idle_for_good(s: State, a: App) -> Expr:
-    """Whether nothing is pending and no real pod is allocated; with the repairs, nor parked: a parked pod is neither,
-    and will run."""
+    """Whether nothing is pending and no real pod is allocated. If repaired, no pod may be parked either."""
     return s.idle(a) & (s.parked(a) == 0) if s.scope.repaired else s.idle(a)
 
 
 def ends_with_last_pod(s: State, a: App) -> Expr:
-    """Whether a real pod that goes is the last one, and its removal raises an event: parked pods do not count."""
+    """Whether removing this real pod, as the last one, raises an event. Parked pods do not count."""
     last = (s.running_pods(a) == 1) & (s.real_asks[a] == 0) & (s.pending_placeholders(a) == 0)
     return last & (s.parked(a) == 0) if s.scope.repaired else last
 
 
 def forget(s: State, a: App, p: Member) -> None:
-    """A placeholder allocation is gone, and its confirmation is handled; with the last one the timer is cleared."""
+    """Remove a placeholder allocation and its confirmation. Removing the last one clears the timer."""
     last = s.allocated(a) == 1
     s.placeholder_timer[a] = ite(last & (s.placeholder_timer[a] == Timer.ON), Timer.OFF, s.placeholder_timer[a])
     s.placeholder[a, p] = Placeholder.GONE

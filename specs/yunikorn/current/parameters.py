@@ -1,4 +1,4 @@
-"""The parameters of the current edition, and what sizes make sense together."""
+"""The parameters of the current edition and their validation."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ class Style(enum.Enum):
 
 
 class Recovery(enum.Enum):
-    """What a recovered allocation still tells of its gang."""
+    """What a recovered allocation keeps of its gang information."""
 
     KEPT = "kept"
     """The placeholder flag and the name of its task group."""
@@ -33,7 +33,7 @@ class Recovery(enum.Enum):
 
 @dataclass(frozen=True)
 class Size:
-    """What a pod takes: ``units`` of the resource that queues and nodes list, and ``memory``, which only nodes do."""
+    """A pod's request: ``units`` of the resource that queues limit, and ``memory``, which only nodes limit."""
 
     units: int
     memory: int
@@ -48,7 +48,7 @@ class Size:
 
 @dataclass(frozen=True)
 class Scope:
-    """Checked parameters. ``memory`` is that of a node; 0: it is not modelled."""
+    """Validated parameters. ``memory`` is a node's, or 0 if it is not modelled."""
 
     apps: int
     size: int
@@ -115,12 +115,10 @@ class Scope:
 
     @property
     def placeholder_size(self) -> Size:
-        """What a placeholder takes."""
         return Size(self.placeholder, self.placeholder_memory)
 
     @property
     def real_size(self) -> Size:
-        """What a real pod takes."""
         return Size(self.real, self.real_memory)
 
     @property
@@ -145,7 +143,7 @@ class Scope:
 
     @property
     def least_maximum(self) -> int:
-        """The least maximum on the path of an application, of the levels that list one."""
+        """The smallest maximum on an application's queue path."""
         return min(level for level in (self.leaf_quota, self.quota) if level)
 
     @property
@@ -165,12 +163,12 @@ class Scope:
 
     @property
     def most_units(self) -> int:
-        """A bound of what all applications together can hold, with real pods parked on other nodes."""
+        """An upper bound on the units of all applications, including real pods parked on other nodes."""
         return self.apps * (self.size * self.placeholder + self.all_reals * self.real)
 
     @property
     def loses_placeholders(self) -> bool:
-        """Whether the shim may tell of an allocated placeholder that is gone, and was not to be."""
+        """Whether the shim may report the unexpected loss of an allocated placeholder."""
         return bool(self.deletions or self.bind_failures or self.preemptions)
 
     @property
@@ -180,14 +178,13 @@ class Scope:
 
     @property
     def room_for_a_gang(self) -> bool:
-        """Whether nodes and the user's limit have room for a gang, if nobody else takes it."""
+        """Whether a gang fits the empty nodes and the user's limit."""
         limited = self.user_limit and self.gang > self.user_limit + self.config_updates
         return not limited and self.gang <= self.nodes * self.capacity
 
     @property
     def forgets_asks(self) -> bool:
-        """Whether a placeholder timeout may drop the ask of a placeholder of which the shim tells later that it is
-        gone."""
+        """Whether a timeout may drop the ask of a placeholder whose loss the shim reports later."""
         return self.loses_placeholders and self.can_time_out and self.style is Style.SOFT
 
     @property

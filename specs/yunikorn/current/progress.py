@@ -1,4 +1,4 @@
-"""What must come to pass of the current edition: nobody is stuck, and there is something to get stuck in."""
+"""Progress properties of the current edition, and their reachability checks."""
 
 from __future__ import annotations
 
@@ -21,11 +21,11 @@ NO_HELP = (
     "update_configuration",
     "tell_autoscaler",
 )
-"""What nobody may count on who waits: the placeholder timeout, and what the environment may do and need not."""
+"""Actions that progress may not rely on: the placeholder timeout and optional environment events."""
 
 
 def declare_progress(m: Machine, s: State) -> None:
-    """Nobody is stuck."""
+    """Declare that no application is stuck."""
 
     @m.sometimes
     def every_real_pod_runs() -> Expr:

@@ -1,4 +1,4 @@
-"""What must hold of the current edition, and what must be reachable so that it says something."""
+"""Safety properties and reachability checks of the current edition."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ from specs.yunikorn.current.state import (
 
 
 def declare_usage(m: Machine, s: State) -> None:
-    """What is counted as used is what is used."""
+    """Declare that the usage counters are accurate."""
     scope = s.scope
 
     @m.always
@@ -213,8 +213,7 @@ def declare_placeholders(m: Machine, s: State) -> None:
 
 
 def counted(s: State, a: App, g: Group | None) -> Expr:
-    """Placeholders of a task group that are allocated, or were and are counted as gone, or timed out before they
-    were."""
+    """A task group's placeholders that are allocated, counted as gone, or timed out while pending."""
     return s.replaced[a, g] + s.timed_out[a, g] + s.allocated(a, g)
 
 
@@ -330,7 +329,7 @@ def declare_gangs(m: Machine, s: State) -> None:
 
 
 def declare_admission(m: Machine, s: State) -> None:
-    """Which gangs the core takes, and where a run may stop."""
+    """Declare which gangs the core accepts, and the terminal states."""
 
     @m.terminal
     def all_over() -> Expr:
@@ -362,7 +361,7 @@ def declare_rejection(m: Machine, s: State) -> None:
 
 
 def declare_timeouts(m: Machine, s: State) -> None:
-    """What the placeholder timeout may touch."""
+    """Declare what the placeholder timeout may change."""
 
     if s.scope.style is Style.SOFT:
 

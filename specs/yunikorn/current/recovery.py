@@ -1,4 +1,4 @@
-"""A restart of the scheduler: what is left are pods, and what the shim and the core make of them."""
+"""Recovery after a restart of the scheduler, from the surviving pods."""
 
 from __future__ import annotations
 
@@ -23,12 +23,12 @@ from specs.yunikorn.current.state import (
 
 
 def goes_on(s: State, a: App) -> Expr:
-    """Whether a reservation is gone on with: no real pod was started, and its time is not over."""
+    """Whether a reservation continues: no real pod has started and it has not timed out."""
     return ~started(s, a) & ~s.late[a]
 
 
 def started(s: State, a: App) -> Expr:
-    """Whether a real pod of it is there, or was."""
+    """Whether the application has or had a real pod."""
     return (s.running_pods(a) > 0) | (s.ended[a] > 0)
 
 
@@ -40,7 +40,7 @@ def bound_in(s: State, a: App, g: Group | None = None) -> Expr:
 
 
 def live_pods(s: State, a: App) -> Expr:
-    """Its pods that are recovered: those that are on a node. A pod that has ended is left out."""
+    """The application's recovered pods: those on a node that have not ended."""
     return bound_in(s, a) + s.running_pods(a)
 
 
@@ -61,8 +61,7 @@ def declare_restart(m: Machine, s: State) -> None:
 def restarted(
     s: State, reserves: Callable[[State, App], Expr] = goes_on, pods: Callable[[State, App], Expr] = live_pods
 ) -> None:
-    """The scheduler after a restart; ``reserves``: whether an application goes on to reserve. ``pods``: how many are
-    recovered of it, which bring it back."""
+    """Set the state after a restart. ``reserves``: an application keeps reserving. ``pods``: its recovered pods."""
     scope = s.scope
 
     def bound(a: App) -> Expr:
@@ -76,7 +75,7 @@ def restarted(
         return ~s.over(a) & ((s.running_pods(a) > 0) | (bound(a) == scope.size))
 
     def lives(a: App) -> Expr:
-        """Whether it is there after the restart: of what is over that may only be for pods that are recovered."""
+        """Whether it exists after the restart. A finished application returns only with recovered pods."""
         active = among(s.shim[a], Shim.ACCEPTED, Shim.RESERVING, Shim.RESUMING, Shim.RUNNING)
         return ite(s.over(a), pods(s, a) > 0, active)
 
@@ -96,11 +95,11 @@ def restarted(
 
 
 def recover(s: State, a: App, lives: Expr, runs: Expr, reserves: Expr, holds: Expr) -> None:
-    """One application after a restart, which ``holds`` something if pods of it are recovered."""
+    """Recover one application. ``holds``: it has recovered pods."""
     kept = s.scope.recovery is Recovery.KEPT
     core = ite(runs, Core.RUNNING, ite(holds, Core.ACCEPTED, Core.NEW))
     s.core[a] = ite(lives, core, s.core[a])
-    # an application without a pod is not heard of again
+    # an application without pods is not recovered
     s.removed[a] = s.removed[a] | (lives & ~holds & (s.ended[a] == s.scope.all_reals))
     s.shim[a] = ite(lives, ite(reserves, Shim.RESERVING, Shim.RUNNING), s.shim[a])
     s.placeholder_timer[a] = ite(lives & (bound_in(s, a) > 0), Timer.ON, Timer.OFF)
@@ -117,7 +116,7 @@ def recover(s: State, a: App, lives: Expr, runs: Expr, reserves: Expr, holds: Ex
             s.reals[a, n] += count_(s.placed[a, p, n] & (s.task[a, p] == Task.BOUND) for p in Member)
     for p in Member:
         stays = (s.task[a, p] == Task.BOUND) & any_(s.placed[a, p, n] for n in Node)
-        # a pod of a node that is gone is gone, too
+        # pods are lost with their node
         gone = ite(s.task[a, p] == Task.BOUND, Task.COMPLETED, s.task[a, p])
         s.task[a, p] = ite(lives & reserves & ~stays, Task.PENDING, ite(stays, Task.BOUND, gone))
         s.placeholder[a, p] = ite(

@@ -1,10 +1,9 @@
-"""Runs of the spec of today's YuniKorn, made by the reference: the other direction of ``binding.py`` beside this file.
+"""Replays the runs of the current edition on the reference partition: the converse of ``binding.py``.
 
-Predicates, which the spec leaves out, have the core choose what the spec chooses: for one cycle they refuse every other
-pod and node. Among placeholders upstream goes through a map, so any of them may be the first. What the core does in one
-event the spec may take apart: a removal in up to four steps, that of a node pod by pod, the placeholders that are given
-up because they are too small one by one. The core has then done all of it, or none yet, and the two are compared when
-the spec has come as far; what the spec has the core do in between is excused.
+For one cycle, predicates reject every pod and node except the spec's choice. Upstream iterates over a map of
+placeholders, so any may come first. The spec splits some atomic events of the core: a removal into up to four steps, a
+node removal pod by pod, and the release of undersized placeholders one by one. The states are compared once the spec
+has caught up, and core actions in between are excused.
 """
 
 from __future__ import annotations
@@ -37,7 +36,7 @@ NODE: Final = ("remove_placeholder_of_node", "remove_real_pod_of_node", "unpark_
 FIXED: Final = frozenset(
     (AddApplication, Allocation, Constraints, Limit, Node, PartitionOptions, QueueConfig, Resources, spec.Core)
 )
-"""What no partition changes."""
+"""Types that a partition never modifies."""
 
 ONE_EVENT: Final = "removal in one event"
 GIVEN_UP: Final = "given up together"
@@ -50,8 +49,8 @@ LEFT_OUT: Final = "left out"
 class Made:
     """A partition after some steps of the spec.
 
-    ``removed``: what the spec has removed of a node that goes, in its order; ``given_up``: placeholders that the core
-    has given up, and the spec has yet to.
+    ``removed``: the pods that the spec has taken off a node being removed, in order. ``given_up``: placeholders that
+    the core has released and the spec has not yet.
     """
 
     subject: Subject
@@ -59,7 +58,7 @@ class Made:
     given_up: frozenset[tuple[str, str]] = field(default_factory=frozenset)
 
     def copy(self) -> Subject:
-        """The partition, to go on with."""
+        """Return an independent copy."""
         return self._snapshot.restore()
 
     @functools.cached_property
@@ -68,7 +67,7 @@ class Made:
 
 
 class Replayer:
-    """Makes a machine's steps with a partition."""
+    """Performs a machine's steps on a partition."""
 
     code = "core"
     excuses: ClassVar[Mapping[str, str]] = {
@@ -84,11 +83,9 @@ class Replayer:
         self.machine = machine
 
     def start(self) -> Made:
-        """A partition with its nodes, to which nothing has happened."""
         return Made(Subject(self.machine))
 
     def perform(self, subject: Made, call: Call, before: NamedState, after: NamedState) -> Made | Excused:
-        """The partition after the step. Divergence if the core does something else."""
         name = call[0]
         if name in self.left_out:
             return Excused(LEFT_OUT)
@@ -113,7 +110,7 @@ class Replayer:
         return Excused(GIVEN_UP) if subject.given_up else Made(made)
 
     def observed(self, subject: Made, shown: NamedState) -> Mapping[str, Value]:
-        """What the partition shows, as far as the spec has come: of a removal that is under way, nothing."""
+        """Return the partition's state, or nothing during a removal."""
         if _is_removing(shown):
             return {}
         seen = subject.subject.observed(shown)
@@ -122,7 +119,6 @@ class Replayer:
         }
 
     def key(self, subject: Made) -> Hashable:
-        """All that decides what the core does next, but for the names of real pods."""
         return subject.removed, subject.given_up, fingerprint(subject.subject)
 
 
@@ -132,7 +128,7 @@ def _is_removing(shown: NamedState) -> bool:
 
 
 def _node_step(subject: Made, call: Call) -> Made:
-    """One step of the removal of a node: with the last one the core removes it, in the order in which the spec has."""
+    """Take one step of a node removal. At the last one, the core removes the pods in the spec's order."""
     removed = (*subject.removed, call)
     if call[0] != "node_removed":
         return replace(subject, removed=removed)
@@ -149,7 +145,7 @@ def _node_step(subject: Made, call: Call) -> Made:
 
 
 def _taken(on_it: list[Request], step: Call, earlier: tuple[Call, ...]) -> Request:
-    """What of a node's pods the spec takes off it in ``step``."""
+    """Return the pods that the spec removes from a node in ``step``."""
     name, (a, *rest) = step
     if name == "remove_placeholder_of_node":
         found = [r for r in on_it if r.placeholder and r.id == (a, f"{a}/{rest[0]}")]
@@ -167,7 +163,7 @@ def _taken(on_it: list[Request], step: Call, earlier: tuple[Call, ...]) -> Reque
 
 
 def _cycle(made: Subject, call: Call) -> Made | Excused:
-    """One cycle, in which predicates let through what ``call`` chooses."""
+    """Run one cycle in which predicates accept only what ``call`` chooses."""
     partition = made.partition
     _lets_through(partition, made.scope, call)
     result = partition.schedule()
@@ -217,11 +213,11 @@ def _lets_through(partition: Partition, scope: Sizes, call: Call) -> None:
         app.allocations = dict(sorted(app.allocations.items(), key=lambda item: item[0] != first))
 
 
-# --- what tells two subjects apart ---
+# --- keys of subjects ---
 
 
 def fingerprint(subject: Subject) -> Hashable:
-    """All of a partition that decides what it does next, but for the order of what is alike."""
+    """Return the state that determines a partition's future, up to the order of interchangeable pods."""
     partition = subject.partition
     applications = tuple(
         (
@@ -244,7 +240,7 @@ def fingerprint(subject: Subject) -> Hashable:
 
 
 def _request(request: Request) -> tuple[object, ...]:
-    """A request; a real pod has no name."""
+    """Return the key of a request. Real pods are anonymous."""
     link = request.link
     return (
         request.key if request.placeholder else request.task_group,

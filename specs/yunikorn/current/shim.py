@@ -1,4 +1,4 @@
-"""Actions of the shim: it submits applications and pods, and does what the core tells it."""
+"""Actions of the shim: it submits applications and pods, and handles the core's messages."""
 
 from __future__ import annotations
 
@@ -57,14 +57,13 @@ def declare_submission(m: Machine, s: State) -> None:
 
 
 def runs_with_an_ask(s: State, a: App, taken: Operand = True) -> None:
-    """An ask reaches the core, and is ``taken``: the first one makes an application Accepted, one that is completing
-    runs again."""
+    """Deliver an ask. If it is ``taken``, a New application becomes Accepted and a Completing one runs again."""
     state = s.core[a]
     move(s, a, ite(among(state, Core.NEW, Core.COMPLETING) & taken, by_run(state), state))
 
 
 def declare_reservation(m: Machine, s: State) -> None:
-    """Placeholders are created, asked for and bound; then it is the real pods' turn."""
+    """Declare the creation, request and binding of placeholders, and the submission of real pods."""
     scope = s.scope
 
     @m.action
@@ -108,7 +107,7 @@ def declare_reservation(m: Machine, s: State) -> None:
             Design rules: Y12, Y13, Y21.
             """
             require(s.asked[a, p], ~s.removing())
-            # that a reservation takes asks when its time is up is a finding
+            # accepting asks after the timeout is a finding
             refused = s.over(a) | s.late[a] if scope.repaired else s.over(a)
             s.asked[a, p] = False
             s.placeholder[a, p] = ite(refused, s.placeholder[a, p], Placeholder.PENDING)
@@ -161,11 +160,11 @@ def declare_reservation(m: Machine, s: State) -> None:
 
 
 def declare_messages(m: Machine, s: State) -> None:
-    """What the shim does when the core's messages arrive."""
+    """Declare the shim's handling of the core's messages."""
     scope = s.scope
 
     def heard(a: App) -> Expr:
-        """Updates of an application and releases go through one queue, updates first, unless they are reordered."""
+        """Application updates and releases share one queue, with updates first, unless ``reordered``."""
         return s.updates[a].is_empty()
 
     @m.action
@@ -240,16 +239,14 @@ def declare_messages(m: Machine, s: State) -> None:
 
 
 def clean_up(s: State, a: App, ends: Expr) -> None:
-    """The placeholder manager deletes the pods of placeholders that are still there, if the application ``ends``. The
-    core, which has none of them any more, need not be told."""
+    """Delete the remaining placeholder pods if the application ``ends``. The core has already dropped them."""
     for p in Member:
         there = ~among(s.task[a, p], Task.NEW, Task.COMPLETED, Task.FAILED)
         s.task[a, p] = ite(ends & there, Task.COMPLETED, s.task[a, p])
 
 
 def declare_duplicates(m: Machine, s: State) -> None:
-    """Messages that their sender may send twice. A message that is on its way is one, however often it was sent: what
-    counts is one that comes when the first has been heard."""
+    """Declare duplicate messages. Copies in flight merge, so only one that arrives after the first matters."""
 
     @m.action
     def confirm_again(a: App, p: Member) -> None:

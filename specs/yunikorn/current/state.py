@@ -1,5 +1,4 @@
-"""What a state of the current edition consists of: what the core knows, what the shim knows, and what is on its
-way between them."""
+"""The state of the current edition: the core, the shim, and the messages in flight."""
 
 from __future__ import annotations
 
@@ -72,7 +71,7 @@ class Task(enum.Enum):
 
 
 class Placeholder(enum.Enum):
-    """What the core has of a placeholder."""
+    """A placeholder's state in the core."""
 
     NONE = 0
     PENDING = 1
@@ -108,16 +107,17 @@ def least(one: Expr, other: Expr) -> Expr:
 
 
 class State:
-    """The variables, and the words that guards and properties are made of.
+    """The variables, and the expressions that guards and properties use.
 
-    ``placeholder`` and ``placed`` are the core's view of a placeholder and its node, ``mark`` the reason for which the
-    core wants it back. ``linked`` is the node of the real pod parked behind it. ``asked`` (for a placeholder),
-    ``told`` (an allocation), ``release`` and ``confirm`` are messages on their way. Real pods are counted:
-    ``unsubmitted`` in the shim, ``real_asks`` in the core, ``reals`` allocated, ``ended``. ``due_node`` and
-    ``due_queue`` are what a removal has taken from the application, and not yet from the node and from the queue;
-    ``due_ask``: the ask of what was removed has still to go; ``forgotten``: it went when the placeholder timed out,
-    which is still allocated. The ``..._used`` are what nodes, queues and users count as used; ``limit``: the limit
-    of the user that the core goes by, 0 for none; ``wanted``: what the autoscaler was told last.
+    ``placeholder`` and ``placed``: the core's state and node of a placeholder. ``mark``: its release reason.
+    ``linked``: the node of the real pod parked behind it. Messages in flight: ``asked`` (a placeholder ask), ``told``
+    (an allocation), ``release`` and ``confirm``. Real pods are counted: ``unsubmitted`` in the shim, ``real_asks`` in
+    the core, ``reals`` allocated, and ``ended``.
+
+    ``due_node`` and ``due_queue``: units that a removal has taken from the application but not yet from the node and
+    queue. ``due_ask``: its ask remains to be removed. ``forgotten``: a timeout dropped the ask of a still allocated
+    placeholder. ``..._used``: the usage counters of nodes, queues and users. ``limit``: the user's effective limit, or
+    0 for none. ``wanted``: the last demand reported to the autoscaler.
     """
 
     def __init__(self, m: Machine, scope: Scope) -> None:
@@ -131,7 +131,7 @@ class State:
         self.queue_number = m.constant("queue_number", Queue, list(range(s.leaves)))
         self.groups = Groups(m, Member, s.size, s.groups)
         pods, units = range(s.reals + 1), range(s.most_units + 1)
-        # a restart that takes placeholders for real pods adds them
+        # a restart may recover placeholders as real pods
         all_pods = range(s.all_reals + (s.size if s.recovery is Recovery.LOST else 0) + 1)
         counts = range(2 * s.size + s.reals + 1)
         # the core
@@ -183,7 +183,7 @@ class State:
         self.release = m.variable("release", (App, Member), Reason, init=Reason.NONE)
         self.confirm = m.variable("confirm", (App, Member), Reason, init=Reason.NONE)
         self.updates = m.channel("updates", record(state=Core), 2, over=App)
-        # what the environment may still do
+        # the environment's remaining events
         self.duplicates = self._budget(m, "duplicates", s.duplicates)
         self.deletions = self._budget(m, "deletions", s.deletions)
         self.bind_failures = self._budget(m, "bind_failures", s.bind_failures)
@@ -232,7 +232,7 @@ class State:
         return among(self.core[a], *OVER) | self.removed[a]
 
     def holds(self, a: App) -> Expr:
-        """Units of its allocations, as queues and users count them."""
+        """The units that queues and users count for its allocations."""
         return self.scope.placeholder * self.allocated(a) + self.scope.real * self.running_pods(a)
 
     # ---- nodes and queues
@@ -242,7 +242,7 @@ class State:
         return ~self.leaving[n] & ~self.lost[n]
 
     def on_node(self, n: Node) -> Expr:
-        """Units that are on a node: a real pod parked on another node than its placeholder is there already."""
+        """The units on a node, including real pods that are parked there for a placeholder on another node."""
         return self._on_node(n, self.scope.placeholder, self.scope.real)
 
     def _on_node(self, n: Node, placeholder: int, real: int) -> Expr:
@@ -253,7 +253,7 @@ class State:
         )
 
     def memory_used(self, n: Node) -> Expr:
-        """Memory of what is on a node, and what a removal has still to take off it."""
+        """The memory on a node, including what a removal has yet to release."""
         assert self.due_memory is not None
         return self._on_node(n, self.scope.placeholder_memory, self.scope.real_memory) + self.due_memory[n]
 
@@ -267,9 +267,7 @@ class State:
         return fits & (self.memory_used(n) + pod.memory <= self.scope.memory) if self.scope.memory else fits
 
     def fits_queues(self, a: App, units: int) -> list[Expr]:
-        """Head room on each level: of the leaf queue, if it lists the type, of the parent, and of the root, whose
-        maximum is the size of all nodes; and, where the user is limited, what is left to it in the leaf and in the
-        parent."""
+        """Whether the units fit the leaf's maximum, if any, the parent's, the cluster, and the user's limits."""
         levels = [self.parent_used + units <= self.scope.quota, self.parent_used + units <= self.total]
         if self.scope.leaf_quota:
             leaf = sum_(ite(self.in_leaf(a, q), self.leaf_used[q], 0) for q in Queue)
@@ -285,11 +283,11 @@ class State:
         return least(asks, self.scope.leaf_quota - self.leaf_used[q]) if self.scope.leaf_quota else asks
 
     def no_node_due(self) -> Expr:
-        """Whether no node has to be told of a removal."""
+        """Whether no node update of a removal is pending."""
         return all_(~self.is_due(n) for n in Node)
 
     def is_due(self, n: Node) -> Expr:
-        """Whether the node has to be told of a removal."""
+        """Whether this node's update of a removal is pending."""
         units = self.due_node[n] > 0
         return units if self.due_memory is None else units | (self.due_memory[n] > 0)
 
@@ -302,7 +300,7 @@ class State:
         )
 
     def quiet(self) -> Expr:
-        """Whether nothing is on its way, so that a slow timer may fire."""
+        """Whether no message is in flight, so that a slow timer may fire."""
         return (
             ~self.removing()
             & all_(self.updates[a].is_empty() & (self.shim[a] != Shim.SUBMITTED) for a in App)

@@ -38,7 +38,7 @@ def declare_timers(m: Machine, s: State) -> None:
 
 
 def release_unmarked(s: State, a: App, p: Member, condition: Expr) -> None:
-    """SetReleased: an allocated placeholder that is neither released nor preempted is wanted back."""
+    """SetReleased: mark an allocated placeholder for release, unless it is already released or preempted."""
     with when(condition & (s.placeholder[a, p] == Placeholder.ALLOCATED) & (s.mark[a, p] == Reason.NONE)):
         s.mark[a, p] = Reason.TIMEOUT
         s.release[a, p] = Reason.TIMEOUT
@@ -76,7 +76,7 @@ def _declare_placeholder_timeout(m: Machine, s: State) -> None:
 
 
 def time_is_up(s: State, a: App) -> Expr:
-    """The handler of the placeholder timeout, as far as the application goes; whether it keeps its state."""
+    """Apply the placeholder timeout to the application. Return whether it keeps its state."""
     scope = s.scope
     require(s.placeholder_timer[a] == (Timer.FIRED if scope.split_timeout else Timer.ON))
     if scope.timers is not Timers.FREE and not scope.split_timeout:
@@ -96,13 +96,12 @@ def time_is_up(s: State, a: App) -> Expr:
 
 
 def asks_at_timeout(s: State, a: App, g: Group | None) -> Expr:
-    """The pending asks of a group that count as timed out at once: those of placeholders. The code of today takes
-    whatever is pending for a placeholder, which is a finding."""
+    """Count a group's asks that time out at once. Upstream treats every pending ask as a placeholder: a finding."""
     return s.pending_placeholders(a, g) + (0 if s.scope.repaired else s.real_asks[a, g])
 
 
 def count_timed_out(s: State, a: App, keeps: Expr, number: Callable[[Group | None], Expr]) -> None:
-    """What times out at once, ``number`` of each group, where the application does not keep its state."""
+    """Add ``number`` to each group's timed-out count, unless the application keeps its state."""
     for g in s.groups.each():
         s.timed_out[a, g] += ite(keeps, 0, number(g))
 
@@ -116,15 +115,17 @@ def take_real_asks(s: State, a: App, keeps: Expr) -> None:
 
 
 def release_reserved(s: State, a: App, keeps: Expr) -> None:
-    """Every placeholder is wanted back; its ask goes, too, where the application does not keep its state."""
+    """Release every placeholder, and drop its ask unless the application keeps its state."""
     for p in Member:
         time_out(s, a, p, keeps)
 
 
 def time_out(s: State, a: App, p: Member, keeps: Expr) -> None:
-    """A placeholder at the placeholder timeout. That one which is released already, to be replaced, is released again
-    where the application does not keep its state, and for another reason, is a finding. All asks are dropped then, also
-    those of what is allocated."""
+    """Apply the timeout to a placeholder.
+
+    Unless the application keeps its state, all asks are dropped, including allocated ones, and a placeholder that is
+    being replaced is released again for another reason. The latter is a finding.
+    """
     here = s.placeholder[a, p] == Placeholder.ALLOCATED
     wanted = here & (s.mark[a, p] == Reason.NONE)
     if not s.scope.repaired:

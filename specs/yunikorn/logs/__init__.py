@@ -1,1 +1,1 @@
-"""What YuniKorn tells of itself, as records of its spec: the events of the core, and dumps of its state."""
+"""Readers of YuniKorn's logs: the core's events and state dumps."""

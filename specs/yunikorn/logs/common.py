@@ -1,4 +1,4 @@
-"""What events and dumps share: the scope that they can speak of, and values that the core has only within one step."""
+"""Shared by the readers of events and dumps."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ _WAITS: Final = ("COMPLETING", "FAILING", "RESUMING")
 
 
 def check_scope(machine: Machine, name: str) -> None:
-    """FileError where the file ``name`` cannot be read for ``machine``."""
+    """Raise FileError unless ``machine`` is the current edition."""
     if Edition(machine.parameters["edition"]) is not Edition.CURRENT:
         raise FileError(f"{name}: YuniKorn's events and dumps need edition=current")
 
@@ -31,7 +31,7 @@ def without_task_groups(names: Iterable[str]) -> tuple[str, ...]:
 
 
 def with_transients(records: Iterable[Record]) -> tuple[Record, ...]:
-    """``records``, of which those are transient whose value the core may pass through on its way to the next."""
+    """Mark the records whose value the core may pass through within one step."""
     found = list(records)
     history: dict[str, list[tuple[int, Told]]] = {}
     for number, record in enumerate(found):
@@ -48,7 +48,7 @@ def _passes(cell: str, before: Told, value: Told, after: Told) -> bool:
     if cell.startswith("core["):
         # None: the application is removed
         return (before, value) in EDGES and (after is None or (value in _WAITS and (value, after) in EDGES))
-    # pods that go together, with a node or an application, are counted down one by one
+    # pods that leave together, with their node or application, are counted down one by one
     return cell.startswith("reals[") and isinstance(value, int) and (before, after) == (value + 1, value - 1)
 
 

@@ -1,10 +1,8 @@
-"""Dumps of YuniKorn's core, one or several in the order in which they were taken: an application or a list of them, as
-the REST API answers, or ``/debug/fullstatedump``.
+"""Reads one or more dumps of YuniKorn's core, in order: applications from the REST API, or ``/debug/fullstatedump``.
 
-Each application's ``stateLog`` is its whole history of states, so this is a log of changes of ``core``. The rest of a
-dump is a state that some run with that history has to reach: asks, allocations and their nodes, the counters of the
-task group and, in a full dump, what nodes and the root queue count. A dump does not say which placeholders are being
-released, nor anything of timers or the shim; all possibilities stay candidates.
+Each ``stateLog`` is an application's whole history, so this is a log of changes to ``core``. Some run with that history
+must reach the rest of the dump: asks, allocations, task group counters and, in a full dump, the usage of nodes and the
+root queue. A dump does not show pending releases, timers or the shim, so those are unconstrained.
 """
 
 from __future__ import annotations
@@ -38,15 +36,14 @@ class _Dump:
 
 
 def looks_like(text: str) -> bool:
-    """Whether ``text``, the beginning of a file, is that of a dump or of an empty list of applications."""
+    """Return whether ``text`` starts a dump or is an empty list of applications."""
     if text.strip() == "[]":
         return True
     return re.search(r'"(applicationID|partitions)"\s*:', text) is not None and '"apiVersion"' not in text[:200]
 
 
 def read(machine: Machine, lines: Iterable[str], name: str) -> Log:
-    """The log of the dumps in ``lines``; ``name`` is what messages call the file. FileError for what is no dump, has
-    no application, or has more than the spec can hold."""
+    """Read the file ``name``. Raise FileError if it is not a dump, has no application, or exceeds the spec."""
     check_scope(machine, name)
     dumps, plain, nodes = _gangs(lines, name)
     if not plain and not any(dump.applications for dump in dumps):
@@ -129,7 +126,7 @@ def _state(of: Fields) -> str:
 
 
 class _Reader:
-    """Remembers from dump to dump each application's history, and which member each of its placeholders is."""
+    """Tracks each application's history and its placeholders' members across dumps."""
 
     def __init__(self, machine: Machine, nodes: Sequence[str]) -> None:
         self._parameters, self._members, self._nodes = machine.parameters, machine.sorts[Member].names, nodes
@@ -139,12 +136,12 @@ class _Reader:
         self._listed: set[str] = set()
 
     def records(self, dump: _Dump) -> Iterator[Record]:
-        """The changes of state since the last dump, by their time; then what the dump shows, in its order."""
+        """Yield the state changes since the last dump in time order, then the dump's observations."""
         changes = sorted((c for app in dump.applications for c in self._changes(app)), key=lambda change: change[0])
         listed = {app.name("applicationID") for app in dump.applications}
         vanished, self._listed = self._listed - listed, listed
         for _, record in changes:
-            if vanished:  # it took the end of its history along, which may lie anywhere between these changes
+            if vanished:  # the end of its history is lost, and may lie anywhere between these changes
                 yield Record(dump.where, gap=True)
             yield record
         if vanished:
@@ -213,7 +210,7 @@ class _Reader:
         return known.setdefault(of.get("taskGroupName", str), len(known) % self._parameters["groups"])
 
     def _member(self, a: str, placeholder: Fields) -> str:
-        """Members are alike, so they are given out in the order in which keys are seen."""
+        """Assign the interchangeable members in the order in which keys appear."""
         known, key = self._member_of.setdefault(a, {}), placeholder.name("allocationKey")
         if key not in known:
             members = self._members[self._group(a, placeholder) :: self._parameters["groups"]]

@@ -71,7 +71,7 @@ _SUBJECTS: Final = frozenset(Subject)
 
 @dataclass(frozen=True, slots=True)
 class Event:
-    """One record. ``where`` says which of the file."""
+    """One record. ``where`` is its location in the file."""
 
     where: str
     type: int
@@ -136,7 +136,7 @@ def parse(text: str, name: str) -> Iterator[Event | str]:
 
 
 def _values(text: str, name: str) -> Iterator[tuple[Mapping[str, Any], str]]:
-    """The JSON objects of the file, one after the other, or those of one list."""
+    """Yield the file's concatenated JSON objects, or the items of a list."""
     count = 0
     for value in values(text, name):
         for each in value if isinstance(value, list) else [value]:

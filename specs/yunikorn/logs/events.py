@@ -34,9 +34,11 @@ OBSERVED: Final = ("core", "removed", "placeholder", "placed", "reals")
 
 @dataclass(slots=True)
 class _Application:
-    """What the records have told of one: which keys are placeholders, and which of the spec's ``members`` each is, in
-    the order in which they were asked for, as members are alike; where they and the real pods are; ``left``: the node
-    of a placeholder that was just replaced."""
+    """An application's state so far.
+
+    ``placeholders`` maps keys to the spec's interchangeable ``members`` in order of request. ``nodes`` has each pod's
+    node, and ``left`` the node of a placeholder that was just replaced.
+    """
 
     members: tuple[str, ...]
     reserves: bool = True
@@ -50,12 +52,12 @@ class _Application:
 
 
 def looks_like(text: str) -> bool:
-    """Whether ``text``, a piece of a file, has such records."""
+    """Return whether the start of a file has this format."""
     return '"EventRecords"' in text or '"eventChangeDetail"' in text
 
 
 def read(machine: Machine, lines: Iterable[str], name: str) -> Log:
-    """The log in ``lines``; ``name`` is what messages call the file. FileError for what has no such records."""
+    """Read the file ``name``. Raise FileError for another format."""
     check_scope(machine, name)
     if machine.parameters["groups"] not in (1, machine.parameters["size"]):
         raise FileError(f"{name}: events do not name task groups: use groups=1 for gangs with any number of them")
@@ -108,7 +110,7 @@ def _plain(events: Iterable[Event]) -> set[str]:
 
 def _records(told: Iterable[Event | str], nodes: Mapping[str, str], members: tuple[str, ...]) -> Iterator[Record]:
     applications: dict[str, _Application] = {}
-    whole = True  # after a gap a restarted core may tell again what it has recovered
+    whole = True  # after a gap, a restarted core may repeat what it recovered
     for event in told:
         if isinstance(event, str):
             whole = False
@@ -123,7 +125,7 @@ def _records(told: Iterable[Event | str], nodes: Mapping[str, str], members: tup
 
 
 def _state(event: Event, nodes: Mapping[str, str], app: _Application) -> dict[str, Told]:
-    """The cells that an application's event tells of; none for those that the spec does not have."""
+    """Return the cells that an application's event sets, if any."""
     a, key = event.subject, event.key
     if event.change == Change.SET and event.detail in STATES:
         state = STATES[event.detail]
@@ -166,7 +168,7 @@ def _allocated(a: str, key: str, nodes: Mapping[str, str], app: _Application) ->
             app.nodes[key] = nodes[key]
             placed = {f"placed[{a}, {p}, {nodes[key]}]": True}
         return {f"placeholder[{a}, {p}]": "ALLOCATED", **placed}
-    if key in app.nodes:  # the same pod again is not one more
+    if key in app.nodes:  # a repeated pod is not counted again
         return _counted(a, app.nodes[key], app, 0)
     node = nodes.get(key, app.left)
     app.left = None

@@ -1,11 +1,9 @@
-"""YuniKorn gang scheduling as its design document of 2020/21 has it: placeholders reserve a gang, real pods replace
-them.
+"""YuniKorn's gang scheduling design of 2020/21: placeholders reserve a gang, and real pods replace them.
 
-The document is "Gang Scheduling Implementation" of the Apache YuniKorn site. README.md beside this file lists its
-rules (Y1 to Y30), what of this spec follows each, and what is left out and why. Where the document is silent or
-contradicts itself the docstring of the action says what was chosen.
+The source is "Gang Scheduling Implementation" on the Apache YuniKorn site. README.md lists its rules Y1 to Y30 and what
+is omitted. Where the document is silent or inconsistent, the action's docstring states the choice.
 
-Every placeholder and every real pod takes one unit of a node and of each quota on its application's path.
+Every placeholder and real pod takes one unit of a node and of each quota on its application's path.
 """
 
 from __future__ import annotations
@@ -124,7 +122,7 @@ def _submit(m: Machine, s: State) -> None:
 
 def _reserve(m: Machine, s: State, policy: Policy, gate: Gate) -> None:
     def comes_first(a: App) -> Expr:
-        """By the sorting of its queue."""
+        """Whether the application is first in its queue's order."""
         if policy is Policy.FIFO:
             return all_(implies((b < a) & (s.queue[b] == s.queue[a]), ~s.waits(b)) for b in App)
         if policy is Policy.STATEAWARE:

@@ -1,7 +1,4 @@
-"""Faults of the seed edition, at least one for each property, and what they break.
-
-Some forget a rule of the design. Some were real: they carry the number that the YuniKorn project gave them.
-"""
+"""Mutants of the design edition, at least one for each property. Those of upstream bugs have a report number."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The parameters of the seed edition, and what sizes make sense together."""
+"""The parameters of the design edition and their validation."""
 
 from __future__ import annotations
 
@@ -86,7 +86,7 @@ def scope(
     leaf_quota: int,
     queues: Queues,
 ) -> Scope:
-    """The scope of a spec, or ValueError that names the parameter, what was found and what is possible."""
+    """Return the scope, or raise ValueError for an invalid parameter."""
     check_size("apps", apps, most=MAX_APPS)
     check_size("nodes", nodes, most=MAX_NODES)
     check_size("quota", quota)

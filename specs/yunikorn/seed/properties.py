@@ -1,4 +1,4 @@
-"""What must hold of the yunikorn spec, and what must be reachable so that it says something."""
+"""Properties and reachability checks of the design edition."""
 
 from __future__ import annotations
 
@@ -11,12 +11,12 @@ from specs.yunikorn.seed.state import App, AppState, Node, State
 
 
 def is_over(s: State, a: App) -> Expr:
-    """Whether an application has reached one of its ends."""
+    """Whether an application is in a final state."""
     return among(s.state[a], AppState.COMPLETED, AppState.KILLED, AppState.REJECTED)
 
 
 def declare_ends(m: Machine, s: State) -> None:
-    """Where a run may stop, and what no application keeps there."""
+    """Declare the terminal states, and that finished applications hold nothing."""
 
     @m.terminal
     def all_over() -> Expr:
@@ -144,7 +144,7 @@ def declare_gangs(m: Machine, s: State) -> None:
 
 
 def declare_life_cycle(m: Machine, s: State, apps: int, kills: bool) -> None:
-    """Which states follow which; one property per state, so that each can be vacuous on its own."""
+    """Declare one transition property per state, so that each can be reported as vacuous."""
 
     def leaves(source: AppState, *targets: AppState) -> Expr:
         return all_(
@@ -184,7 +184,7 @@ def declare_life_cycle(m: Machine, s: State, apps: int, kills: bool) -> None:
         """
         return leaves(AppState.WAITING, AppState.RUNNING, AppState.COMPLETED)
 
-    if apps > 1:  # the last application to end leaves nobody to take a step
+    if apps > 1:  # no step follows the end of the last application
 
         @m.step
         def ends_are_final() -> Expr:
@@ -228,7 +228,7 @@ def declare_order(m: Machine, s: State, policy: Policy) -> None:
 
 
 def declare_progress(m: Machine, s: State, timeout: Callable[..., Any] | None, *, serves_real_asks: bool) -> None:
-    """Nobody is stuck, and there is something to get stuck in."""
+    """Declare that no application is stuck, with reachability checks."""
 
     @m.always
     def no_starving_gangs() -> Expr:

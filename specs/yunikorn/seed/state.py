@@ -1,4 +1,4 @@
-"""What a state of the yunikorn spec consists of, and the sums that guards and properties are made of."""
+"""The state of the design edition, and the sums that guards and properties use."""
 
 from __future__ import annotations
 
@@ -29,13 +29,12 @@ class AppState(enum.Enum):
 
 
 class State:
-    """The variables. Where a placeholder is on its way tells which of the counts per node it is in.
+    """The variables.
 
-    A placeholder is first one of ``asks``, then allocated: one of ``placeholders`` on a node. The core marks it for
-    release, for a real pod (``replacing``) or because a timer fired (``releasing``), and the shim's confirmation takes
-    it away (``released``). A real pod that is parked behind the placeholder that it replaces is counted with it; once
-    allocated it is one of ``reals`` until it finishes. ``real_asks`` are pending without a placeholder to replace.
-    ``late``: one more ask may arrive although the clean-up has begun.
+    A placeholder is first one of the ``asks``, then one of the ``placeholders`` on a node. The core marks it as
+    ``replacing`` for a real pod or ``releasing`` after a timer, and the shim's confirmation makes it ``released``. A
+    parked real pod is counted with its placeholder, and then as one of the ``reals``. ``real_asks`` are pending without
+    a placeholder. ``late``: one more ask may arrive after the clean-up has begun.
     """
 
     def __init__(self, m: Machine, scope: Scope) -> None:
@@ -81,7 +80,7 @@ class State:
         return sum_(self.reals[a, n] for n in Node)
 
     def held(self, a: App) -> Expr:
-        """All that counts against quotas and nodes."""
+        """The units that count against quotas and nodes."""
         return self.allocated(a) + self.running(a)
 
     def waits(self, a: App) -> Expr:

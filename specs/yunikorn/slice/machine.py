@@ -1,6 +1,6 @@
-"""The slice of `yunikorn`: the part of the design that decides quotas, nodes and gangs.
+"""The slice of `yunikorn` that decides quotas, nodes and gangs.
 
-It is the seed edition without order, gates, timers and messages: each action touches one application.
+It is the design edition without order, gates, timers and messages. Each action touches one application.
 """
 
 from __future__ import annotations
@@ -23,8 +23,8 @@ def yunikorn_slice(
 ) -> Machine:
     """YuniKorn's quotas, nodes and gangs, for proofs about any number of applications, nodes and queues.
 
-    ``apps`` gangs of ``size`` members in ``queues`` leaves of ``leaf_quota`` under one parent of ``quota``; ``nodes``
-    nodes for ``capacity`` members each. ValueError for sizes that make no sense.
+    ``apps`` gangs of ``size`` members run in ``queues`` leaves with ``leaf_quota``, under one parent with ``quota``, on
+    ``nodes`` nodes that hold ``capacity`` members each. Raises ValueError for invalid sizes.
     """
     sizes = {"apps": apps, "size": size, "nodes": nodes, "capacity": capacity, "queues": queues}
     for name, value in {**sizes, "leaf_quota": leaf_quota, "quota": quota}.items():
@@ -207,7 +207,7 @@ def _end(m: Machine, s: State) -> None:
 
 
 def take(s: State, a: App, n: Node, q: Queue) -> None:
-    """One more unit is allocated, where node, leaf and parent have room."""
+    """Allocate one unit, if the node, leaf and parent have room."""
     require(s.node_used[n] < s.capacity, s.leaf_used[q] < s.leaf_quota, s.parent_used < s.quota)
     s.node_used[n] += 1
     s.leaf_used[q] += 1
@@ -216,7 +216,7 @@ def take(s: State, a: App, n: Node, q: Queue) -> None:
 
 
 def give_back(s: State, a: App, n: Node, q: Queue) -> None:
-    """A unit is free again."""
+    """Release one unit."""
     require(s.counted[a, q] > 0)
     s.node_used[n] -= 1
     s.leaf_used[q] -= 1

@@ -1,4 +1,4 @@
-"""What holds in YuniKorn's slice, for any number of applications, nodes and queues."""
+"""Properties of YuniKorn's slice."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from specs.yunikorn.slice.state import Life, Queue, State
 
 
 def declare(m: Machine, s: State) -> None:
-    """All properties. Together they are inductive: a step from a state in which all hold leads to such a state."""
+    """Declare all properties. Their conjunction is inductive."""
 
     @m.always
     def node_capacity() -> Expr:

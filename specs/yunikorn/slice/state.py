@@ -1,4 +1,4 @@
-"""What a state of YuniKorn's slice consists of."""
+"""The state of YuniKorn's slice."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ class Queue(Sort):
 
 
 class Life(enum.Enum):
-    """How far an application is."""
+    """The phase of an application."""
 
     NEW = 0
     ACCEPTED = 1
@@ -26,11 +26,10 @@ class Life(enum.Enum):
 
 
 class State:
-    """The variables, and the sums over them.
+    """The variables and their sums.
 
-    ``asks`` and ``real_asks`` are pending; ``placeholders`` are allocated, ``parked`` are those behind which a real pod
-    waits, and ``reals`` the real pods. ``counted`` is what a leaf counts for an application; the ``..._used`` are what
-    nodes, leaves and their parent count.
+    ``asks`` and ``real_asks`` are pending. ``placeholders`` and ``reals`` are allocated, and ``parked`` placeholders
+    have a real pod waiting. ``counted`` is a leaf's count for an application, and ``..._used`` are the usage counters.
     """
 
     def __init__(self, m: Machine, size: int, capacity: int, leaf_quota: int, quota: int) -> None:

@@ -1,4 +1,4 @@
-"""The museum: faults of the current edition, most of them reports of people who met them."""
+"""Mutants of the current edition, mostly upstream bugs."""
 
 from specs.yunikorn.current.mutants.life import LIFE
 from specs.yunikorn.current.mutants.nodes import NODES

@@ -1,4 +1,4 @@
-"""Edits that reports need more than once: another value where the state says so, and an update left out of two."""
+"""Edits that several mutants share."""
 
 from __future__ import annotations
 
@@ -15,11 +15,11 @@ from specs.yunikorn.machine import yunikorn
 from specs.yunikorn.parameters import Edition
 
 report: Final = Faults(yunikorn, tracker="YUNIKORN-", everywhere={"edition": Edition.CURRENT}).report
-"""A fault that people met, by the number that the YuniKorn project gave it; empty for a seeded fault."""
+"""Creates the mutant of a YuniKorn report number, or a seeded fault for an empty one."""
 
 
 def keeps_state(action: str, state: Any) -> Edit:
-    """The action leaves an application in ``state`` that is there: the core's table lacks the edge."""
+    """Make the action keep an application in ``state``, as if the core's table lacked the transition."""
 
     def change(old: Action) -> Action:
         (update,) = [u for u in old.updates if u.variable.name == "core"]
@@ -31,7 +31,7 @@ def keeps_state(action: str, state: Any) -> Edit:
 
 
 def also(other: Any) -> Callable[[Expr], Operand]:
-    """A guard ``x == something`` that lets ``other`` pass, too."""
+    """Widen a guard ``x == y`` to accept ``other`` too."""
 
     def widen(guard: Expr) -> Expr:
         assert isinstance(guard, Op)
@@ -49,7 +49,7 @@ def first_half(guard: Expr) -> Operand:
 
 
 def counts_only_if(action: str, variable: str, condition: Callable[[Callable[[str], Expr]], Operand]) -> Edit:
-    """The action's one write of ``variable`` is that of nothing, unless the condition on other cells holds."""
+    """Make the action write zero to ``variable`` unless ``condition`` holds."""
 
     def change(old: Action) -> Action:
         (update,) = [u for u in old.updates if u.variable.name == variable]

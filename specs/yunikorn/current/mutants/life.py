@@ -1,4 +1,4 @@
-"""Reports on the life of an application: when it runs, completes, resumes and fails."""
+"""Bugs in the application life cycle: running, completing, resuming and failing."""
 
 from __future__ import annotations
 
@@ -39,7 +39,7 @@ def _no_placeholder_counts(m: Machine) -> Any:
 
 
 def _of_real_pods(amount: Expr) -> Operand:
-    """From "less its placeholders and its real pods" to "less its real pods"."""
+    """Subtract only the real pods, not the placeholders."""
     assert isinstance(amount, Op)
     assert isinstance(amount.args[1], Op)
     return 0 - amount.args[1].args[1]

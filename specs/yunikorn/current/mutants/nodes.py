@@ -1,4 +1,4 @@
-"""Reports on nodes that go, on quotas and users, and on restarts."""
+"""Bugs in node removal, quotas, user limits and restarts."""
 
 from __future__ import annotations
 
@@ -31,15 +31,14 @@ def _root_first(m: Machine) -> Any:
 
 
 def _nothing_allocated(guard: Expr) -> Operand:
-    """From "nothing is allocated or parked on it" to "nothing is allocated on it"."""
+    """Check only for allocated pods, not parked ones."""
     assert isinstance(guard, Op)
     assert isinstance(guard.args[0], Op)
     return guard.args[0].args[0] == 0
 
 
 def _nothing_where_nothing_is_listed(guard: Expr) -> Operand:
-    """From "with it the parent has no more than its maximum" to "it fits the least head room on the path", of which the
-    leaf, that lists nothing, has 0."""
+    """Use the smallest headroom on the path, where a leaf without a maximum has 0."""
     assert isinstance(guard, Op)
     with_it, maximum = guard.args
     assert isinstance(with_it, Op)
@@ -158,7 +157,8 @@ NODES = (
         "after a restart, placeholders are created although their timeout has passed",
         "reservation_ends_with_its_time",
         rewritten("restart", _whatever_the_time, "reservation continues even after its timeout"),
-        # Soft: an application whose time is up goes on. With a pod for each placeholder none has but placeholders left.
+        # Soft: the application continues after a timeout. With one pod per placeholder, none ends with only
+        # placeholders.
         parameters={"restarts": 1, "repaired": True, "reals": 2},
     ),
     report(

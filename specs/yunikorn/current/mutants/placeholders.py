@@ -1,4 +1,4 @@
-"""Reports on placeholders: replacement, release, confirmation, preemption, and the counters of their group."""
+"""Bugs in placeholder replacement, release, confirmation, preemption and counters."""
 
 from __future__ import annotations
 
@@ -46,7 +46,7 @@ def _ask_release(m: Machine) -> Any:
 
 
 def _all_of_the_group(guard: Any) -> Any:
-    """From "not all are replaced or timed out" to "the group has no placeholder at all"."""
+    """Require that the group has no placeholder at all, instead of that not all are replaced or timed out."""
     assert isinstance(guard, Op)
     assert isinstance(guard.args[0], Op)
     return guard.args[0].args[0] == 0
@@ -79,7 +79,7 @@ class _Victims:
 
 
 def _choose(*passed: Reason) -> Callable[[Machine], Any]:
-    """Choosing a victim, apart from marking it: a placeholder whose mark is one of ``passed``."""
+    """Separate choosing a victim from marking it. A victim's mark must be one of ``passed``."""
 
     def write(m: Machine) -> Any:
         s, victims = m.attached(State), _Victims(m)
@@ -99,7 +99,7 @@ def _mark(m: Machine) -> Any:
     s, victims = m.attached(State), m.attached(_Victims)
 
     def mark_victim(a: App, p: Member) -> None:
-        """A chosen victim that is still there is marked; nobody looks again whether it is released by now."""
+        """A chosen victim is marked without checking whether it was released in the meantime."""
         require(s.preemptions > 0, victims.chosen[a, p], s.placeholder[a, p] == Placeholder.ALLOCATED)
         s.preemptions.next -= 1
         s.mark[a, p] = Reason.PREEMPTED

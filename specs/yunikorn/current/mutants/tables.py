@@ -1,4 +1,4 @@
-"""Seeded faults: a wrong turn in each state of the life cycles, and one for each property that no report breaks."""
+"""Seeded faults: an invalid transition from each state, and one for each property that no upstream bug violates."""
 
 from __future__ import annotations
 
