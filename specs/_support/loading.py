@@ -137,7 +137,7 @@ def _load_file(path: Path) -> ModuleType:
         raise
     except BaseException as error:  # noqa: BLE001 - the user's file may raise anything
         sys.modules.pop(name, None)
-        raise SpecLoadError(_told(error, str(path))) from None
+        raise SpecLoadError(_located(error, str(path))) from None
     return module
 
 
@@ -149,7 +149,7 @@ def _call(spec: str, function: Callable[..., Machine], values: Mapping[str, Any]
         raise
     except BaseException as error:
         if not function.__module__.startswith("specs."):  # the user's function may raise anything
-            raise SpecLoadError(_told(error, inspect.getsourcefile(function) or spec)) from None
+            raise SpecLoadError(_located(error, inspect.getsourcefile(function) or spec)) from None
         if isinstance(error, ValueError):  # how a shipped spec rejects invalid sizes
             raise SpecLoadError(f"{spec}: {error}") from None
         raise
@@ -163,7 +163,7 @@ def _call(spec: str, function: Callable[..., Machine], values: Mapping[str, Any]
     return machine.finish()
 
 
-def _told(error: BaseException, file: str) -> str:
+def _located(error: BaseException, file: str) -> str:
     """Format ``file:line: Kind: message``, using the innermost line of ``file`` in the traceback, if any."""
     if isinstance(error, SyntaxError) and error.filename:
         return f"{error.filename}:{error.lineno}: {type(error).__name__}: {error.msg}"

@@ -53,7 +53,7 @@ class Parameter:
         if tuple in self.kinds:
             with contextlib.suppress(ValueError):
                 return (_parse(int, text),)  # a tuple of one has no comma
-        raise ParameterError(f"{self.name}: expected {self.kind}, found {text!r}")
+        raise ParameterError(f"{self.name} must be {' or '.join(map(_in_words, self.kinds))}, not {text!r}")
 
 
 def parameters_of(function: Callable[..., Machine]) -> list[Parameter]:
@@ -114,6 +114,12 @@ def shown(value: Any) -> Any:
     return [shown(v) for v in value] if isinstance(value, tuple) else value
 
 
+def spelled(member: enum.Enum) -> str:
+    """Return the preferred spelling of an enum member. An alias supersedes the original name."""
+    name = [name for name, each in type(member).__members__.items() if each is member][-1]
+    return member.value if isinstance(member.value, str) and name == member.name else name.lower()
+
+
 def check_size(name: str, value: int, least: int = 1, most: int = 1000) -> None:
     """Raise ValueError unless ``value`` is an integer within the bounds."""
     if type(value) not in (int, Size) or not within((value,), least, most):
@@ -158,6 +164,12 @@ def _kind_name(kind: type) -> str:
         members = kind.__members__.items()  # with aliases
         return "|".join(m.value if isinstance(m.value, str) and name == m.name else name.lower() for name, m in members)
     return {int: "int", bool: "true|false", tuple: "int,int,..."}[kind]
+
+
+def _in_words(kind: type) -> str:
+    if issubclass(kind, enum.Enum):
+        return f"one of {', '.join(map(spelled, kind))}"
+    return {int: "an integer", bool: "true or false", tuple: "a comma-separated list of integers"}[kind]
 
 
 def _parse(kind: type, text: str) -> Any:

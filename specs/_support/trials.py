@@ -88,7 +88,7 @@ def tried(spec: str, mutant: Mutant, base: Verdict, time_limit: float | None = N
     before = time.perf_counter()
     verdict = explore(mutant.make(), time_limit=time_limit, threads=threads)
     seconds = time.perf_counter() - before
-    fate, because = _judged(mutant, base, verdict)
+    fate, because = _classify(mutant, base, verdict)
     return Trial(
         spec,
         mutant.name,
@@ -119,7 +119,7 @@ def _undecided(verdict: Verdict) -> set[str]:
     return {p.name for p in verdict.properties if p.outcome is Outcome.UNKNOWN}
 
 
-def _judged(mutant: Mutant, base: Verdict, verdict: Verdict) -> tuple[Fate, str]:
+def _classify(mutant: Mutant, base: Verdict, verdict: Verdict) -> tuple[Fate, str]:
     """Classify a mutant. An exhausted budget neither counts as a catch nor hides a survivor."""
     name = mutant.violated
     if base[name].outcome not in (Outcome.HOLDS, Outcome.UNKNOWN):

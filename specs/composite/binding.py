@@ -158,7 +158,7 @@ class Subject:
                 for pod_name, _ in sorted(members, key=lambda item: (item[1].phase is not Phase.PENDING, item[0])):
                     scheduler.delete_pod(pod_name)
             case "decide":
-                return _told(scheduler.decide())
+                return _calls_of(scheduler.decide())
         return [event]
 
     def _members(self, child: str) -> Mapping[str, code.TrackedPod]:
@@ -195,7 +195,7 @@ def _named(composite: tuple[int, int]) -> str:
     return f"composite{level + 1}-{place + 1}"
 
 
-def _told(record: Record) -> list[Call]:
+def _calls_of(record: Record) -> list[Call]:
     """Translate a cycle into actions of the spec."""
     calls: list[Call] = []
     best = ""

@@ -97,7 +97,7 @@ def _forgets_siblings(m: Machine) -> Body:
     return place_child
 
 
-def _judges_late_pods(m: Machine) -> Body:
+def _evaluates_late_pods(m: Machine) -> Body:
     t = m.attached(Tree)
 
     def place_child(c: Child, r: Rack) -> None:
@@ -133,7 +133,7 @@ MUTANTS: Final = (
         "late_pods_are_judged",
         "K4: pods that are created during the cycle are evaluated in it",
         "what_was_popped_is_judged",
-        rewritten("place_child", _judges_late_pods, "place_child takes all current pods"),
+        rewritten("place_child", _evaluates_late_pods, "place_child takes all current pods"),
         parameters=_MORE_PODS,
     ),
     _mutant(

@@ -247,13 +247,13 @@ class Subject:
         assert running is not None
         g = running.entry.name
         record = self.scheduler.decide()
-        steps = [_judged(g, node) for _, node in record.steps]
+        steps = [_classify(g, node) for _, node in record.steps]
         match record.outcome:
             case Outcome.SCHEDULED:
                 return [*steps, ("decide_success", (g,))]
             case Outcome.PREEMPTING:
                 (victim,) = {pod.rpartition("-")[0] for pod in record.evicted}
-                again = [_judged(g, node) for _, node in record.nominated]
+                again = [_classify(g, node) for _, node in record.nominated]
                 again += [("fail_pod", (g,))] * (len(running.tree.pods) - len(record.nominated))
                 return [*steps, ("post_filter", (g, victim)), *again, ("preempt", (g,))]
             case Outcome.UNSCHEDULABLE:
@@ -318,7 +318,7 @@ class Subject:
         }
 
 
-def _judged(g: str, node: str) -> Call:
+def _classify(g: str, node: str) -> Call:
     return ("place_pod", (g, node)) if node else ("fail_pod", (g,))
 
 
@@ -330,13 +330,13 @@ class Follower(SpecWalk):
         taken: list[Call] = []
         for call in calls:
             if call[0] == "decide_unschedulable":
-                taken += self._in_vain(call[1][0])
+                taken += self._failed_preemption(call[1][0])
             self.take(event, [call])
             taken.append(call)
         self.compare(event, subject.observed())
         return taken
 
-    def _in_vain(self, g: str) -> list[Call]:
+    def _failed_preemption(self, g: str) -> list[Call]:
         """Take the steps of a failed preemption, if the spec requires one."""
         taken: list[Call] = []
         while not self.is_enabled(("decide_unschedulable", (g,))):

@@ -74,7 +74,7 @@ def _binds_what_fits(m: Machine) -> Body:
     return decide_unschedulable
 
 
-def _tells_gated_groups(m: Machine) -> Body:
+def _marks_gated_groups(m: Machine) -> Body:
     s = m.attached(State)
 
     def tell_gated(g: PodGroup) -> None:
@@ -326,7 +326,7 @@ _CONDITIONS = (
         "gated_groups_are_told",
         "K21: a group is reported as Unschedulable before its first cycle",
         "unschedulable_ends_a_cycle",
-        with_action("pre_enqueue", _tells_gated_groups, "gated groups get the condition"),
+        with_action("pre_enqueue", _marks_gated_groups, "gated groups get the condition"),
     ),
     _mutant(
         "every_failure_is_an_error",

@@ -26,7 +26,7 @@ class Loop(enum.Enum):
 
 
 class Order(enum.Enum):
-    """The state of a row's request to a subscriber. The row's status says which: launch, install, drain or terminate."""
+    """A row's request to a subscriber. The row's status says which: launch, install, drain or terminate."""
 
     NONE = 0
     ASKED = 1

@@ -176,7 +176,7 @@ def _terminate_over_maximum(m: Machine, s: State) -> Actions:
         chosen()
 
     def cancel_queued(i: Instance) -> None:
-        """The cluster exceeds its maximum, so a queued instance is cancelled. Ray 2.48 tries to drain it (ray#59219)."""
+        """The cluster exceeds its maximum, so a queued instance is cancelled. Ray 2.48 drains it (ray#59219)."""
         require(over(), s.status[i] == Status.QUEUED)
         s.status[i] = Status.TERMINATED if scope.current else Status.RAY_STOP_REQUESTED
         s.order[i] = Order.NONE if scope.current else Order.FORCED

@@ -316,7 +316,7 @@ class State:
         )
 
     def job_is_first(self, q: Queue, n: Namespace, j: Job) -> Expr:
-        """Whether the job is first: unready gangs, then by share. If repaired, broken gangs precede all (volcano#5805)."""
+        """Whether it is first: unready gangs, then by share. If repaired, broken gangs lead (volcano#5805)."""
         anyone = self.edition is Edition.CURRENT
         return all_(
             implies(

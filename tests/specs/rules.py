@@ -4,24 +4,31 @@ from __future__ import annotations
 
 import re
 from collections import defaultdict
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
+from functools import cached_property
 
 from model.language import Machine
 
 
 class Rules:
-    """The rules ``letter``1, ``letter``2, ...; the ``machines`` together have every action and every property."""
+    """The rules ``letter``1, ``letter``2, .... ``build`` returns machines that have every action and property."""
 
-    def __init__(self, letter: str, readme: str, machines: Sequence[Machine]) -> None:
+    def __init__(self, letter: str, readme: str, build: Callable[[], Sequence[Machine]]) -> None:
         self.rows = dict(re.findall(rf"^\| ({letter}\d+) \| .+ \| (.+) \|$", readme, re.MULTILINE))
-        self.actions = {a.name for m in machines for a in m.actions}
-        self.cited: dict[str, set[str]] = defaultdict(set)
-        for machine in machines:
-            documented = [(a.name, a.doc) for a in machine.actions] + [(p.name, p.doc) for p in machine.properties]
-            for name, doc in documented:
-                for rule in re.findall(rf"\b{letter}\d+\b", doc):
-                    self.cited[rule].add(name)
-        self._letter = letter
+        self._letter, self._build = letter, build
+
+    @cached_property
+    def machines(self) -> Sequence[Machine]:
+        return self._build()
+
+    @cached_property
+    def cited(self) -> dict[str, set[str]]:
+        cited: dict[str, set[str]] = defaultdict(set)
+        for machine in self.machines:
+            for each in (*machine.actions, *machine.properties):
+                for rule in re.findall(rf"\b{self._letter}\d+\b", each.doc):
+                    cited[rule].add(each.name)
+        return cited
 
     def assert_none_is_lost(self, count: int) -> None:
         """All are in the table, in order, and no docstring cites one that is none."""
@@ -37,4 +44,4 @@ class Rules:
 
     def assert_every_action_cites_one(self) -> None:
         """No action is without a rule."""
-        assert self.actions <= set().union(*self.cited.values())
+        assert {a.name for m in self.machines for a in m.actions} <= set().union(*self.cited.values())

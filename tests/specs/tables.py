@@ -71,7 +71,7 @@ def told(row: re.Match[str]) -> list[str]:
 
 
 def assert_same_counts(machine: Machine) -> tuple[semantics.Explored, Verdict]:
-    """The golden interpreter and the explorer count the same; what each found."""
+    """The interpreter and the explorer count the same; what each found."""
     slow, fast = semantics.explore(machine), explore(machine)
     c = fast.coverage
     assert (len(slow.distance), slow.transitions, slow.depth) == (c.distinct_states, c.transitions, c.depth)

@@ -23,7 +23,7 @@ from specs.mutant import Mutant
 from specs.ray.life_cycle import Status
 from specs.ray.parameters import Edition
 
-# A tracer would take more time here than the tests do; what they run is run by others too.
+# Coverage tracing would dominate the run time, and other tests cover the same lines.
 pytestmark = pytest.mark.no_cover
 
 
@@ -48,7 +48,7 @@ def default() -> Verdict:
     return explore(autoscaled_gang())
 
 
-def test_the_default_holds_and_says_something(default: Verdict) -> None:
+def test_the_default_holds_and_is_not_vacuous(default: Verdict) -> None:
     assert default.outcome is Outcome.HOLDS  # not VACUOUS: every action fires, every premise and goal is reached
     assert [p.name for p in default.properties if p.outcome is not Outcome.HOLDS] == []
     assert default.never_fired == ()
@@ -226,7 +226,7 @@ def test_every_allowed_transition_is_taken(vanish: bool) -> None:
     ],
     ids=str,
 )
-def test_what_a_parameter_switches_off_is_not_declared(parameters: dict[str, Any], missing: set[str]) -> None:
+def test_disabled_features_are_not_declared(parameters: dict[str, Any], missing: set[str]) -> None:
     everything = {a.name for a in autoscaled_gang(vanish=True).actions}
     with_vanish = {"vanish": True, **parameters} if parameters else {}
     assert everything - {a.name for a in autoscaled_gang(**with_vanish).actions} == missing
@@ -235,7 +235,7 @@ def test_what_a_parameter_switches_off_is_not_declared(parameters: dict[str, Any
 # ---- faults
 
 
-# The museum's test tries each of these too, beside those of the other specs.
+# test_mutants.py also runs each of these.
 @pytest.mark.slow
 @pytest.mark.parametrize("mutant", MUTANTS, ids=lambda m: m.name)
 def test_every_fault_is_found(mutant: Mutant) -> None:
@@ -282,7 +282,7 @@ def test_every_property_has_a_fault() -> None:
     ],
     ids=str,
 )
-def test_a_senseless_parameter_is_named(parameters: dict[str, Any], message: str) -> None:
+def test_an_invalid_parameter_is_named(parameters: dict[str, Any], message: str) -> None:
     with pytest.raises(ValueError, match=message):
         autoscaled_gang(**parameters)
 
@@ -298,7 +298,7 @@ def test_a_senseless_parameter_is_named(parameters: dict[str, Any], message: str
     ],
     ids=str,
 )
-def test_a_senseless_parameter_of_the_benchmark_is_named(parameters: dict[str, Any], message: str) -> None:
+def test_an_invalid_parameter_of_the_benchmark_is_named(parameters: dict[str, Any], message: str) -> None:
     with pytest.raises(ValueError, match=message):
         gang(**parameters)
 

@@ -27,7 +27,7 @@ def bench() -> ModuleType:
 
 @pytest.mark.parametrize("spec", SHIPPED)
 @pytest.mark.no_cover
-def test_scopes_make_sense_and_name_every_edition(spec: str, bench: ModuleType) -> None:
+def test_scopes_are_valid_and_cover_every_edition(spec: str, bench: ModuleType) -> None:
     function, scopes = spec_function(spec), ("", *bench.SCOPES.get(spec, ()), *bench.LARGE[spec])
     for scope in scopes:
         load_spec(spec, scope.split())

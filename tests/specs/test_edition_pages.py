@@ -11,7 +11,7 @@ import specs
 from specs._support.editions import editions
 from specs.registry import SHIPPED, spec_function
 
-# A tracer would take more time here than the tests do; what they run is run by others too.
+# Coverage tracing would dominate the run time, and other tests cover the same lines.
 pytestmark = pytest.mark.no_cover
 
 
@@ -19,7 +19,7 @@ pytestmark = pytest.mark.no_cover
     "spec",
     [pytest.param(spec, marks=pytest.mark.slow) if spec in ("yunikorn", "ray", "volcano") else spec for spec in SCOPES],
 )
-def test_the_page_is_what_the_editions_answer(spec: str) -> None:
+def test_the_editions_page_is_current(spec: str) -> None:
     """Written anew by ``python tests/specs/edition_pages.py``."""
     assert page(spec).read_text(encoding="utf-8") == written(spec)
 

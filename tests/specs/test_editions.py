@@ -76,10 +76,10 @@ def test_a_spec_without_editions() -> None:
             "yunikorn: deletions is for edition=current; edition=seed has policy, reject_fair, gate instead",
         ),
         (["edition=current", "size=2,2"], "yunikorn: size must be an integer from 1 to 6, not (2, 2)"),
-        (["edition=old"], "yunikorn: edition: expected seed|design|current, found 'old'"),
+        (["edition=old"], "yunikorn: edition must be one of design, current, not 'old'"),
     ],
 )
-def test_what_an_edition_of_yunikorn_does_not_have_is_told(
+def test_a_parameter_that_the_edition_lacks_is_reported(
     assignments: list[str], message: str, capsys: pytest.CaptureFixture[str]
 ) -> None:
     with pytest.raises(SpecLoadError, match=re.escape(message)):

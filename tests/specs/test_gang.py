@@ -15,5 +15,5 @@ ROWS = rows(REFERENCE)
 
 
 @pytest.mark.parametrize("parameters", ROWS)
-def test_the_table_tells_what_is_found(parameters: str) -> None:
+def test_the_documented_results_are_correct(parameters: str) -> None:
     assert found(explore(load("gang", parameters))) == told(ROWS[parameters])

@@ -22,7 +22,7 @@ from specs._support.loading import SpecLoadError, load_spec
 from specs.composite import composite
 from specs.kubernetes import Cycle, kubernetes
 
-# A tracer would take more time here than the tests do; what they run is run by others too.
+# Coverage tracing would dominate the run time, and other tests cover the same lines.
 pytestmark = pytest.mark.no_cover
 
 FOLDER = Path(str(specs.__file__)).parent
@@ -49,7 +49,7 @@ def test_the_tables_are_read() -> None:
         *(pytest.param(*key, marks=pytest.mark.slow) for key in LARGE),
     ],
 )
-def test_the_tables_tell_what_is_found(spec: str, parameters: str) -> None:
+def test_the_documented_results_are_correct(spec: str, parameters: str) -> None:
     verdict = explore(load(spec, parameters))
     assert found(verdict) == told(ROWS[spec, parameters])
 
@@ -64,16 +64,17 @@ def test_the_default_holds_and_is_not_empty(spec: str) -> None:
 # ---- rules
 
 
-# Together these have every action and every property.
-NESTED = composite(children=4, middles=(2, 4), middle_min=(2, 1), min_groups=1, pods=1, min_count=1)
-MACHINES = (
-    kubernetes(),
-    kubernetes(cycle=Cycle.POD_BY_POD, misfits=0),
-    kubernetes(misfits=0, late=True),
-    composite(),
-    NESTED,
+RULES = Rules(
+    "K",
+    readme("kubernetes").split("## Rules")[1],
+    lambda: (
+        kubernetes(),
+        kubernetes(cycle=Cycle.POD_BY_POD, misfits=0),
+        kubernetes(misfits=0, late=True),
+        composite(),
+        composite(children=4, middles=(2, 4), middle_min=(2, 1), min_groups=1, pods=1, min_count=1),
+    ),
 )
-RULES = Rules("K", readme("kubernetes").split("## Rules")[1], MACHINES)
 
 
 def test_no_rule_is_lost() -> None:
@@ -143,7 +144,7 @@ def test_one_pod_at_a_time_deadlocks_two_gangs_and_the_cycle_does_not() -> None:
     ("spec", "file"),
     [("kubernetes", "decisions_count_pods_that_are_gone.md"), ("kueue", "three_workloads_in_a_ring.md")],
 )
-def test_a_finding_is_shown_by_what_it_says(spec: str, file: str) -> None:
+def test_a_finding_reproduces_as_described(spec: str, file: str) -> None:
     text = (FOLDER / spec / "findings" / file).read_text(encoding="utf-8")
     call = re.search(rf"gangproof check {spec} ([^`]+)`", text)
     assert call is not None
@@ -212,6 +213,6 @@ def test_a_group_may_nominate_the_node_of_a_less_important_one() -> None:
         ("kueue", ["weight=-1,1"], "weight of queue 1 must be an integer from 0 to 16, not -1"),
     ],
 )
-def test_a_bad_parameter_is_told(spec: str, assignments: list[str], message: str) -> None:
+def test_a_bad_parameter_is_reported(spec: str, assignments: list[str], message: str) -> None:
     with pytest.raises(SpecLoadError, match=re.escape(message)):
         load_spec(spec, assignments)

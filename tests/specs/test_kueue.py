@@ -13,7 +13,7 @@ from model.explore import explore
 from model.semantics import Semantics
 from specs._support.loading import SpecLoadError, load_spec
 
-# A tracer would take more time here than the tests do; what they run is run by others too.
+# Coverage tracing would dominate the run time, and other tests cover the same lines.
 pytestmark = pytest.mark.no_cover
 
 FOLDER = Path(specs.kueue.__file__).parent
@@ -26,7 +26,7 @@ def test_there_are_findings() -> None:
 
 
 @pytest.mark.parametrize("file", FINDINGS, ids=lambda file: file.stem)
-def test_todays_code_violates_it_without_a_fault_and_repaired_it_does_not(file: Path) -> None:
+def test_current_code_violates_it_without_a_fault_and_repaired_it_does_not(file: Path) -> None:
     text = file.read_text(encoding="utf-8")
     parameters = re.findall(r"`gangproof check kueue ([^`]+)`", text)[0]
     verdict = explore(load("kueue", parameters))
@@ -48,7 +48,7 @@ def test_todays_code_violates_it_without_a_fault_and_repaired_it_does_not(file: 
         ),
     ],
 )
-def test_the_golden_interpreter_agrees(parameters: str) -> None:
+def test_the_interpreter_agrees(parameters: str) -> None:
     assert_same_counts(load("kueue", parameters))
 
 

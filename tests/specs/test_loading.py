@@ -101,7 +101,7 @@ def message(spec: str, *assignments: str) -> str:
 
 
 @pytest.mark.parametrize("name", SHIPPED)
-def test_a_shipped_spec_is_loaded_by_name_and_tells_its_parameters(name: str) -> None:
+def test_a_shipped_spec_loads_by_name_with_its_parameters(name: str) -> None:
     function = find_function(name)
     for edition in editions(function) or [""]:
         machine = load_spec(name, [f"edition={edition}"] if edition else [])
@@ -182,14 +182,14 @@ def test_a_file_of_several_functions_asks_which(user: str) -> None:
     [
         ("thing=3", "there is no parameter 'thing'; there are things, mood, flag, each"),
         ("things", "expected NAME=VALUE, found 'things'"),
-        ("things=", "things: expected int, found ''"),
-        ("things=two", "things: expected int, found 'two'"),
-        ("things=1.5", "things: expected int, found '1.5'"),
-        ("things=٣", "things: expected int, found '٣'"),
-        ("flag=1", "flag: expected true|false, found '1'"),
-        ("mood=great", "mood: expected good|so_so|bad, found 'great'"),
-        ("each=1,x", "each: expected int or int,int,..., found '1,x'"),
-        ("each=1,", "each: expected int or int,int,..., found '1,'"),
+        ("things=", "things must be an integer, not ''"),
+        ("things=two", "things must be an integer, not 'two'"),
+        ("things=1.5", "things must be an integer, not '1.5'"),
+        ("things=٣", "things must be an integer, not '٣'"),
+        ("flag=1", "flag must be true or false, not '1'"),
+        ("mood=great", "mood must be one of good, so_so, bad, not 'great'"),
+        ("each=1,x", "each must be an integer or a comma-separated list of integers, not '1,x'"),
+        ("each=1,", "each must be an integer or a comma-separated list of integers, not '1,'"),
     ],
 )
 def test_a_bad_assignment(user: str, assignment: str, said: str) -> None:
@@ -210,7 +210,9 @@ def test_a_parameter_given_twice(user: str) -> None:
         ("misuses", "m.sort(Thing, 0)", "Thing: size must be an integer from 1 to 1000, not 0"),
     ],
 )
-def test_an_error_in_the_users_function_is_told_with_its_line(user: str, function: str, line: str, said: str) -> None:
+def test_an_error_in_the_users_function_is_reported_with_its_line(
+    user: str, function: str, line: str, said: str
+) -> None:
     number = next(i for i, text in enumerate(USER_FILE.splitlines(), 1) if line in text)
     assert message(f"{user}:{function}").startswith(f"{user}:{number}: {said}")
 
@@ -259,7 +261,7 @@ def test_a_file_that_cannot_be_loaded(tmp_path: Path, content: bytes, said: str)
 
 @pytest.mark.parametrize("name", ["apps", "size", "nodes", "capacity", "quota"])
 @pytest.mark.parametrize("value", ["0", "-1", "1001", "9" * 50])
-def test_sizes_of_gang_that_make_no_sense(name: str, value: str) -> None:
+def test_invalid_sizes_of_gang(name: str, value: str) -> None:
     most = 1000 if name in ("capacity", "quota") else 100
     assert message("gang", f"{name}={value}") == f"gang: {name} must be an integer from 1 to {most}, not {value}"
 

@@ -33,7 +33,7 @@ from specs.gang.machine import AppState
 from specs.mutant import Mutant
 from specs.registry import SHIPPED, mutants, spec_function
 
-# A tracer would take more time here than the tests do; what they run is run by others too.
+# Coverage tracing would dominate the run time, and other tests cover the same lines.
 pytestmark = pytest.mark.no_cover
 
 MUTANTS = {f"{spec}-{m.name}": m for spec in SHIPPED for m in mutants(spec)}
@@ -49,13 +49,20 @@ TRIED = [
 
 
 @cache
+def unmodified(spec: str, parameters: tuple[tuple[str, object], ...]) -> Machine:
+    return spec_function(spec)(**dict(parameters))
+
+
+@cache
 def base(spec: str, parameters: tuple[tuple[str, object], ...]) -> Verdict:
-    return explore(spec_function(spec)(**dict(parameters)))
+    return explore(unmodified(spec, parameters))
 
 
 @pytest.mark.parametrize("name", TRIED)
-def test_a_mutant_breaks_what_it_is_meant_to(name: str) -> None:
+def test_a_mutant_violates_its_property(name: str, monkeypatch: pytest.MonkeyPatch) -> None:
     mutant, spec = MUTANTS[name], name.split("-")[0]
+    machine = mutant.make()
+    monkeypatch.setattr(Mutant, "make", lambda _: machine)  # build it once for the search and the replay
     trial = tried(spec, mutant, base(spec, tuple(mutant.parameters.items())))
     assert (trial.fate, trial.because) == (Fate.CAUGHT, "")
     if trial.told.outcome is Outcome.VACUOUS:
@@ -63,7 +70,7 @@ def test_a_mutant_breaks_what_it_is_meant_to(name: str) -> None:
     else:
         assert trial.told.outcome is Outcome.VIOLATED
         assert trial.told.trace is not None
-        assert Semantics(mutant.make()).replay(trial.told.trace) is None
+        assert Semantics(machine).replay(trial.told.trace) is None
 
 
 @pytest.mark.parametrize("name", MUTANTS)
@@ -106,7 +113,7 @@ def _quota(**also: object) -> Mutant:
         ),
     ],
 )
-def test_what_becomes_of_a_mutant(mutant: Mutant, fate: Fate, because: str) -> None:
+def test_the_outcome_of_a_mutant(mutant: Mutant, fate: Fate, because: str) -> None:
     trial = tried("gang", mutant, explore(mutant.base()))
     assert (trial.fate, trial.because) == (fate, because)
 
@@ -161,16 +168,16 @@ def test_nothing_is_caught_that_a_budget_left_undecided(report: str) -> None:
     assert cut["below_two"].outcome is Outcome.VIOLATED
     assert cut["below_limit"].outcome is Outcome.UNKNOWN
     base = explore(counting(1))
-    judge = trials._judged
-    assert judge(made("below_limit"), base, cut)[0] is (Fate.SURVIVES if report else Fate.UNKNOWN)
-    assert judge(made("below_two"), base, cut)[0] is (Fate.UNKNOWN if report else Fate.CAUGHT)
-    assert judge(made("below_two", "below_limit"), base, cut)[0] is (Fate.UNKNOWN if report else Fate.CAUGHT)
-    assert judge(made("below_two"), cut, cut)[0] is Fate.SURVIVES
+    classify = trials._classify
+    assert classify(made("below_limit"), base, cut)[0] is (Fate.SURVIVES if report else Fate.UNKNOWN)
+    assert classify(made("below_two"), base, cut)[0] is (Fate.UNKNOWN if report else Fate.CAUGHT)
+    assert classify(made("below_two", "below_limit"), base, cut)[0] is (Fate.UNKNOWN if report else Fate.CAUGHT)
+    assert classify(made("below_two"), cut, cut)[0] is Fate.SURVIVES
     # below_two is violated without the fault: nothing of a report may be
-    assert judge(made("below_limit"), cut, explore(counting(1)))[0] is (Fate.SURVIVES if report else Fate.UNKNOWN)
+    assert classify(made("below_limit"), cut, explore(counting(1)))[0] is (Fate.SURVIVES if report else Fate.UNKNOWN)
 
 
-def test_nothing_is_violated_without_the_fault_that_a_report_tells() -> None:
+def test_the_scope_of_a_reported_bug_holds_without_it() -> None:
     """A gang that never finishes is a fault of its own, which says nothing of the quota."""
 
     def unfinished(*edits: Edit) -> Verdict:
@@ -178,8 +185,8 @@ def test_nothing_is_violated_without_the_fault_that_a_report_tells() -> None:
 
     base, faulty = unfinished(), unfinished(*_quota().edits)
     assert base["quota_never_exceeded"].outcome is Outcome.HOLDS
-    assert trials._judged(_quota(report=""), base, faulty) == (Fate.CAUGHT, "")
-    fate, because = trials._judged(_quota(), base, faulty)
+    assert trials._classify(_quota(report=""), base, faulty) == (Fate.CAUGHT, "")
+    fate, because = trials._classify(_quota(), base, faulty)
     assert fate is Fate.SURVIVES
     assert re.fullmatch(r".*deadlock_free.* is violated even without the fault", because)
 
@@ -192,8 +199,7 @@ MANY = ("yunikorn", "ray")
     "spec", [pytest.param(spec, marks=pytest.mark.slow) if spec in MANY else spec for spec in SHIPPED]
 )
 def test_every_property_has_a_mutant(spec: str) -> None:
-    scopes_of = {repr(dict(m.parameters)): m for m in mutants(spec)}
-    machines = [spec_function(spec)(), *(m.base() for m in scopes_of.values())]
+    machines = [unmodified(spec, ()), *(unmodified(spec, tuple(m.parameters.items())) for m in mutants(spec))]
     properties = {p.name for machine in machines for p in machine.properties}
     assert properties == {m.violated for m in mutants(spec)}
 
@@ -304,7 +310,7 @@ def test_an_action_is_written_anew_once() -> None:
         mutated(switch, anew, rewritten("turn_on", replay, "again"))
 
 
-def test_what_another_thread_builds_is_no_mutant() -> None:
+def test_edits_do_not_affect_other_threads() -> None:
     def build() -> Machine:
         with ThreadPoolExecutor(1) as pool:
             machines.append(pool.submit(switch).result())
@@ -328,7 +334,7 @@ def test_nothing_of_that_class_is_attached() -> None:
         switch().attached(Machine)
 
 
-def test_an_edit_is_seen_by_what_speaks_of_the_action() -> None:
+def test_properties_see_an_edited_action() -> None:
     assert explore(switch()).outcome is Outcome.HOLDS
     broken = explore(mutated(switch, disabled("turn_on")))
     assert broken["off_can_be_turned_on"].outcome is Outcome.VIOLATED
@@ -365,7 +371,7 @@ def test_mutants_do_not_nest() -> None:
         mutated(lambda: mutated(gang, disabled("submit")), disabled("finish"))
 
 
-def test_a_mutant_tells_its_fault_in_words() -> None:
+def test_a_mutant_describes_its_fault() -> None:
     mutant = Mutant("x", "a reason to be", "p", gang, (disabled("submit"), without_update("replace", "reals")))
     assert mutant.what == "submit never fires; replace does not write reals"
 

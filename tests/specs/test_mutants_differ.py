@@ -17,7 +17,7 @@ from specs.gang import gang
 from specs.mutant import Mutant
 from specs.registry import SHIPPED, mutants
 
-# A tracer would take more time here than the tests do; what they run is run by others too.
+# Coverage tracing would dominate the run time, and other tests cover the same lines.
 pytestmark = pytest.mark.no_cover
 
 
@@ -93,12 +93,12 @@ def test_no_fault_is_a_default(spec: str) -> None:
     assert [m.name for m in mutants(spec) if defaults_again(m)] == []
 
 
-def test_a_fault_that_is_a_default_is_told() -> None:
+def test_a_fault_that_is_a_default_is_reported() -> None:
     mutant = Mutant("x", "a reason to be", "p", gang, parameters={"quota": 2}, changed={"quota": 3, "nodes": 9})
     assert defaults_again(mutant) == {"quota"}
 
 
-def test_what_is_the_same_machine() -> None:
+def test_equal_machines_are_detected() -> None:
     unlimited = [without_guard("allocate", "< 3")]
     some = {"first": mutated(gang, *unlimited), "second": mutated(gang, *unlimited), "base": gang()}
     assert alike({name: told(machine) for name, machine in some.items()}) == [["first", "second"]]

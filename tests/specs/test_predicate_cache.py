@@ -15,7 +15,7 @@ from specs._support.loading import SpecLoadError
 from specs.predicate_cache import Annotation, Edition, predicate_cache
 from specs.predicate_cache.selectors import Operator, Requirement, Selection
 
-# A tracer would take more time here than the tests do; what they run is run by others too.
+# Coverage tracing would dominate the run time, and other tests cover the same lines.
 pytestmark = pytest.mark.no_cover
 
 FOLDER = Path(specs.predicate_cache.__file__).parent
@@ -29,7 +29,7 @@ def test_the_table_is_read() -> None:
 
 
 @pytest.mark.parametrize("parameters", ROWS)
-def test_the_table_tells_what_is_found(parameters: str) -> None:
+def test_the_documented_results_are_correct(parameters: str) -> None:
     verdict = explore(load("predicate_cache", parameters))
     assert found(verdict) == told(ROWS[parameters])
     if "all_jobs_can_run" not in ROWS[parameters]["answer"]:  # where no job is ever bound, none ends
@@ -38,7 +38,7 @@ def test_the_table_tells_what_is_found(parameters: str) -> None:
 
 
 @pytest.mark.parametrize("parameters", ["(default)", "annotation=none jobs=1", "workload=tfjob jobs=1"])
-def test_the_golden_interpreter_agrees(parameters: str) -> None:
+def test_the_interpreter_agrees(parameters: str) -> None:
     machine = load("predicate_cache", parameters)
     assert_same_counts(machine)
 
@@ -83,7 +83,7 @@ def test_a_larger_size_holds(row: tuple[str, ...]) -> None:
 
 # ---- rules
 
-RULES = Rules("T", REFERENCE, [predicate_cache()])
+RULES = Rules("T", REFERENCE, lambda: [predicate_cache()])
 
 
 def test_no_rule_is_lost() -> None:
@@ -135,7 +135,7 @@ def test_selector_and_affinity_both_count_and_terms_are_alternatives() -> None:
 
 
 @pytest.mark.parametrize("assignment", ["jobs=0", "jobs=5", "workers=0", "room=9"])
-def test_sizes_that_make_no_sense(assignment: str) -> None:
+def test_invalid_sizes(assignment: str) -> None:
     with pytest.raises(SpecLoadError, match="must be an integer from"):
         load("predicate_cache", assignment)
 
@@ -147,6 +147,6 @@ def test_sizes_that_make_no_sense(assignment: str) -> None:
         ("workload=daemonset first=master", "first requires workload=training: expected any .*, found master"),
     ],
 )
-def test_what_another_workload_would_not_heed(assignments: str, message: str) -> None:
+def test_parameters_that_the_workload_ignores(assignments: str, message: str) -> None:
     with pytest.raises(SpecLoadError, match=message):
         load("predicate_cache", assignments)

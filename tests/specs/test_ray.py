@@ -21,7 +21,7 @@ from specs._support.loading import SpecLoadError, load_spec
 from specs.ray import Edition, Status
 from specs.ray.life_cycle import published
 
-# A tracer would take more time here than the tests do; what they run is run by others too.
+# Coverage tracing would dominate the run time, and other tests cover the same lines.
 pytestmark = pytest.mark.no_cover
 
 REFERENCE = reference(Path(specs.ray.__file__).parent)
@@ -37,7 +37,7 @@ def test_the_table_is_read() -> None:
 @pytest.mark.parametrize(
     "parameters", [*one_in(6, SMALL), *(pytest.param(p, marks=pytest.mark.slow) for p in ROWS if p not in SMALL)]
 )
-def test_the_table_tells_what_is_found(parameters: str) -> None:
+def test_the_documented_results_are_correct(parameters: str) -> None:
     verdict = explore(load("ray", parameters))
     assert found(verdict) == told(ROWS[parameters])
     assert verdict.never_fired == ()
@@ -45,7 +45,7 @@ def test_the_table_tells_what_is_found(parameters: str) -> None:
 
 
 @pytest.mark.slow
-def test_the_golden_interpreter_agrees() -> None:
+def test_the_interpreter_agrees() -> None:
     machine = load("ray", "instances=1 max_workers=1 jobs=1")
     slow, fast = assert_same_counts(machine)
     assert slow.violated == violated(fast)
@@ -106,7 +106,7 @@ def test_every_transition_is_in_the_table_and_every_edge_is_shown_or_excused(edi
     assert all(len(table[pair]["why"]) > 20 for pair in missing)
 
 
-# ---- findings of the current edition, and the museum
+# ---- findings of the current edition, and upstream bugs
 
 
 @pytest.mark.parametrize(
@@ -150,10 +150,10 @@ def test_a_finding_is_shown_by_its_parameters(parameters: str, name: str, last: 
         (["retries=-1"], "ray: retries must be an integer from 0 to 9, not -1"),
         (["late_launches=1"], "late_launches requires timers=free"),
         (["split=true", "timers=free"], "split requires timers=off or slow"),
-        (["edition=2.48"], "ray: edition: expected seed|design|current, found '2.48'"),
+        (["edition=2.48"], "ray: edition must be one of design, current, not '2.48'"),
     ],
 )
-def test_a_bad_parameter_is_told(assignments: list[str], message: str) -> None:
+def test_a_bad_parameter_is_reported(assignments: list[str], message: str) -> None:
     with pytest.raises(SpecLoadError, match=re.escape(message)):
         load_spec("ray", assignments)
 

@@ -15,18 +15,20 @@ from specs.ray.mutants import MUTANTS
 
 FOLDER = Path(specs.ray.__file__).parent
 REFERENCE = reference(FOLDER)
-# Together these have every action and every property.
-MACHINES = (
-    ray(),
-    ray(edition=Edition.SEED),
-    ray(timers=Timers.FREE, late_launches=1, late_start=True, errors=True),
-    ray(reconfigure=True, drains=True, request_resources=1, min_workers=1),
-    ray(split=True),
-    ray(types=2, max_workers=1, max_nodes=1),
-    ray(vanish=False, crash=False),
-    ray(split=True, jobs=1),
+RULES = Rules(
+    "R",
+    REFERENCE,
+    lambda: (
+        ray(),
+        ray(edition=Edition.SEED),
+        ray(timers=Timers.FREE, late_launches=1, late_start=True, errors=True),
+        ray(reconfigure=True, drains=True, request_resources=1, min_workers=1),
+        ray(split=True),
+        ray(types=2, max_workers=1, max_nodes=1),
+        ray(vanish=False, crash=False),
+        ray(split=True, jobs=1),
+    ),
 )
-RULES = Rules("R", REFERENCE, MACHINES)
 
 
 def test_no_rule_is_lost() -> None:
@@ -38,6 +40,6 @@ def test_a_rule_is_followed_or_left_out_with_a_reason(rule: str) -> None:
     RULES.assert_followed_or_left_out(rule)
 
 
-def test_every_report_of_the_museum_is_in_the_readme() -> None:
+def test_every_upstream_bug_is_documented() -> None:
     rows = re.findall(r"^\| ((?:kube)?ray#\d+) \| .+ \| `(\w+)` \| \d+ \|$", REFERENCE, re.MULTILINE)
     assert rows == [(m.report, m.violated) for m in MUTANTS if m.report]

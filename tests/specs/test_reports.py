@@ -26,7 +26,7 @@ ROWS = [
 
 
 @pytest.mark.timeout(1200)
-def test_every_length_is_told_as_it_is() -> None:
+def test_documented_trace_lengths_are_correct() -> None:
     """Rows that begin with a report's id and end with a number."""
     told = defaultdict(list)
     for row in ROWS:

@@ -30,7 +30,7 @@ from specs.registry import SHIPPED, SLICED, mutants, slice_of
 from specs.volcano import Edition
 from specs.yunikorn import Queues, yunikorn
 
-# A tracer would take more time here than the tests do; what they run is run by others too.
+# Coverage tracing would dominate the run time, and other tests cover the same lines.
 pytestmark = pytest.mark.no_cover
 
 ROW = re.compile(r"^\| (\(default\)|[a-z_]+=[^|]+) \| ([\d,]+) \| ([\d,]+) \| ([\d,]+) \| ([\d,]+) \|$", re.MULTILINE)
@@ -78,7 +78,7 @@ def test_every_step_is_one_of_the_slice(
 
 
 @pytest.mark.parametrize("spec", SLICED)
-def test_the_readme_names_what_there_is(spec: str) -> None:
+def test_the_readme_names_only_what_exists(spec: str) -> None:
     slice_ = slice_of(spec)
     full, small = slice_.machines({"queues": Queues.TWO_LEAVES} if spec == "yunikorn" else {})
     rows = re.findall(r"^\| (`\w+`.*) \| (.*) \|$", readme(spec), re.MULTILINE)
@@ -120,7 +120,7 @@ def test_a_slice_holds(spec: str) -> None:
         ("volcano", "jobs=2 queues=1"),
     ],
 )
-def test_what_is_proved_of_a_slice_is_what_the_spec_claims(spec: str, scope: str) -> None:
+def test_the_slice_implies_the_properties_of_the_spec(spec: str, scope: str) -> None:
     slice_ = slice_of(spec)
     full, small = machines(spec, scope)
     assert set(check_follows(slice_, full, small)) == slice_.follows.keys()
@@ -140,7 +140,7 @@ def test_what_is_proved_of_a_slice_is_what_the_spec_claims(spec: str, scope: str
         ("kubernetes", "node_capacity", "nothing", "node_capacity is derived from nothing"),
     ],
 )
-def test_what_does_not_follow_is_refused(spec: str, claim: str, premise: str, message: str) -> None:
+def test_a_false_implication_is_rejected(spec: str, claim: str, premise: str, message: str) -> None:
     slice_ = replace(slice_of(spec), follows={claim: (premise,)})
     with pytest.raises(SliceError, match=f"^{message}"):
         check_follows(slice_, *machines(spec, "pods=2 nodes=2 misfits=0" if spec == "kubernetes" else ""))
@@ -157,7 +157,7 @@ def test_comparing_ends_with_the_time(step: int) -> None:
         check_follows(slice_, *slice_.machines(small), Deadline(0))
 
 
-def test_comparing_proves_what_follows() -> None:
+def test_compare_proves_the_implications() -> None:
     slice_ = replace(slice_of("volcano"), follows={"cluster_capacity": ("jobs_do_not_grow",)})
     with pytest.raises(SliceError, match=r"^cluster_capacity does not follow from jobs_do_not_grow: "):
         check_slice(slice_, capacity=3, jobs=1, queues=1)
@@ -198,7 +198,7 @@ def breaking(spec: str) -> list[Mutant]:
     return found
 
 
-def test_a_fault_that_breaks_what_is_proved_leaves_the_slice() -> None:
+def test_the_slice_rejects_a_mutant_of_a_proved_property() -> None:
     build = partial(yunikorn, size=2, quota=3)
     faulty = mutated(build, without_guard("allocate_placeholder", "< capacity[n]"))
     _, small = slice_of("yunikorn").machines({"size": 2, "quota": 3})
@@ -220,7 +220,7 @@ def test_every_such_mutant_leaves_the_slice(mutant: Mutant) -> None:
     assert leaves(mutant)
 
 
-def test_a_finding_of_todays_code_is_no_step_of_the_slice() -> None:
+def test_a_finding_of_current_code_is_no_step_of_the_slice() -> None:
     """Where the full spec does what the slice forbids it is told; the slice is not of these scopes."""
     bad = check_slice(slice_of("volcano"), edition=Edition.CURRENT, bind_failures=1).first_bad
     assert bad is not None
@@ -236,7 +236,7 @@ def test_a_finding_of_todays_code_is_no_step_of_the_slice() -> None:
     assert bad.why == f"{bad.call} needs (scheduled[g] + sum_(proposed[g, n] for n in Node)) >= 2"
 
 
-def test_what_a_slice_forgets_to_name_is_told() -> None:
+def test_an_incomplete_slice_is_reported() -> None:
     slice_ = slice_of("volcano")
     full, small = slice_.machines({})
 
@@ -271,7 +271,7 @@ def test_an_action_that_is_to_change_nothing_changes_nothing() -> None:
     assert bad.why == "pop_job must not change the slice's state"
 
 
-def test_a_slice_that_starts_otherwise_is_told() -> None:
+def test_a_slice_that_starts_otherwise_is_reported() -> None:
     slice_ = slice_of("volcano")
     full, small = slice_.machines({})
     view = slice_.view(full)
@@ -283,7 +283,7 @@ def test_a_slice_that_starts_otherwise_is_told() -> None:
     )
 
 
-def test_a_view_that_sees_too_little_is_told() -> None:
+def test_a_view_that_sees_too_little_is_reported() -> None:
     """What a slice does not see changing it cannot follow."""
     slice_ = slice_of("volcano")
     full, small = slice_.machines({})

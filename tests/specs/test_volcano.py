@@ -24,7 +24,7 @@ from specs.volcano.reclaim.mutants import MUTANTS
 from specs.volcano.shares import deserved
 from specs.volcano.state import State
 
-# A tracer would take more time here than the tests do; what they run is run by others too.
+# Coverage tracing would dominate the run time, and other tests cover the same lines.
 pytestmark = pytest.mark.no_cover
 
 FOLDER = Path(specs.volcano.__file__).parent
@@ -49,7 +49,7 @@ def test_a_larger_size_holds(spec: str, row: tuple[str, ...]) -> None:
 
 
 @pytest.mark.parametrize(("spec", "parameters"), one_in(6, ROWS))
-def test_the_table_tells_what_is_found(spec: str, parameters: str) -> None:
+def test_the_documented_results_are_correct(spec: str, parameters: str) -> None:
     verdict = explore(load(spec, parameters))
     assert found(verdict) == told(ROWS[spec, parameters])
     assert verdict.never_fired == ()
@@ -68,7 +68,7 @@ def test_the_table_tells_what_is_found(spec: str, parameters: str) -> None:
         ("volcano_reclaim", "gang=false width=2,1 room=2 nodes=1 size=1"),
     ],
 )
-def test_the_golden_interpreter_agrees(spec: str, parameters: str) -> None:
+def test_the_interpreter_agrees(spec: str, parameters: str) -> None:
     machine = load(spec, parameters)
     assert_same_counts(machine)
 
@@ -227,7 +227,7 @@ def test_there_are_findings() -> None:
 
 
 @pytest.mark.parametrize("file", FINDINGS, ids=lambda file: file.stem)
-def test_todays_code_violates_it_without_a_fault(file: Path) -> None:
+def test_current_code_violates_it_without_a_fault(file: Path) -> None:
     text = file.read_text(encoding="utf-8")
     spec, parameters = re.findall(r"^    gangproof check (\w+) (.+)$", text, re.MULTILINE)[0]
     names = re.findall(r"`(\w+)`", text.split("violates ")[1].split(":\n")[0])
@@ -280,6 +280,6 @@ def test_the_design_does_not_violate_it(parameters: str) -> None:
         ),
     ],
 )
-def test_sizes_that_make_no_sense(spec: str, assignments: list[str], message: str) -> None:
+def test_invalid_sizes(spec: str, assignments: list[str], message: str) -> None:
     with pytest.raises(SpecLoadError, match=message):
         load_spec(spec, assignments)

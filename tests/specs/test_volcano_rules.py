@@ -17,16 +17,18 @@ from specs.volcano import Edition, Layout, volcano
 from specs.volcano.reclaim import volcano_reclaim
 
 REFERENCE = reference(Path(specs.volcano.__file__).parent)
-# Together these have every action and every property.
-MACHINES = (
-    volcano(),
-    volcano(edition=Edition.CURRENT),
-    volcano(quota_changes=1, drains=1, scale_ups=1, bind_failures=1, slow_ends=1),
-    volcano(layout=Layout.EXAMPLE),
-    volcano_reclaim(jobs=2, minimum=2, preempt=True),
-    volcano_reclaim(repaired=True),
+RULES = Rules(
+    "V",
+    REFERENCE,
+    lambda: (
+        volcano(),
+        volcano(edition=Edition.CURRENT),
+        volcano(quota_changes=1, drains=1, scale_ups=1, bind_failures=1, slow_ends=1),
+        volcano(layout=Layout.EXAMPLE),
+        volcano_reclaim(jobs=2, minimum=2, preempt=True),
+        volcano_reclaim(repaired=True),
+    ),
 )
-RULES = Rules("V", REFERENCE, MACHINES)
 
 
 def test_no_rule_is_lost() -> None:
@@ -40,5 +42,5 @@ def test_a_rule_is_followed_or_left_out_with_a_reason(rule: str) -> None:
 
 def test_every_action_says_which_rule_or_report_it_follows() -> None:
     """What happens to the scheduler, like a drained node, is no rule of the design's: reports tell of it."""
-    documented = {a.name: a.doc for machine in MACHINES for a in machine.actions}
+    documented = {a.name: a.doc for machine in RULES.machines for a in machine.actions}
     assert [name for name, doc in documented.items() if not re.search(r"\bV\d+\b|\bvolcano#\d+\b", doc)] == []

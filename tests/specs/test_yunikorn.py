@@ -22,7 +22,7 @@ from specs._support.loading import SpecLoadError, load_spec
 from specs.yunikorn.seed import Gate, Policy, Queues, Timers, yunikorn_seed
 from specs.yunikorn.seed.parameters import scope
 
-# A tracer would take more time here than the tests do; what they run is run by others too.
+# Coverage tracing would dominate the run time, and other tests cover the same lines.
 pytestmark = pytest.mark.no_cover
 
 REFERENCE = reference(Path(specs.yunikorn.seed.__file__).parent)
@@ -36,7 +36,7 @@ def test_the_table_is_read() -> None:
 
 
 @pytest.mark.parametrize("parameters", one_in(6, ROWS))
-def test_the_table_tells_what_is_found(parameters: str) -> None:
+def test_the_documented_results_are_correct(parameters: str) -> None:
     verdict = explore(load("yunikorn", parameters, "edition=seed"))
     assert found(verdict) == told(ROWS[parameters])
     if parameters != "capacity=1":  # where no gang fits the cluster, none runs
@@ -55,7 +55,7 @@ def test_the_table_tells_what_is_found(parameters: str) -> None:
         pytest.param("(default)", marks=[pytest.mark.slow, pytest.mark.timeout(1200)]),
     ],
 )
-def test_the_golden_interpreter_agrees(parameters: str) -> None:
+def test_the_interpreter_agrees(parameters: str) -> None:
     machine = load("yunikorn", parameters, "edition=seed")
     slow, fast = assert_same_counts(machine)
     assert slow.violated == violated(fast)
@@ -214,21 +214,21 @@ def test_a_larger_quota_for_four_gangs() -> None:
         (["size=3,2,1"], "yunikorn: size must be one integer, or one per application (2), found 3"),
         (["capacity=2,2,2"], "yunikorn: capacity must be one integer, or one per node (2), found 3"),
         (["quota=100000000000"], "yunikorn: quota must be an integer from 1 to 1000, not 100000000000"),
-        (["quota=x"], "yunikorn: quota: expected int, found 'x'"),
-        (["size=big"], "yunikorn: size: expected int or int,int,..., found 'big'"),
+        (["quota=x"], "yunikorn: quota must be an integer, not 'x'"),
+        (["size=big"], "yunikorn: size must be an integer or a comma-separated list of integers, not 'big'"),
         (["leaf_quota=3"], "leaf_quota requires queues=two_leaves; with one leaf, quota is the leaf's; found 3"),
         (["queues=two_leaves", "leaf_quota=5"], "leaf_quota must be at most quota, which is 4; found 5"),
-        (["gate=open"], "yunikorn: gate: expected none|fits|reserves, found 'open'"),
-        (["reject_fair=maybe"], "yunikorn: reject_fair: expected true|false, found 'maybe'"),
+        (["gate=open"], "yunikorn: gate must be one of none, fits, reserves, not 'open'"),
+        (["reject_fair=maybe"], "yunikorn: reject_fair must be true or false, not 'maybe'"),
         (["quotas=4"], "there is no parameter 'quotas'; there are edition, apps, size, nodes, capacity, queues, "),
     ],
 )
-def test_a_bad_parameter_is_told(assignments: list[str], message: str) -> None:
+def test_a_bad_parameter_is_reported(assignments: list[str], message: str) -> None:
     with pytest.raises(SpecLoadError, match=re.escape(message)):
         load_spec("yunikorn", ["edition=seed", *assignments])
 
 
-def test_the_machine_tells_its_parameters() -> None:
+def test_the_machine_has_its_parameters() -> None:
     machine = load_spec("yunikorn", ["edition=seed", "size=3,2", "policy=FIFO", "reject_fair=false"])
     assert machine.parameters == {
         "edition": "seed",

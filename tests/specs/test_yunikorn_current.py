@@ -24,7 +24,7 @@ from model.verdict import Outcome, Verdict
 from specs._support.loading import SpecLoadError, load_spec
 from specs.registry import mutants
 
-# A tracer would take more time here than the tests do; what they run is run by others too.
+# Coverage tracing would dominate the run time, and other tests cover the same lines.
 pytestmark = pytest.mark.no_cover
 
 HERE = Path(specs.yunikorn.current.__file__).parent
@@ -56,7 +56,7 @@ LARGE = [parameters for parameters, row in ROWS.items() if int(row["states"].rep
         *(pytest.param(parameters, marks=pytest.mark.slow) for parameters in LARGE),
     ],
 )
-def test_the_table_tells_what_is_found(parameters: str) -> None:
+def test_the_documented_results_are_correct(parameters: str) -> None:
     verdict = checked(parameters)
     assert found(verdict) == told(ROWS[parameters])
     assert verdict.never_fired == ()
@@ -90,7 +90,7 @@ GUARDS = {"node": "node_used", "leaf": "leaf_used", "parent": "(parent_used + 1)
 """What the guard of a level reads."""
 
 
-def test_every_level_is_told_to_bind_somewhere() -> None:
+def test_every_limit_has_a_documented_scope() -> None:
     assert [level for level, *_ in BINDS] == list(GUARDS)
     assert {scope for _, *both, _ in BINDS for scope in both} <= {*ROWS, "the same"}
 
@@ -106,7 +106,7 @@ def test_every_level_is_told_to_bind_somewhere() -> None:
         ),
     ),
 )
-def test_a_level_binds_where_it_is_told_to(action: str, level: str, scope: str, broken: str) -> None:
+def test_a_limit_binds_in_its_documented_scope(action: str, level: str, scope: str, broken: str) -> None:
     machine = load("yunikorn", scope, CURRENT)
     guard = GUARDS[level].format(quota=machine.parameters["quota"])
     faulty = mutated(lambda: load("yunikorn", scope, CURRENT), without_guard(action, guard))
@@ -117,7 +117,7 @@ def test_a_level_binds_where_it_is_told_to(action: str, level: str, scope: str, 
 
 
 @pytest.mark.parametrize("where", ["same", "other"])
-def test_a_crash_follows_from_what_is_read(where: str) -> None:
+def test_reading_a_missing_parked_pod_crashes_the_core(where: str) -> None:
     """A replacement is confirmed whose real pod is parked no more, and nothing asks whether it is."""
     faulty = mutated(
         lambda: load("yunikorn", "node_removals=1 size=1 repaired=true", CURRENT),
@@ -141,7 +141,7 @@ def test_memory_binds_as_units_do() -> None:
 
 
 @pytest.mark.slow
-def test_the_golden_interpreter_agrees_on_task_groups() -> None:
+def test_the_interpreter_agrees_on_task_groups() -> None:
     machine = load("yunikorn", "groups=2 timers=off repaired=true", CURRENT)
     slow, fast = assert_same_counts(machine)
     assert slow.violated == {}
@@ -216,7 +216,7 @@ def test_all_of_the_published_tables_is_there() -> None:
     assert len({(row["machine"], row["from"], row["event"]) for row in published()}) == 80
 
 
-def test_every_transition_is_published_and_made_by_the_actions_that_are_told() -> None:
+def test_transitions_match_the_upstream_table() -> None:
     for name, pairs in shown().items():
         for pair, actions in pairs.items():
             told = [r["shown by"].split() for r in published() if (r["machine"], r["from"], r["to"]) == (name, *pair)]
@@ -230,10 +230,10 @@ def test_every_published_transition_is_shown_or_left_out_for_a_reason() -> None:
         assert (row["shown by"] == "") == (len(row["left out"]) > 20), row
 
 
-# ---- the museum
+# ---- upstream bugs
 
 
-def test_the_museum_has_its_reports() -> None:
+def test_the_upstream_bugs_have_mutants() -> None:
     reports = {m.report for m in mutants("yunikorn") if m.report}
     assert len(reports) >= 25
     assert all(re.fullmatch(r"YUNIKORN-\d+", report) for report in reports)
@@ -254,7 +254,7 @@ GATHERED = (Path(__file__).parent / "data" / "yunikorn_reports.txt").read_text(e
 """The reports that were looked at."""
 
 
-def test_a_report_is_in_the_museum_or_left_out_for_a_reason() -> None:
+def test_each_report_has_a_mutant_or_a_reason() -> None:
     modelled = {m.report for m in mutants("yunikorn") if m.report}
     table = REFERENCE.split("## Reports without a mutant")[1].split("\n## ")[0]
     left_out = re.findall(r"^\| ((?:[\w-]+#?\d+(?:, )?)+) \| .{10,} \|$", table, re.MULTILINE)
@@ -274,14 +274,14 @@ def test_a_report_is_in_the_museum_or_left_out_for_a_reason() -> None:
         (["apps=0"], "yunikorn: apps must be an integer from 1 to 4, not 0"),
         (["groups=3"], "yunikorn: groups must be an integer from 1 to 2, not 3"),
         (["groups=2", "size=1"], "yunikorn: groups must be an integer from 1 to 1, not 2"),
-        (["queues=3"], "yunikorn: queues: expected one_leaf|two_leaves, found '3'"),
+        (["queues=3"], "yunikorn: queues must be one of one_leaf, two_leaves, not '3'"),
         (["leaf_quota=5"], "leaf_quota must be at most quota, which is 4; found 5"),
         (["memory=2"], "memory, placeholder_memory and real_memory must be set together; found 2, 0, 0"),
         (["config_updates=1"], "config_updates requires a user_limit to raise; found 1"),
         (["restarts=3"], "restarts must be an integer from 0 to 2, not 3"),
-        (["style=firm"], "yunikorn: style: expected soft|hard, found 'firm'"),
+        (["style=firm"], "yunikorn: style must be one of soft, hard, not 'firm'"),
     ],
 )
-def test_a_bad_parameter_is_told(assignments: list[str], message: str) -> None:
+def test_a_bad_parameter_is_reported(assignments: list[str], message: str) -> None:
     with pytest.raises(SpecLoadError, match=re.escape(message)):
         load_spec("yunikorn", [CURRENT, *assignments])

@@ -13,23 +13,25 @@ import specs.yunikorn.current
 from specs.yunikorn.current import Style, yunikorn_current
 
 REFERENCE = reference(Path(specs.yunikorn.current.__file__).parent)
-# Together these have every action and every property.
-MACHINES = (
-    yunikorn_current(
-        duplicates=1,
-        deletions=1,
-        bind_failures=1,
-        preemptions=1,
-        node_removals=1,
-        app_removals=1,
-        restarts=1,
-        max_apps=1,
+RULES = Rules(
+    "Y",
+    REFERENCE,
+    lambda: (
+        yunikorn_current(
+            duplicates=1,
+            deletions=1,
+            bind_failures=1,
+            preemptions=1,
+            node_removals=1,
+            app_removals=1,
+            restarts=1,
+            max_apps=1,
+        ),
+        yunikorn_current(style=Style.HARD, real=2, capacity=4),
+        yunikorn_current(size=5),
+        yunikorn_current(split_timeout=True, async_asks=True, user_limit=2, config_updates=1, autoscaler=True),
     ),
-    yunikorn_current(style=Style.HARD, real=2, capacity=4),
-    yunikorn_current(size=5),
-    yunikorn_current(split_timeout=True, async_asks=True, user_limit=2, config_updates=1, autoscaler=True),
 )
-RULES = Rules("Y", REFERENCE, MACHINES)
 
 
 def test_no_rule_is_lost() -> None:
@@ -42,6 +44,6 @@ def test_a_rule_is_followed_or_left_out_with_a_reason(rule: str) -> None:
 
 
 def test_every_action_cites_a_rule_or_a_report() -> None:
-    for machine in MACHINES:
+    for machine in RULES.machines:
         for action in machine.actions:
             assert re.search(r"\b(Y\d+|YUNIKORN-\d+)\b", action.doc), action.name

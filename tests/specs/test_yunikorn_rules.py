@@ -12,14 +12,16 @@ import specs.yunikorn.seed
 from specs.yunikorn.seed import Policy, Queues, yunikorn_seed
 
 REFERENCE = reference(Path(specs.yunikorn.seed.__file__).parent)
-# Together these have every action and every property.
-MACHINES = (
-    yunikorn_seed(),
-    yunikorn_seed(policy=Policy.FAIR),
-    yunikorn_seed(size=(3, 5)),
-    yunikorn_seed(queues=Queues.TWO_LEAVES),
+RULES = Rules(
+    "Y",
+    REFERENCE,
+    lambda: (
+        yunikorn_seed(),
+        yunikorn_seed(policy=Policy.FAIR),
+        yunikorn_seed(size=(3, 5)),
+        yunikorn_seed(queues=Queues.TWO_LEAVES),
+    ),
 )
-RULES = Rules("Y", REFERENCE, MACHINES)
 
 
 def test_no_rule_is_lost() -> None:

@@ -145,7 +145,7 @@ def _heads(loops: Sequence[Loop], name: str) -> set[str]:
 
 def _loops(lines: Iterable[str], name: str) -> Iterator[Loop]:
     found = Loop([])
-    for change in _once(_told(lines, name)):
+    for change in _once(_parse(lines, name)):
         if isinstance(change, Change):
             if found.changes and change.at - found.changes[-1].at > _PAUSE:
                 yield found
@@ -159,7 +159,7 @@ def _loops(lines: Iterable[str], name: str) -> Iterator[Loop]:
     yield found
 
 
-def _told(lines: Iterable[str], name: str) -> Iterator[Change | int]:
+def _parse(lines: Iterable[str], name: str) -> Iterator[Change | int]:
     """Yield changes, the line number of a loop's start, or the negated line number of a loop's failure."""
     for number, text in enumerate(lines, 1):
         found = _CHANGE.search(text)

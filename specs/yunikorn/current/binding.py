@@ -153,7 +153,7 @@ class Subject:
     # --- applying the spec's actions to the partition ---
 
     def tell(self, call: Call, before: NamedState) -> bool:
-        """Apply a step of the shim, pods or timers from the spec state ``before``. Return False if the core ignores it."""
+        """Apply a step of the shim, pods or timers from the state ``before``. Return False if the core ignores it."""
         name, (a, *rest) = call[0], call[1] or ("",)
         core = self.partition
         match name:

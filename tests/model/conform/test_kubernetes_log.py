@@ -168,7 +168,7 @@ def test_a_replacement_beside_terminating_pods_breaks_all_or_nothing() -> None:
         ('{"kind": "Event", "x": "\\ud800"}', "line 1: .* has an unpaired surrogate"),
     ],
 )
-def test_mistakes(text: str, expected: str) -> None:
+def test_invalid_input(text: str, expected: str) -> None:
     with pytest.raises(FileError, match=expected):
         read(machine(), [text], "objects.json")
 

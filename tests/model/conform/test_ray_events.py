@@ -78,7 +78,7 @@ def test_parameters_are_inferred(log: list[str], given: dict[str, str], inferred
     assert infer(log, "events", given) == [inferred]
 
 
-def test_mistakes() -> None:
+def test_invalid_input() -> None:
     machine = load_spec("ray")
     for log, expected in (
         ([], "no events"),

@@ -1,4 +1,4 @@
-"""Lines of Ray's instance manager: runs of the reference's autoscaler conform, and what is spoilt is refused."""
+"""Lines of Ray's instance manager: runs of the reference's autoscaler conform, and corrupted ones diverge."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ def machine_for(name: str) -> Machine:
     return build_spec("ray", {"errors": True, **SCOPES[name]})
 
 
-def spoilt(lines: list[str], how: str, chance: random.Random) -> list[str]:
+def corrupted(lines: list[str], how: str, chance: random.Random) -> list[str]:
     """One line doubled, or telling of another status."""
     lines = list(lines)
     at = chance.randrange(len(lines) - 1)
@@ -72,10 +72,10 @@ def test_long_runs_of_the_reference_conform(name: str) -> None:
 
 
 @pytest.mark.parametrize("how", ["doubled", "altered"])
-def test_a_spoilt_run_is_refused(how: str) -> None:
+def test_a_corrupted_run_diverges(how: str) -> None:
     chance = random.Random(1)
     lines = lines_of(machine_for("current"), chance, 30)
-    assert run("current", spoilt(lines, how, chance)).ending is Ending.DIVERGES
+    assert run("current", corrupted(lines, how, chance)).ending is Ending.DIVERGES
 
 
 def told(second: int, what: str, instance: str = "a", handler: str = "\tINFO im.py:263 -- ") -> str:
@@ -83,7 +83,7 @@ def told(second: int, what: str, instance: str = "a", handler: str = "\tINFO im.
     return f"{when}{handler}{what} (id={instance}, type=w, cloud_instance_id=, ray_id=): why"
 
 
-def test_what_both_handlers_write_is_read_once() -> None:
+def test_duplicate_lines_are_read_once() -> None:
     lines = [
         told(45, what, handler=handler)
         for what in ("New instance QUEUED", "Update instance QUEUED->REQUESTED")

@@ -108,7 +108,7 @@ def played(machine: Machine, ask_ray: Callable[..., list[Json]], runs: int) -> l
 
 @pytest.mark.parametrize("edition", list(Edition), ids=lambda edition: edition.value)
 @pytest.mark.no_cover
-def test_what_ray_logs_is_a_run_of_the_spec(edition: Edition, ask_ray: Callable[..., list[Json]]) -> None:
+def test_logs_of_the_real_ray_conform(edition: Edition, ask_ray: Callable[..., list[Json]]) -> None:
     machine = build_spec("ray", SCOPES[edition])
     told = 0
     for number, answer in enumerate(played(machine, ask_ray, 6)):

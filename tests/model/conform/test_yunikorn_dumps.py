@@ -44,7 +44,7 @@ def test_dumps_of_the_reference_conform(name: str) -> None:
         pytest.param('[{"allocationKey": "driver"}]', "[]", "nodes[0].nodesInfo[0]", marks=pytest.mark.slow),
     ],
 )
-def test_wrong_books_are_refused(old: str, new: str, where: str) -> None:
+def test_wrong_counters_diverge(old: str, new: str, where: str) -> None:
     found = run("default", [json.loads(EXAMPLE.replace(old, new))])
     assert found.divergence is not None
     assert found.divergence.where == f"dump 1.{where}"
@@ -73,6 +73,6 @@ def test_each_form_is_recognised_also_with_sorted_keys(tmp_path: Path) -> None:
     ],
     ids=range(5),
 )
-def test_mistakes(text: str, expected: str) -> None:
+def test_invalid_input(text: str, expected: str) -> None:
     with pytest.raises(FileError, match=expected):
         read(machine_for("default"), [text], "dump.json")

@@ -63,7 +63,7 @@ def test_an_application_that_completes_while_it_is_removed() -> None:
 
 
 @pytest.mark.parametrize("state", [208, 204], ids=["hidden", "repeated"])
-def test_a_state_too_many_is_refused(state: int) -> None:
+def test_the_state_limit_is_enforced(state: int) -> None:
     asked = app_event(2, 201, "app1", "p1")
     assert run("default", [asked, app_event(1, state, "app1"), app_event(1, 204, "app1")]).ending is Ending.DIVERGES
 
@@ -74,7 +74,7 @@ def test_batches_that_overlap_or_are_empty() -> None:
     assert len(read(machine_for("default"), batches, "events.json").records) == 3
 
 
-def test_a_log_that_breaks_a_property_says_so() -> None:
+def test_a_violated_property_is_reported() -> None:
     """A placeholder's pod is deleted while the core allocates it: the group's counters are wrong from then on."""
     found = run("deletions", events_of(machine_for("deletions"), Random(0), 40))
     assert found.ending is Ending.CONFORMS
@@ -106,11 +106,11 @@ def test_a_gap_and_a_new_core(tmp_path: Path) -> None:
         ("[4]", "object 1: expected a batch of events"),
     ],
 )
-def test_mistakes(text: str, expected: str) -> None:
+def test_invalid_input(text: str, expected: str) -> None:
     with pytest.raises(FileError, match=expected.replace("(", r"\(")):
         read(machine_for("default"), [text], "events.json")
 
 
-def test_events_are_of_todays_core() -> None:
+def test_events_are_of_current_core() -> None:
     with pytest.raises(FileError, match="edition=current"):
         read(build_spec("yunikorn", {}), ["[]"], "events.json")

@@ -16,7 +16,7 @@ from specs._support.loading import build_spec
 from specs._support.walking import Call
 from specs.composite.binding import INTERNAL, Follower, Subject
 
-# A tracer would take more time here than the tests do; what they run is run by others too.
+# Coverage tracing would dominate the run time, and other tests cover the same lines.
 pytestmark = pytest.mark.no_cover
 
 SINGLE = {"pods": 1, "min_count": 1, "blocks": 1}
@@ -73,7 +73,7 @@ def test_every_action_is_taken() -> None:
     assert {action.name for machine in MACHINES.values() for action in machine.actions} <= set(taken)
 
 
-def test_what_the_binding_is_not_for_is_refused() -> None:
+def test_unbound_parameters_are_rejected() -> None:
     with pytest.raises(ValueError, match="changes=0, not 1"):
         Subject(build_spec("composite", {}))
 

@@ -16,7 +16,7 @@ from reference.schedulers.kubernetes import Place
 from specs.kubernetes import Cycle, Edition
 from specs.kubernetes.binding import Subject
 
-# A tracer would take more time here than the tests do; what they run is run by others too.
+# Coverage tracing would dominate the run time, and other tests cover the same lines.
 pytestmark = pytest.mark.no_cover
 
 TWO = given(pods=2, nodes=2, misfits=0)
@@ -100,7 +100,7 @@ def test_the_room_that_victims_leave_wakes_what_is_left_of_their_group() -> None
     assert subject.scheduler.queue.place("podgroup1") is Place.ACTIVE
 
 
-def test_what_the_binding_is_not_for_is_refused() -> None:
+def test_unbound_parameters_are_rejected() -> None:
     for scope in (given(late=True, misfits=0), given(cycle=Cycle.POD_BY_POD, misfits=0)):
         with pytest.raises(ValueError, match="late=false and cycle=pod_group"):
             Subject(machine_for(scope))

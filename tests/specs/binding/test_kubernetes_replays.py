@@ -23,7 +23,7 @@ from specs.kubernetes import Edition
 from specs.kubernetes.mutants import MUTANTS as KUBERNETES_MUTANTS
 from specs.kubernetes.replayer import KubernetesReplayer
 
-# A tracer would take more time here than the tests do; what they run is run by others too.
+# Coverage tracing would dominate the run time, and other tests cover the same lines.
 pytestmark = pytest.mark.no_cover
 
 ALL = 1000

@@ -23,7 +23,7 @@ def replayed(machine: Machine, depth: int) -> Replayed:
 
 
 @pytest.mark.parametrize("edition", BOTH)
-def test_all_runs_up_to_eight_steps_are_made_without_an_excuse(edition: Edition) -> None:
+def test_all_runs_up_to_eight_steps_are_replayed_without_an_excuse(edition: Edition) -> None:
     done = replayed(build_spec("ray", {"edition": edition, "request_resources": 1}), 8)
     assert not done.excused
     assert not done.never_made
@@ -31,7 +31,7 @@ def test_all_runs_up_to_eight_steps_are_made_without_an_excuse(edition: Edition)
 
 
 @pytest.mark.parametrize("edition", BOTH)
-def test_all_runs_through_two_loops_are_made(edition: Edition) -> None:
+def test_all_runs_through_two_loops_are_replayed(edition: Edition) -> None:
     done = replayed(build_spec("ray", {"edition": edition}), 20)
     assert done.excused == {"no_row": 4, "oldest_launch": 4}
     assert not done.never_made
@@ -42,7 +42,7 @@ TWO = {"types": 2, "max_workers": 1}
 
 
 @pytest.mark.parametrize("edition", BOTH)
-def test_loops_of_two_worker_groups_that_an_error_ends_are_made(edition: Edition) -> None:
+def test_loops_of_two_worker_groups_that_an_error_ends_are_replayed(edition: Edition) -> None:
     done = replayed(build_spec("ray", {"edition": edition, "errors": True, **TWO}), 10)
     assert set(done.excused) == {"whole_updates"}
     assert done.made["abort_loop"] > 5 * done.excused["whole_updates"]
@@ -84,7 +84,7 @@ def test_each_excuse_is_needed_somewhere() -> None:
 @pytest.mark.slow
 @pytest.mark.parametrize("edition", BOTH)
 @pytest.mark.parametrize("name", SCOPES)
-def test_all_runs_through_several_loops_are_made(name: str, edition: Edition) -> None:
+def test_all_runs_through_several_loops_are_replayed(name: str, edition: Edition) -> None:
     scope, depth, excused = SCOPES[name]
     done = replayed(build_spec("ray", {"edition": edition, **scope}), depth)
     assert set(done.excused) == excused | (SEED_ONLY.get(name, set()) if edition is Edition.SEED else set())
@@ -142,6 +142,6 @@ def test_a_loop_that_is_cut_short_hides_no_mutant(monkeypatch: pytest.MonkeyPatc
         replayed(build_spec("ray", {"kuberay": True, "errors": True}), 11)
 
 
-def test_a_world_that_the_reference_has_not_is_refused() -> None:
+def test_unbound_parameters_are_rejected() -> None:
     with pytest.raises(ValueError, match="split=false and late_launches=0"):
         replayed(build_spec("ray", {"split": True}), 1)

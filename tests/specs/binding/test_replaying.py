@@ -79,7 +79,7 @@ class Undeclared(Cups):
     excuses: ClassVar[Mapping[str, str]] = {"closed": "closed on Mondays"}
 
 
-def test_all_runs_up_to_the_depth_are_made() -> None:
+def test_all_runs_up_to_the_depth_are_replayed() -> None:
     done = replay(cups(), Cups(), 3)
     # (0 0) (1 0) (2 0) (2 1)
     assert (done.pairs, done.depth) == (4, 3)
@@ -96,7 +96,7 @@ def test_no_step_at_depth_nothing() -> None:
         replay(cups(), Cups(), -1)
 
 
-def test_an_excuse_that_no_step_needs_is_told() -> None:
+def test_an_excuse_that_no_step_needs_is_reported() -> None:
     assert replay(cups(), OnCall(), 4).unused == {"closed"}
 
 
@@ -107,7 +107,7 @@ class Closed(Cups):
         return Excused("order")
 
 
-def test_what_is_only_excused_is_never_made() -> None:
+def test_actions_that_are_always_excused_are_listed() -> None:
     done = replay(cups(), Closed(), 2)
     assert (done.pairs, done.never_made) == (1, {"fill"})
 
@@ -137,6 +137,6 @@ class Bottomless(Cups):
         return (subject[0] + by, subject[1]) if call[1] == ("cup1",) else Excused("order")
 
 
-def test_a_faulty_step_of_the_spec_is_told_with_its_run() -> None:
+def test_a_faulty_step_of_the_spec_is_reported_with_its_run() -> None:
     with pytest.raises(Divergence, match=r"^empty\(cup1\); empty\(cup1\): full\[cup1\] becomes -2, outside -1..2$"):
         replay(cups(least=-2), Bottomless(), 2)

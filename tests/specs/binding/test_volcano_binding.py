@@ -77,7 +77,7 @@ def test_the_one_session_of_a_layout_is_one_of_the_spec(layout: str, edition: st
 
 
 @pytest.mark.parametrize("edition", EDITIONS)
-def test_whatever_the_spec_enables_between_sessions_the_reference_can_do(edition: str) -> None:
+def test_the_reference_performs_every_action_between_sessions(edition: str) -> None:
     """All runs of five events in the smallest scope. Where the spec has an action, the reference has the event; a
     session it can always run."""
     given_scope = scope(edition=edition, queues=1, size=2, capacity=2, drains=1)
@@ -132,7 +132,7 @@ def test_a_fault_of_the_reference_diverges(
         walk.session()
 
 
-def test_what_is_not_bound_is_refused() -> None:
+def test_unbound_parameters_are_rejected() -> None:
     with pytest.raises(ValueError, match="the binding requires slow_ends=0, not 1"):
         Walk(scope(slow_ends=1))
 
@@ -141,7 +141,7 @@ def test_what_is_not_bound_is_refused() -> None:
     ("edition", "size", "running"),
     [("seed", 2, 2), ("shipped", 2, 2), ("current", 2, 1), ("seed", 3, 3), ("current", 3, 2)],
 )
-def test_what_a_session_makes_of_a_failed_bind(edition: str, size: int, running: int) -> None:
+def test_a_failed_bind_in_a_session(edition: str, size: int, running: int) -> None:
     """minAvailable is 2. Today the task is on no list until the next session; the statement of 2019 is undone, its
     tasks are in line again, and the gang is whole."""
     walk = Walk(scope(edition=edition, queues=1, namespaces=1, size=size, bind_failures=1))

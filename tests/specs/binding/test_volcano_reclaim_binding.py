@@ -242,6 +242,6 @@ def test_gang_and_capacity_agree_on_the_one_victim_that_each_gives() -> None:
         ("jobs=2 room=2 width=2,1", "requires queues=2 jobs=1, not queues=2 jobs=2"),
     ],
 )
-def test_what_is_not_bound_is_refused(scope: str, message: str) -> None:
+def test_unbound_parameters_are_rejected(scope: str, message: str) -> None:
     with pytest.raises(ValueError, match=message):
         subject_for(machine_for(scope))

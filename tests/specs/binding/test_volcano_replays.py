@@ -129,7 +129,7 @@ def test_a_fault_of_the_reference_is_found_by_runs_of_the_spec(
         replayed(given, 60)
 
 
-def test_what_a_failed_bind_leaves_depends_on_the_edition(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_failed_bind_depends_on_the_edition(monkeypatch: pytest.MonkeyPatch) -> None:
     """The design's commit, which undoes all of it, is no run of today's code."""
     monkeypatch.setattr(Session, "is_seed", lambda self: True)
     given = scope(edition="current", queues=1, namespaces=1, size=2, capacity=3, bind_failures=1)

@@ -155,7 +155,7 @@ def test_an_ask_without_a_placeholder_is_outside_the_spec() -> None:
         follower.follow(core, core.ask_real("app1", "members"))
 
 
-def test_a_core_with_another_gate_is_told() -> None:
+def test_a_core_with_another_gate_is_reported() -> None:
     """Two leaves under one quota: this core lets everybody in, the spec's gate does not."""
     machine = machine_for(parameters(queues=Queues.TWO_LEAVES, gate=Gate.RESERVES))
     core = new_core(machine_for(parameters(queues=Queues.TWO_LEAVES, gate=Gate.NONE)))
@@ -175,7 +175,7 @@ def test_timers_off_leave_the_waiting_timer() -> None:
     assert follower.may_happen(core, Event(EventName.WAITING_TIMEOUT, "app1"))
 
 
-def test_what_the_core_shows_is_what_the_spec_shows_at_the_start() -> None:
+def test_the_initial_states_agree() -> None:
     machine = machine_for(parameters())
     cells = {machine.show_cell(c) for c in machine.cells()}
     hidden = {c for c in cells if c.startswith("late[")}

@@ -16,7 +16,7 @@ from yunikorn_walk import Parameters, Walk, parameters, walk
 from model.trace import NamedState, named_state
 from specs.yunikorn.seed import App, AppState, Gate, Policy, Queues, Timers
 
-# A tracer would take more time here than the tests do; what they run is run by others too.
+# Coverage tracing would dominate the run time, and other tests cover the same lines.
 pytestmark = pytest.mark.no_cover
 
 
@@ -121,7 +121,7 @@ def _ends(result: Walk, shown: NamedState, app: str) -> bool:
 
 
 @pytest.mark.parametrize("c", CASES, ids=str)
-def test_every_run_is_a_run_of_the_spec_and_what_more_it_allows_is_known(c: Case) -> None:
+def test_the_spec_allows_every_run_and_only_known_extra_steps(c: Case) -> None:
     check(c)
 
 

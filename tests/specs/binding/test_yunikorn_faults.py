@@ -169,5 +169,5 @@ def test_the_fault_is_found(name: str, monkeypatch: pytest.MonkeyPatch) -> None:
 
 
 @pytest.mark.parametrize("given", [ONE, TWO, LEAVES], ids=["one", "two", "leaves"])
-def test_without_it_there_is_none(given: Parameters) -> None:
+def test_the_unmodified_code_does_not_diverge(given: Parameters) -> None:
     walk(given)

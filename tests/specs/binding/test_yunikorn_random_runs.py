@@ -25,7 +25,7 @@ from reference.schedulers.yunikorn import Core, Environment, Event, EventName
 from specs.yunikorn.binding import Follower, environment_for
 from specs.yunikorn.seed import Gate, Policy, Queues, Timers
 
-# A tracer would take more time here than the tests do; what they run is run by others too.
+# Coverage tracing would dominate the run time, and other tests cover the same lines.
 pytestmark = pytest.mark.no_cover
 
 GANGS_MEET = [

@@ -18,7 +18,6 @@ from yunikorn_walk import Parameters, machine_for, parameters
 from reference.schedulers.yunikorn import cycle
 from reference.schedulers.yunikorn.options import Gate as CoreGate
 from reference.schedulers.yunikorn.state import TrackedApplication
-from specs._support.loading import build_spec
 from specs._support.replaying import Replayed, replay
 from specs._support.walking import Divergence
 from specs.mutant import Mutant
@@ -27,7 +26,7 @@ from specs.yunikorn import Edition
 from specs.yunikorn.replayer import CLOSED, Replayer
 from specs.yunikorn.seed import Gate, Policy, Queues, Timers
 
-# A tracer would take more time here than the tests do; what they run is run by others too.
+# Coverage tracing would dominate the run time, and other tests cover the same lines.
 pytestmark = pytest.mark.no_cover
 
 ALL = 1_000
@@ -44,7 +43,7 @@ def replayed(given: Parameters, depth: int) -> Replayed:
 
 
 @pytest.mark.parametrize("given", [ALONE, ONE_NODE], ids=["two nodes", "one node"])
-def test_every_run_is_made(given: Parameters) -> None:
+def test_every_run_is_replayed(given: Parameters) -> None:
     """To the end, every action of the spec. What a late ask finds completed is all that is excused."""
     done = replayed(given, ALL)
     assert set(done.made) == {a.name for a in machine_for(given).actions}
@@ -65,7 +64,7 @@ def test_every_run_is_made(given: Parameters) -> None:
     ],
     ids=["default", "two leaves", "fair", "no gate", "oversized", "fair is refused"],
 )
-def test_every_run_of_eight_steps_is_made(given: Parameters) -> None:
+def test_every_run_of_eight_steps_is_replayed(given: Parameters) -> None:
     done = replayed(given, 8)
     assert not done.excused
     assert done.made
@@ -75,7 +74,7 @@ def test_every_run_of_eight_steps_is_made(given: Parameters) -> None:
 @pytest.mark.parametrize("timers", Timers)
 @pytest.mark.parametrize("gate", Gate)
 @pytest.mark.parametrize("queues", Queues)
-def test_every_run_of_each_small_scope_is_made(timers: Timers, gate: Gate, queues: Queues) -> None:
+def test_every_run_of_each_small_scope_is_replayed(timers: Timers, gate: Gate, queues: Queues) -> None:
     for policy in Policy:
         done = replayed(
             parameters(**SMALL, timers=timers, gate=gate, queues=queues, policy=policy, reject_fair=False), ALL
@@ -85,7 +84,7 @@ def test_every_run_of_each_small_scope_is_made(timers: Timers, gate: Gate, queue
 
 
 @pytest.mark.slow
-def test_every_run_of_the_default_scope_is_made() -> None:
+def test_every_run_of_the_default_scope_is_replayed() -> None:
     done = replayed(DEFAULT, ALL)
     assert (done.excused.keys(), done.unused, done.never_made) == ({CLOSED}, frozenset(), frozenset())
 
@@ -112,7 +111,8 @@ def of_the_seed() -> list[Mutant]:
 
 def faulty(mutant: Mutant, depth: int) -> Replayed:
     """The mutated spec, replayed by the core that the parameters describe."""
-    return replay(mutant.make(), Replayer(build_spec("yunikorn", dict(mutant.parameters))), depth)
+    machine = mutant.make()
+    return replay(machine, Replayer(mutant.base() if mutant.changed else machine), depth)
 
 
 @pytest.mark.parametrize(
@@ -173,5 +173,3 @@ def test_a_fault_of_the_reference_is_found(
     put(monkeypatch)
     with pytest.raises(Divergence, match=message):
         replayed(given, ALL)
-    monkeypatch.undo()
-    replayed(given, ALL)

@@ -82,7 +82,7 @@ def test_a_run_of_each_small_scope_is_followed() -> None:
     scope=st.integers(0, len(SCOPES) - 1), repaired=st.booleans(), seed=st.integers(0, 2**32), steps=st.integers(1, 150)
 )
 @settings(max_examples=1000, deadline=None)
-def test_what_the_core_does_is_a_step_of_the_spec(scope: int, repaired: bool, seed: int, steps: int) -> None:
+def test_every_step_of_the_core_is_in_the_spec(scope: int, repaired: bool, seed: int, steps: int) -> None:
     walk(scope, repaired, seed, steps)
 
 

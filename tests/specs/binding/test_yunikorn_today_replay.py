@@ -16,7 +16,7 @@ from test_yunikorn_today import (
 
 from model.language import Machine
 from reference.schedulers.yunikorn.current import cycle
-from specs._support.loading import build_spec, load_spec
+from specs._support.loading import load_spec
 from specs._support.replaying import Replayed, replay
 from specs._support.walking import Divergence
 from specs.mutant import Mutant
@@ -24,7 +24,7 @@ from specs.registry import mutants
 from specs.yunikorn import Edition
 from specs.yunikorn.current.replayer import FINDING, FIRST_ASK, GIVEN_UP, ONE_EVENT, Replayer
 
-# A tracer would take more time here than the tests do; what they run is run by others too.
+# Coverage tracing would dominate the run time, and other tests cover the same lines.
 pytestmark = pytest.mark.no_cover
 
 ALL = 1_000
@@ -40,7 +40,7 @@ def replayed(scope: str, depth: int) -> Replayed:
     return replay(machine(scope), Replayer(machine(scope)), depth)
 
 
-def test_every_run_of_a_gang_of_one_is_made() -> None:
+def test_every_run_of_a_gang_of_one_is_replayed() -> None:
     """Its real pods are two: one takes the place of the placeholder, the other waits for the first."""
     done = replayed("size=1 reals=2", ALL)
     assert set(done.made) == {a.name for a in machine("size=1 reals=2").actions}
@@ -60,7 +60,7 @@ def test_every_run_of_a_gang_of_one_is_made() -> None:
         "groups=2 restarts=1",
     ],
 )
-def test_every_run_of_eight_steps_is_made(scope: str) -> None:
+def test_every_run_of_eight_steps_is_replayed(scope: str) -> None:
     done = replayed(scope, 8)
     assert done.made
     assert not done.never_made
@@ -104,7 +104,7 @@ def whole(scope: str) -> Replayed:
 @pytest.mark.slow
 @pytest.mark.timeout(3600)
 @pytest.mark.parametrize("scope", WHOLE)
-def test_every_run_to_its_end_is_made(scope: str) -> None:
+def test_every_run_to_its_end_is_replayed(scope: str) -> None:
     done = whole(scope)
     assert done.never_made <= set(Replayer.left_out)
     assert done.excused[ONE_EVENT] < 0.3 * done.made.total()
@@ -165,9 +165,9 @@ def of_today() -> dict[str, Mutant]:
 )
 def test_a_fault_of_the_spec_is_found(name: str) -> None:
     mutant = of_today()[name]
-    base = build_spec("yunikorn", dict(mutant.parameters))
+    faulty = mutant.make()
     with pytest.raises(Divergence):
-        replay(mutant.make(), Replayer(base), FOUND[name])
+        replay(faulty, Replayer(mutant.base() if mutant.changed else faulty), FOUND[name])
 
 
 # --- faults of the reference ---
@@ -195,7 +195,7 @@ def test_a_fault_of_the_reference_is_found(
         replayed(scope, 24)
 
 
-def test_a_step_that_the_core_refuses_is_told() -> None:
+def test_a_step_that_the_core_refuses_is_reported() -> None:
     """Whoever asks the core for what it cannot do is not told that nothing has happened."""
     replayer: Any = Replayer(machine("size=1 preemptions=1"))
     start = replayer.start()
