@@ -11,7 +11,7 @@ from specs.kubernetes.state import Queue
 
 
 class Child(Sort):
-    """A PodGroup with the gang policy below the root. They are judged in this order."""
+    """A PodGroup with the gang policy below the root. They are evaluated in this order."""
 
 
 class Middle(Sort):

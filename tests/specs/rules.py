@@ -31,12 +31,12 @@ class Rules:
         return cited
 
     def assert_none_is_lost(self, count: int) -> None:
-        """All are in the table, in order, and no docstring cites one that is none."""
+        """Assert that the table has all rules in order, and that docstrings cite no others."""
         assert list(self.rows) == [f"{self._letter}{i}" for i in range(1, count + 1)]
         assert self.cited.keys() <= self.rows.keys()
 
     def assert_followed_or_left_out(self, rule: str) -> None:
-        """Its row names exactly what cites it, or says at length why nothing does."""
+        """Assert that the rule's row names exactly what cites it, or gives a reason why nothing does."""
         named = set(re.findall(r"`(\w+)`", self.rows[rule]))
         assert named == self.cited[rule]
         if not named:

@@ -1,4 +1,4 @@
-"""Of a long table some rows for the fast tests; the slow ones try the rest too."""
+"""Selects a sample of a long table for the fast tests."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The autoscaled gang: what it claims, in which scopes, beside a model written by hand, and with every fault put in."""
+"""Tests the autoscaled gang spec against its documented results, an independent model and its mutants."""
 
 from __future__ import annotations
 
@@ -201,7 +201,7 @@ def test_the_life_cycle_is_a_part_of_rays() -> None:
 
 @pytest.mark.parametrize("vanish", [False, True])
 def test_every_allowed_transition_is_taken(vanish: bool) -> None:
-    """The per-state properties say that no other is; this says that the table has none too many."""
+    """The per-state properties forbid other transitions. This checks that the table has no unused ones."""
     world = World(vanish=vanish, spare_rows=0)
     taken, seen, left = set(), {world.initial()}, [world.initial()]
     while left:

@@ -1,4 +1,4 @@
-"""What `bench/specs.py` prints is of every shipped spec, in every edition, and it has something large for each."""
+"""`bench/specs.py` covers every edition of every shipped spec, and has a large scope for each."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The pages that say what differs by edition say what the specs answer now."""
+"""The editions.md pages match the specs' current results."""
 
 from __future__ import annotations
 

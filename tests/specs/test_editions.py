@@ -106,10 +106,11 @@ def test_the_list_tells_the_defaults_of_each_edition(capsys: pytest.CaptureFixtu
     told = " ".join(capsys.readouterr().out.split())
     assert "edition=seed (seed|design|current), apps=2 in seed, 1 in current (int)" in told
     assert "policy=fifo in seed (fifo|stateaware|fair)" in told
-    entry = next(e for e in list_specs().specs if e.name == "yunikorn")
+    catalogue = list_specs()
+    entry = next(e for e in catalogue.specs if e.name == "yunikorn")
     assert {"replace", "replace_on_same_node"} <= set(entry.actions)
     assert {"no_partial_gang_runs", "running_application_has_its_gang"} <= set(entry.properties)
-    (listed,) = [each for each in to_json(list_specs())["specs"] if each["name"] == "yunikorn"]
+    (listed,) = [each for each in to_json(catalogue)["specs"] if each["name"] == "yunikorn"]
     (policy,) = [p for p in listed["parameters"] if p["name"] == "policy"]
     assert (policy["default"], policy["by_edition"]) == ("fifo", {"seed": "fifo"})
 

@@ -1,4 +1,4 @@
-"""The kueue spec: its findings, which are violated without a fault and mended by a parameter, and its larger scopes."""
+"""Tests the kueue spec's findings, their repairs, and larger scopes."""
 
 from __future__ import annotations
 

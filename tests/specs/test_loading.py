@@ -1,4 +1,4 @@
-"""Specs by name or file, parameters from text: what is accepted, and the one message for each mistake of a user."""
+"""Tests loading specs by name or file, parsing parameters, and the message for each user error."""
 
 from __future__ import annotations
 

@@ -1,5 +1,4 @@
-"""Every property of every shipped spec is broken by a mutant that is meant to, in a scope where the spec itself
-holds."""
+"""Every property of every shipped spec is violated by a mutant, in a scope where the spec itself holds."""
 
 from __future__ import annotations
 
@@ -38,8 +37,8 @@ pytestmark = pytest.mark.no_cover
 
 MUTANTS = {f"{spec}-{m.name}": m for spec in SHIPPED for m in mutants(spec)}
 
-# Those of one scope in three are tried by the fast tests, about a third of all: whole scopes, in each of which the spec
-# without a fault is explored once. The slow tests try the rest; `make mutants` tries them all.
+# The fast tests run every third scope, with all its mutants, so that each unmodified scope is explored once.
+# The slow tests run the rest, and `make mutants` runs all.
 BY_SCOPE = scopes([(spec, m.name) for spec in SHIPPED for m in mutants(spec)])
 TRIED = [
     pytest.param(f"{spec}-{name}", marks=[pytest.mark.slow] if i % 3 else [])

@@ -1,5 +1,4 @@
-"""No two mutants of a spec are the same machine, none is the spec itself, and none is a whole edition of it: each tells
-one fault, and another one than the others."""
+"""The mutants of a spec differ from each other, from the spec, and from its other editions."""
 
 from __future__ import annotations
 
@@ -29,8 +28,7 @@ def _written(action: Action) -> str:
 
 
 def form(machine: Machine) -> tuple[str, ...]:
-    """All that a machine is but for its properties, as text: the same for two machines that do the same in the same
-    words."""
+    """Serialise a machine without its properties."""
     return (
         repr([(s.__name__, d.size, d.symmetric, d.ordered) for s, d in machine.sorts.items()]),
         repr([(v.name, v.sorts, v.domain, v.initial) for v in machine.variables]),
@@ -82,7 +80,7 @@ def test_no_mutant_is_an_edition_or_lacks_every_repair(spec: str) -> None:
 
 
 def defaults_again(mutant: Mutant) -> set[str]:
-    """The parameters that a fault sets back to their defaults: what then violates a property is the spec itself."""
+    """Return the parameters that a fault resets to their defaults, which would make it the spec itself."""
     edition = str(shown(mutant.parameters[EDITION])) if EDITION in mutant.parameters else ""
     own = {p.name: p.by_edition.get(edition, p.default) for p in parameters_of(mutant.build)}
     return {name for name, value in mutant.changed.items() if value == own[name]}

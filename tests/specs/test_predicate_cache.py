@@ -1,4 +1,4 @@
-"""The predicate_cache spec: what it claims in which scope, its rules, its finding, and how selectors match."""
+"""Tests the predicate_cache spec: results, rules, its finding, and selectors."""
 
 from __future__ import annotations
 

@@ -1,5 +1,4 @@
-"""The ray spec: what it claims in which scope, its findings, its life cycle beside the published table, and sizes that
-make no sense."""
+"""Tests the ray spec: results, findings, the transition table, and invalid sizes."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Every report on Volcano, Kueue and Koordinator that was looked at is in a table: made anew, a finding, or why not."""
+"""Every listed report on Volcano, Kueue and Koordinator has a mutant, a finding, or a reason for neither."""
 
 from __future__ import annotations
 

@@ -1,5 +1,4 @@
-"""Every report of Ray, KubeRay, Kubernetes and schedulers beside them that was looked at is told of once: as a mutant,
-or as not modelled and why."""
+"""Every listed report on Ray, KubeRay, Kubernetes and related schedulers has a mutant or a reason for none."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Slices for proofs about any size: each is a slice of its spec, at small sizes; and what leaves it is found."""
+"""Each slice abstracts its spec at small sizes, and steps that it does not allow are found."""
 
 from __future__ import annotations
 
@@ -91,7 +91,7 @@ def test_the_readme_names_only_what_exists(spec: str) -> None:
 
 @pytest.mark.parametrize("spec", SLICED)
 def test_everything_is_seen_or_named_as_removed(spec: str) -> None:
-    """And nothing else is named: no entry is of what is gone from the spec, or from the slice."""
+    """The slice also names nothing that the spec or the slice lacks."""
     slice_, names = slice_of(spec), set[str]()
     for scope in NAMED[spec]:
         full, small = machines(spec, scope)
@@ -148,7 +148,7 @@ def test_a_false_implication_is_rejected(spec: str, claim: str, premise: str, me
 
 @pytest.mark.parametrize("step", range(4))
 def test_comparing_ends_with_the_time(step: int) -> None:
-    """Also when it is only then to stop that it was asked several times."""
+    """The deadline is also honoured after it has been polled several times."""
     slice_, asked = slice_of("volcano"), itertools.count()
     small = {"capacity": 3, "jobs": 1, "queues": 1}
     with pytest.raises(OutOfTime, match=r"^interrupted$"):
@@ -221,7 +221,7 @@ def test_every_such_mutant_leaves_the_slice(mutant: Mutant) -> None:
 
 
 def test_a_finding_of_current_code_is_no_step_of_the_slice() -> None:
-    """Where the full spec does what the slice forbids it is told; the slice is not of these scopes."""
+    """A step that the slice forbids is reported. The slice does not cover these scopes."""
     bad = check_slice(slice_of("volcano"), edition=Edition.CURRENT, bind_failures=1).first_bad
     assert bad is not None
     assert (bad.call[:13], bad.distance) == ("commit_fails(", 5)
@@ -284,7 +284,7 @@ def test_a_slice_that_starts_otherwise_is_reported() -> None:
 
 
 def test_a_view_that_sees_too_little_is_reported() -> None:
-    """What a slice does not see changing it cannot follow."""
+    """A slice cannot follow changes that its view omits."""
     slice_ = slice_of("volcano")
     full, small = slice_.machines({})
     view = slice_.view(full)

@@ -1,4 +1,4 @@
-"""The volcano specs: what they claim in which scope, the design's cases, shares in fractions, findings."""
+"""Tests the volcano specs: results, the design's cases, exact shares, and findings."""
 
 from __future__ import annotations
 

@@ -41,6 +41,6 @@ def test_a_rule_is_followed_or_left_out_with_a_reason(rule: str) -> None:
 
 
 def test_every_action_says_which_rule_or_report_it_follows() -> None:
-    """What happens to the scheduler, like a drained node, is no rule of the design's: reports tell of it."""
+    """External events, such as a drained node, cite a report instead of a design rule."""
     documented = {a.name: a.doc for machine in RULES.machines for a in machine.actions}
     assert [name for name, doc in documented.items() if not re.search(r"\bV\d+\b|\bvolcano#\d+\b", doc)] == []

@@ -1,4 +1,4 @@
-"""The yunikorn spec: what it claims in which scope, what the findings look like, and sizes that make no sense."""
+"""Tests the design edition of the yunikorn spec: results, findings, and invalid sizes."""
 
 from __future__ import annotations
 

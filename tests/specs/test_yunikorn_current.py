@@ -1,4 +1,4 @@
-"""The current edition of the yunikorn spec: what it shows in which scope, its life cycles beside the published ones."""
+"""Tests the current edition of the yunikorn spec: results, and its life cycles against upstream's tables."""
 
 from __future__ import annotations
 
@@ -63,7 +63,7 @@ def test_the_documented_results_are_correct(parameters: str) -> None:
 
 
 def test_everything_that_is_not_repaired_is_a_finding() -> None:
-    """Where events that take something away are allowed, repairs are what makes the spec hold."""
+    """With destructive events, the spec holds only if it is repaired."""
     rows = {parameters: row["answer"] for parameters, row in ROWS.items()}
     for parameters in ("deletions=1", "preemptions=1", "node_removals=1", "reals=2"):
         assert rows[parameters].startswith("violated")
@@ -118,7 +118,7 @@ def test_a_limit_binds_in_its_documented_scope(action: str, level: str, scope: s
 
 @pytest.mark.parametrize("where", ["same", "other"])
 def test_reading_a_missing_parked_pod_crashes_the_core(where: str) -> None:
-    """A replacement is confirmed whose real pod is parked no more, and nothing asks whether it is."""
+    """Without its guard, a replacement is confirmed whose real pod is no longer parked."""
     faulty = mutated(
         lambda: load("yunikorn", "node_removals=1 size=1 repaired=true", CURRENT),
         without_guard(f"confirm_on_{where}_node", "linked["),
@@ -131,7 +131,7 @@ def test_reading_a_missing_parked_pod_crashes_the_core(where: str) -> None:
 
 @pytest.mark.slow
 def test_memory_binds_as_units_do() -> None:
-    """A node for one pod is one, whichever resource it is short of; nothing gets less of both."""
+    """A node with room for one pod behaves the same whichever resource is scarce."""
     scarce = checked("memory=1 placeholder_memory=1 real_memory=1")
     assert found(scarce) == found(checked("capacity=1"))
     assert found(checked("memory=2 placeholder_memory=1 real_memory=1")) == found(checked("(default)"))

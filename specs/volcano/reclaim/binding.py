@@ -37,10 +37,12 @@ from reference.schedulers.volcano import (
 from reference.schedulers.volcano.options import ALL_POINTS
 from reference.schedulers.volcano.plugins.plugin import Key
 from specs._support.parameters import shown as as_text
+from specs._support.replaying import Excused
 from specs._support.sessions import SessionFollower, SessionPoint, lead
 from specs._support.walking import Call, Divergence
 from specs.volcano.reclaim import state as spec
 
+INTERLEAVED: Final = "interleaved enqueue"
 UNIT: Final = 6000
 """Milli-cores per unit of the spec, divisible by two and three."""
 
@@ -243,10 +245,12 @@ Led = SessionPoint[Scheduler]
 
 
 class SpecReplayer:
-    """The spec chooses only where the reference consults its ``Ties``, so nothing is excused."""
+    """The spec chooses only where the reference consults its ``Ties``, except in enqueue."""
 
     code = "reference"
-    excuses: Mapping[str, str] = MappingProxyType({})
+    excuses: Mapping[str, str] = MappingProxyType(
+        {INTERLEAVED: "the spec may alternate between tied queues in enqueue, and the reference finishes one first"}
+    )
 
     def __init__(self, subject: Subject) -> None:
         self.subject = subject
@@ -254,7 +258,12 @@ class SpecReplayer:
     def start(self) -> Led:
         return self._between_sessions(self.subject.scheduler())
 
-    def perform(self, subject: Led, call: Call, before: NamedState, after: NamedState) -> Led:
+    def perform(self, subject: Led, call: Call, before: NamedState, after: NamedState) -> Led | Excused:
+        if call[0] == "enqueue" and subject.session[-1][0] == "enqueue":
+            queue = subject.session[-1][1][0]
+            is_left = any(cell.startswith(f"phase[{queue},") and phase == "PENDING" for cell, phase in before.items())
+            if is_left and call[1][0] != queue:
+                return Excused(INTERLEAVED)
         scheduler = copy.deepcopy(subject.base, self.subject.shared(subject.base))
         if call[0] != "open_session" and not subject.session:
             if reason := self._happen(scheduler, *call).reason:

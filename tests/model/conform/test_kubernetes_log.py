@@ -1,4 +1,4 @@
-"""Objects of Kubernetes as a log: runs of the reference conform, a binding too many or a latch undone is refused."""
+"""Logs of the Kubernetes reference conform. An extra binding or a reverted condition diverges."""
 
 from __future__ import annotations
 

@@ -36,7 +36,7 @@ def machine_for(name: str) -> Machine:
 
 
 def corrupted(lines: list[str], how: str, chance: random.Random) -> list[str]:
-    """One line doubled, or telling of another status."""
+    """Repeat one line, or change its status."""
     lines = list(lines)
     at = chance.randrange(len(lines) - 1)
     if how == "doubled":
@@ -100,7 +100,7 @@ def test_the_status_that_a_line_leaves_is_checked() -> None:
 
 @pytest.mark.no_cover
 def test_a_loop_that_failed_is_a_gap() -> None:
-    """Its lines may have taken effect or not; what follows is judged with both."""
+    """Its lines may or may not have taken effect, so either continuation conforms."""
     lines = [told(45, "New instance QUEUED"), "2001 ERROR Invalid status transition from QUEUED to QUEUED"]
     for next_line in ("New instance QUEUED", "Update instance QUEUED->REQUESTED"):
         assert run("current", [*lines, told(50, next_line)]).ending is Ending.CONFORMS

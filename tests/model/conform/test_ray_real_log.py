@@ -1,7 +1,6 @@
-"""What an installed Ray logs is a run of the spec: its autoscaler, driven through the world that the spec describes.
+"""Logs of an installed Ray's autoscaler conform to the spec.
 
-Skipped where Ray is absent: ``make peer-ray`` installs it apart, or GANGPROOF_RAY names a Python that has it
-(GANGPROOF_RAY_SEED one with release 2.48).
+Skipped without Ray. Run ``make peer-ray``, or set GANGPROOF_RAY to a Python that has it (GANGPROOF_RAY_SEED for 2.48).
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""Dumps of YuniKorn's core: those of the reference conform, and one whose books are wrong is refused at that place."""
+"""Dumps of the reference core conform, and one with wrong counters diverges at that place."""
 
 from __future__ import annotations
 

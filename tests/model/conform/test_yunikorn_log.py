@@ -1,4 +1,4 @@
-"""Events of YuniKorn's core: runs of the reference conform, spoilt ones are refused, a broken property is seen."""
+"""Events of the reference core conform, corrupted ones diverge, and a violated property is reported."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Faults of the Kubernetes reference, each with what is told of it, and how a test finds them."""
+"""Faults injected into the Kubernetes reference, each with its expected error message."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ Fault = Callable[[pytest.MonkeyPatch], None]
 
 
 def assert_is_found(fault: Fault, message: str, patch: pytest.MonkeyPatch, runs: Callable[[], object]) -> None:
-    """With the fault in the scheduler, ``runs`` come to a difference that is told so."""
+    """Assert that ``runs`` fail with ``message`` once the fault is injected."""
     fault(patch)
     with pytest.raises(Divergence, match=message):
         runs()

@@ -29,8 +29,7 @@ def machine_for(parameters: Parameters) -> Machine:
 
 
 def offers_differ(subject: Subject, follower: Follower) -> set[Call]:
-    """What the world around the scheduler may do and the spec does not enable, or the other way round; but for what the
-    binding leaves out, and for roots that are tied in activeQ, of which the scheduler takes one."""
+    """Return the events on which environment and spec disagree, except unbound ones and ties in activeQ."""
     offered = {call for call in subject.events() if call[0] != "decide"}
     enabled = follower.enabled()
     external = {call for call in enabled if call[0] not in INTERNAL}
@@ -41,9 +40,9 @@ def offers_differ(subject: Subject, follower: Follower) -> set[Call]:
 
 
 def run(parameters: Parameters, draw: Random, steps: int, thrift: float = 0.25) -> list[Call]:
-    """A random run; the actions of the spec that it took. Divergence, or AssertionError, at the first difference.
+    """Perform a random run and return its actions. Raise at the first difference.
 
-    ``thrift``: how willing gangs are to finish, compared with everything else: while they run they can be preempted.
+    ``thrift`` is the relative weight of finishing a gang. Running gangs can be preempted.
     """
     machine = machine_for(parameters)
     subject, follower = Subject(machine), Follower(machine)
@@ -61,8 +60,7 @@ def run(parameters: Parameters, draw: Random, steps: int, thrift: float = 0.25) 
 
 
 def play(parameters: Parameters, events: str, subject: Subject | None = None) -> list[Call]:
-    """The events that a text names, one after the other; the actions of the spec that they were. AssertionError where
-    one of them may not happen."""
+    """Perform the named events and return their actions. Raise AssertionError if one is not possible."""
     machine = machine_for(parameters)
     subject, follower = subject or Subject(machine), Follower(machine)
     taken: list[Call] = []
@@ -83,7 +81,7 @@ class Walk:
 
 
 def walk(parameters: Parameters) -> Walk:
-    """Through every state of the scheduler and its world. Divergence or AssertionError at the first difference."""
+    """Visit every state of the scheduler and its environment. Raise at the first difference."""
     machine = machine_for(parameters)
     first = Subject(machine), Follower(machine)
     result = Walk()

@@ -34,7 +34,7 @@ MACHINES = {scope: build_spec("composite", dict(scope)) for scope in SCOPES}
 
 
 def run(scope: Parameters, draw: Random, steps: int) -> list[Call]:
-    """A random run; the actions of the spec that it took. Divergence, or AssertionError, at the first difference."""
+    """Perform a random run and return its actions. Raise at the first difference."""
     subject, follower = Subject(MACHINES[scope]), Follower(MACHINES[scope])
     taken: list[Call] = []
     for number in range(steps):
@@ -50,7 +50,7 @@ def run(scope: Parameters, draw: Random, steps: int) -> list[Call]:
 
 
 def same_offers(subject: Subject, follower: Follower) -> None:
-    """What the world around the scheduler may do is what the spec enables, but for what the binding leaves out."""
+    """Check that environment and spec allow the same events, except unbound ones."""
     running = subject.scheduler.running is not None
     enabled = follower.enabled()
     external = {call for call in enabled if call[0] not in INTERNAL}

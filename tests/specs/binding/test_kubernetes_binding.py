@@ -62,9 +62,7 @@ def test_every_run_of_a_tiny_scope() -> None:
 @pytest.mark.slow
 @pytest.mark.parametrize("edition", Edition)
 def test_every_run_of_a_small_scope(edition: Edition) -> None:
-    """Each action that the spec enables where the scheduler rests is one that its world may take (``offers_differ``),
-    and each that the world takes is one of the spec: so all traces of the spec are replayed, up to the choice among
-    nodes that are alike and among roots that are tied."""
+    """Environment and spec allow the same events, so all traces are replayed, up to symmetric nodes and ties."""
     found = walk(given(pods=2, nodes=2, misfits=0, edition=edition))
     actions = {action.name for action in machine_for(given(pods=2, nodes=2, misfits=0, edition=edition)).actions}
     assert actions == found.taken

@@ -42,8 +42,7 @@ def of_composite(depth: int, scope: Given) -> Replayed:
 
 
 def assert_all_are_made(found: Replayed, pairs: int, excused: Mapping[str, int]) -> None:
-    """So many pairs of a state and a scheduler, and so many steps that are excused, by the reason; every action was
-    made somewhere."""
+    """Assert the numbers of (state, scheduler) pairs and of excused steps, and that every action was replayed."""
     print(f"{found.pairs} pairs, {found.made.total()} steps made, excused: {dict(found.excused)}")
     assert found.never_made == frozenset()
     assert (found.pairs, dict(found.excused)) == (pairs, dict(excused))

@@ -1,4 +1,4 @@
-"""Every run of the spec of Volcano's error cache is one of the reference: what the spec enables the reference does."""
+"""The reference replays every run of the predicate_cache spec."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Ray's autoscaler in the reference does what its spec allows, loop by loop, whatever happens around it."""
+"""Each loop of the reference autoscaler is allowed by the spec, in any environment."""
 
 from __future__ import annotations
 
@@ -38,7 +38,7 @@ def machine_for(name: str) -> Machine:
 
 
 def walk(data: st.DataObject, machine: Machine, steps: int) -> None:
-    """Mostly what goes on: launches come, Ray starts, jobs run; and now and then a fault."""
+    """Perform a random run that mostly makes progress and sometimes has a fault."""
     follower = Follower(machine)
     follower.loop()
     try:

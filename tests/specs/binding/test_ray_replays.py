@@ -1,4 +1,4 @@
-"""Every short run of Ray's spec is made by the reference's autoscaler, in both editions; and what it is excused for."""
+"""The reference autoscaler replays every short run of both editions, apart from the declared excuses."""
 
 from __future__ import annotations
 

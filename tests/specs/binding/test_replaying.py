@@ -1,4 +1,4 @@
-"""Runs of a spec that code makes: every one of them, the excuses that it needs, and the first that fails."""
+"""Tests ``replay``: coverage of all runs, excuses, and the shortest failing run."""
 
 from __future__ import annotations
 

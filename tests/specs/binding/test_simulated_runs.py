@@ -1,5 +1,4 @@
-"""A simulated YuniKorn stays within its spec, and its log says so: every event of a run on the virtual clock, read back
-from the text of the log, is a step that the spec enables."""
+"""Every event in the log of a simulated YuniKorn is a step that the spec enables."""
 
 from __future__ import annotations
 

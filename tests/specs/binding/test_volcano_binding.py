@@ -1,5 +1,4 @@
-"""Every event of Volcano's reference, and every step of its sessions, is an enabled step of the spec, and both show the
-same afterwards; and what the spec enables between sessions the reference can do."""
+"""Every event and session step of Volcano's reference is a step of the spec, and the states agree."""
 
 from __future__ import annotations
 
@@ -142,8 +141,7 @@ def test_unbound_parameters_are_rejected() -> None:
     [("seed", 2, 2), ("shipped", 2, 2), ("current", 2, 1), ("seed", 3, 3), ("current", 3, 2)],
 )
 def test_a_failed_bind_in_a_session(edition: str, size: int, running: int) -> None:
-    """minAvailable is 2. Today the task is on no list until the next session; the statement of 2019 is undone, its
-    tasks are in line again, and the gang is whole."""
+    """minAvailable is 2. The current code loses the task until the next session. The design retries the gang."""
     walk = Walk(scope(edition=edition, queues=1, namespaces=1, size=size, bind_failures=1))
     walk.take(walk.moves()[0])
     walk.scheduler.failing_binds.add("queue1/namespace1/job1/0")

@@ -173,7 +173,8 @@ def replay_all(machine: Machine, scope: str) -> Replayed:
 @pytest.mark.parametrize("scope", SCOPES)
 def test_every_run_of_the_spec_is_one_of_the_reference(scope: str) -> None:
     done = replay_all(machine_for(scope), scope)
-    assert not done.excused
+    parameters = machine_for(scope).parameters
+    assert bool(done.excused) == (parameters["queues"] > 1 and parameters["jobs"] > 1)  # only the order of enqueue
     assert done.made.keys() & {"evict", "preempt", "pipeline_alone"}
     if scope in SMALL:
         assert done.made.keys() == {action.name for action in machine_for(scope).actions}
@@ -224,7 +225,7 @@ def test_a_mutant_of_the_spec_is_found(name: str, scope: str, direction: Callabl
 
 
 def test_gang_and_capacity_agree_on_the_one_victim_that_each_gives() -> None:
-    """Shown the oldest task first, gang gave that one and capacity the youngest, so that nothing was ever reclaimed."""
+    """Regression: gang chose the oldest task and capacity the youngest, so nothing was ever reclaimed."""
     subject = subject_for(machine_for(RECLAIM))
     scheduler = subject.scheduler()
     scheduler.add_job(subject.jobs["queue1/job1"])

@@ -1,4 +1,4 @@
-"""Every run of Volcano's spec is one of the reference: what the spec enables the reference does, and shows the same."""
+"""The reference replays every run of the volcano spec."""
 
 from __future__ import annotations
 
@@ -47,7 +47,7 @@ def replayer(given: Parameters) -> SpecReplayer:
 
 
 def replayed(given: Parameters, depth: int = DEPTH) -> Replayed:
-    """All runs; every action that the spec enabled was made each time: there are no excuses."""
+    """Replay all runs, and assert that no step is excused."""
     done = replay(machine_for(given), replayer(given), depth)
     assert done.excused == Counter()
     assert done.unused == done.never_made == frozenset()

@@ -1,4 +1,4 @@
-"""What the binding of the YuniKorn reference says of its events, told run by run."""
+"""Tests how the YuniKorn binding translates events."""
 
 from __future__ import annotations
 

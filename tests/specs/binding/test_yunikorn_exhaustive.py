@@ -1,7 +1,7 @@
-"""All runs of the YuniKorn reference in small scopes are runs of the spec; where the spec allows more, it is known why.
+"""All runs of the YuniKorn reference in small scopes are runs of the spec.
 
-The spec allows what the reference does not do, so that its properties hold of more schedulers than this one. Which
-steps these are is listed here, with the condition under which each is one.
+The spec allows more than the reference does, so that its properties hold for more schedulers. The extra steps are
+listed here with their conditions.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""Faults put into the YuniKorn reference: walking through all its runs with the spec alongside finds each of them."""
+"""An exhaustive walk with the spec finds each fault that is injected into the YuniKorn reference."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ LEAVES = parameters(apps=2, size=1, nodes=1, capacity=2, quota=1, queues=Queues.
 
 @dataclass(frozen=True)
 class FaultyCore:
-    """``message``: what the first complaint says, of the spec (Divergence) or of the core's invariants."""
+    """``message`` matches the first error, from the spec (Divergence) or from the core's invariants."""
 
     given: Parameters
     put: Callable[[pytest.MonkeyPatch], None]

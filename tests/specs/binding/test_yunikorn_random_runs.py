@@ -77,8 +77,7 @@ class Side(RuleBasedStateMachine):
 
     @initialize(data=st.data(), thrift=st.integers(1, 3))
     def start(self, data: st.DataObject, thrift: int) -> None:
-        """``thrift``: so many real pods an application asks for before it has to wait; else none leaves placeholders
-        unused for the clean-up."""
+        """``thrift`` limits an application's real pods, so that some placeholders remain for the clean-up."""
         machine = machine_for(data.draw(self.scopes))
         self.core, self.follower, self.environment = new_core(machine), Follower(machine), environment_for(machine)
         self.thrift = thrift

@@ -1,4 +1,4 @@
-"""Every run of the YuniKorn spec up to a depth, made by the reference; and faults of either side, found in doing so."""
+"""The reference replays every run of the design edition up to a depth, and faults of either side are found."""
 
 from __future__ import annotations
 
@@ -44,7 +44,7 @@ def replayed(given: Parameters, depth: int) -> Replayed:
 
 @pytest.mark.parametrize("given", [ALONE, ONE_NODE], ids=["two nodes", "one node"])
 def test_every_run_is_replayed(given: Parameters) -> None:
-    """To the end, every action of the spec. What a late ask finds completed is all that is excused."""
+    """All actions are replayed. Only late asks for a completed application are excused."""
     done = replayed(given, ALL)
     assert set(done.made) == {a.name for a in machine_for(given).actions}
     assert set(done.excused) == {CLOSED}
@@ -100,7 +100,7 @@ NOT_SEEN = {
     "asks_never_released": "no confirmation of asks",
     "late_asks_without_end": "how often a shim asks is not the core's: it takes any ask",
 }
-"""Faults that leave steps out, or are the shim's: what there is is made, and the other direction misses the rest."""
+"""Faults that only remove steps, or belong to the shim, so that replaying cannot find them."""
 DEEP = {"no_quota_for_real_pods": 16, "starts_over": 12}
 """Faults that show after more steps than ten."""
 
@@ -111,8 +111,7 @@ def of_the_seed() -> list[Mutant]:
 
 def faulty(mutant: Mutant, depth: int) -> Replayed:
     """The mutated spec, replayed by the core that the parameters describe."""
-    machine = mutant.make()
-    return replay(machine, Replayer(mutant.base() if mutant.changed else machine), depth)
+    return replay(mutant.make(), Replayer(machine_for(tuple(sorted(mutant.parameters.items())))), depth)
 
 
 @pytest.mark.parametrize(

@@ -1,5 +1,4 @@
-"""Random runs of today's core, with the spec alongside: what the core decides is an enabled step, and both show the
-same after each event."""
+"""In random runs, each decision of the current core is a step of the spec, and the states agree."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Every run of the spec of today's YuniKorn in small scopes, made by the reference; faults of either side, found so."""
+"""The reference replays every run of the current edition in small scopes, and faults of either side are found."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from test_yunikorn_today import (
 
 from model.language import Machine
 from reference.schedulers.yunikorn.current import cycle
-from specs._support.loading import load_spec
+from specs._support.loading import build_spec, load_spec
 from specs._support.replaying import Replayed, replay
 from specs._support.walking import Divergence
 from specs.mutant import Mutant
@@ -165,9 +165,9 @@ def of_today() -> dict[str, Mutant]:
 )
 def test_a_fault_of_the_spec_is_found(name: str) -> None:
     mutant = of_today()[name]
-    faulty = mutant.make()
+    base = build_spec("yunikorn", dict(mutant.parameters))
     with pytest.raises(Divergence):
-        replay(faulty, Replayer(mutant.base() if mutant.changed else faulty), FOUND[name])
+        replay(mutant.make(), Replayer(base), FOUND[name])
 
 
 # --- faults of the reference ---
@@ -196,7 +196,7 @@ def test_a_fault_of_the_reference_is_found(
 
 
 def test_a_step_that_the_core_refuses_is_reported() -> None:
-    """Whoever asks the core for what it cannot do is not told that nothing has happened."""
+    """An impossible step raises instead of doing nothing."""
     replayer: Any = Replayer(machine("size=1 preemptions=1"))
     start = replayer.start()
     with pytest.raises(Divergence, match="in the core no timer of app1 runs"):

@@ -1,8 +1,4 @@
-"""Every run of a YuniKorn core in a small scope, with the spec alongside.
-
-States of the core are told apart by all that decides what comes next; the keys of pods are not part of it, so pods that
-differ in their keys only stand for each other.
-"""
+"""Explores every run of a YuniKorn core in a small scope, together with the spec. Pod keys are ignored."""
 
 from __future__ import annotations
 
