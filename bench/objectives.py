@@ -1,4 +1,4 @@
-"""Objectives and rules beyond admission at the size of a real cluster: value and bound of each phase, on openb.
+"""Benchmark placement objectives and rules on the openb trace, printing the value and bound of each phase.
 
 GANGPROOF_DATA=FOLDER python bench/objectives.py [CASE...] [--time-limit SECONDS] [--seed N]
 """
@@ -40,7 +40,7 @@ Change = Callable[[Application, random.Random], Application]
 
 
 def changed(change: Change) -> Input:
-    """openb in racks and four zones, each gang changed."""
+    """openb in racks and four zones, with ``change`` applied to each gang."""
 
     def make(data: Path, seed: int) -> Cluster:
         cluster, chance = openb(data, seed), random.Random(seed)
@@ -54,7 +54,7 @@ def changed(change: Change) -> Input:
 
 
 def elastic(app: Application, chance: random.Random) -> Application:
-    """Half of its pods are enough."""
+    """Require only half of the gang's pods."""
     (group,) = app.task_groups
     return replace(app, task_groups=(replace(group, min_member=(group.most + 1) // 2, size=group.most),))
 
@@ -65,7 +65,7 @@ def preferring(app: Application, chance: random.Random) -> Application:
 
 
 def demanding(app: Application, chance: random.Random) -> Application:
-    """A gang of eight or more has one pod to a node or to a rack, stays in a zone, or spreads over zones."""
+    """A gang of eight or more gets one rule: one pod per node or rack, a single zone, or spread over zones."""
     own, mine = (("job", app.name),), (Requirement("job", Operator.IN, (app.name,)),)
     demands = (
         *(InterPodConstraints(own, anti_affinity=(PodAffinityTerm(key, mine),)) for key in (HOSTNAME, "rack")),
@@ -77,7 +77,7 @@ def demanding(app: Application, chance: random.Random) -> Application:
 
 
 def tenants(data: Path, seed: int) -> Cluster:
-    """Twelve queues under three, with weights and guaranteed GPUs instead of maxima."""
+    """Twelve queues under three parents, with weights and guaranteed GPUs instead of maxima."""
     cluster = queues(data, seed)
     parents = []
     for parent in cluster.queues.root.children:
@@ -90,13 +90,13 @@ def tenants(data: Path, seed: int) -> Cluster:
 
 
 def half(data: Path, seed: int) -> Cluster:
-    """Every second gang, with shares of GPUs."""
+    """Every second gang, with fractional GPUs."""
     cluster = openb(data, seed, shared_gpus=True)
     return replace(cluster, applications=cluster.applications[::2])
 
 
 def to_launch(data: Path, seed: int) -> Cluster:
-    """Every second gang; all nodes have to be launched, at 10 for a GPU and 1 for four cores."""
+    """Every second gang. Nodes must be launched, at a cost of 10 per GPU and 1 per four cores."""
     cluster = openb(data, seed)
     types = tuple(
         NodeType(f"type{i}", capacity, maximum=count, price=capacity[GPU] // 100 + capacity[VCORE] // 4000)
@@ -126,7 +126,7 @@ CASES: dict[str, tuple[Input, str]] = {
 
 
 def main() -> int:
-    """Exit status 1 where the judge refuses a placement."""
+    """Run the cases. Exits with 1 if a placement fails validation."""
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("cases", nargs="*", help=", ".join(CASES))
     parser.add_argument("--time-limit", type=float, default=60.0)

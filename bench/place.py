@@ -1,12 +1,13 @@
-"""How near to its bound the placement of large clusters gets, HiGHS and plain CP-SAT beside it in the same run.
+"""Benchmark the optimality gap of large placements, against HiGHS and plain CP-SAT.
 
     python bench/place.py --data DIR [--case NAME] [--seeds 1,2] [--peers] [--to-the-end] [--json]
 
-DIR has the folder ``openb`` with the tables of Alibaba's cluster-trace-gpu-v2023 (GANGPROOF_DATA names it, too); cases
-without openb need none. Each case runs on five seeds, each in a process of its own, and the worst is reported beside
-what is aimed at. The judge looks at every placement. A gap means something only where not everything fits: the weight
-submitted has to be 1.1 times the bound. A run ends when it has proved the gap aimed at, the peers' too, so seconds are
-the time to that gap; with ``--to-the-end`` it goes on to the optimum or the time limit. Peers run on our worst seed.
+DIR (or GANGPROOF_DATA) contains ``openb``, the tables of Alibaba's cluster-trace-gpu-v2023; generated cases do not need
+it. Each case runs on five seeds in separate processes, and the worst is compared with the target. Every placement is
+validated. A gap is meaningful only under contention, so the submitted weight must be 1.1 times the bound.
+
+Each engine stops when it has proved the target gap, or with ``--to-the-end`` at the optimum or the time limit. The
+peers run on our worst seed.
 """
 
 from __future__ import annotations
@@ -38,7 +39,7 @@ LOAD = Fraction(11, 10)
 
 @dataclass(frozen=True)
 class Case:
-    """An input, and what is aimed at: gap (a fraction of the bound), seconds, megabytes."""
+    """An input and its targets: gap (a fraction of the bound), seconds and megabytes."""
 
     make: inputs.Input
     gap: Fraction
@@ -61,7 +62,7 @@ CASES = {
 
 
 def one(name: str, seed: int, data: Path, to_the_end: bool, engine: str) -> Json:
-    """One run of one engine in this process."""
+    """Run one engine in this process."""
     case = CASES[name]
     cluster = case.make(data, seed)
     gap = Fraction(0) if to_the_end else case.gap
@@ -87,20 +88,20 @@ def one(name: str, seed: int, data: Path, to_the_end: bool, engine: str) -> Json
 
 
 def missed(row: Json, to_the_end: bool) -> list[str]:
-    """What of the aims one run does not reach."""
+    """The targets that a run misses."""
     case = CASES[row["case"]]
     checks = {
         "gap": Fraction(row["bound"] - row["objective"], row["bound"]) <= case.gap,
         "seconds": to_the_end or row["seconds"] <= case.seconds,
         "megabytes": row["megabytes"] <= case.megabytes,
         "load": Fraction(row["load"]) >= LOAD,
-        "judge": row["refusals"] == 0,
+        "validation": row["refusals"] == 0,
     }
     return [name for name, held in checks.items() if not held]
 
 
 def child(name: str, seed: int, data: Path, to_the_end: bool, engine: str) -> Json:
-    """One run in a process of its own."""
+    """Run one engine in a child process."""
     command = [sys.executable, __file__, "--one", engine, "--case", name, "--seeds", str(seed)]
     command += ["--data", str(data), *["--to-the-end"] * to_the_end]
     done = subprocess.run(command, stdout=subprocess.PIPE, text=True, check=True)
@@ -109,7 +110,7 @@ def child(name: str, seed: int, data: Path, to_the_end: bool, engine: str) -> Js
 
 
 def main() -> int:
-    """Runs the cases. Exit status 1 where the worst seed of one misses an aim."""
+    """Run the cases. Exits with 1 if the worst seed of a case misses a target."""
     options = argparse.ArgumentParser(description=__doc__)
     options.add_argument("--case", choices=CASES, action="append")
     options.add_argument("--seeds", default="1,2,3,4,5")
@@ -123,7 +124,7 @@ def main() -> int:
     if chosen.one:
         print(json.dumps(one(chosen.case[0], seeds[0], chosen.data, chosen.to_the_end, chosen.one)))
         return 0
-    # Compiles the kernels, once on a machine. Not in this process: children inherit its peak memory.
+    # Compile the kernels in a separate process, because children inherit this one's peak memory.
     subprocess.run([sys.executable, "-c", "import solver_placement.methods.phase"], cwd=HERE.parent, check=True)
     rows: list[Json] = []
     failed = False

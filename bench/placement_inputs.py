@@ -1,4 +1,4 @@
-"""The inputs of bench/place.py: clusters made from a seed, of openb's tables or of random numbers."""
+"""Seeded clusters for bench/place.py, built from the openb tables or generated at random."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ from reference.manifests import load
 GPU = "gpu"
 GIB = 2**30
 RACK = 16
-"""Nodes in one rack: racks are a node's index // 16."""
+"""Nodes per rack."""
 
 Input = Callable[[Path, int], Cluster]
 
@@ -40,12 +40,12 @@ def openb(data: Path, seed: int, pods: str = "openb_pod_list_default.csv", share
 
 
 def gpu_models(data: Path, seed: int) -> Cluster:
-    """The same, a third of the pods bound to GPU models."""
+    """openb with a third of the pods restricted to certain GPU models."""
     return openb(data, seed, "openb_pod_list_gpuspec33.csv.gz")
 
 
 def shared(data: Path, seed: int) -> Cluster:
-    """Shares of GPUs as they are; three gangs in ten come twice, or all of them would fit."""
+    """openb with fractional GPUs. Three gangs in ten are duplicated, as otherwise all would fit."""
     cluster = openb(data, seed, shared_gpus=True)
     again = random.Random(seed).sample(cluster.applications, len(cluster.applications) * 3 // 10)
     more = tuple(replace(app, name=f"{app.name}-again") for app in again)
@@ -53,7 +53,7 @@ def shared(data: Path, seed: int) -> Cluster:
 
 
 def filled(percent: int) -> Input:
-    """openb after gangs in random order, each pod on a random node that has room, hold ``percent`` of the GPUs."""
+    """openb with randomly placed gangs that hold ``percent`` of the GPUs."""
 
     def make(data: Path, seed: int) -> Cluster:
         cluster, chance = openb(data, seed), random.Random(seed)
@@ -83,7 +83,7 @@ def filled(percent: int) -> Input:
 
 
 def queues(data: Path, seed: int) -> Cluster:
-    """openb under three parent queues with four leaves each; maxima of leaves add up to more than their parent's."""
+    """openb under three parent queues with four leaves each. The leaves' maxima exceed their parent's in total."""
     cluster, chance = openb(data, seed), random.Random(seed)
     total = {r: sum(node.capacity.amount(r) for node in cluster.nodes) for r in (VCORE, GPU)}
 
@@ -102,7 +102,7 @@ def queues(data: Path, seed: int) -> Cluster:
 
 
 def racks(data: Path, seed: int) -> Cluster:
-    """openb in 76 racks; every gang of two to sixteen pods has to be in one."""
+    """openb in 76 racks. Every gang of two to sixteen pods must fit in one rack."""
     cluster = openb(data, seed)
     nodes = tuple(replace(n, labels={**n.labels, "rack": str(i // RACK)}) for i, n in enumerate(cluster.nodes))
     near = (TopologyConstraint(("rack",)),)
@@ -111,11 +111,11 @@ def racks(data: Path, seed: int) -> Cluster:
 
 
 NODE_KINDS = (((32, 128, 4), "A", 30), ((64, 256, 8), "B", 40), ((96, 384, 8), "C", 20), ((64, 512, 0), "D", 10))
-"""Cores, GiB and GPUs; model; how often of a hundred."""
+"""Node types: cores, GiB and GPUs; GPU model; share in percent."""
 
 
 def mixed(pods: int, nodes: int, kinds: int) -> Input:
-    """Nodes of four types, each partly taken; ``pods`` pods of ``kinds`` kinds in gangs, three in ten of two kinds."""
+    """Partly used nodes of four types, and ``pods`` pods of ``kinds`` kinds. Three gangs in ten mix two kinds."""
 
     def make(data: Path, seed: int) -> Cluster:
         chance = random.Random(seed)

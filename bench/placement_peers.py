@@ -1,8 +1,7 @@
-"""What others make of the same question: HiGHS on pod classes and nodes, CP-SAT on pods and nodes, both as they come.
+"""Baselines for bench/place.py: textbook formulations, solved with default settings.
 
-The formulations are the textbook's: a whole number per pod class and node
-(HiGHS), a boolean per pod and node (CP-SAT), no patterns, no column generation. Both count shared GPUs by their sum,
-which is an easier question than ours.
+HiGHS gets an integer per pod class and node, and CP-SAT a boolean per pod and node. Both only sum fractional GPUs,
+which is an easier problem than ours.
 """
 
 from __future__ import annotations
@@ -21,13 +20,13 @@ MAX_VARIABLES = 1_000_000
 
 
 def run(engine: str, problem: Problem, seconds: float, gap: float) -> dict[str, Any]:
-    """The objective and the bound that ``engine`` reaches, or how many variables were too many to try."""
+    """The objective and bound that ``engine`` reaches, or the number of variables if there are too many to try."""
     return (highs if engine == "highs" else cpsat)(problem, seconds, gap)
 
 
 def highs(problem: Problem, seconds: float, gap: float) -> dict[str, Any]:
-    """Pods of each class on each node. Building the model is not timed."""
-    import highspy  # not at the top: our own runs are to pay for loading it
+    """Solve with an integer per pod class and node. Building the model is not timed."""
+    import highspy  # imported late, so that our own runs are charged for loading it
 
     solver = highspy.Highs()
     for name, value in {"output_flag": False, "time_limit": float(seconds), "mip_rel_gap": gap, "threads": 1}.items():
@@ -64,7 +63,7 @@ def highs(problem: Problem, seconds: float, gap: float) -> dict[str, Any]:
 
 
 def cpsat(problem: Problem, seconds: float, gap: float) -> dict[str, Any]:
-    """Each pod on each node."""
+    """Solve with a boolean per pod and node."""
     gangs = [(gang, n) for gang in problem.gangs for n in range(gang.count)]
     pods = sum(k for gang, _ in gangs for _, k in gang.pods)
     variables = pods * sum(node.count for node in problem.nodes)

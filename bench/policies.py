@@ -1,13 +1,13 @@
-"""How long each reference scheduler takes to place a large cluster, by processor time.
+"""Benchmark the CPU time of each reference scheduler on large clusters.
 
     python bench/policies.py [--case openb|large|growth] [--policy NAME] [--data DIR]
 
-openb   8,152 pods on 1,213 nodes, from DIR/openb (or GANGPROOF_DATA); aimed at: 10 s
-large   50,000 pods on 5,000 nodes of four sizes, in gangs of 1 to 32 pods of 60 kinds; aimed at: 120 s
-growth  the same kind of cluster at four sizes, ten pods to a node; aimed at: the time for a pod grows no faster than
-        the number of nodes, so its exponent, fitted by least squares, is at most 1
+- openb: 8,152 pods on 1,213 nodes, from DIR/openb (or GANGPROOF_DATA). Target: 10 s.
+- large: 50,000 pods of 60 kinds, in gangs of 1 to 32, on 5,000 nodes of four sizes. Target: 120 s.
+- growth: such clusters at four sizes, with ten pods per node. Target: the time per pod grows at most linearly with the
+  number of nodes, by a least-squares fit of the exponent.
 
-The judge sees every placement. Exit status 1 where it refuses one, or an aim is missed.
+Exits with 1 if a placement fails validation or a target is missed.
 """
 
 from __future__ import annotations
@@ -45,7 +45,7 @@ PODS_TO_A_NODE = 10
 
 
 def cluster(nodes: int, pods: int) -> Cluster:
-    """A cluster that its gangs nearly fill; the same for the same sizes."""
+    """A deterministic cluster that its gangs nearly fill."""
     draw = random.Random(1)
     sizes = ((16_000, 64), (32_000, 128), (64_000, 256), (96_000, 384))
     machines = []
@@ -68,41 +68,41 @@ def cluster(nodes: int, pods: int) -> Cluster:
 
 
 def measured(given: Cluster, policy: str) -> tuple[float, str]:
-    """Seconds of one run, and how many gangs it admits."""
+    """The seconds of one run, and the number of admitted gangs."""
     began = time.process_time()
     placement = schedule(given, policy).placement
     seconds = time.process_time() - began
     for refusal in validate(given, placement):
-        sys.exit(f"{policy}: refused by the judge: {refusal}")
+        sys.exit(f"{policy}: placement validation failed: {refusal}")
     return seconds, f"{len(placement.admitted):,} of {len(given.applications):,} gangs"
 
 
 @functools.cache
 def generated(nodes: int, policy: str) -> tuple[float, str]:
-    """The same on the generated cluster of that size; the largest serves two cases."""
+    """Measure the generated cluster of this size. Two cases share the largest."""
     return measured(cluster(nodes, PODS_TO_A_NODE * nodes), policy)
 
 
-def told(policy: str, text: str, is_met: bool) -> bool:
-    """Prints one row."""
+def report(policy: str, text: str, is_met: bool) -> bool:
+    """Print one row, and return ``is_met``."""
     print(f"  {policy:17}{text}{'' if is_met else '  MISSED'}", flush=True)
     return is_met
 
 
-def within(aim: int, policy: str, seconds: float, admitted: str) -> bool:
-    """The row of one run."""
-    return told(policy, f"{seconds:6.1f} s  {admitted}", seconds < aim)
+def within(target: int, policy: str, seconds: float, admitted: str) -> bool:
+    """Report whether one run meets its time target."""
+    return report(policy, f"{seconds:6.1f} s  {admitted}", seconds < target)
 
 
 def growth(policy: str) -> bool:
-    """The row of all sizes."""
+    """Report whether the growth over all sizes meets its target."""
     each = [generated(nodes, policy)[0] * 1e6 / (PODS_TO_A_NODE * nodes) for nodes in SIZES]
     exponent = statistics.linear_regression(list(map(math.log, SIZES)), list(map(math.log, each))).slope
-    return told(policy, "".join(f"{micro:7.0f}" for micro in each) + f"  exponent {exponent:.2f}", exponent <= 1)
+    return report(policy, "".join(f"{micro:7.0f}" for micro in each) + f"  exponent {exponent:.2f}", exponent <= 1)
 
 
 def main() -> int:
-    """Runs the cases."""
+    """Run the cases."""
     options = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     options.add_argument("--case", choices=CASES, action="append")
     options.add_argument("--policy", choices=POLICIES, action="append")
@@ -116,13 +116,15 @@ def main() -> int:
         print("openb: not measured; set GANGPROOF_DATA to the directory above openb/")
     elif "openb" in cases:
         given = load(tables).cluster
-        print(f"openb: {sum(app.members for app in given.applications):,} pods on {len(given.nodes):,} nodes, aim 10 s")
+        print(
+            f"openb: {sum(app.members for app in given.applications):,} pods on {len(given.nodes):,} nodes, target 10 s"
+        )
         met += [within(10, policy, *measured(given, policy)) for policy in policies]
     if "large" in cases:
-        print(f"large: {PODS_TO_A_NODE * SIZES[-1]:,} pods on {SIZES[-1]:,} nodes, aim 120 s")
+        print(f"large: {PODS_TO_A_NODE * SIZES[-1]:,} pods on {SIZES[-1]:,} nodes, target 120 s")
         met += [within(120, policy, *generated(SIZES[-1], policy)) for policy in policies]
     if "growth" in cases:
-        print(f"growth: microseconds for a pod on {', '.join(map(str, SIZES))} nodes, aim exponent 1")
+        print(f"growth: microseconds for a pod on {', '.join(map(str, SIZES))} nodes, target exponent 1")
         met += map(growth, policies)
     return int(not all(met))
 

@@ -42,7 +42,7 @@ DEPTH = 12
 HEAD = """| spec | states | proved | short proofs | largest invariant | prove, CPU s | cvc5, CPU s |
 |---|--:|--:|--:|--:|--:|--:|"""
 SHORT = 200
-"""Atoms of an invariant that a person can still read."""
+"""The most atoms that a readable invariant may have."""
 
 
 def _cpu() -> float:
@@ -51,7 +51,7 @@ def _cpu() -> float:
 
 
 def proof(call: str, limit: float) -> tuple[bool, str]:
-    """Whether the proof of a spec, given by name and parameters, meets its targets; and its row."""
+    """Prove the spec that ``call`` names. Returns whether the targets are met, and the table row."""
     spec, *given = call.split()
     started = _cpu()
     machine = load_spec(spec, given)
@@ -77,8 +77,10 @@ def proof(call: str, limit: float) -> tuple[bool, str]:
 
 
 def trace(mutant: Mutant, limit: float) -> tuple[float, str] | None:
-    """The seconds that bounded search takes for the shortest trace of a mutant, infinite if it finds none, and a line
-    about it; None where the explorer has no trace of at most `DEPTH` steps into a bad state or step."""
+    """The seconds of bounded search for a mutant's shortest trace, infinite if it fails, and a description.
+
+    None if the explorer finds no safety violation within `DEPTH` steps.
+    """
     machine = mutant.make()
     before = time.process_time()
     known = explore(machine, threads=1)[mutant.violated].trace

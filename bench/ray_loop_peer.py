@@ -1,11 +1,11 @@
-"""The autoscaler v2 of an installed Ray, one script of events a line: reads the JSON that
-``reference/schedulers/ray/script.py`` plays, and prints what each loop did, in the same form, with ``ray_version``. Of
-a script with ``log`` true it also prints what Ray's instance manager logs, line by line, with the script's times,
-and the lines of event_AUTOSCALER.log.
+"""Runs event scripts on an installed Ray's autoscaler v2, one JSON script per input line.
 
-The autoscaler's loop, its reconciler, instance manager, scheduler and subscribers are Ray's own; the cloud, the GCS,
-the installer and the clock are made here, and threads run at once. It runs in an environment of its own, which
-``make peer-ray`` makes; nothing of the project is imported.
+Input and output have the format of ``reference/schedulers/ray/script.py``, plus ``ray_version``. If a script sets
+``log``, the output also has the instance manager's log, with the script's times, and event_AUTOSCALER.log.
+
+The loop, reconciler, instance manager, scheduler and subscribers are Ray's own. The cloud, GCS, installer and clock are
+fakes, and threads run synchronously. It runs in the environment that ``make peer-ray`` creates, and imports nothing
+from this project.
 """
 
 from __future__ import annotations
@@ -53,16 +53,15 @@ STATUS = Instance.InstanceStatus
 
 
 class AtOnce:
-    """An executor without threads."""
+    """A synchronous executor."""
 
     def submit(self, function: Any, *arguments: Any) -> Any:
-        """Calls it."""
         function(*arguments)
         return SimpleNamespace(add_done_callback=lambda _: None)
 
 
 class Config:
-    """What the autoscaler asks its configuration."""
+    """A fake autoscaler configuration."""
 
     def __init__(self, given: Json) -> None:
         self.given = given
@@ -79,20 +78,17 @@ class Config:
         return lambda: self.given.get(key, defaults.get(key))
 
     def get_node_type_configs(self) -> Json:
-        """The worker groups."""
         return {name: node_type(name, each) for name, each in self.given["node_types"].items()}
 
     def get_instance_reconcile_config(self) -> InstanceReconcileConfig:
-        """The time outs."""
         return InstanceReconcileConfig(**self.given.get("reconcile", {}))
 
     def get_provider_instance_type(self, name: str) -> str:
-        """Of a worker group."""
         return name
 
 
 class World:
-    """A cluster on which a script is played; it is the cloud, the GCS, the installer and a subscriber in one."""
+    """A fake cloud, GCS, installer and subscriber, on which a script runs."""
 
     def __init__(self, cluster: Json) -> None:
         self.config = Config(cluster)
@@ -103,7 +99,7 @@ class World:
         self.refuses: set[str] = set()
         self.demand: Json = {}
         self.down, self.loops, self.requests = False, 0, 0
-        # Ray reads its configuration when a loop begins, and logs that; here nothing is read
+        # Ray logs reading its configuration at the start of a loop; this hook replaces that.
         self.begins: Callable[[], None] = lambda: None
         self.now = START_MS
         self.names: dict[str, str] = {}
@@ -139,10 +135,10 @@ class World:
         )
         return made
 
-    # What Ray calls.
+    # ---- called by Ray
 
     def notify(self, events: list[Any]) -> None:
-        """As every subscriber."""
+        """Subscriber interface."""
         for event in events:
             if event.upsert:
                 self.names.setdefault(event.instance_id, f"i{len(self.names) + 1}")
@@ -150,76 +146,76 @@ class World:
                 self.requests += 1
                 self.launch_names[event.launch_request_id] = f"r{self.requests}"
             name = self.names.get(event.instance_id, event.instance_id)
-            self.told["events"].append([name, STATUS.Name(event.new_instance_status)])
+            self.report["events"].append([name, STATUS.Name(event.new_instance_status)])
 
     def _check(self) -> None:
         if self.down:
             raise ConnectionError("the cloud does not answer")
 
     def get_non_terminated(self) -> Json:
-        """Of the cloud."""
+        """Cloud provider interface."""
         self._check()
         return dict(self.cloud)
 
     def launch(self, shape: Json, request_id: str) -> None:
-        """Of the cloud."""
+        """Cloud provider interface."""
         self._check()
-        self.told["launches"] += [[self.launch_names[request_id], name, count] for name, count in shape.items()]
+        self.report["launches"] += [[self.launch_names[request_id], name, count] for name, count in shape.items()]
 
     def terminate(self, ids: list[str], request_id: str) -> None:
-        """Of the cloud."""
+        """Cloud provider interface."""
         self._check()
-        self.told["terminations"] += ids
+        self.report["terminations"] += ids
 
     def poll_errors(self) -> list[Any]:
-        """Of the cloud."""
+        """Cloud provider interface."""
         self._check()
         errors, self.errors = self.errors, []
         return errors
 
     def _drains(self, name: str, idle: bool) -> bool:
-        self.told["drains"].append([name, idle])
+        self.report["drains"].append([name, idle])
         return name in self.nodes and name not in self.refuses
 
     def drain_node(self, node_id: str, reason: Any, **_: Any) -> tuple[bool, str]:
-        """Of the GCS."""
+        """GCS interface."""
         idle = reason == DrainNodeReason.DRAIN_NODE_REASON_IDLE_TERMINATION
         return self._drains(bytes.fromhex(node_id).decode(), idle), ""
 
     def drain_nodes(self, node_ids: list[bytes]) -> list[bytes]:
-        """Of the GCS."""
+        """GCS interface."""
         return [each for each in node_ids if self._drains(each.decode(), False)]
 
     def install_ray(self, instance: Any, head_node_ip: str) -> None:
-        """Of the installer."""
+        """Installer interface."""
         name = instance.cloud_instance_id
-        self.told["installs"][name] = self.told["installs"].get(name, 0) + 1
+        self.report["installs"][name] = self.report["installs"].get(name, 0) + 1
         self.fails[name] -= 1
         if self.fails[name] >= 0:
             raise RuntimeError("not installed")
 
-    # The operations of a script.
+    # ---- script operations
 
     def op_configure(self, **changed: Any) -> None:
-        """The configuration changes."""
+        """Change the configuration."""
         self.config = Config({**self.config.given, **changed})
 
     def op_cloud_instance(self, id: str, type: str, kind: str = "WORKER", running: bool = True) -> None:
-        """The cloud lists an instance."""
+        """Add an instance to the cloud."""
         self.cloud[id] = CloudInstance(
             cloud_instance_id=id, node_type=type, is_running=running, request_id="", node_kind=NodeKind.Value(kind)
         )
 
     def op_cloud_instance_gone(self, id: str) -> None:
-        """The cloud no longer lists it."""
+        """Remove an instance from the cloud."""
         self.cloud.pop(id, None)
 
     def op_cloud(self, down: bool) -> None:
-        """The cloud answers, or does not."""
+        """Make the cloud unavailable, or available again."""
         self.down = down
 
     def op_ray_node(self, id: str, cloud_instance: str = "", type: str = "", **given: Any) -> None:
-        """The GCS reports a node."""
+        """Report a node in the GCS."""
         types = self.config.given["node_types"]
         total = dict(given.get("total", types.get(type, {}).get("resources", {})))
         if given.get("head"):
@@ -239,32 +235,32 @@ class World:
         self.nodes[id] = node
 
     def op_ray_node_gone(self, id: str) -> None:
-        """The GCS no longer reports it."""
+        """Remove a node from the GCS."""
         self.nodes.pop(id, None)
 
     def op_demand(self, **given: Any) -> None:
-        """What waits to run."""
+        """Set the pending demand."""
         self.demand = given
 
     def op_launch_error(self, launch: str, type: str, count: int = 1) -> None:
-        """Instances will not come."""
+        """Report a failed launch."""
         ids = {name: request for request, name in self.launch_names.items()}
         self.errors.append(LaunchNodeError(type, count, ids.get(launch, launch), 0))
 
     def op_terminate_error(self, cloud_instance: str) -> None:
-        """An instance could not be terminated."""
+        """Report a failed termination."""
         self.errors.append(TerminateNodeError(cloud_instance, "", 0))
 
     def op_refuse_drains(self, nodes: list[str]) -> None:
-        """Nodes that do not drain when asked."""
+        """Make nodes reject drain requests."""
         self.refuses = set(nodes)
 
     def op_fail_installs(self, cloud_instance: str, count: int = 3) -> None:
-        """Attempts that fail."""
+        """Make the next installations on an instance fail."""
         self.fails[cloud_instance] = count
 
     def op_instance(self, id: str, history: list[Any], type: str = "", count: int = 1, **given: Any) -> None:
-        """The instance manager has it already."""
+        """Add an existing instance to the instance manager."""
         if given.get("launch"):
             self.launch_names[given["launch"]] = given["launch"]
         kind = given.get("kind", "WORKER" if given.get("cloud_instance") else "UNMANAGED")
@@ -285,11 +281,11 @@ class World:
             self.storage.upsert_instance(made)
 
     def op_loop(self, after_s: float = 5) -> Json:
-        """One loop of the autoscaler."""
+        """Run one autoscaler loop."""
         self.now += int(after_s * 1000)
         self.loops += 1
         self.begins()
-        self.told: Json = {"events": [], "launches": [], "terminations": [], "drains": [], "installs": {}}
+        self.report: Json = {"events": [], "launches": [], "terminations": [], "drains": [], "installs": {}}
         constraints = counted(self.demand.get("constraints", []))
         state = pb.ClusterResourceState(
             cluster_resource_state_version=self.loops,
@@ -309,7 +305,7 @@ class World:
             mock.patch.object(autoscaler, "get_cluster_resource_state", return_value=state),
         ):
             went_through = self.autoscaler.update_autoscaling_state() is not None
-        return {**self.told, **self._table(), "ended_early": not went_through}
+        return {**self.report, **self._table(), "ended_early": not went_through}
 
     def _table(self) -> Json:
         rows, _ = self.storage.get_instances()
@@ -331,7 +327,7 @@ class World:
 
 
 class Lines(logging.Handler):
-    """Keeps what is logged, in the form of Ray's own files."""
+    """Collects log records in the format of Ray's log files."""
 
     def __init__(self, world: World) -> None:
         super().__init__(logging.INFO)
@@ -340,7 +336,6 @@ class Lines(logging.Handler):
         world.begins = lambda: self._add("INFO config.py:187", "Calculating hashes for file mounts and ray commands.")
 
     def emit(self, record: logging.LogRecord) -> None:
-        """One line."""
         self._add(f"{record.levelname} {record.filename}:{record.lineno}", record.getMessage())
 
     def _add(self, place: str, text: str) -> None:
@@ -349,7 +344,7 @@ class Lines(logging.Handler):
 
 
 def logged(script: Json) -> Json:
-    """What each loop of a script does, what the instance manager logs meanwhile, and the autoscaler's events."""
+    """Run a script, and return each loop's result, the instance manager's log, and the autoscaler's events."""
     logger = logging.getLogger(InstanceManager.__module__)
     world = World(script["cluster"])
     handler = Lines(world)
@@ -372,18 +367,18 @@ def logged(script: Json) -> Json:
 
 
 def play(script: Json, world: World) -> list[Json]:
-    """What each loop of a script does."""
-    told = []
+    """Run a script, and return each loop's result."""
+    report = []
     for step in script["steps"]:
         given = {key: value for key, value in step.items() if key != "op"}
         answer = getattr(world, f"op_{step['op']}")(**given)
         if answer is not None:
-            told.append(answer)
-    return told
+            report.append(answer)
+    return report
 
 
 def main() -> None:
-    """Plays line by line, until the input ends."""
+    """Run one script per input line."""
     if not sys.flags.dev_mode:
         logging.disable(logging.CRITICAL)
     for line in sys.stdin:

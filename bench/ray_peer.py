@@ -1,8 +1,9 @@
-"""The scheduler of an installed Ray, one problem a line: reads the JSON that ``gangproof schedule --policy ray``
-reads from standard input, and prints its answer with ``ray_version`` and ``seconds``, or ``error`` where it ends in
-an exception. For a problem with ``snapshot`` it prints what the GCS would report of it, in protobuf's JSON.
+"""Runs an installed Ray's scheduler, one JSON problem per input line.
 
-It runs in an environment of its own, which ``make peer-ray`` makes; nothing of the project is imported.
+The input is that of ``gangproof schedule --policy ray``. The output is Ray's answer with ``ray_version`` and
+``seconds``, or ``error`` if Ray raises. If a problem sets ``snapshot``, it is the GCS's report in protobuf JSON.
+
+It runs in the environment that ``make peer-ray`` creates, and imports nothing from this project.
 """
 
 from __future__ import annotations
@@ -40,7 +41,7 @@ def resource_request(resources: Json, selectors: Any, constraint: tuple[Any, str
 
 
 def node_type(name: str, given: Json) -> NodeTypeConfig:
-    """The configuration of a worker group; what this Ray does not know is left out."""
+    """The configuration of a worker group, without the fields that this Ray version lacks."""
     more = {"idle_timeout_s": given.get("idle_timeout_s"), "priority": given.get("priority", 0)}
     more["launch_config_hash"] = given.get("launch_config_hash", "")
     return NodeTypeConfig(
@@ -54,7 +55,7 @@ def node_type(name: str, given: Json) -> NodeTypeConfig:
 
 
 def instance(given: Json, place: int, types: Json) -> AutoscalerInstance:
-    """An instance, with its Ray node where it runs."""
+    """An instance, with its Ray node if it is running."""
     name = given.get("id", f"i{place}")
     status = Instance.InstanceStatus.Value(given.get("status", "RAY_RUNNING"))
     node = None
@@ -94,7 +95,7 @@ def gang(given: Json, place: int) -> Any:
 
 
 def counted(given: list[Json]) -> list[Any]:
-    """Requests with their numbers."""
+    """Resource requests with their counts."""
     return [
         pb.ResourceRequestByCount(
             request=resource_request(each["resources"], each.get("label_selectors")), count=each.get("count", 1)
@@ -104,7 +105,7 @@ def counted(given: list[Json]) -> list[Any]:
 
 
 def scheduling_request(given: Json) -> scheduler.SchedulingRequest:
-    """The question in Ray's own types."""
+    """The problem as Ray's request type."""
     constraints = counted(given.get("constraints", []))
     more = {
         "pending_idle_timeout_s": given.get("pending_idle_timeout_s"),
@@ -129,7 +130,7 @@ def scheduling_request(given: Json) -> scheduler.SchedulingRequest:
 
 
 class Watched(scheduler.ResourceDemandScheduler.ScheduleContext):
-    """The scheduler's context; the last one made is kept, for its nodes at the end."""
+    """A scheduling context that remembers its last instance, so that the final nodes can be read."""
 
     last: Any = None
 
@@ -139,7 +140,7 @@ class Watched(scheduler.ResourceDemandScheduler.ScheduleContext):
 
 
 def snapshot(request: scheduler.SchedulingRequest, camel: bool) -> Json:
-    """The nodes and the demand of a question as a ClusterResourceState."""
+    """The nodes and demand of a request as a ClusterResourceState."""
     state = pb.ClusterResourceState(
         pending_resource_requests=request.resource_requests,
         pending_gang_resource_requests=request.gang_resource_requests,
@@ -199,7 +200,7 @@ def answer(given: Json) -> Json:
 
 
 def main() -> None:
-    """Answers line by line, until the input ends."""
+    """Answer one problem per input line."""
     logging.disable(logging.WARNING)
     scheduler.ResourceDemandScheduler.ScheduleContext = Watched
     for line in sys.stdin:

@@ -1,10 +1,10 @@
-"""The reference of Ray's scheduler against the real one, on the same problems in the same run.
+"""Benchmark the reference implementation of Ray's scheduler against the real one.
 
     python bench/schedule.py [--case NAME] [--repeat N] [--json]
 
-Where ``make peer-ray`` has installed Ray (or GANGPROOF_RAY names a Python that has it), each answer must be the same,
-and the ratio is printed with what is aimed at; without Ray, only our own seconds. Seconds are of the decision alone,
-the best of ``--repeat`` for ours and one run for Ray's, which can take minutes.
+If ``make peer-ray`` has installed Ray, or GANGPROOF_RAY names a Python that has it, the answers must agree and the
+speedup is compared with the target. Times cover only the decision: the best of ``--repeat`` runs for ours, and one run
+for Ray, which can take minutes.
 """
 
 from __future__ import annotations
@@ -28,9 +28,9 @@ from reference.schedulers.ray import read_problem, reply_json, schedule  # noqa:
 
 Json = dict[str, Any]
 AIM = 20
-"""How many times faster than Ray the reference is meant to be on the cases in ``AIMED``."""
+"""The target speedup over Ray on the cases in ``AIMED``."""
 AIMED = ("identical", "fifty-shapes", "idle-nodes")
-"""Those on which Ray is slow; ``gangs`` is shown beside them, and only its answer has to agree."""
+"""The cases on which Ray is slow. For ``gangs``, only the answer must agree."""
 
 
 def types(most: int = 100_000) -> Json:
@@ -57,7 +57,7 @@ def shapes(count: int, random_: random.Random) -> list[Json]:
 
 
 def identical() -> Json:
-    """10,000 requests that are alike."""
+    """10,000 identical requests."""
     return {"node_types": types(), "requests": [{"resources": {"CPU": 3, "memory": 2**30}, "count": 10_000}]}
 
 
@@ -68,7 +68,7 @@ def fifty_shapes() -> Json:
 
 
 def idle_nodes(count: int = 1_000) -> Json:
-    """1,000 requests of 50 shapes over nodes that run and are idle, each by another time."""
+    """1,000 requests of 50 shapes, on running nodes with different idle times."""
     made = types(count)
     nodes = [{"id": f"i{n}", "type": f"type-{n % 10}", "idle_ms": n, "labels": {"node": str(n)}} for n in range(count)]
     requests = [{"resources": each, "count": 20} for each in shapes(50, random.Random(2))]
@@ -76,7 +76,7 @@ def idle_nodes(count: int = 1_000) -> Json:
 
 
 def gangs() -> Json:
-    """100 gangs of 8, one to a node, over 200 nodes in use."""
+    """100 gangs of 8 with one pod per node, on 200 nodes in use."""
     nodes = [{"id": f"i{n}", "type": f"type-{n % 5}", "available": {"CPU": n % 4, "memory": 2**34}} for n in range(200)]
     wanted = [{"id": f"g{n}", "strategy": "STRICT_SPREAD", "bundles": [{"CPU": 1 + n % 4}] * 8} for n in range(100)]
     return {"node_types": types(), "instances": nodes, "gangs": wanted}
@@ -91,7 +91,7 @@ CASES: dict[str, Callable[[], Json]] = {
 
 
 def ray_python() -> str | None:
-    """The Python of an environment with Ray, None where there is none."""
+    """The Python of an environment with Ray, or None."""
     named = os.environ.get("GANGPROOF_RAY") or str(HERE.parent / ".venv" / "peer-ray" / "bin" / "python")
     return named if Path(named).exists() else None
 
@@ -105,14 +105,14 @@ def by_ray(python: str, problem: Json) -> Json:
 
 
 def comparable(answer: Json) -> Json:
-    """What has to be the same: numbers of nodes launched, terminated nodes, what is infeasible, and where all goes."""
+    """The parts that must agree: launches, terminations, infeasible requests and placements."""
     kept = {key: answer[key] for key in ("to_launch", "to_terminate", "infeasible_gangs", "placement")}
     infeasible = [json.dumps(each, sort_keys=True) for each in answer["infeasible_requests"]]
     return {**kept, "infeasible_requests": sorted(infeasible)}
 
 
 def main() -> int:
-    """Runs the cases. Exit status 1 where an answer differs or a ratio is missed."""
+    """Run the cases. Exits with 1 if an answer differs or a target is missed."""
     options = argparse.ArgumentParser(description=__doc__)
     options.add_argument("--case", choices=CASES, action="append")
     options.add_argument("--repeat", type=int, default=3)

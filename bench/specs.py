@@ -1,9 +1,9 @@
-"""Every shipped spec, explored: states, time and answer, as a table: ``make bench-specs``.
+"""Tabulate the states, time and verdict of every bundled spec: ``make bench-specs``.
 
     python bench/specs.py [--large] [SPEC...]
 
-Each spec with its default parameters and in the scopes below; ``--large`` adds those that take minutes. Nothing is
-compared: the figures tell what a check costs. Seconds are all in; compilation is told apart.
+Each spec runs with its defaults and in the scopes below; ``--large`` adds those that take minutes. There are no
+targets. The total time includes compilation, which is also shown separately.
 """
 
 from __future__ import annotations
@@ -64,7 +64,7 @@ SCOPES: Scopes = MappingProxyType(
         "ray": ("edition=seed", "kuberay=true", "errors=true", "reconfigure=true repaired=true"),
     }
 )
-"""Of each spec, besides its default parameters: the editions, and what the READMEs speak of most."""
+"""Additional scopes of each spec: its editions, and the main ones in its README."""
 LARGE: Scopes = MappingProxyType(
     {
         "gang": ("apps=5 size=2 nodes=3 capacity=4 quota=8",),
@@ -110,12 +110,12 @@ def row(spec: str, scope: str) -> list[str]:
 
 
 def _answer(verdict: Verdict) -> str:
-    told = verdict.first_violation
-    return verdict.outcome.value if told is None else f"{told.name}, {len(told.trace or ())} steps"
+    violation = verdict.first_violation
+    return verdict.outcome.value if violation is None else f"{violation.name}, {len(violation.trace or ())} steps"
 
 
 def main() -> None:
-    """Print the table line by line, as the answers come."""
+    """Print each row as soon as it is measured."""
     parser = argparse.ArgumentParser(description="Every shipped spec, explored: states, time and answer.")
     parser.add_argument("spec", nargs="*", help="only these")
     parser.add_argument("--large", action="store_true", help="also the scopes that take minutes")

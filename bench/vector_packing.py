@@ -1,11 +1,11 @@
-"""Vector bin packing with known optima: the fewest bins for all items, against the optima and the best heuristics.
+"""Benchmark vector bin packing against known optima and the best published heuristics.
 
     python bench/vector_packing.py --data DIR [--every 21] [--seconds 60] [--set New] [--orlib] [--json]
 
-DIR has ``vbp_vectorpack``, the sets Panigrahy, New and Triplet of Vectorpack/experiments_vector_paper (GANGPROOF_DATA
-names it, too). Of the instances whose optimum is known, sorted by set and name, every 21st is placed: an item is a gang
-of one pod, a bin is a node. An instance is matched where all items are on as many nodes as the optimum has bins.
-``--orlib`` places every instance of ``orlib_bpp`` instead (OR-Library), against the best known values in its files.
+DIR (or GANGPROOF_DATA) contains ``vbp_vectorpack``, the sets Panigrahy, New and Triplet of
+Vectorpack/experiments_vector_paper. Every 21st instance with a known optimum is solved, sorted by set and name. An item
+is a gang of one pod, and a bin is a node. An instance is matched if all items fit in the optimal number of bins.
+``--orlib`` solves all of ``orlib_bpp`` (OR-Library) instead, against the best known values in its files.
 """
 
 from __future__ import annotations
@@ -49,12 +49,12 @@ class Instance:
 
     @property
     def items(self) -> int:
-        """How many items there are, by the first number in the name after the class."""
+        """The number of items: the first number after the class in the name."""
         return int(self.name[1:].split("_")[self.set_name in SETS])
 
     @property
     def negative(self) -> bool:
-        """Whether a size is below 0, as in some of Triplet C. A pod asks for 0 there, so the optimum may be higher."""
+        """Whether a size is negative, as in some of Triplet C. Pods request 0 there, so the optimum may be higher."""
         return "-" in self.text
 
     def cluster(self) -> Cluster:
@@ -100,7 +100,7 @@ def orlib(data: Path) -> Iterator[Instance]:
 
 
 def missed(rows: dict[str, Row]) -> list[str]:
-    """The rows that miss their aim: more matches than the heuristic, or all; 95 % of the small instances."""
+    """The rows that miss a target: more matches than the heuristic, or all; and 95% of the small instances."""
     return [
         name
         for name, row in rows.items()
@@ -109,7 +109,7 @@ def missed(rows: dict[str, Row]) -> list[str]:
 
 
 def main() -> int:
-    """Places every n-th instance. Exit status 1 where an aim is ``missed``."""
+    """Solve every n-th instance. Exits with 1 if a target is missed."""
     options = argparse.ArgumentParser(description=__doc__)
     options.add_argument("--data", type=Path, default=Path(os.environ.get("GANGPROOF_DATA", "data")))
     options.add_argument("--every", type=int, default=21)
@@ -132,7 +132,7 @@ def main() -> int:
         answer = solve(cluster, time_limit=chosen.seconds)
         whole = len(answer.placement.admitted) == len(cluster.applications)
         if answer.refusals:
-            raise AssertionError(f"{each.name}: the judge refuses the placement")
+            raise AssertionError(f"{each.name}: placement validation failed")
         if not each.negative and (answer.bound < len(cluster.applications) or answer.nodes_bound > each.optimum):
             raise AssertionError(f"{each.name}: our bounds exclude the published {each.optimum} bins")
         if whole and answer.objective.nodes < each.optimum and not chosen.orlib:

@@ -1,4 +1,4 @@
-"""`explore`: every reachable state of a machine, and what that says about its properties."""
+"""`explore`: decides the properties of a machine by visiting every reachable state."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ from model.lowering.lower import BUILT_IN_EVENTS, Event, EventKind
 from model.trace import in_steps
 from model.verdict import Coverage, Outcome, PropertyVerdict, Verdict
 
-_SHORT_RUN = 1_000  # steps that are looked up even where time is out
+_SHORT_RUN = 1_000  # witness traces up to this length are built even after the time limit
 
 
 def explore(
@@ -49,9 +49,9 @@ def explore(
     resume: Path | None = None,
     spill: Path | None = None,
 ) -> Verdict:
-    """Explore ``machine`` exhaustively; see `Exploration` for the arguments. SpecError if it cannot be compiled.
+    """Explore ``machine`` exhaustively. Raises SpecError if it cannot be compiled.
 
-    ``coverage``: also tell what was not seen, in ``unseen`` of the verdict.
+    ``coverage`` adds a coverage report as the verdict's ``unseen``. See `Exploration` for the other arguments.
     """
     exploration = Exploration(
         machine,
@@ -71,23 +71,22 @@ def explore(
 
 
 class Exploration:
-    """An exploration that was run: its verdict, and the states that it found.
+    """Runs an exhaustive search, and keeps its verdict and states.
 
-    ``max_states``, ``max_memory`` (bytes; by default a share of what is free) and ``time_limit`` (seconds of search)
-    are budgets: where one runs out, what is not yet decided is UNKNOWN, with what was covered. States that were found
-    are still checked when the state or the memory budget runs out; they are not when time does. What is told beyond
-    verdicts ends with the time too, but violations have their traces. ``stop_at_first``: end at the first violation,
-    leaving the rest UNKNOWN; else every property gets its own verdict and shortest trace.
-    ``symmetry``: of states that differ by an exchange of elements of sorts declared symmetric one stands for all; then
-    states and steps are counted up to such exchanges, and liveness properties are UNKNOWN.
-    ``progress`` is called about ten times a second, and at the end.
+    When a budget runs out, undecided properties are UNKNOWN. The states already found are still checked, unless the
+    budget was time. The time limit also ends the analyses after the search, but violations always get their traces.
 
-    ``stop`` is asked between batches of up to 131,072 states, mostly milliseconds but up to some tenths of a second
-    apart, whether to end now, which is then told like a budget that ran out; ``saving`` keeps a checkpoint.
-    ``resume``: a checkpoint to go on from, with any number of threads; counts, verdicts and traces are those of a run
-    that was not interrupted. CheckpointError if it cannot be used. ``spill``: a directory for states that memory has
-    no room for; SpillError if it cannot be used. ``any_traces``: a shortest trace is enough, it need not be one that
-    changes few cells.
+    - ``max_states``, ``max_memory``, ``time_limit``: budgets, in states, bytes and seconds. The default for memory is a
+      share of what is free.
+    - ``stop_at_first``: stop at the first violation, and leave the other properties UNKNOWN.
+    - ``symmetry``: enable symmetry reduction. Counts are then up to symmetry, and liveness properties are UNKNOWN.
+    - ``progress``: called about ten times a second, and at the end.
+    - ``stop``: polled between batches, up to some tenths of a second apart. True acts like an exhausted budget.
+    - ``saving``: writes checkpoints.
+    - ``resume``: a checkpoint to continue from, with any number of threads. The results equal those of an uninterrupted
+      run. Raises CheckpointError if it is unusable.
+    - ``spill``: a directory for states that do not fit in memory. Raises SpillError if it is unusable.
+    - ``any_traces``: accept any shortest trace instead of one that changes few cells.
     """
 
     def __init__(
@@ -140,13 +139,13 @@ class Exploration:
 
     @property
     def states(self) -> NDArray[np.int64]:
-        """Raw values of all states, nearest first: shape (states, cells), cells as in ``machine.cells()``."""
+        """The raw values of all states, nearest first. Columns follow ``machine.cells()``."""
         return np.concatenate([self.program.layout.unpack_all(s.states) for s in self.search.shards])[self._order]
 
     @property
     def distances(self) -> NDArray[np.int64]:
-        """Steps of a shortest path to each state."""
-        return self._depths[self._order]
+        """The length of a shortest path to each of `states`."""
+        return np.sort(self._depths)
 
     @property
     def _depths(self) -> NDArray[np.int64]:
@@ -161,25 +160,24 @@ class Exploration:
         return np.lexsort((numbers, self._depths))
 
     def has_occurred(self, event: Event) -> bool:
-        """Whether some state or step that was explored shows ``event``, of the machine's `Program`."""
+        """Whether ``event`` occurred in an explored state or step."""
         return self._first(event) is not None
 
     @functools.cached_property
     def unseen(self) -> Unseen:
-        """What was not seen: why actions never fired, values that no state has, steps that change nothing."""
+        """The coverage report: blocked actions, values never taken, and steps that change nothing."""
         return unseen(self.search, self._recovery, self._budget)
 
     def with_coverage(self) -> Verdict:
-        """The verdict with what was not seen; `deadlock_free` then says in how many states nothing but idle steps is
-        left, which it counts as steps."""
+        """The verdict with the coverage report. `deadlock_free` also counts the states that have only idle steps."""
         started = time.perf_counter()
         found, verdict = self.unseen, self.verdict
         seconds = verdict.coverage.seconds + time.perf_counter() - started
         properties = verdict.properties
         if found.stuck is not None:
-            aside = f"; in {found.stuck.states:,} of them every step changes nothing"
+            suffix = f"; in {found.stuck.states:,} of them every step changes nothing"
             properties = tuple(
-                replace(p, how=p.how + aside) if p.kind == "deadlock" and p.outcome is Outcome.HOLDS else p
+                replace(p, how=p.how + suffix) if p.kind == "deadlock" and p.outcome is Outcome.HOLDS else p
                 for p in properties
             )
         return replace(
@@ -228,7 +226,7 @@ class Exploration:
         return self._universal(p.name, p.kind.value, kind, list(enumerate(p.premises)))
 
     def _universal(self, name: str, kind: str, event: EventKind, premises: list[tuple[int, object]]) -> PropertyVerdict:
-        """A claim about all states or steps."""
+        """The verdict of a property of all states or all steps."""
         found = self._first(Event(event, name))
         if found is not None:
             return self._violated(kind, found, Event(event, name))
@@ -252,8 +250,8 @@ class Exploration:
             how = f"reached after {in_steps(depth)}"
             out = self._recovery.time_out
             if out is not None and depth > _SHORT_RUN:
-                unlooked = f"the trace was not built: {out}"
-                return PropertyVerdict(p.name, p.kind.value, Outcome.HOLDS, how, None, unlooked)
+                reason = f"the trace was not built: {out}"
+                return PropertyVerdict(p.name, p.kind.value, Outcome.HOLDS, how, None, reason)
             trace, _, note = self._recovery.simple_trace(found, Event(EventKind.SOMETIMES, p.name), MAX_BEFORE_GOAL)
             return PropertyVerdict(p.name, p.kind.value, Outcome.HOLDS, how, trace, note)
         how = f"not reached in {self._all_states()}"
@@ -282,7 +280,7 @@ class Exploration:
         return PropertyVerdict(event.name, kind, Outcome.VIOLATED, how, trace, note)
 
     def _undecided(self, name: str, kind: str) -> PropertyVerdict | None:
-        """The verdict of a claim that nothing decided, if there was no complete exploration of some states."""
+        """An UNKNOWN verdict if the search is incomplete, else None."""
         search = self.search
         if not search.complete:
             how = f"{search.budget}; {search.count:,} states found, complete to depth {search.complete_depth}"
@@ -297,7 +295,7 @@ class Exploration:
     def _all_states(self) -> str:
         count = self.search.count
         words = "the only state" if count == 1 else f"all {count:,} states"
-        return words + self._up_to() + self._beside_faults()
+        return words + self._up_to() + self._fault_note()
 
     def _up_to(self) -> str:
         return "" if self.program.canonical is None else " up to symmetry"
@@ -306,8 +304,8 @@ class Exploration:
         count = self.search.transitions
         return (f"all {count:,} steps" if count != 1 else "the only step") + self._up_to()
 
-    def _beside_faults(self) -> str:
-        """A faulty step has no state after it, so a claim about all states does not speak of what it might lead to."""
+    def _fault_note(self) -> str:
+        """A qualifier for "all states" if there is a faulty step, which has no successor."""
         faulty = (Event(EventKind.RANGE, "values_in_range"), Event(EventKind.WRITE, "one_write_per_cell"))
         return " reached without a faulty step" if any(self._first(f) is not None for f in faulty) else ""
 

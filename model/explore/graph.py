@@ -21,14 +21,14 @@ from model.explore.search.search import Search
 from model.explore.traces.steps import Numbers
 
 Flags = NDArray[np.uint8]
-"""1 or 0 for each state."""
+"""One byte per state, 1 or 0."""
 
 WORK_BYTES: Final = 48
-"""Memory for each state that deciding one claim may need."""
+"""Bytes per state that checking one property may need."""
 _ROOM: Final = 1 << 11
 _CALL_BYTES: Final = 16
-_SWEEPS: Final = 8  # about as many passes over the edges cost as much as a depth-first search
-_SKIPPED: Final = 16  # this many states that are flagged already cost a pass as much as one that is not
+_SWEEPS: Final = 8  # this many passes over the edges cost about one depth-first search
+_SKIPPED: Final = 16  # a flagged state is this many times cheaper in a pass
 
 
 def ranges_of(firsts: Numbers, counts: Numbers) -> Numbers:
@@ -42,7 +42,7 @@ def ranges_of(firsts: Numbers, counts: Numbers) -> Numbers:
 class Components:
     """Strongly connected components. Two states of ``order`` are in the same one if their ``marks`` are equal.
 
-    ``order`` has the states by component, each component after those that it leads to.
+    ``order`` lists the states by component, in reverse topological order.
     """
 
     marks: NDArray[np.uint32]
@@ -50,7 +50,7 @@ class Components:
 
     @property
     def arguments(self) -> tuple[int, int, int]:
-        """As kernels take them."""
+        """The arguments for a kernel."""
         return self.marks.ctypes.data, self.order.ctypes.data, len(self.order)
 
 
@@ -69,11 +69,11 @@ class Graph:
 
     @property
     def arguments(self) -> tuple[int, int]:
-        """The spans and targets as kernels take them."""
+        """The addresses of ``spans`` and ``targets``, for a kernel."""
         return self.spans.ctypes.data, self.targets.ctypes.data
 
     def edges_of(self, states: Numbers) -> tuple[Numbers, Numbers]:
-        """The edges of ``states``, one state after the other, and how many each has."""
+        """The concatenated edges of ``states``, and the number for each state."""
         firsts, counts = np.divmod(self.spans[states], 1 << analyses.DEGREE_BITS)
         return ranges_of(firsts, counts), counts
 
@@ -84,7 +84,7 @@ class Graph:
         size = int(np.count_nonzero(inside))
         budget.take(4 * count + 4 * size)
         budget.part().take(_CALL_BYTES * size)
-        # Less one, 1 is 0 and 0 is EXCLUDED.
+        # Subtracting one turns 1 into 0, and 0 into EXCLUDED.
         marks = np.subtract(inside, 1, dtype=np.uint32)
         found, calls = Components(marks, np.empty(size, np.int32)), np.empty(_CALL_BYTES * size, np.uint8)
         analysis_kernel(analyses.components)(
@@ -172,7 +172,7 @@ class Graphs:
         except MemoryError:
             raise OutOfMemory from None
         graph = Graph(np.empty(search.count, np.int64), edges.targets.ravel(), edges.instances.ravel(), self._ranges())
-        # With `kept`, the size is not known beforehand, so one thread charges the budget as it goes.
+        # With `kept` the size is not known in advance, so a single thread charges the budget as it goes.
         search.map(
             lambda shard: self._fill(graph, edges, shard, recorded is not None, kept, budget),
             shards,

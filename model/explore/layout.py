@@ -1,8 +1,7 @@
-"""How a state is packed: every cell is a bit field of a 64-bit word.
+"""The packed form of a state: every cell is a bit field of a 64-bit word.
 
-Packing is exact (no fingerprint). A field holds ``value - domain.start`` in as many bits as its domain needs and
-never straddles two words; a cell whose domain has one value takes no bits. Fields go, in the order of
-``machine.cells()``, to the first word that has room.
+A field holds ``value - domain.start`` and never straddles two words. A domain of one value takes no bits. Fields are
+placed first-fit, in the order of ``machine.cells()``.
 """
 
 from __future__ import annotations
@@ -19,13 +18,16 @@ from model.lowering.lower import MAX_IN_ALL
 MAX_WORDS = 32
 INSTANCES = MAX_IN_ALL
 INSTANCE_BITS = (INSTANCES - 1).bit_length()
-"""A step's record has so many bits for the number of the instance that led to it."""
+"""Bits for the instance number in a record."""
 _WORD = 64
 
 
 @dataclass(frozen=True, slots=True)
 class Field:
-    """Where one cell lies: ``bits`` bits of word ``word`` from bit ``shift``; it holds the value minus ``start``."""
+    """The position of a cell: ``bits`` bits of word ``word``, from bit ``shift``.
+
+    It holds the value minus ``start``.
+    """
 
     word: int
     shift: int
@@ -47,7 +49,7 @@ class Layout:
     words: int
 
     def pack(self, state: Sequence[int]) -> tuple[int, ...]:
-        """``state`` (raw values, one per cell) as words."""
+        """Pack the raw values of a state into words."""
         words = [0] * self.words
         for field, value in zip(self.fields, state, strict=True):
             words[field.word] |= (value - field.start) << field.shift
@@ -58,7 +60,7 @@ class Layout:
         return tuple(((int(words[f.word]) & f.mask) >> f.shift) + f.start for f in self.fields)
 
     def unpack_all(self, states: NDArray[np.uint64]) -> NDArray[np.int64]:
-        """Raw values of packed ``states`` of shape (n, words): shape (n, cells)."""
+        """Unpack ``states`` of shape (n, words) into raw values of shape (n, cells)."""
         out = np.empty((len(states), len(self.fields)), np.int64)
         for i, f in enumerate(self.fields):
             raw = (states[:, f.word] >> np.uint64(f.shift)) & np.uint64((1 << f.bits) - 1) if f.bits else np.uint64(0)

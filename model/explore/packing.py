@@ -1,4 +1,4 @@
-"""A ground program with its states packed into words, and reduced to one of each orbit where that is asked for."""
+"""A ground program with a packed state layout and optional symmetry reduction."""
 
 from __future__ import annotations
 
@@ -13,17 +13,16 @@ from model.lowering.lower import Program, lower
 
 @dataclass(frozen=True, slots=True)
 class PackedProgram(Program):
-    """``layout``: where each cell lies. With ``canonical`` one state of each orbit is explored; nothing is then said of
-    liveness, and ``live`` is empty."""
+    """A `Program` and its state layout. With ``canonical``, one state per orbit is explored and ``live`` is empty."""
 
     layout: Layout
     canonical: Canonical | None = None
 
 
 def pack(machine: Machine, *, symmetry: bool = False) -> PackedProgram:
-    """The ground program of ``machine``, to be reduced by its ``symmetry``.
+    """Lower and pack ``machine``.
 
-    SpecError where it is too large, may leave 64 bits, or tells apart what it calls symmetric.
+    Raises SpecError if it is too large, may overflow 64 bits, or breaks the symmetry that it declares.
     """
     layout = layout_of(machine.finish())
     program = lower(machine)

@@ -1,9 +1,8 @@
-"""Explores mutants of a machine until each property is broken by one, or all were tried.
+"""Vacuity checking: explores mutants of a machine until one violates each property, or all were tried.
 
-Mutants that touch what an unbroken property speaks of come first, in turn of the actions, and of one action's those
-that break most. What no single fault breaks may be held twice, so at last two conjuncts of a guard are dropped
-together. A mutant is explored for the unbroken properties only, and not much farther than the machine itself: what it
-does beyond that is not known, so what it may still break stays undecided.
+Mutants that touch the variables of an unbroken property come first, taking the actions in turn, and the most disruptive
+first. A property may be guarded twice, so pairs of guard conjuncts are dropped last. A mutant gets a state budget a few
+times the size of the machine; if it runs out, the remaining properties stay undecided.
 """
 
 from __future__ import annotations
@@ -32,7 +31,7 @@ _TIMES, _MORE = 4, 50_000
 
 @dataclass(frozen=True, slots=True)
 class _Bounds:
-    """What the mutants may take: see `vacuity`."""
+    """The limits for exploring mutants. See `vacuity`."""
 
     time_limit: float | None
     started: float
@@ -41,20 +40,19 @@ class _Bounds:
     threads: int | None
 
     def left(self) -> float | None:
-        """Seconds that are left."""
+        """The remaining seconds."""
         return None if self.time_limit is None else max(0.0, self.time_limit - (time.perf_counter() - self.started))
 
     def over(self) -> str | None:
-        """Which bound ends it now, in words."""
+        """The reason to stop now, or None."""
         if self.stop is not None and self.stop():
             return INTERRUPTED
         return f"time limit of {self.time_limit:g} s ran out" if self.left() == 0.0 else None
 
-    def explore(self, machine: Machine, most_states: int) -> Exploration:
-        """An exploration within what is left."""
+    def explore(self, machine: Machine, state_budget: int) -> Exploration:
         return Exploration(
             machine,
-            max_states=most_states,
+            max_states=state_budget,
             max_memory=self.max_memory,
             time_limit=self.left(),
             threads=self.threads,
@@ -64,10 +62,10 @@ class _Bounds:
 
 
 def with_vacuity(verdict: Verdict, found: Vacuity) -> Verdict:
-    """``verdict`` with what the mutants break: a property that none of them does becomes VACUOUS."""
-    aside = f"; none of {found.tried:,} mutants breaks it"
+    """Add the vacuity report to ``verdict``. A property that no mutant violates becomes VACUOUS."""
+    suffix = f"; none of {found.tried:,} mutants breaks it"
     properties = tuple(
-        replace(p, outcome=Outcome.VACUOUS, how=p.how + aside) if p.name in found.unbroken else p
+        replace(p, outcome=Outcome.VACUOUS, how=p.how + suffix) if p.name in found.unbroken else p
         for p in verdict.properties
     )
     return replace(verdict, properties=properties, vacuity=found)
@@ -83,28 +81,27 @@ def vacuity(
     threads: int | None = None,
     progress: Callable[[int, int], None] | None = None,
 ) -> Vacuity:
-    """What mutants break of the properties that hold in ``verdict``, of the machine that ``build`` makes at each call.
+    """Find a mutant that violates each property that holds in ``verdict``. ``build`` returns a new machine each time.
 
-    ``time_limit`` (seconds) includes those that ``verdict`` took; ``stop`` is asked whether to end now, as by
-    `Exploration`; ``max_memory`` (bytes) is for each exploration. What they leave open is undecided. ``progress`` is
-    called with the number of mutants tried and of properties left.
+    ``time_limit`` (seconds) includes the time that ``verdict`` took, and ``max_memory`` (bytes) applies to each mutant.
+    ``stop`` works as in `Exploration`. ``progress`` gets the numbers of mutants tried and of properties left.
     """
     started = time.perf_counter()
     bounds = _Bounds(time_limit, started - verdict.coverage.seconds, stop, max_memory, threads)
     machine = build()
     singles, pairs = generic_mutants(machine), paired_guards(machine)
-    asked = _asked(machine, verdict)
-    most_states = _TIMES * verdict.coverage.distinct_states + _MORE
-    states = _states(bounds.explore(machine, most_states)) if asked and bounds.over() is None else None
-    speaks = {p.name: _variables(p) for p in machine.properties}
-    speaks[_DEADLOCK] = frozenset(v.name for v in machine.variables)
-    left = list(asked)
+    candidates = _candidates(machine, verdict)
+    state_budget = _TIMES * verdict.coverage.distinct_states + _MORE
+    states = _states(bounds.explore(machine, state_budget)) if candidates and bounds.over() is None else None
+    variables = {p.name: _variables(p) for p in machine.properties}
+    variables[_DEADLOCK] = frozenset(v.name for v in machine.variables)
+    left = list(candidates)
     pending = list(enumerate(singles))
     mutants = len(singles)
     taken = Counter[str]()
     broken: dict[str, Broken] = {}
-    # Of properties that some mutant left open: how many did, and why the first one.
-    opened: dict[str, tuple[int, str]] = {}
+    # For each property: how many mutants left it undecided, and the first one's reason.
+    inconclusive: dict[str, tuple[int, str]] = {}
     unchanged: list[str] = []
     tried, budget, paired = 0, None, False
     while left and (pending or pairs):
@@ -115,54 +112,54 @@ def vacuity(
         budget = bounds.over()
         if budget is not None:
             break
-        spoken = frozenset[str]().union(*(speaks[name] for name in left))
-        chosen = min(pending, key=lambda each: _rank(each[0], each[1], spoken, taken))
+        relevant = frozenset[str]().union(*(variables[name] for name in left))
+        chosen = min(pending, key=lambda each: _rank(each[0], each[1], relevant, taken))
         pending.remove(chosen)
         mutant = chosen[1]
         taken[mutant.edit.action] += 1
-        exploration = _explored(build, mutant, left, most_states, bounds)
+        exploration = _explored(build, mutant, left, state_budget, bounds)
         if exploration is None:
             continue
         tried += 1
-        told = exploration.verdict
-        breaks = [name for name in left if _breaks(told, name)]
+        result = exploration.verdict
+        breaks = [name for name in left if _breaks(result, name)]
         for name in breaks:
-            trace = told[name].trace
+            trace = result[name].trace
             broken[name] = Broken(name, mutant.edit.what, None if trace is None else len(trace))
             left.remove(name)
         for name in left:
-            if told[name].outcome is Outcome.UNKNOWN:
-                times, why = opened.get(name, (0, told.coverage.budget or told[name].how))
-                opened[name] = times + 1, why
-        if not breaks and not paired and _steps(told) == _steps(verdict) and _states(exploration) == states:
+            if result[name].outcome is Outcome.UNKNOWN:
+                times, why = inconclusive.get(name, (0, result.coverage.budget or result[name].how))
+                inconclusive[name] = times + 1, why
+        if not breaks and not paired and _steps(result) == _steps(verdict) and _states(exploration) == states:
             unchanged.append(mutant.edit.what)
         if progress is not None:
             progress(tried, len(left))
-    undecided = left if budget is not None else [name for name in left if name in opened]
+    undecided = left if budget is not None else [name for name in left if name in inconclusive]
     if budget is None and undecided:
-        # The last mutants may have been cut short by a bound of all of them.
-        budget = bounds.over() or _cut_short(max(opened[name] for name in undecided))
-    names = [p.name for p in verdict.properties if p.name in speaks]
+        # The overall limit may have cut the last mutants short.
+        budget = bounds.over() or _cut_short(max(inconclusive[name] for name in undecided))
+    names = [p.name for p in verdict.properties if p.name in variables]
     return Vacuity(
         mutants,
         tried,
-        tuple(broken[name] for name in asked if name in broken),
+        tuple(broken[name] for name in candidates if name in broken),
         tuple(name for name in left if name not in undecided),
         tuple(undecided),
-        tuple(name for name in names if name not in asked),
+        tuple(name for name in names if name not in candidates),
         tuple(unchanged),
         budget,
         time.perf_counter() - started,
     )
 
 
-def _cut_short(opened: tuple[int, str]) -> str:
-    times, why = opened
+def _cut_short(inconclusive: tuple[int, str]) -> str:
+    times, why = inconclusive
     return f"{times:,} mutant{' was' if times == 1 else 's were'} not explored to the end: {why}"
 
 
-def _asked(machine: Machine, verdict: Verdict) -> list[str]:
-    """The properties that hold, and that can be broken at all: a machine may declare that it may end anywhere."""
+def _candidates(machine: Machine, verdict: Verdict) -> list[str]:
+    """The properties that hold and could be violated. Deadlock is excluded if every state is terminal."""
     names = [p.name for p in machine.properties if not p.is_generated]
     if not any(isinstance(t.condition, Const) and t.condition.raw for t in machine.terminals):
         names.append(_DEADLOCK)
@@ -177,25 +174,25 @@ def _variables(p: Property) -> frozenset[str]:
 
 
 def _rank(
-    number: int, mutant: GenericMutant, spoken: frozenset[str], taken: Counter[str]
+    number: int, mutant: GenericMutant, relevant: frozenset[str], taken: Counter[str]
 ) -> tuple[bool, int, int, int]:
-    return not mutant.touches & spoken, taken[mutant.edit.action], mutant.order, number
+    return not mutant.touches & relevant, taken[mutant.edit.action], mutant.order, number
 
 
 def _explored(
-    build: Callable[[], Machine], mutant: GenericMutant, left: list[str], most_states: int, bounds: _Bounds
+    build: Callable[[], Machine], mutant: GenericMutant, left: list[str], state_budget: int, bounds: _Bounds
 ) -> Exploration | None:
-    """The mutant, explored for the properties ``left``; None if it is no spec."""
+    """Explore the mutant for the properties ``left``; None if it is not a valid spec."""
     try:
         machine = mutated(build, mutant.edit)
         machine.properties = [p for p in machine.properties if p.name in left]
-        return bounds.explore(machine, most_states)
+        return bounds.explore(machine, state_budget)
     except SpecError:
         return None
 
 
-def _breaks(told: Verdict, name: str) -> bool:
-    found = told[name]
+def _breaks(result: Verdict, name: str) -> bool:
+    found = result[name]
     if found.kind == PropertyKind.SOMETIMES.value:
         return found.outcome is Outcome.VACUOUS
     return found.outcome is Outcome.VIOLATED
@@ -207,7 +204,7 @@ def _steps(verdict: Verdict) -> tuple[bool, dict[str, int]]:
 
 
 def _states(exploration: Exploration) -> bytes:
-    """A digest of all packed states, in an order that depends on nothing but which they are."""
+    """A digest of the set of states."""
     states = distinct(np.concatenate([shard.states for shard in exploration.search.shards]))
     return hashlib.sha256(states.tobytes()).digest()
 

@@ -1,1 +1,1 @@
-"""From a machine to a ground program: quantifiers unrolled, actions as instances, claims as events."""
+"""Lowers a machine to a ground program: quantifiers are unrolled, actions become instances, and properties events."""

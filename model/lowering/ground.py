@@ -1,9 +1,8 @@
-"""Ground expressions: no symbols and no quantifiers, each distinct one built once.
+"""Ground expressions, which have no symbols or quantifiers.
 
-A `Graph` hands out `Node`s. Equal nodes are the same object (hash-consing), so what guards, updates and properties
-share is computed once per state. Building folds constants and what intervals decide: every integer node carries the
-least and the greatest value it can take, and one that could leave 64 bits is refused. All operators are total, so a
-node may be computed earlier than where it is needed.
+Nodes are hash-consed, so shared subexpressions are computed once per state. Every integer node has an interval, which
+is used for constant folding and to reject possible 64-bit overflow. All operators are total, so nodes may be evaluated
+eagerly.
 """
 
 from __future__ import annotations
@@ -46,7 +45,7 @@ class Node:
 
 
 class Graph:
-    """All ground expressions of one machine. ``at`` is the spec's line that is being lowered, for messages."""
+    """Builds the ground expressions of one machine. ``at`` is the location being lowered, for error messages."""
 
     def __init__(self) -> None:
         self.at: Location | None = None
@@ -69,11 +68,9 @@ class Graph:
     # ---- leaves
 
     def const(self, value: int) -> Node:
-        """An integer."""
         return self._node("const", (), value, False, value, value)
 
     def truth(self, value: bool) -> Node:
-        """TRUE or FALSE."""
         return self.true if value else self.false
 
     def cell(self, number: int, values: range, boolean: bool, after: bool = False) -> Node:
@@ -86,7 +83,6 @@ class Graph:
     # ---- integers
 
     def add(self, a: Node, b: Node) -> Node:
-        """``a + b``."""
         if a.op == "const":
             a, b = b, a
         if b.op == "const":
@@ -99,7 +95,6 @@ class Graph:
         return self._node("+", (a, b), 0, False, a.low + b.low, a.high + b.high)
 
     def sub(self, a: Node, b: Node) -> Node:
-        """``a - b``."""
         if b.op == "const":
             return self.add(a, self.const(-b.value))
         if a is b:
@@ -107,7 +102,6 @@ class Graph:
         return self._node("-", (a, b), 0, False, a.low - b.high, a.high - b.low)
 
     def mul(self, a: Node, b: Node) -> Node:
-        """``a * b``."""
         if a.op == "const":
             a, b = b, a
         if b.op == "const":
@@ -132,13 +126,11 @@ class Graph:
         return self._node("%", (a,), by, False, 0, by - 1)
 
     def least(self, a: Node, b: Node) -> Node:
-        """The smaller of two."""
         if a is b or a.high <= b.low:
             return a
         return b if b.high <= a.low else self._node("min", (a, b), 0, False, min(a.low, b.low), min(a.high, b.high))
 
     def greatest(self, a: Node, b: Node) -> Node:
-        """The larger of two."""
         if a is b or a.low >= b.high:
             return a
         return b if b.low >= a.high else self._node("max", (a, b), 0, False, max(a.low, b.low), max(a.high, b.high))
@@ -201,7 +193,6 @@ class Graph:
         return self._node("same", (a, b), 0, True, 0, 1)
 
     def less(self, a: Node, b: Node) -> Node:
-        """``a < b``."""
         if a is b or a.low >= b.high:
             return self.false
         if a.high < b.low:
@@ -210,7 +201,7 @@ class Graph:
             return self.less(a.args[0], self.const(b.value - a.args[1].value))
         if a.op == "const" and b.op == "+" and b.args[1].op == "const":
             return self.less(self.const(a.value - b.args[1].value), b.args[0])
-        # At the edge of its interval an inequality is an equality, on which successors can be switched.
+        # At the edge of its interval an inequality is an equality, which folds better.
         if b.op == "const" and b.value == a.low + 1:
             return self.equal(a, self.const(a.low))
         if a.op == "const" and a.value == b.high - 1:
@@ -220,17 +211,17 @@ class Graph:
     # ---- booleans
 
     def no(self, a: Node) -> Node:
-        """``not a``."""
+        """The negation of ``a``."""
         if a.op == "const":
             return self.truth(not a.value)
         return a.args[0] if a.op == "not" else self._node("not", (a,), 0, True, 0, 1)
 
     def both(self, parts: Iterable[Node]) -> Node:
-        """All of ``parts``."""
+        """The conjunction of ``parts``."""
         return self._chain("and", parts, self.true, self.false)
 
     def either(self, parts: Iterable[Node]) -> Node:
-        """Any of ``parts``."""
+        """The disjunction of ``parts``."""
         return self._chain("or", parts, self.false, self.true)
 
     def _chain(self, op: str, parts: Iterable[Node], neutral: Node, absorbing: Node) -> Node:
@@ -267,7 +258,7 @@ class Graph:
         return _BUILDERS[node.op](self, *args)
 
     def fold(self, step: Callable[[Node, Node], Node], parts: Sequence[Node]) -> Node:
-        """``step`` over one or more ``parts``, as a balanced tree: the machine computes its branches side by side."""
+        """Reduce one or more ``parts`` with ``step`` as a balanced tree, whose branches are independent."""
         while len(parts) > 1:
             paired = [step(a, b) for a, b in zip(parts[::2], parts[1::2], strict=False)]
             parts = paired + ([parts[-1]] if len(parts) % 2 else [])
@@ -301,7 +292,7 @@ def equality(node: Node) -> tuple[Node, int] | None:
 
 
 def parts(roots: Iterable[Node]) -> list[Node]:
-    """``roots`` and all that they are made of, operands first."""
+    """``roots`` and all their subexpressions, operands first."""
     seen: dict[int, Node] = {}
     open_ = list(roots)
     while open_:

@@ -1,4 +1,4 @@
-"""From a spec's expressions to ground ones: quantifiers are unrolled over the concrete elements, symbols replaced."""
+"""Grounds a spec's expressions: unrolls quantifiers, and replaces symbols by their values."""
 
 from __future__ import annotations
 
@@ -14,19 +14,19 @@ Environment = Mapping[int, int]
 
 
 class Grounder:
-    """Lowers expressions of one machine into one `Graph`, a new one or one that has others already."""
+    """Lowers the expressions of one machine into a new or existing `Graph`."""
 
     def __init__(self, machine: Machine, graph: Graph | None = None) -> None:
         self.machine = machine
         self.graph = graph if graph is not None else Graph()
         self.cells = machine.cells()
         self.index = {(c.variable.name, c.indices): i for i, c in enumerate(self.cells)}
-        # The expression is kept with its answer: an id is only unique among objects that live.
+        # Keep the expression alive, because an id is unique only among live objects.
         self._free: dict[int, tuple[Expr, tuple[int, ...]]] = {}
         self._done: dict[tuple[int, tuple[int, ...], bool], Node] = {}
 
     def ground(self, expr: Expr, env: Environment, after: bool = False) -> Node:
-        """``expr`` with the symbols' raw values in ``env`` (by uid); ``after``: read in the state after the step."""
+        """Ground ``expr`` with the raw values of ``env``, keyed by symbol uid. ``after`` reads the next state."""
         key = (id(expr), tuple([env[uid] for uid in self.free(expr)]), after)
         found = self._done.get(key)
         if found is None:

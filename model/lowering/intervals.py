@@ -1,4 +1,4 @@
-"""What a guard says about values: bounds that spare range checks."""
+"""Interval analysis of guards, which removes unnecessary range checks."""
 
 from __future__ import annotations
 
@@ -40,7 +40,7 @@ class Facts:
         self._known[node.number] = max(before[0], low), min(before[1], high)
 
     def interval(self, node: Node, depth: int = _DEPTH) -> Interval:
-        """Bounds of an integer ``node``; at most as wide as its own."""
+        """Bounds of an integer ``node`` that are at least as tight as its own."""
         known = self._known.get(node.number, (node.low, node.high))
         if depth == 0 or node.op not in ("+", "-", "ite", "min", "max"):
             return known

@@ -1,8 +1,7 @@
-"""From a `Machine` to a `Program`: what is left to compile are ground expressions over the cells of one state.
+"""Lowers a `Machine` to a `Program` of ground expressions over the cells of one state.
 
-Every instance of an action (an action with concrete arguments and choices) becomes its guard's conjuncts, the cells
-that it writes, and the conditions under which the step is a fault. What is worth telling about a state or a step is
-an `Event`; the search notes the first state, in breadth-first order, at which each occurs.
+Each *instance*, an action with concrete arguments and choices, becomes its guard's conjuncts, its writes, and its fault
+conditions. Violations, goals and premises become `Event`s, whose first occurrences the search records.
 """
 
 from __future__ import annotations
@@ -20,12 +19,12 @@ from model.semantics import Semantics
 
 MAX_INSTANCES = 50_000
 MAX_IN_ALL = 1 << 20
-"""Instances of all actions together; a record of a step holds their number in a few bits."""
+"""The limit on instances of all actions together, so that their numbers fit in a record."""
 MAX_LIVE = 64
 
 
 class EventKind(enum.Enum):
-    """What an event says: a claim is violated, or something that should occur does."""
+    """The kinds of violations, goals and premises."""
 
     DEADLOCK = "deadlock"
     RANGE = "range"
@@ -38,7 +37,7 @@ class EventKind(enum.Enum):
 
 @dataclass(frozen=True, slots=True)
 class Event:
-    """Something whose first occurrence is noted. ``premise`` is the number of the premise of property ``name``."""
+    """A condition whose first occurrence is recorded. ``premise`` numbers the premises of property ``name``."""
 
     kind: EventKind
     name: str
@@ -54,12 +53,12 @@ BUILT_IN_EVENTS = tuple(
     Event(kind, name)
     for kind, name in zip((EventKind.DEADLOCK, EventKind.RANGE, EventKind.WRITE), BUILT_IN, strict=True)
 )
-"""The violations of what every machine promises: events 0, 1 and 2 of every program."""
+"""Violations of the built-in properties: events 0, 1 and 2 of every program."""
 
 
 @dataclass(frozen=True, slots=True)
 class Write:
-    """A cell's new value. ``delta``: what is added to the old value, if additions are all that can happen to it."""
+    """A cell's new value. If the instance only adds to the cell, ``delta`` is the amount."""
 
     cell: int
     value: Node
@@ -68,7 +67,7 @@ class Write:
 
 @dataclass(frozen=True, slots=True)
 class Instance:
-    """One instance, numbered as in `Semantics.instances`. ``events`` are those of the step: number and condition."""
+    """An action instance, numbered as in `Semantics.instances`. ``events`` pairs step events with conditions."""
 
     number: int
     action: int
@@ -81,8 +80,10 @@ class Instance:
 
 @dataclass(frozen=True, slots=True)
 class LiveClaim:
-    """A liveness property for one combination of its arguments, ``shown`` as "a = app1": whenever ``trigger`` holds,
-    ``goal`` does then or later. Without a trigger: at the start."""
+    """A liveness property for one combination of arguments, ``shown`` as "a = app1".
+
+    ``goal`` must hold eventually after every state where ``trigger`` holds, or without a trigger after the start.
+    """
 
     property: Property
     shown: str
@@ -92,7 +93,7 @@ class LiveClaim:
 
 @dataclass(frozen=True, slots=True)
 class Program:
-    """A machine, ground. Instances whose guard is never true are left out. ``state_events``: number and condition."""
+    """A ground machine, without instances that are never enabled. ``state_events`` pairs events with conditions."""
 
     machine: Machine
     graph: Graph
@@ -106,13 +107,15 @@ class Program:
 
     @property
     def actions(self) -> int:
-        """Number of actions."""
+        """The number of actions."""
         return len(self.machine.actions)
 
 
 def lower(machine: Machine, tick: Callable[[], None] | None = None) -> Program:
-    """Ground all of ``machine``. SpecError where it is too large, or may leave 64 bits. ``tick`` is called time and
-    again, and may raise what ends it."""
+    """Ground ``machine``. Raises SpecError if it is too large or may overflow 64 bits.
+
+    ``tick`` is called regularly, and may raise to cancel.
+    """
     return _Lowering(machine, tick or (lambda: None)).program()
 
 
@@ -196,7 +199,7 @@ class _Lowering:
         return len(self.events) - 1
 
     def _events_of(self, wanted: PropertyKind, violated: EventKind) -> list[tuple[int, Node]]:
-        """The violation of each property of kind ``wanted``, and each of its premises coming true."""
+        """The events for the violation and the premises of each property of kind ``wanted``."""
         found: list[tuple[int, Node]] = []
         for p in self.machine.properties:
             if p.kind is wanted:
@@ -253,7 +256,7 @@ class _Lowering:
                 by_cell.setdefault(cell, []).append((condition, update.adds, value))
 
     def _write_fault(self, writes: list[tuple[Node, bool, Node]]) -> Node:
-        """Whether an assignment meets another write of the same cell."""
+        """The condition under which an assignment conflicts with another write to the same cell."""
         graph = self.graph
         clashes = [
             graph.both([condition, other])
@@ -264,7 +267,7 @@ class _Lowering:
         return graph.either(clashes)
 
     def _write(self, cell: int, writes: list[tuple[Node, bool, Node]], facts: Facts) -> tuple[Write, Node]:
-        """The cell's new value, valid where nothing clashes, and whether it leaves the domain."""
+        """The cell's new value, assuming no conflict, and the condition under which it leaves the domain."""
         graph = self.graph
         old = self.grounder.read(cell)
         values = self.machine.values(self.grounder.cells[cell].variable.domain)
@@ -275,7 +278,7 @@ class _Lowering:
         value = old if delta is None else graph.add(old, delta)
         for condition, new in reversed(assigned):
             value = graph.ite(condition, new, value)
-        # A cell that is not written keeps its value, which is in the domain: only what is written can leave it.
+        # A boolean cannot leave its domain.
         if value.boolean:
             return Write(cell, value, None), graph.false
         low, high = facts.interval(value)
@@ -286,12 +289,12 @@ class _Lowering:
             leaves.append(graph.less(graph.const(values.stop - 1), value))
         return Write(cell, value, delta if not assigned else None), graph.either(leaves)
 
-    # ---- what a step property says of one instance
+    # ---- step properties
 
     def _step_events(
         self, templates: list[tuple[int, Node]], conjuncts: tuple[Node, ...], after: dict[int, Node]
     ) -> list[tuple[int, Node]]:
-        """``templates`` with the state after the step spelled out; what can't occur in this instance is left out."""
+        """Substitute the instance's next state into ``templates``, and drop the events that become impossible."""
         if not templates:
             return []
         known = {node.value: value for node, value in filter(None, map(equality, conjuncts)) if node.op == "cell"}
@@ -307,7 +310,7 @@ class _Lowering:
         def rewrite(node: Node) -> Node:
             number = node.number
             if not depends[number] & touched:
-                return stutter.get(number) or self._still(node)
+                return stutter.get(number) or self._stuttered(node)
             found = done.get(number)
             if found is None:
                 if node.op == "cell":
@@ -335,20 +338,20 @@ class _Lowering:
             self._depends[node.number] = found
         return found
 
-    def _still(self, node: Node) -> Node:
+    def _stuttered(self, node: Node) -> Node:
         """``node`` in a step that changes nothing it reads."""
         found = self._stutter.get(node.number)
         if found is None:
             if node.op == "next":
                 found = self.grounder.read(node.value)
             else:
-                found = self.graph.rebuild(node, [self._still(a) for a in node.args])
+                found = self.graph.rebuild(node, [self._stuttered(a) for a in node.args])
             self._stutter[node.number] = found
         return found
 
 
 def _flat(parts: list[Node]) -> list[Node]:
-    """The conjuncts of ``parts``, conjunctions inside them opened."""
+    """The conjuncts of ``parts``, with nested conjunctions flattened."""
     return [x for part in parts for x in (_flat(list(part.args)) if part.op == "and" else [part])]
 
 

@@ -1,10 +1,9 @@
-"""Compiled code kept between runs: what takes seconds to compile well is loaded the next time.
+"""An optional disk cache for object code.
 
-A file holds the object code of one LLVM text for one processor and one version of LLVM, after its own digest, so what
-was cut off or changed is not loaded. Only files of the user are: code is run. Nothing depends on the cache; where it
-cannot be written, every run compiles anew, and says so.
+A file holds a digest and the object code of one module, for one processor and LLVM version. Damaged files and files of
+other users are ignored. If the cache cannot be written, every run compiles again and warns.
 
-It lies in GANGPROOF_CACHE, else in gangproof/ below XDG_CACHE_HOME or ~/.cache; GANGPROOF_CACHE= turns it off.
+The directory is GANGPROOF_CACHE, or gangproof/ in XDG_CACHE_HOME or ~/.cache. An empty GANGPROOF_CACHE disables it.
 """
 
 from __future__ import annotations
@@ -24,7 +23,7 @@ _OWN = re.compile(r"[0-9a-f]{64}(\.o|\w+\.tmp)")
 
 
 def directory() -> Path | None:
-    """Where compiled code is kept; None if nowhere."""
+    """The cache directory, or None if caching is disabled."""
     named = os.environ.get("GANGPROOF_CACHE")
     if named is not None:
         return Path(named) if named else None
@@ -36,7 +35,7 @@ def directory() -> Path | None:
 
 
 def load(key: str) -> bytes | None:
-    """The code kept under ``key``, if it is there, whole, and the user's own."""
+    """The code stored under ``key``, if the file is intact and belongs to the user."""
     where = directory()
     if where is None:
         return None
@@ -52,13 +51,13 @@ def load(key: str) -> bytes | None:
 
 
 def keep(key: str, code: bytes) -> str | None:
-    """Keep ``code`` under ``key``; where all take too much, the oldest go. The answer: what went wrong, in words."""
+    """Store ``code`` under ``key``, evicting the oldest files if needed. Returns an error message, or None."""
     where = directory()
     if where is None:
         return None
     try:
         where.mkdir(mode=0o700, parents=True, exist_ok=True)
-        # Renamed when whole: another process may be reading.
+        # Write and rename, because another process may be reading.
         handle, name = tempfile.mkstemp(dir=where, prefix=key, suffix=".tmp")
         try:
             with os.fdopen(handle, "wb") as file:
@@ -68,7 +67,7 @@ def keep(key: str, code: bytes) -> str | None:
             with contextlib.suppress(FileNotFoundError):
                 Path(name).unlink()
             raise
-        _thin_out(where)
+        _evict(where)
     except OSError as error:
         return (
             f"compiled code cannot be cached in {where}, so the next run compiles it again: {error.strerror or error}"
@@ -76,11 +75,11 @@ def keep(key: str, code: bytes) -> str | None:
     return None
 
 
-def _thin_out(where: Path) -> None:
-    """Delete our files written longest ago until the rest take no more than _MAX_BYTES."""
+def _evict(where: Path) -> None:
+    """Delete our oldest files until the rest fit in _MAX_BYTES."""
     files = []
     for path in (each for each in where.iterdir() if _OWN.fullmatch(each.name)):
-        with contextlib.suppress(FileNotFoundError):  # another process thins out as well
+        with contextlib.suppress(FileNotFoundError):  # another process may evict it first
             status = path.stat()
             files.append((status.st_mtime_ns, status.st_size, path))
     total = sum(size for _, size, _ in files)

@@ -1,7 +1,7 @@
-"""The canonical state as LLVM text: what `canonical` does, for packed states, in registers.
+"""Generates LLVM text that canonicalises packed states, as `symmetry.canonical` does in Python.
 
-An exchange of two elements exchanges bit fields: those as far apart in the same words go together. What is said of an
-element of a sorted class is gathered into a key, the keys are sorted by a network of comparisons, and scattered again.
+Swapping two elements swaps bit fields; fields at the same distance in the same words move together. For a sorted class,
+each element's fields are gathered into a key, the keys go through a sorting network, and are scattered back.
 """
 
 from __future__ import annotations
@@ -68,7 +68,7 @@ class _Writer:
         return "\n".join([*head, *self._lines, f"ret {kind} {result}", "}"])
 
     def _loop(self, words: int, moves: int, numbers: dict[tuple[int, int], int]) -> list[str]:
-        """The least sorted state over all arrangements."""
+        """Emit the loop that finds the least sorted state over all permutations."""
         lines = self._lines
         lines += ["br label %try", "try:", "%k = phi i32 [ 0, %entry ], [ %k.next, %moved ]"]
         for k in range(words):
@@ -101,7 +101,7 @@ class _Writer:
         return [f"%least{k}" for k in range(words)]
 
     def _less(self, a: Sequence[str], b: Sequence[str]) -> str:
-        """Whether ``a`` comes before ``b``, the first word counting most."""
+        """Whether ``a`` is lexicographically less than ``b``."""
         result = self._let(f"icmp ult i64 {a[-1]}, {b[-1]}")
         for x, y in zip(reversed(a[:-1]), reversed(b[:-1]), strict=True):
             same = self._let(f"icmp eq i64 {x}, {y}")
@@ -187,7 +187,7 @@ class _Writer:
 
 
 _Run = tuple[int, int, int, int, int]
-"""Bits that lie together in the state and in the key: word, shift, bits; word of the key, shift there."""
+"""Bits that are contiguous in both state and key: state word, shift, width, key word, key shift."""
 
 
 def _runs(layout: Layout, keys: Keys, at: int) -> list[_Run]:
@@ -205,7 +205,7 @@ def _runs(layout: Layout, keys: Keys, at: int) -> list[_Run]:
 
 
 def network(size: int) -> list[tuple[int, int]]:
-    """Batcher's odd-even merge: pairs of places to be put in order, one after the other, that sort ``size`` things."""
+    """Batcher's odd-even merge sorting network for ``size`` items, as a list of comparators."""
     found = []
     step = 1
     while step < size:
@@ -222,7 +222,7 @@ def network(size: int) -> list[tuple[int, int]]:
 
 
 def _struct_of(words: int) -> str:
-    """The type of what ``canon`` returns."""
+    """The return type of ``canon``."""
     return "{ " + ", ".join(["i64"] * words) + " }"
 
 

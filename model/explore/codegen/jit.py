@@ -77,7 +77,7 @@ def _cached(identity: str, text: Callable[[], str]) -> Code:
 
 def _object_code(text: str) -> bytes:
     machine = _machine()
-    # A context of its own, so threads that compile at the same time share nothing.
+    # A separate context lets threads compile concurrently.
     module = llvm.parse_assembly(f"{text}\n{_declarations(text)}", llvm.create_context())
     module.verify()
     # Kernels are optimised by hand, so a few passes are enough.

@@ -1,1 +1,1 @@
-"""What an exploration did not see, and what no mutant of the machine breaks."""
+"""Coverage of a search: blocked actions, values never taken, idle steps, and counts of distinct states."""

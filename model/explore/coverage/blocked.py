@@ -1,8 +1,7 @@
-"""Why an action never fired: in how many cases each conjunct of its guard was false, and in how many only that one was.
+"""Explains why an action never fired: how often each conjunct of its guard was false, alone or with others.
 
-All conjuncts of an instance are computed for every state by compiled code, as bits of a number; how often each pattern
-of bits occurs says everything else. At most `MAX_CONDITIONS` are computed for an action, and no more
-cases than a search of this size is worth: where an action has more instances than that, the first ones are looked at.
+The conjuncts of an instance are evaluated as a bit pattern for every state, and the patterns are counted. The work is
+capped by `MAX_CONDITIONS` and by the size of the search; beyond that only the first instances are examined.
 """
 
 from __future__ import annotations
@@ -30,13 +29,13 @@ MAX_CONJUNCTS: Final = 64
 _DENSE_BITS: Final = 12  # up to this width, every pattern has a counter
 
 States = Callable[[], Iterator[NDArray[np.uint64]]]
-"""All packed states, part by part."""
+"""Yields all packed states in chunks."""
 Patterns = Counter[int]
 """How often each pattern of true conjuncts occurs: bit i is conjunct i."""
 
 
 def conjuncts_of(action: Action) -> list[Expr]:
-    """The conditions that a guard joins; those of one ``require`` that are joined by & come apart."""
+    """The conjuncts of an action's guard, split at ``&``."""
     parts = [part for guard in action.guards for part in operands(guard.condition, "&")]
     if len(parts) > MAX_CONJUNCTS:
         parts[MAX_CONJUNCTS - 1 :] = [conjunction(tuple(parts[MAX_CONJUNCTS - 1 :]))]
@@ -50,7 +49,7 @@ class _Instance:
 
 
 class Blockers:
-    """Explains never-fired actions over a set of ``count`` states. ``most_cases``: how many to look at for each."""
+    """Explains actions that fire in none of ``count`` states. ``most_cases`` caps states times instances per action."""
 
     @ignores_released_argument("program", 2)
     def __init__(
@@ -68,7 +67,7 @@ class Blockers:
         self._most_cases = most_cases
 
     def explain(self, action: Action, states: States) -> Blocked:
-        """What kept ``action`` from firing in all ``states``."""
+        """The conjuncts that block ``action`` in ``states``."""
         conjuncts = conjuncts_of(action)
         all_instances = [i for i in self._semantics.instances if i.action is action]
         room = min(self._most_cases // max(1, self._count), MAX_CONDITIONS // max(1, len(conjuncts)))
@@ -79,34 +78,34 @@ class Blockers:
         found = self._patterns(instances, states)
         together: Patterns = sum(found, Counter())
         full = (1 << len(conjuncts)) - 1
-        told = []
+        reports = []
         for number, conjunct in enumerate(conjuncts):
             bit = 1 << number
             alone = [patterns[full ^ bit] for patterns in found]
             most = max(alone)
             nearest = instances[alone.index(most)].arguments if most else None
             false = sum(n for pattern, n in together.items() if not pattern & bit)
-            told.append(Conjunct(in_text(conjunct), str(conjunct.at), false, sum(alone), nearest, most))
+            reports.append(Conjunct(in_text(conjunct), str(conjunct.at), false, sum(alone), nearest, most))
         return Blocked(
             action.name,
             len(all_instances),
             len(instances),
             self._count * len(instances),
-            tuple(told),
+            tuple(reports),
             never_together(set(together), len(conjuncts)),
         )
 
     def _patterns(self, instances: list[_Instance], states: States) -> list[Patterns]:
-        """For each of ``instances`` how often each pattern occurs."""
+        """The pattern counts of each instance."""
         width = len(instances[0].nodes)
         each = MAX_CONJUNCTS // max(1, width)
         found: list[Patterns] = [Counter() for _ in instances]
         for first in range(0, len(instances), each):
             chosen = instances[first : first + each]
-            look = self._native.predicates_of([node for instance in chosen for node in instance.nodes])
+            evaluate = self._native.predicates_of([node for instance in chosen for node in instance.nodes])
             for part in states():
                 words = np.empty(len(part), np.uint64)
-                look(part.ctypes.data, len(part), words.ctypes.data)
+                evaluate(part.ctypes.data, len(part), words.ctypes.data)
                 for number, patterns in enumerate(found[first : first + each]):
                     patterns.update(_counted(words >> np.uint64(number * width) & np.uint64((1 << width) - 1), width))
         return found
@@ -122,7 +121,7 @@ def _counted(patterns: NDArray[np.uint64], width: int) -> dict[int, int]:
 
 
 def never_together(patterns: set[int], width: int) -> tuple[tuple[int, ...], ...]:
-    """The smallest sets of at most three bits of which no pattern has all; none where ``patterns`` has such for all."""
+    """The smallest sets of up to three bits that no pattern contains."""
     for size in (1, 2, 3):
         found = [
             chosen

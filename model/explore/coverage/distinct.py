@@ -1,7 +1,6 @@
-"""How many different states there are among many: exactly while that fits, else an estimate from their hashes.
+"""Counts distinct states: exactly while they fit in memory, then by a k-minimum-values estimate.
 
-The estimate keeps the `_KEPT` smallest hashes: among n of them, spread evenly, the k-th smallest is about k/n of the
-whole range. Its standard error is 1/sqrt(k), below one percent.
+Of n uniform hashes, the k-th smallest lies at about k/n of the range. The standard error is 1/sqrt(k), below 1%.
 """
 
 from __future__ import annotations
@@ -18,7 +17,7 @@ _MIX: Final = (0x9E3779B97F4A7C15, 0xBF58476D1CE4E5B9, 0x94D049BB133111EB)
 
 
 def hashes(states: Packed) -> NDArray[np.uint64]:
-    """64 bits for each of the packed ``states``, of shape (n, words)."""
+    """A 64-bit hash of each row of ``states``."""
     total = np.zeros(len(states), np.uint64)
     for word in range(states.shape[1]):
         total = (total ^ states[:, word]) * np.uint64(_MIX[0])
@@ -29,7 +28,7 @@ def hashes(states: Packed) -> NDArray[np.uint64]:
 
 
 def distinct(states: Packed) -> Packed:
-    """The different ones of ``states``, each once, in an order that depends on nothing but which they are."""
+    """The distinct rows of ``states``, in an order that depends only on the set."""
     if len(states) < 2:
         return states
     hashed = hashes(states)
@@ -46,7 +45,7 @@ def distinct(states: Packed) -> Packed:
 
 
 class DistinctStates:
-    """Counts the different ones of all states that are added. ``most``: count exactly up to so many."""
+    """Counts the distinct states added, exactly up to ``most``."""
 
     def __init__(self, words: int, most: int = MAX_EXACT) -> None:
         self._most: Final = most
@@ -56,7 +55,7 @@ class DistinctStates:
         self._least = np.zeros(0, np.uint64)
 
     def add(self, states: Packed) -> None:
-        """Add ``states``, already `distinct` among themselves or not."""
+        """Add ``states``, which may contain duplicates."""
         if self._known is None:
             self._estimate(states)
             return
@@ -80,7 +79,7 @@ class DistinctStates:
         self._least = hashed[kept][:_KEPT]
 
     def count(self) -> tuple[int, bool]:
-        """How many, and whether that is exact."""
+        """The count, and whether it is exact."""
         self._merge()
         if self._known is not None:
             return len(self._known), True

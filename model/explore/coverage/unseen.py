@@ -1,8 +1,7 @@
-"""What a finished search did not see: see `model.coverage`. Everything is computed from the table of states.
+"""Computes the coverage report of `model.coverage` from the states of a finished search.
 
-Idle steps (that leave a state as it was) are found without expanding anything: for each instance there is a condition
-that it fires and changes nothing, and for nearly all instances it folds to FALSE before anything is computed. The rest
-is looked at in every state, however many there are: of a part of them the counts would be false.
+Idle steps, which leave the state unchanged, are found without expanding states. Each instance has a condition for being
+idle. Most fold to false, and the others are evaluated in every state, so the counts are exact.
 """
 
 from __future__ import annotations
@@ -24,15 +23,12 @@ from model.lowering.grounding import Grounder
 from model.lowering.lower import Instance, Write
 from model.semantics import Semantics
 
-_LEAST_CASES: Final = 20_000_000
-_CASES_A_STEP: Final = 2  # a case costs a small part of what a step of the search does
+_MIN_CASES: Final = 20_000_000
+_CASES_PER_STEP: Final = 2  # a case is much cheaper than a step of the search
 
 
 def unseen(search: Search, recovery: Recovery, budget: Budget) -> Unseen:
-    """What ``search`` did not see, as far as the time of ``budget`` allows; values, which take the least, always.
-
-    Of a search that is not complete only the values are told, those of the states found.
-    """
+    """The coverage report of ``search``. It has only the values if the search is incomplete or time has run out."""
     machine = search.program.machine
     values = Values(machine, search.program.layout)
     shards = range(len(search.shards))
@@ -47,8 +43,8 @@ def unseen(search: Search, recovery: Recovery, budget: Budget) -> Unseen:
     if not search.complete:
         return Unseen((), values.taken() if search.count else (), (), None, search.budget)
     grounder = Grounder(machine, search.program.graph)
-    most_cases = max(_LEAST_CASES, _CASES_A_STEP * search.transitions)
-    silent = [a for a, fired in zip(machine.actions, search.fired, strict=True) if not fired]
+    most_cases = max(_MIN_CASES, _CASES_PER_STEP * search.transitions)
+    never_fired = [a for a, fired in zip(machine.actions, search.fired, strict=True) if not fired]
     blocked: list[Blocked] = []
     idle: tuple[Idle, ...] = ()
     stuck: Stuck | None = None
@@ -66,9 +62,9 @@ def unseen(search: Search, recovery: Recovery, budget: Budget) -> Unseen:
         idle = steps.found()
         stuck = steps.stuck(recovery)
         semantics = Semantics(machine)
-        cases_each = most_cases // max(1, len(silent))
+        cases_each = most_cases // max(1, len(never_fired))
         blockers = Blockers(semantics, search.native, grounder, search.count, cases_each)
-        for action in silent:
+        for action in never_fired:
             blocked.append(blockers.explain(action, timed))
     except OutOfTime as out:
         return Unseen(tuple(blocked), values.taken(), idle, stuck, str(out))
@@ -76,7 +72,7 @@ def unseen(search: Search, recovery: Recovery, budget: Budget) -> Unseen:
 
 
 class _IdleSteps:
-    """Counts the steps that change nothing, action by action; and finds the states with no others."""
+    """Counts the idle steps of each action, and finds the states that have no other steps."""
 
     def __init__(self, search: Search, grounder: Grounder) -> None:
         self._search = search
@@ -88,17 +84,17 @@ class _IdleSteps:
         ]
         self._conditions: Final = [(action, node) for action, node in conditions if node is not self._graph.false]
         self._counts = np.zeros(search.program.actions, np.int64)
-        # Of each part the rows of the states that are not terminal and have an idle step.
+        # For each chunk, the rows of the non-terminal states that have an idle step.
         self._rows: Final[list[tuple[int, int, NDArray[np.int64]]]] = []
 
     def _nothing_changes(self, instance: Instance) -> Node:
-        """Where the instance, if it fires, has a state after it and that is the one before."""
+        """The condition under which the instance, if enabled, leaves the state unchanged."""
         graph = self._graph
         known = {
             node.value: value for node, value in filter(None, map(equality, instance.conjuncts)) if node.op == "cell"
         }
         same = [self._kept(write, known) for write in instance.writes]
-        # A cell that leaves its range changes.
+        # A range fault needs no test, as it changes the cell.
         return graph.both([*same, graph.no(instance.write_fault)])
 
     def _kept(self, write: Write, known: dict[int, int]) -> Node:
@@ -112,19 +108,19 @@ class _IdleSteps:
         return graph.equal(write.value, old)
 
     def count(self, budget: Budget) -> None:
-        """Look at all states."""
+        """Count the idle steps of all states."""
         if not self._conditions:
             return
         search, graph = self._search, self._graph
         idle = graph.both([graph.either([node for _, node in self._conditions]), graph.no(search.program.terminal)])
-        look = search.native.counter_of([idle], self._conditions)
+        evaluate = search.native.counter_of([idle], self._conditions)
 
         def count_shard(shard: int) -> tuple[NDArray[np.int64], list[tuple[int, int, NDArray[np.int64]]]]:
             counts, rows = np.zeros_like(self._counts), []
             for first, states in search.parts(shard):
                 budget.check_time()
                 words = np.empty(len(states), np.uint64)
-                look(states.ctypes.data, len(states), words.ctypes.data, counts.ctypes.data)
+                evaluate(states.ctypes.data, len(states), words.ctypes.data, counts.ctypes.data)
                 if words.any():
                     rows.append((shard, first, np.flatnonzero(words != 0)))
             return counts, rows
@@ -134,7 +130,7 @@ class _IdleSteps:
             self._rows.extend(rows)
 
     def found(self) -> tuple[Idle, ...]:
-        """The actions with such steps."""
+        """The actions that have idle steps."""
         return tuple(
             Idle(action.name, int(n), fired)
             for action, n, fired in zip(
@@ -144,19 +140,19 @@ class _IdleSteps:
         )
 
     def stuck(self, recovery: Recovery) -> Stuck | None:
-        """The states with only such steps that are no end; None if there is none."""
+        """The non-terminal states that have only idle steps, or None."""
         if not self._rows:
             return None
         graph, program = self._graph, self._search.program
         moving = graph.either(
             [graph.both([*i.conjuncts, graph.no(self._unchanged[i.number])]) for i in program.instances]
         )
-        look = self._search.native.predicates_of([graph.no(moving)])
+        evaluate = self._search.native.predicates_of([graph.no(moving)])
         total, nearest = 0, list[Found]()
         for shard, start, rows in self._rows:
             states = self._search.shards[shard].states[start:].take(rows, axis=0)
             words = np.empty(len(states), np.uint64)
-            look(states.ctypes.data, len(states), words.ctypes.data)
+            evaluate(states.ctypes.data, len(states), words.ctypes.data)
             hits = rows[words != 0]
             total += len(hits)
             if len(hits):

@@ -44,7 +44,7 @@ class Values:
         self._seen: Final = self.blank()
 
     def blank(self) -> NDArray[np.uint64]:
-        """Memory in which no value was seen yet."""
+        """An empty accumulator."""
         return np.zeros(self._flag_words + 2 * len(self._wide), np.uint64)
 
     def look_into(self, states: NDArray[np.uint64], seen: NDArray[np.uint64]) -> None:
@@ -59,13 +59,13 @@ class Values:
                 np.maximum(ends, np.array([raw.max(), ~raw.min()]), out=ends)
 
     def merge(self, seen: NDArray[np.uint64]) -> None:
-        """Add what is in ``seen``."""
+        """Merge the accumulator ``seen`` into the total."""
         flags, ends = np.split(self._seen, [self._flag_words])
         flags |= seen[: self._flag_words]
         np.maximum(ends, seen[self._flag_words :], out=ends)
 
     def taken(self) -> tuple[Taken, ...]:
-        """What was seen of each variable, in order of declaration. At least one state must have been."""
+        """The values of each variable, in order of declaration. Requires at least one state."""
         fields: dict[str, list[Field]] = {}
         for cell, field in zip(self._machine.cells(), self._layout.fields, strict=True):
             fields.setdefault(cell.variable.name, []).append(field)
@@ -98,11 +98,11 @@ class Values:
             never = [f"{a + start}" if a == b else f"{a + start}..{b + start}" for a, b in runs]
         else:
             never = [machine.show(domain, value) for a, b in runs for value in range(a, b + 1)]
-        return Taken(_words(machine, variable), describe_domain(domain), size, taken, tuple(never))
+        return Taken(_display_name(machine, variable), describe_domain(domain), size, taken, tuple(never))
 
 
-def _words(machine: Machine, variable: VariableBase) -> str:
-    """What people call ``variable``."""
+def _display_name(machine: Machine, variable: VariableBase) -> str:
+    """The display name of ``variable``."""
     words = [view.words[variable.name] for view in machine.views if variable.name in view.words]
     return words[0] if words else variable.label
 

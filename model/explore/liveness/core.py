@@ -1,7 +1,6 @@
 """The cycles of the state graph, found once for all liveness properties.
 
-If the graph does not fit in memory, the states from which every path ends are removed first, last level first, and only
-the rest get edges.
+If the graph does not fit in memory, states that cannot reach a cycle are trimmed first, and only the rest get edges.
 """
 
 from __future__ import annotations
@@ -28,15 +27,15 @@ class Core:
         own.take(steps.count)
         states = np.ones(steps.count, np.uint8)
         if not self.whole:
-            _remove_ending(steps, states, own)
+            _trim(steps, states, own)
         self.graph: Final = graphs.whole or graphs.part(states, own)
         # A system that can return to its start is mostly one component, so looking for cycles would rule out little.
         self.cyclic: Final = states if graphs.restarts else self.graph.cyclic(states, own)
         budget.adopt(own)
 
 
-def _remove_ending(steps: Steps, alive: Flags, budget: Budget) -> None:
-    """Clear the flags of most states from which every path ends."""
+def _trim(steps: Steps, alive: Flags, budget: Budget) -> None:
+    """Clear the flags of most states that cannot reach a cycle."""
     left = len(alive)
     for _ in range(_SWEEPS):
         for level in steps.backwards():

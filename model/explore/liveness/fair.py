@@ -1,4 +1,4 @@
-"""Fair components: strongly connected parts of the state graph in which every fairness demand can be met.
+"""Fair components: strongly connected subgraphs that can meet every fairness demand.
 
 A component in which a weakly fair action is always enabled and never taken has no fair cycle. If a strongly fair action
 is enabled somewhere and never taken, fair cycles must avoid those states, so the rest is split into components again.
@@ -38,12 +38,12 @@ class Demanded:
 
     @property
     def words(self) -> int:
-        """64-bit words of a mask."""
+        """The number of 64-bit words in a mask."""
         return int(self.of.shape[1])
 
 
 def demanded_of(asked: Sequence[Demand], instances: int) -> Demanded:
-    """The demands as bits, one for each."""
+    """Encode the demands with one bit each."""
     words = max(1, -(-len(asked) // _WORD))
     of = np.zeros((instances, words), np.uint64)
     kinds = np.zeros((2, words), np.uint64)
@@ -118,7 +118,7 @@ class FairParts:
 
 
 def edges_of(offsets: Numbers, nodes: Numbers) -> Numbers:
-    """The numbers of the edges of ``nodes``, one node after the other."""
+    """The concatenated edge numbers of ``nodes``."""
     return ranges_of(offsets[nodes], offsets[nodes + 1] - offsets[nodes])
 
 

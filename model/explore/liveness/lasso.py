@@ -1,4 +1,4 @@
-"""Loops for people: a short way round inside a fair component that gives every demand of fairness its due."""
+"""A greedy search for a short fair loop inside a fair component."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from model.explore.traces.steps import Numbers
 
 @dataclass(frozen=True, slots=True)
 class Edge:
-    """A step of the loop: nodes and instance."""
+    """A step of a loop."""
 
     source: int
     target: int
@@ -21,16 +21,16 @@ class Edge:
 
 
 class Loop:
-    """A loop from the node ``start`` inside its fair component, in ``edges``.
+    """A fair loop from the node ``start``, in ``edges``. ``work`` counts the edges examined.
 
-    It goes to the nearest place that meets a demand which is still open, until none is, and then back; not always the
-    shortest loop (see `shortest`), but each part of it is a shortest way. ``work``: edges that were looked at.
+    It takes a shortest path to the nearest unmet demand until none is left, and then returns. The whole loop need not
+    be shortest: see `shortest`.
     """
 
     def __init__(self, parts: FairParts, start: int) -> None:
         self._parts = parts
         self._start = start
-        # For each node the edge over which the walk first came to it; -1: not yet, -2: it started here.
+        # For each node, the edge that first reached it; -1 if unvisited, -2 for the start.
         self._arrival = np.full(len(parts.group), -1, np.int64)
         self.edges: Final[list[Edge]] = []
         self.work = 0
@@ -53,8 +53,11 @@ class Loop:
         return self._always & ~self._taken & demanded.weak, self._ever & ~self._taken & demanded.strong
 
     def _walk(self, here: int, weak: Masks | None, strong: Masks | None) -> int:
-        """Go to the nearest node where one of ``weak`` is disabled, or over the nearest edge that takes one of them
-        or of ``strong``; or, without these, back to the start. Where that leads."""
+        """Extend the loop, and return its new end.
+
+        It goes to the nearest node that disables a ``weak`` demand or edge that meets any demand, or with None to the
+        start.
+        """
         parts, arrival = self._parts, self._arrival
         frontier = np.array([here])
         touched = [frontier]

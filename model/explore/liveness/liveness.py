@@ -1,9 +1,8 @@
-"""``eventually`` and ``leads_to``: is there a fair run that goes on forever without what is claimed?
+"""Checks ``eventually`` and ``leads_to`` by looking for a fair run that avoids the goal forever.
 
-A run goes round in the cycles of the state graph (`core`, found once for all claims) or stays somewhere. For each
-property and each combination of its arguments: where fair runs can do that without the goal (`fair`), the nearest such
-place that a run can come to (`region`), the shortest loop there (`shortest`), and a simple way to it (`stems`). What
-fairness and violation mean is said by `model.semantics.liveness`.
+Such a run ends in a cycle or stutters. `core` finds the cycles once. For each property and combination of arguments,
+`fair` finds the fair cycles without the goal, `region` the nearest reachable one, `shortest` a shortest loop there, and
+`stems` a simple path to it. `model.semantics.liveness` defines fairness and violation.
 """
 
 from __future__ import annotations
@@ -36,13 +35,16 @@ from model.verdict import Outcome, PropertyVerdict
 _MAX_CLAIMS = 32  # two conditions each, in one word
 _FEW_CLAIMS = 4  # in one byte
 _REACH_FIRST = 4
-_FLAGS = 8  # arrays of flags that the analysis of one claim holds
+_FLAGS = 8  # flag arrays held while one claim is analysed
 
 
 @dataclass(frozen=True, slots=True)
 class _Violation:
-    """A run that violates a claim: its trace, the steps before its loop, the claim's arguments in words, why no simpler
-    way to the loop was looked for, and why a run with as short a way may have a shorter loop, if that is so."""
+    """A lasso that violates a claim.
+
+    ``stem`` counts the steps before the loop, and ``shown`` has the claim's arguments. ``note`` says why the stem was
+    not simplified, and ``doubt`` why a shorter loop may exist.
+    """
 
     trace: Trace
     stem: int
@@ -52,13 +54,12 @@ class _Violation:
 
     @property
     def size(self) -> tuple[int, int]:
-        """Steps before the loop, and on it: the smaller, the better."""
+        """The lengths of stem and loop, for choosing the smallest violation."""
         return self.stem, len(self.trace) - self.stem
 
 
 class Liveness:
-    """Answers for the liveness properties of a complete ``search``, at most 64; ``of`` are its states in words: "all 12
-    states"."""
+    """Checks up to 64 liveness properties of a complete ``search``. ``of`` describes its states: "all 12 states"."""
 
     def __init__(self, search: Search, recovery: Recovery, of: str, budget: Budget) -> None:
         self._search: Final = search
@@ -81,7 +82,7 @@ class Liveness:
         self.graphs: Final = Graphs(search, asks, budget)
 
     def verdict(self, p: Property) -> PropertyVerdict:
-        """The answer for ``p``."""
+        """The verdict for ``p``; UNKNOWN if a budget runs out."""
         try:
             return self._verdict(p)
         except OutOfBudget as out:
@@ -112,7 +113,7 @@ class Liveness:
                 worst = found
         kind = p.kind.value
         if worst is not None:
-            return PropertyVerdict(p.name, kind, Outcome.VIOLATED, _told(worst), worst.trace, _note(worst, doubts))
+            return PropertyVerdict(p.name, kind, Outcome.VIOLATED, _describe(worst), worst.trace, _note(worst, doubts))
         if p.trigger is not None and not triggered:
             return PropertyVerdict(p.name, kind, Outcome.VACUOUS, f"premise never true: {p.premises[0]!r}")
         how = f"in every fair run through {self._of}"
@@ -151,16 +152,16 @@ class Liveness:
         return next(number for number, p in enumerate(self._properties) if p is claim.property)
 
     def _sinks(self, core: Core, number: int, inside: Flags, starts: Flags, budget: Budget) -> tuple[Flags, Flags]:
-        """The states ``inside`` where a fair run can stay forever, and those on fair cycles.
+        """The states ``inside`` where a fair run can stutter forever, and those on fair cycles.
 
-        With the whole graph, only those that ``starts`` lead to.
+        If the whole graph is in memory, only states reachable from ``starts`` are included.
         """
         budget.check_time()
         budget.take(_FLAGS * len(inside))
         stays = _bit(self.graphs.busy, number) ^ np.uint8(1)
         stays &= inside
         cyclic = inside & core.cyclic
-        # Finding the reachable states first pays if it may spare much of the search for fair cycles.
+        # Reachability comes first if it may save much of the search for fair cycles.
         early = core.whole and _REACH_FIRST * np.count_nonzero(cyclic) > np.count_nonzero(inside)
         reached = core.graph.reachable(starts, inside, budget) if early else inside
         cyclic &= reached
@@ -179,7 +180,7 @@ class Liveness:
         region = Region(self._steps, inside, triggered, stays | fair, budget)
         if not len(region.found):
             return None
-        # To stay is the simplest loop.
+        # Stuttering is the simplest loop.
         ends, loop, doubt = region.found[stays[region.found] != 0], {}, None
         if not len(ends):
             parts = FairParts(core.graph, self._demanded[number], fair, region.found, budget)
@@ -195,8 +196,7 @@ class Liveness:
 
 @dataclass(frozen=True, slots=True)
 class _Finding:
-    """Whether the trigger of a claim ever holds, whether the goal then always holds too, and whether there is a place
-    where a run could violate the claim."""
+    """Whether a claim's trigger ever holds, whether it implies the goal, and whether a violation may exist."""
 
     triggered: bool
     at_once: bool
@@ -204,7 +204,7 @@ class _Finding:
 
 
 class _Claims:
-    """Some claims, with their goals and triggers evaluated in every state."""
+    """A group of claims, with their goals and triggers evaluated in every state."""
 
     def __init__(self, search: Search, steps: Steps, claims: Sequence[LiveClaim], budget: Budget) -> None:
         self.claims: Final = claims
@@ -233,8 +233,7 @@ def _bit(bits: NDArray[Any], number: int) -> Flags:
 
 
 def _note(found: _Violation, doubts: Sequence[tuple[int, str]]) -> str | None:
-    """In which ways the run may not be the simplest. The loop may be a longer one than that of other arguments of the
-    claim, as far as that is in ``doubts``: steps before a loop, and why it may be longer than need be."""
+    """Why the trace may not be the simplest. ``doubts`` has stem lengths, each with why a shorter loop may exist."""
     loop = len(found.trace) - found.stem
     reason = next((why for stem, why in doubts if stem == found.stem), None) if loop > 1 else None
     parts = [] if found.note is None else [found.note]
@@ -243,8 +242,8 @@ def _note(found: _Violation, doubts: Sequence[tuple[int, str]]) -> str | None:
     return "; ".join(parts) or None
 
 
-def _told(found: _Violation) -> str:
-    """Where the run goes round, in words."""
+def _describe(found: _Violation) -> str:
+    """Describe the stem and the loop."""
     about = f" for {found.shown}" if found.shown else ""
     loop = len(found.trace) - found.stem
     stays = f"stays forever in a state reached after {in_steps(found.stem)}"

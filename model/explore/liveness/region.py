@@ -1,4 +1,4 @@
-"""The nearest place where a run can violate a liveness claim: breadth-first search among states without its goal."""
+"""Finds the nearest violation of a liveness claim, by breadth-first search among the states without its goal."""
 
 from __future__ import annotations
 
@@ -12,12 +12,11 @@ from model.explore.traces.steps import Numbers, Steps
 
 
 class Region:
-    """The states that runs come to without the goal, up to the nearest that is ``wanted``.
+    """The states that runs reach without the goal, up to the nearest ``wanted`` one.
 
-    ``inside``: where the goal does not hold; ``triggered``: where the claim starts, whenever a run comes there; if the
-    goal does not hold there either, a run may begin to violate the claim: these are the ``starts``. ``levels[d]`` has
-    the states first reached after d steps, counted from the initial states, ascending; ``found`` are the wanted ones of
-    the last level, none if none can be reached.
+    ``inside`` flags the states without the goal, and ``triggered`` those where the claim starts. A violation can begin
+    where both hold: the ``starts``. ``levels[d]`` lists the states first reached d steps from an initial state, and
+    ``found`` the wanted ones of the last level, if any.
     """
 
     def __init__(self, steps: Steps, inside: Flags, triggered: Flags, wanted: Flags, budget: Budget) -> None:
@@ -50,12 +49,11 @@ class Region:
                     fresh.append(reached)
 
     def starts_at(self, depth: int) -> bool:
-        """Whether a run may begin to violate the claim in one of the states at this depth."""
+        """Whether a violation can begin at this depth."""
         return bool(self.starts[self._steps.at_depth(depth)].any())
 
     def way_to(self, state: int) -> tuple[int, list[tuple[int, int]]]:
-        """A shortest way to a state of the last level: a start, and from there each state with the instance that leads
-        to it. A shortest way to the start is no shorter than its level."""
+        """A shortest path to a state of the last level: a start, then each state with the instance that leads to it."""
         steps, back = self._steps, []
         level = len(self.levels) - 1
         while not (self.starts[state] and steps.depth_of(state) == level):

@@ -1,10 +1,8 @@
-"""Short loops: of the places where a run may go round, those with the shortest loop, and that loop.
+"""Finds the shortest fair loop from any of several starts.
 
-A loop meets what fairness demands step by step, so a shortest one is found breadth first over pairs of a node and what
-was met on the way there. That is exact, for any closed way from the start, but the pairs are many where the demands
-are: a component takes part while its nodes times its combinations of demands met are at most `_MAX_PAIRS`, and while
-what all starts together cost is bounded. Elsewhere the greedy loop of `lasso` stands, from a few starts. The first
-start has its greedy loop in any case: what is found is never longer. Whether the loop is a shortest one is told.
+The exact method is breadth-first search over pairs of a node and the demands met so far. It applies to components with
+at most `_MAX_PAIRS` pairs, within a total work limit. Otherwise the greedy loop of `lasso` is tried from a few starts,
+and the result says that it may not be shortest. It is never longer than the first start's greedy loop.
 """
 
 from __future__ import annotations
@@ -23,16 +21,15 @@ from model.explore.search.budget import Budget, OutOfMemory, OutOfTime
 from model.explore.traces.steps import Numbers
 
 _MAX_PAIRS = 1 << 25
-_MAX_WORK = 1 << 22  # edges that are followed for all starts together
-_LEVEL = 1 << 8  # what a level costs besides its edges
+_MAX_WORK = 1 << 22  # edges followed for all starts together
+_LEVEL = 1 << 8  # overhead of a level, counted in edges
 _GREEDY_STARTS = 8
 
 
 class ShortLoops:
-    """The shortest loops in ``parts`` from any of ``starts``, nodes in order.
+    """The shortest loops in ``parts`` from the sorted nodes ``starts``.
 
-    ``found`` has the loop of each start with a loop of the least length that was found; ``doubt`` says why there may be
-    shorter ones, None if there are none.
+    ``found`` maps each start that achieves the least length to its loop. ``doubt`` says why shorter loops may exist.
     """
 
     def __init__(self, parts: FairParts, starts: Sequence[int], budget: Budget) -> None:
@@ -43,9 +40,9 @@ class ShortLoops:
         self.doubt: str | None = None
         self._greedy(starts[0])
         try:
-            self._look(starts)
+            self._search(starts)
         except (OutOfMemory, OutOfTime) as out:
-            # The loop that there is will do.
+            # Keep the best loop so far.
             self.doubt = str(out)
         if self._least == 1:
             self.doubt = None
@@ -54,7 +51,7 @@ class ShortLoops:
     def _least(self) -> int:
         return min(map(len, self.found.values()))
 
-    def _look(self, starts: Sequence[int]) -> None:
+    def _search(self, starts: Sequence[int]) -> None:
         group = self._parts.group
         self._budget.take(16 * len(group))
         order = np.argsort(group, kind="stable")
@@ -65,15 +62,15 @@ class ShortLoops:
         greedy = 0
         for number, some in by_group.items():
             low, high = np.searchsorted(ordered, [number, number + 1])
-            rounds = _rounds(self._parts, order[low:high], self._budget)
+            exact = _loop_search(self._parts, order[low:high], self._budget)
             self._work -= int(high - low)
             for start in some:
                 self._budget.check_time()
                 if self._work < 0:
                     self.doubt = "there are too many steps to search"
                     return
-                if rounds is not None:
-                    loop, cost = rounds.shortest(start, self._least)
+                if exact is not None:
+                    loop, cost = exact.shortest(start, self._least)
                     self._work -= cost
                     if loop is not None:
                         self._keep(start, loop)
@@ -96,15 +93,15 @@ class ShortLoops:
             self.found[start] = loop
 
 
-def _rounds(parts: FairParts, nodes: Numbers, budget: Budget) -> _Rounds | None:
-    """The component ``nodes`` with what is met where; None where the pairs are too many."""
+def _loop_search(parts: FairParts, nodes: Numbers, budget: Budget) -> _LoopSearch | None:
+    """An exact search for the component ``nodes``; None if it has too many pairs."""
     demanded = parts.demanded
     ever = np.bitwise_or.reduce(parts.enabled[nodes], axis=0)
     weak, strong = _bits(ever & demanded.weak), _bits(ever & demanded.strong)
     width = len(weak) + 2 * len(strong)
     if width > 30 or len(nodes) << width > _MAX_PAIRS:
         return None
-    # A page is taken only where something is written; and what each node and each instance adds.
+    # An upper bound: untouched pages of the visited set cost nothing.
     budget.part().take((len(nodes) << width) + 8 * (len(nodes) + len(demanded.of)))
     at, by = np.zeros(len(nodes), np.int64), np.zeros(len(demanded.of), np.int64)
     for bit, (word, shift) in enumerate(weak):
@@ -114,11 +111,11 @@ def _rounds(parts: FairParts, nodes: Numbers, budget: Budget) -> _Rounds | None:
     for bit, (word, shift) in enumerate(strong, len(weak)):
         at |= _column(parts.enabled[nodes], word, shift) << bit
         by |= _column(demanded.of, word, shift) << (bit + len(strong))
-    return _Rounds(parts, nodes, at, by, len(weak), asked, width)
+    return _LoopSearch(parts, nodes, at, by, len(weak), asked, width)
 
 
 def _bits(words: NDArray[np.uint64]) -> list[tuple[int, int]]:
-    """Word and place of each bit that is set."""
+    """The word and position of each set bit."""
     return [(i, k) for i, word in enumerate(words.tolist()) for k in range(64) if word >> k & 1]
 
 
@@ -128,19 +125,19 @@ def _column(masks: NDArray[np.uint64], word: int, shift: int) -> Numbers:
 
 @dataclass(frozen=True, slots=True)
 class _Reached:
-    """The pairs first reached after some steps: of each its key, the row of the one before, the edge from there."""
+    """One level of pairs: for each, its key, its predecessor's row, and the edge between them."""
 
     keys: Numbers
     before: Numbers
     edges: Numbers
 
 
-class _Rounds:
-    """Loops in one component. What was met on the way is a number whose bits only ever get set: for a weak demand that
-    it is met; for a strong one that it was enabled, and, further up, that it was taken.
+class _LoopSearch:
+    """Searches one component for loops, tracking the demands in a bit set that only grows.
 
-    ``at``: what each node sets, ``by``: what each instance sets; ``weak`` bits of the first kind, ``asked`` of the
-    first two, ``width`` of all.
+    From the lowest, the bits say that a weak demand was met, that a strong one was enabled, and that it was taken.
+    ``at`` and ``by`` are the bits that each node and instance sets. The three ranges end at ``weak``, ``asked`` and
+    ``width``.
     """
 
     def __init__(
@@ -157,7 +154,7 @@ class _Rounds:
         self._seen: Final = np.zeros(len(nodes) << width, np.uint8)
 
     def shortest(self, start: int, most: int) -> tuple[list[Edge] | None, int]:
-        """A shortest loop from ``start``, None if it has more than ``most`` edges; and what it cost to look."""
+        """A shortest loop from ``start``, or None if it exceeds ``most`` edges, and the work done."""
         parts, width = self._parts, self._width
         home = int(np.searchsorted(self._nodes, start))
         first = np.array([home << width | int(self._at[home])])
@@ -175,7 +172,7 @@ class _Rounds:
             met = (here[rows] & ((1 << width) - 1)) | self._by[parts.instances[edges]] | self._at[target]
             closing = np.flatnonzero((target == home) & self._is_fair(met))
             if len(closing):
-                loop = self._way(levels, int(rows[closing[0]]), int(edges[closing[0]]))
+                loop = self._loop_to(levels, int(rows[closing[0]]), int(edges[closing[0]]))
                 break
             keys = target << width | met
             fresh = np.flatnonzero(self._seen[keys] == 0)
@@ -189,12 +186,12 @@ class _Rounds:
         return loop, cost
 
     def _is_fair(self, met: Numbers) -> NDArray[np.bool_]:
-        """Whether a loop on which ``met`` was met is fair."""
+        """Whether a loop with the bit set ``met`` is fair."""
         enabled = met >> self._weak & ((1 << self._strong) - 1)
         taken = met >> (self._weak + self._strong)
         return np.asarray(((met & self._met) == self._met) & ((enabled & ~taken) == 0), np.bool_)
 
-    def _way(self, levels: list[_Reached], row: int, last: int) -> list[Edge]:
+    def _loop_to(self, levels: list[_Reached], row: int, last: int) -> list[Edge]:
         edges = [edge_of(self._parts, last)]
         for level in levels[:0:-1]:
             edges.append(edge_of(self._parts, int(level.edges[row])))
@@ -204,8 +201,7 @@ class _Rounds:
 
 
 def loops_of(parts: FairParts, states: Numbers, budget: Budget) -> tuple[Mapping[int, list[Edge]], str | None]:
-    """The shortest loops from any of ``states``, ascending: of each state with a loop of the least length found. And
-    why there may be shorter ones, None if there are none."""
+    """The shortest loops from the sorted ``states``, by state, and why shorter ones may exist: see `ShortLoops`."""
     nodes = np.searchsorted(parts.states, states).tolist()
     short = ShortLoops(parts, nodes, budget)
     return {int(parts.states[node]): loop for node, loop in short.found.items()}, short.doubt

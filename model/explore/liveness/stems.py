@@ -1,7 +1,7 @@
-"""Ways to loops that change few cells: among the shortest, as `model.explore.traces.simplest` finds them.
+"""Chooses, among the shortest stems of a lasso, one that changes few cells, using `model.explore.traces.simplest`.
 
-A run into a violation is first anywhere, then, from a start of the claim on, among states without the goal. A state in
-the second part is numbered apart, behind all states, so that shortest runs are ways through levels as others are.
+A stem has two phases: any states until the claim starts, then states without the goal. States of the second phase get
+their own numbers, so shortest stems are ordinary paths through levels.
 """
 
 from __future__ import annotations
@@ -23,7 +23,7 @@ Path = list[tuple[Found, int | None]]
 
 
 class _Level:
-    """What is left to pay from the states ``numbers``, which ascend."""
+    """The remaining cost from each of the sorted states ``numbers``."""
 
     def __init__(self, numbers: Numbers) -> None:
         self._numbers: Final = numbers
@@ -36,7 +36,7 @@ class _Level:
 
 
 class _Staged(Steps):
-    """The steps of both parts of a run: state n has number n before the claim starts, and n + ``count`` after."""
+    """The steps of both phases: state n has number n before the claim starts, and n + ``count`` after."""
 
     def __init__(self, search: Search, region: Region, last_start: int) -> None:
         super().__init__(search)
@@ -44,20 +44,18 @@ class _Staged(Steps):
         self._last_start: Final = last_start
 
     def at_depth(self, depth: int) -> Numbers:
-        """The states in which a shortest run may be after so many steps."""
+        """The states that a shortest stem can be in after ``depth`` steps."""
         later = self._region.levels[depth] + self.count
         return np.concatenate([super().at_depth(depth), later]) if depth < self._last_start else later
 
     def found(self, number: int) -> Found:
-        """The state with this number."""
         return super().found(number % self.count)
 
     def packed(self, numbers: Numbers) -> NDArray[np.uint64]:
-        """The packed states with these numbers."""
         return super().packed(numbers % self.count)
 
     def batches(self, numbers: Numbers) -> Iterator[Batch]:
-        """The steps from the states ``numbers``; those to a start lead into both parts."""
+        """The steps from the states ``numbers``. A step to a start leads into both phases."""
         before = int(np.searchsorted(numbers, self.count))
         for batch in super().batches(numbers[:before]):
             enters = self._region.starts[batch.targets] != 0
@@ -71,8 +69,10 @@ class _Staged(Steps):
 def simple_way(
     search: Search, recovery: Recovery, region: Region, ends: Numbers, *, at_start: bool
 ) -> tuple[Path, str | None]:
-    """A shortest run to one of ``ends``, of the wanted states of ``region``, and why it is not one that changes the
-    fewest cells, if it is none. ``at_start``: the claim starts in initial states only."""
+    """A shortest path through ``region`` to one of ``ends``, and a note if it may not change the fewest cells.
+
+    ``at_start`` means that the claim starts only in initial states.
+    """
     depth = len(region.levels) - 1
     states = sum(map(len, region.levels[:-1])) + (0 if at_start else sum(search.starts[min(depth, search.depth)]))
     found: SimpleRun | str | None = recovery.refusal(states, depth)

@@ -1,4 +1,4 @@
-"""What is left of an exploration's memory and time for analyses of what it found."""
+"""The memory and time that remain for analyses after a search."""
 
 from __future__ import annotations
 
@@ -9,22 +9,22 @@ from model.explore.search.search import INTERRUPTED, Search
 
 
 class OutOfBudget(Exception):
-    """A budget ran out; its text says which."""
+    """A budget ran out. The message names it."""
 
 
 class OutOfMemory(OutOfBudget):
-    """What has to be kept would not fit in the memory budget."""
+    """The analysis does not fit in the memory budget."""
 
     def __init__(self) -> None:
         super().__init__("memory ran out")
 
 
 class OutOfTime(OutOfBudget):
-    """The time limit ran out, or it was asked to stop."""
+    """The time limit ran out, or the user interrupted."""
 
 
 class Budget:
-    """The rest of the budgets of a finished ``search``, counted from now."""
+    """The remaining budgets of a finished ``search``."""
 
     def __init__(self, search: Search) -> None:
         self._spare = search.growth.limit - search.memory
@@ -33,11 +33,11 @@ class Budget:
         self._deadline = None if limit is None else time.perf_counter() + max(0.0, limit - search.seconds)
 
     def part(self) -> Budget:
-        """The same budgets for a part of the analysis, whose memory is free again when it is done."""
+        """A copy for temporary allocations, which leave this budget unchanged."""
         return copy.copy(self)
 
     def adopt(self, part: Budget) -> None:
-        """Keep what a `part` has taken."""
+        """Make the allocations of a `part` permanent."""
         self._spare = part._spare
 
     def has(self, size: int) -> bool:
@@ -45,14 +45,14 @@ class Budget:
         return size <= self._spare
 
     def take(self, size: int) -> None:
-        """Account for ``size`` bytes. OutOfMemory if there are not so many left."""
+        """Charge ``size`` bytes, or raise OutOfMemory."""
         self._spare -= size
         if self._spare < 0:
             raise OutOfMemory
 
     @property
     def time_out(self) -> str | None:
-        """Why there is no time left, None if there is some."""
+        """The reason why no time is left, or None."""
         try:
             self.check_time()
         except OutOfTime as out:
@@ -60,7 +60,7 @@ class Budget:
         return None
 
     def check_time(self) -> None:
-        """OutOfTime if the time limit has run out, or it was asked to stop."""
+        """Raise OutOfTime if the time limit ran out or the user interrupted."""
         if self._search.stopped:
             raise OutOfTime(INTERRUPTED)
         if self._deadline is not None and time.perf_counter() > self._deadline:

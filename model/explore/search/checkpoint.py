@@ -1,17 +1,15 @@
-"""Checkpoints: a search as a file, from which it goes on as if it had not been interrupted.
+r"""Checkpoint files, from which a search resumes with the same results as an uninterrupted one.
 
-What is kept is what cannot be computed again: the states, where levels and batches begin, what occurred first. Tables
-are filled again when a checkpoint is read. The file:
+A checkpoint stores states, level and batch boundaries, and first occurrences. Hash tables are rebuilt. The format:
 
-    "gangproof checkpoint 1\\n"    what it is, and the version of its format
+    "gangproof checkpoint 1\\n"    magic and format version
     8 bytes                       length of the header
-    header                        JSON: whose search it is, sizes, first occurrences
-    32 bytes                      SHA-256 of all before
+    header                        JSON: the spec's identity, sizes, first occurrences
+    32 bytes                      SHA-256 of everything above
     sections                      starts, parents and children of each shard; seen, fired; then the states
     32 bytes                      SHA-256 of the sections
 
-It is written to a new file beside its final place, flushed to the disk and then renamed, so that under its name there
-is always a whole one, whatever happens in between. It replaces nothing but a checkpoint of the same machine.
+Writing is atomic (temporary file, fsync, rename), and only replaces a checkpoint of the same machine.
 """
 
 from __future__ import annotations
@@ -41,36 +39,36 @@ from model.explore.search.search import Found, Occurrence, Search
 from model.explore.search.shard import Block, Rows
 from model.language import digest as digests
 
-_NAME: Final = b"gangproof checkpoint "
+_MAGIC: Final = b"gangproof checkpoint "
 _VERSION: Final = 1
-_FIRST: Final = _NAME + b"%d\n" % _VERSION
+_MAGIC_LINE: Final = _MAGIC + b"%d\n" % _VERSION
 _DIGEST: Final = 32
 _PIECE: Final = 1 << 26
-_LONGEST_HEADER: Final = 1 << 28
+_MAX_HEADER_BYTES: Final = 1 << 28
 _INCOMPATIBLE: Final = "was written with another --symmetry setting, or by an incompatible version of gangproof"
 
 
 class CheckpointError(FileError):
-    """A checkpoint that cannot be used, or not be written; the message says which and why."""
+    """A checkpoint cannot be read, resumed or written."""
 
 
 # ---- writing
 
 
 def write(path: Path, search: Search) -> int:
-    """Write ``search``, which dropped no states and is between two batches, to ``path``; the bytes written.
+    """Write ``search`` to ``path`` and return the size. It must be between batches and have dropped no states.
 
-    OSError or CheckpointError if that cannot be done; then what was at ``path`` is still there.
+    On OSError or CheckpointError, the previous file is intact.
     """
     check_target(path, search)
     target = Path(os.path.realpath(path))
     _remove_abandoned(target)
-    # Never a file that is there already: not one of the user's, not that of another run.
+    # O_EXCL protects the user's files and those of other runs.
     part = target.with_name(f"{target.name}.{secrets.token_hex(6)}.part")
     descriptor = os.open(part, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o666)
     try:
         with os.fdopen(descriptor, "wb", buffering=0) as file:
-            with contextlib.suppress(OSError):  # without locks nobody can take it for abandoned either
+            with contextlib.suppress(OSError):  # where locks fail, `_remove_abandoned` removes nothing
                 fcntl.flock(file, fcntl.LOCK_EX)
             size = _write(file, search)
             os.fsync(file.fileno())
@@ -89,19 +87,21 @@ def write(path: Path, search: Search) -> int:
 
 
 def _remove_abandoned(target: Path) -> None:
-    """Delete what killed runs had begun to write, each up to the size of a checkpoint. A writer locks its file before
-    the first byte, so one that begins like a checkpoint and is not locked has no writer any more."""
+    """Delete the partial files of killed runs.
+
+    A writer locks its file before the first byte, so an unlocked file that starts with the magic has no writer.
+    """
     for part in target.parent.glob(f"{glob.escape(target.name)}.{'[0-9a-f]' * 12}.part"):
         with contextlib.suppress(OSError), part.open("rb") as file:
             fcntl.flock(file, fcntl.LOCK_SH | fcntl.LOCK_NB)
-            if file.read(len(_NAME)) == _NAME:
+            if file.read(len(_MAGIC)) == _MAGIC:
                 part.unlink()
 
 
 def check_target(path: Path, search: Search | None = None) -> None:
-    """CheckpointError if a checkpoint must not be written to ``path``, for what is there already or for the place.
+    """Raise CheckpointError unless a checkpoint may be written to ``path``.
 
-    What may be there is a checkpoint, of the same machine as ``search`` if that is given.
+    An existing file must be empty or a checkpoint, and of the same machine as ``search`` if that is given.
     """
     target = Path(os.path.realpath(path)) if path.is_symlink() else path
     if not target.parent.is_dir():
@@ -123,13 +123,13 @@ def check_target(path: Path, search: Search | None = None) -> None:
 
 def _check_replaced(path: Path, file: BinaryIO, search: Search | None) -> None:
     kept = "refusing to overwrite it, choose another file"
-    if file.read(len(_NAME)) != _NAME:
+    if file.read(len(_MAGIC)) != _MAGIC:
         raise CheckpointError(f"{path} exists and is not a checkpoint; {kept}")
     if search is None:
         return
     file.seek(0)
     try:
-        other = _other(_read_header(path, file), search)
+        other = _mismatch(_read_header(path, file), search)
     except CheckpointError as error:
         raise CheckpointError(f"{error}; {kept}") from None
     if other is not None:
@@ -138,22 +138,22 @@ def _check_replaced(path: Path, file: BinaryIO, search: Search | None) -> None:
 
 def _write(file: BinaryIO, search: Search) -> int:
     header = json.dumps(_header(search), sort_keys=True).encode()
-    head = _FIRST + len(header).to_bytes(8, "little") + header
-    _put(file, head + hashlib.sha256(head).digest())
+    head = _MAGIC_LINE + len(header).to_bytes(8, "little") + header
+    _write_all(file, head + hashlib.sha256(head).digest())
     digest, size = hashlib.sha256(), len(head) + 2 * _DIGEST
     for section in _sections(search):
         view = memoryview(section).cast("B")
         for first in range(0, len(view), _PIECE):
             piece = view[first : first + _PIECE]
             digest.update(piece)
-            _put(file, piece)
+            _write_all(file, piece)
         size += len(view)
-    _put(file, digest.digest())
+    _write_all(file, digest.digest())
     return size
 
 
-def _put(file: BinaryIO, data: bytes | memoryview) -> None:
-    """All of ``data``: an unbuffered file may take less than it is given."""
+def _write_all(file: BinaryIO, data: bytes | memoryview) -> None:
+    """Write all of ``data``. An unbuffered write may be partial."""
     left = memoryview(data)
     while len(left):
         left = left[file.write(left) :]
@@ -174,7 +174,7 @@ def _header(search: Search) -> dict[str, Any]:
 
 @ignores_released_argument("native", 1)
 def identity(program: PackedProgram) -> dict[str, Any]:
-    """What a search must have in common with a checkpoint: the spec, its parameters, and their compiled form."""
+    """The header fields that must match to resume: the spec, its parameters, and their compiled form."""
     machine = program.machine
     parameters = {k: v if isinstance(v, bool | int) else repr(v) for k, v in machine.parameters.items()}
     return {
@@ -188,7 +188,7 @@ def identity(program: PackedProgram) -> dict[str, Any]:
 
 @ignores_released_argument("native", 1)
 def short_digest(program: PackedProgram) -> str:
-    """Eight letters that tell searches with different `identity` apart."""
+    """An eight-character digest of `identity`."""
     return hashlib.sha256(json.dumps(identity(program), sort_keys=True).encode()).hexdigest()[:8]
 
 
@@ -211,12 +211,14 @@ def _sections(search: Search) -> Iterator[Any]:
 
 
 def read(path: Path, search: Search) -> None:
-    """Take what is in the file ``path`` over into ``search``, which has not begun. CheckpointError if it is not a whole
-    checkpoint of the same machine, or if the budgets of ``search`` do not allow for what is in it."""
+    """Restore the checkpoint at ``path`` into a new ``search``.
+
+    Raises CheckpointError if it is damaged, belongs to another machine, or exceeds the budgets of ``search``.
+    """
     try:
         with path.open("rb") as file:
             header = _read_header(path, file)
-            other = _other(header, search)
+            other = _mismatch(header, search)
             if other is not None:
                 raise CheckpointError(f"{path} {other}")
             _check_size(path, header, search, file)
@@ -228,29 +230,30 @@ def read(path: Path, search: Search) -> None:
 
 
 def _read_header(path: Path, file: BinaryIO) -> dict[str, Any]:
-    first = file.readline(len(_FIRST) + 20)
-    if not first.startswith(_NAME):
+    first = file.readline(len(_MAGIC_LINE) + 20)
+    if not first.startswith(_MAGIC):
         raise CheckpointError(f"{path} is not a checkpoint of gangproof")
-    if first != _FIRST:
-        version = first[len(_NAME) :].strip().decode(errors="replace")
+    if first != _MAGIC_LINE:
+        version = first[len(_MAGIC) :].strip().decode(errors="replace")
         raise CheckpointError(f"{path} has format {version}; this version of gangproof reads format {_VERSION}")
     size = file.read(8)
     length = int.from_bytes(size, "little")
-    header, digest = file.read(min(length, _LONGEST_HEADER)), file.read(_DIGEST)
+    header, digest = file.read(min(length, _MAX_HEADER_BYTES)), file.read(_DIGEST)
     if hashlib.sha256(first + size + header).digest() != digest:
         raise CheckpointError(f"{path} is damaged: its header was cut off or changed")
     found: dict[str, Any] = json.loads(header)
     return found
 
 
-def _other(header: dict[str, Any], search: Search) -> str | None:
-    """In which way a checkpoint is not one of ``search``, after its name; None if it is."""
+def _mismatch(header: dict[str, Any], search: Search) -> str | None:
+    """Why the checkpoint does not match ``search``, as text to follow the file name; None if it matches."""
     mine = identity(search.program)
     if (header["spec"], header["parameters"]) != (mine["spec"], mine["parameters"]):
-        return f"is a checkpoint of {_named(header)}, not of {_named(mine)}"
+        return f"is a checkpoint of {_describe(header)}, not of {_describe(mine)}"
     if header["machine"] not in digests.accepted_digests(search.program.machine):
         return f"is stale: the spec {mine['spec']} has changed since it was written"
-    # The first release wrote no "symmetry", and as "code" a digest of generated code: `_fits` checks those files.
+    # Files of the first release have no "symmetry", and their "code" is a digest of generated code. `_fits` checks
+    # them.
     if header["shards"] != search.native.shards or (
         "symmetry" in header and any(header[k] != mine[k] for k in ("code", "symmetry"))
     ):
@@ -259,8 +262,10 @@ def _other(header: dict[str, Any], search: Search) -> str | None:
 
 
 def _fits(search: Search) -> bool:
-    """Whether ``search`` could have found the states that were restored: they are canonical if it reduces by symmetry,
-    and they include its initial states and all successors of the expanded ones."""
+    """Whether the restored states are consistent with ``search``.
+
+    They must be canonical under its symmetry, and include the initial states and all successors of expanded states.
+    """
     native, blocks = search.native, search.scratch()
     room = int(blocks[0].words[c.ROOM])
 
@@ -287,7 +292,7 @@ def _fits(search: Search) -> bool:
     return True
 
 
-def _named(of: dict[str, Any]) -> str:
+def _describe(of: dict[str, Any]) -> str:
     return " ".join([of["spec"], *(f"{k}={v}" for k, v in of["parameters"].items())])
 
 

@@ -14,7 +14,7 @@ from model.explore.search.growth import Growth
 from model.explore.search.memory import addresses_are_free, reserve, sparse
 from model.explore.search.shard import Block, Shard
 
-_LEAST_BUDGET = 64 << 20
+_MIN_BUDGET = 64 << 20
 
 
 def smallest(bits: int) -> np.dtype[Any]:
@@ -60,7 +60,7 @@ class Recording:
         self._blocks: Final = [shard.block for shard in shards]
         self._growth: Final = growth
         self._edges: Edges | None = None
-        if wanted and addresses_are_free() and growth.limit >= _LEAST_BUDGET:
+        if wanted and addresses_are_free() and growth.limit >= _MIN_BUDGET:
             capacity = min(growth.limit, reserve()) // 4 // len(shards) // (4 + 2 * instance_type(program).itemsize)
             with contextlib.suppress(MemoryError):
                 self._edges = Edges(program, len(shards), capacity)
@@ -69,7 +69,7 @@ class Recording:
 
     @property
     def fits(self) -> bool:
-        """Whether recording may go on."""
+        """Whether recording can continue."""
         if self._edges is None or not all(block.words[c.TARGETS] for block in self._blocks):
             return False
         return 2 * (self._growth.memory + sum(map(self._edges.nbytes, self._blocks))) <= self._growth.limit

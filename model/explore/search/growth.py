@@ -14,18 +14,18 @@ from model.explore.search.shard import FULL, Shard
 from model.explore.search.spill import Spill
 
 MAX_BITS = 32
-_SHARED_BITS = 16  # smaller tables are not worth starting a thread
-_NEVER = 1 << 62
-_FRESH = 0.05
-# States are moved to disk as long as there are so many times more in memory than a round can add.
-_LEAST = 4
+_SHARED_BITS = 16  # smaller tables are rebuilt on one thread
+_UNLIMITED = 1 << 62
+_REFRESH_SECONDS = 0.05
+# Spill only while memory holds this many times the states that a round can add.
+_MIN_SPILL_ROUNDS = 4
 
 
 class Growth:
-    """Keeps the room that compiled code may use ahead of what it needs; all tables have the same size.
+    """Grows the tables and state arrays ahead of the kernels. All tables have the same size.
 
-    ``memory_limit`` in bytes; None: always a share of what is free. When something that is needed may not grow, all is
-    final: compiled code fills what there is and then drops new states. ``words`` says for which budget.
+    ``memory_limit`` is in bytes; None means a share of the free memory. Once a budget prevents growth, the sizes are
+    *final*: the kernels fill the remaining room and then drop new states.
     """
 
     def __init__(
@@ -40,29 +40,29 @@ class Growth:
         self._shards: Final = shards
         self._kernels: Final = kernels
         self._memory_limit: Final = memory_limit
-        self._most: Final = most_states
+        self._max_states: Final = most_states
         self._spill: Final = spill
         self._threads: Final = threads
         self._row: Final = shards[0].row_bytes
         self._final: str | None = None
-        # The most states that a shard will ever have, once everything is final.
-        self._last = [_NEVER] * len(shards)
+        # The state limit of each shard once sizes are final.
+        self._last = [_UNLIMITED] * len(shards)
         self.peak = self._available = 0
-        self._asked = -_FRESH
+        self._refreshed = -_REFRESH_SECONDS
         self.marks = 0
         if any(self._share(n) < s.most for n, s in enumerate(shards)):
-            self._final = self._memory_words()
+            self._final = self._memory_message()
             self._settle()
         self.update()
 
     @property
     def memory(self) -> int:
-        """Bytes in use now; ``marks`` are those that the search keeps besides states, tables and buffers."""
+        """Bytes in use, including ``marks``, the search's level and batch boundaries."""
         return self._fixed + self._states
 
     @property
     def spilled(self) -> int:
-        """Bytes of states that are on disk instead."""
+        """Bytes of states on disk."""
         return 0 if self._spill is None else self._spill.bytes
 
     @property
@@ -76,18 +76,18 @@ class Growth:
 
     @property
     def limit(self) -> int:
-        """Bytes that may be in use."""
+        """The memory budget in bytes."""
         if self._memory_limit is not None:
             return self._memory_limit
         now = time.perf_counter()
-        if now - self._asked > _FRESH:
-            # Asking the system takes longer than anything else here.
-            self._asked, self._available = now, self.memory + default_budget()
+        if now - self._refreshed > _REFRESH_SECONDS:
+            # The system call is slow, so its result is cached.
+            self._refreshed, self._available = now, self.memory + default_budget()
         return self._available
 
     @property
     def dropped(self) -> bool:
-        """Whether states were found that there was no room for."""
+        """Whether states were dropped for lack of room."""
         return any(s.block.words[c.DROPPED] for s in self._shards)
 
     @property
@@ -97,42 +97,41 @@ class Growth:
 
     @property
     def tight(self) -> bool:
-        """Whether a round could exceed the state budget, which is not used up: then each shard must ask by
-        `prepare`."""
-        return 0 < self._left() < _NEVER and self._left() // len(self._shards) < max(s.most for s in self._shards)
+        """Whether the next round could exhaust the state budget. Each insertion then needs `prepare`."""
+        return 0 < self._left() < _UNLIMITED and self._left() // len(self._shards) < max(s.most for s in self._shards)
 
     @property
     def words(self) -> str:
-        """Which budget made compiled code drop states."""
-        if self._most is not None and self._left() == 0:
+        """The message for the budget that caused states to be dropped."""
+        if self._max_states is not None and self._left() == 0:
             return f"state budget of {self._most:,} ran out"
-        return self._final or self._memory_words()
+        return self._final or self._memory_message()
 
-    def _memory_words(self) -> str:
+    def _memory_message(self) -> str:
         budget = "memory" if self._memory_limit is None else f"memory budget of {self._memory_limit:,} bytes"
         problem = "" if self._spill is None or self._spill.problem is None else f", and {self._spill.problem}"
         return f"{budget} ran out{problem}"
 
     def _left(self) -> int:
-        """States that the state budget has left."""
-        return _NEVER if self._most is None else max(0, self._most - sum(s.count for s in self._shards))
+        """The remaining state budget."""
+        return _UNLIMITED if self._max_states is None else max(0, self._max_states - sum(s.count for s in self._shards))
 
     def _share(self, number: int) -> int:
-        """The most states that shard ``number`` may have within the memory budget, tables as they are."""
+        """The most states that shard ``number`` can hold within the memory budget, at the current table size."""
         limit = self.limit
-        # Some is left for marks that are still to come.
+        # Leave a margin for future marks.
         inside = max(0, limit - limit // 256 - self._fixed) // self._row // len(self._shards)
         return inside if self._spill is None else inside + self._spill.bytes_of(number) // self._row
 
     def prepare(self, number: int, more: int) -> None:
-        """Make room for ``more`` states in shard ``number``, no more than a round can add, as far as budgets allow."""
+        """Make room for ``more`` states, at most one round's, in shard ``number``, as far as the budgets allow."""
         shard = self._shards[number]
         while self._final is None and shard.count + more > self._room(number):
             self.grow()
         shard.block.words[c.LIMIT] = min(self._last[number], shard.count + self._left())
 
     def update(self) -> None:
-        """Tell compiled code where the arrays are, when to come back, and how many states there may be."""
+        """Write the array addresses, growth thresholds and state limits to the blocks."""
         left = self._left()
         if self._final is not None:
             self._last = [
@@ -144,31 +143,31 @@ class Growth:
             words[c.STATES], words[c.TABLE], words[c.BITS] = shard.rows.address, shard.table.address, shard.bits
             words[c.CAPACITY] = shard.capacity
             words[c.LIMIT] = last if left else shard.count
-            room = _NEVER if self._final is not None or not left else self._room(number)
-            words[c.PAUSE] = min(room, shard.count + left // len(self._shards)) if left else _NEVER
+            room = _UNLIMITED if self._final is not None or not left else self._room(number)
+            words[c.PAUSE] = min(room, shard.count + left // len(self._shards)) if left else _UNLIMITED
 
     def _room(self, number: int) -> int:
-        """States up to which shard ``number`` needs no growth."""
+        """The number of states that shard ``number`` can hold without growing."""
         shard = self._shards[number]
         return min(shard.capacity, shard.limit_of_table, max(shard.count, self._share(number)))
 
     # ---- growth
 
     def grow(self) -> None:
-        """Larger tables, or more room for states, wherever the next round might need them."""
+        """Grow the tables and state arrays that the next round could overfill."""
         try:
             if self._final is None and any(s.count + s.most > s.limit_of_table for s in self._shards):
                 self._grow_tables()
             if self._final is None and self._crowded and not (self._move() and not self._crowded):
-                self._final = self._memory_words()
+                self._final = self._memory_message()
             for shard in self._shards:
                 if self._final is None and shard.count + shard.most > shard.capacity:
-                    # Room that is not used costs nothing, so this may be more than the budget has left.
+                    # Untouched pages cost nothing, so this may exceed the budget.
                     shard.rows.grow(2 * shard.rows.size)
-            if self._final is not None and self._last[0] == _NEVER:
+            if self._final is not None and self._last[0] == _UNLIMITED:
                 self._settle()
         except MemoryError:
-            self._final = self._memory_words()
+            self._final = self._memory_message()
             self._last = [min(s.capacity, int(FULL * (1 << s.bits))) for s in self._shards]
         self.update()
 
@@ -178,8 +177,8 @@ class Growth:
         return any(s.count + s.most > self._share(n) for n, s in enumerate(self._shards))
 
     def _move(self) -> bool:
-        """Move older states to disk, if that is allowed and enough of them are in memory."""
-        least = _LEAST * sum(s.most for s in self._shards) * self._row
+        """Spill older states to disk if possible, and return whether any were moved."""
+        least = _MIN_SPILL_ROUNDS * sum(s.most for s in self._shards) * self._row
         return self._spill is not None and self._states >= least and self._spill.move(self._shards) > 0
 
     def _grow_tables(self) -> None:
@@ -187,11 +186,11 @@ class Growth:
         if bits > MAX_BITS:
             self._final = f"the limit of {shards * int(FULL * (1 << MAX_BITS)):,} states was reached"
             return
-        # Larger tables are of no use unless some room is left for more states.
+        # Larger tables are useless without room for more states.
         while self.memory + (shards + 1) * size // 2 > self.limit:
-            # However few they are: once everything is final, no more states are moved.
+            # Spill even a few states, because none are spilled once sizes are final.
             if self._spill is None or not self._spill.move(self._shards):
-                self._final = self._memory_words()
+                self._final = self._memory_message()
                 return
         self._expect(in_order=True)
 
@@ -214,7 +213,7 @@ class Growth:
             self._spill.expect(self._shards, in_order)
 
     def _settle(self) -> None:
-        """Give the states what the budget leaves for them, now that nothing else will grow."""
+        """Give the rest of the memory budget to the state arrays."""
         self._last = [max(s.count, min(self._share(n), int(FULL * (1 << s.bits)))) for n, s in enumerate(self._shards)]
         for shard, last in zip(self._shards, self._last, strict=True):
             shard.rows.grow(max(1, last) * self._row)
@@ -222,8 +221,7 @@ class Growth:
     # ---- from a checkpoint
 
     def allow(self, bits: Sequence[int], room: Sequence[int], counts: Sequence[int]) -> None:
-        """Tables and arrays as large as those that ``counts`` states of each shard were in. MemoryError if the budget
-        does not allow for them."""
+        """Allocate the tables and arrays of a checkpoint. Raises MemoryError if they exceed the budget."""
         tables = sum(4 << b for b in bits) - sum(s.table.size for s in self._shards)
         states = 0 if self._spill is not None else sum(counts) * self._row
         if self.memory + tables + states > self.limit:
@@ -233,13 +231,13 @@ class Growth:
             shard.rows.grow(max(capacity * self._row, shard.rows.size))
 
     def relieve(self) -> None:
-        """Move states to disk if there are too many in memory."""
+        """Spill states until memory is within the budget, or raise MemoryError."""
         while self.memory > self.limit:
             if not self._move():
                 raise MemoryError
 
     def refill(self) -> None:
-        """Put all states into the tables, which are empty."""
+        """Insert all states into the empty tables."""
         self._expect(in_order=True)
         for shard in self._shards:
             shard.block.words[c.STATES] = shard.rows.address

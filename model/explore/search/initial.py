@@ -1,4 +1,4 @@
-"""Initial states: every combination of the cells' initial values that the machine's constraints let through."""
+"""Initial states: the combinations of initial values that satisfy the machine's constraints."""
 
 from __future__ import annotations
 
@@ -16,10 +16,9 @@ _CHUNK = 1 << 14
 
 
 def initial_batches(program: PackedProgram, native: Native, most: int) -> Iterator[NDArray[np.uint64]]:
-    """The packed initial states, in the order of `Semantics.initial_states`, at most ``most`` in an array of shape
-    (n, words).
+    """Yield the packed initial states in arrays of at most ``most`` rows, in the order of `Semantics.initial_states`.
 
-    SpecError if there is none.
+    Raises SpecError if there is none.
     """
     machine, layout = program.machine, program.layout
     choices = [

@@ -1,4 +1,4 @@
-"""What an exploration may take, and how far it says it is."""
+"""Limits and progress reports of a search."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from model.lowering.lower import EventKind
 
 @dataclass(frozen=True, slots=True)
 class Progress:
-    """How far an exploration is. ``queue``: states found, not yet expanded. ``depth``: of the level being expanded."""
+    """A progress report. ``queue`` counts the unexpanded states, and ``depth`` is the level being expanded."""
 
     states: int
     transitions: int
@@ -22,9 +22,9 @@ class Progress:
 
 @dataclass(frozen=True, slots=True)
 class Limits:
-    """Budgets; None is no limit, but for ``memory`` (bytes) a share of what is free. ``seconds`` of search.
+    """The budgets of a search. None means no limit, except that ``memory`` (bytes) defaults to a share of free memory.
 
-    ``until``: stop once an event of this kind has occurred.
+    ``until`` stops the search at the first event of that kind.
     """
 
     memory: int | None = None
@@ -35,7 +35,7 @@ class Limits:
 
 
 def workers(threads: int | None) -> int:
-    """``threads``, or one for each processor that this process may use. ValueError below 1."""
+    """The number of threads to use: ``threads``, or one per available processor."""
     if threads is None:
         # macOS has no affinity.
         return len(os.sched_getaffinity(0)) if hasattr(os, "sched_getaffinity") else os.cpu_count() or 1

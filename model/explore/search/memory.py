@@ -1,8 +1,7 @@
-"""Memory of the search: arrays that grow without being copied, and how much may be had.
+"""Arrays that grow without copying, and the amount of memory available.
 
-An array is an anonymous mapping. Room that nothing was written to costs no memory, so an array may be given plenty,
-and addresses far beyond its size so that it need not move; what is accounted is what is used. Large arrays ask for huge
-pages: random access to a table of many megabytes spends much of its time in looking up small ones.
+An array is an anonymous mapping. Untouched pages cost no memory, so it can reserve addresses far beyond its size. Large
+arrays ask for huge pages, because TLB misses dominate random access to a large table.
 """
 
 from __future__ import annotations
@@ -26,7 +25,7 @@ LARGE = 2 << 20
 _BEYOND = 16
 _MAP_FIXED = 0x10  # Linux, BSD and macOS alike
 _SHARE = 0.8
-# Of a ulimit, for the stacks of threads, the compiler, and putting the answer together.
+# The part of a ulimit that is left for thread stacks, the compiler and the report.
 _HEADROOM = 96 << 20
 # Linux: do not reserve swap for pages that may never be written. Python 3.11 does not name it.
 _NO_RESERVE = 0x4000 if hasattr(mmap, "MADV_HUGEPAGE") else 0
@@ -35,32 +34,31 @@ _CGROUP_USED = ("/sys/fs/cgroup/memory.current", "/sys/fs/cgroup/memory/memory.u
 
 
 class Array:
-    """Zeroed memory of ``size`` bytes that can be made larger, in place up to ``reserved`` bytes if those can be had.
+    """A growable block of ``size`` zeroed bytes.
 
-    Existing contents stay; addresses change only where there was no reserve. What lies in small pages when an array
-    moves stays in small pages, so a reserve also makes a growing array faster.
+    It grows in place up to ``reserved`` bytes, if the system grants the addresses. Beyond that it may move, and the
+    moved part stays in small pages, which is slower.
     """
 
     def __init__(self, size: int, reserved: int = 0) -> None:
         self._size = max(size, mmap.PAGESIZE)
         self._map = _reserve(reserved, self._size) or _mapped(self._size)
-        # Huge pages lie at multiples of their size.
+        # Huge pages must be aligned.
         self._first = -address_of(self._map) % _HUGE if len(self._map) >= self._size + _HUGE else 0
         _ask_for_huge_pages(self._map, self._first, self._size)
 
     @property
     def size(self) -> int:
-        """Bytes."""
         return self._size
 
     @property
     def reserved(self) -> int:
-        """Bytes up to which it grows in place."""
+        """The size up to which the array grows in place."""
         return len(self._map) - self._first
 
     @property
     def address(self) -> int:
-        """Where it starts; valid until `grow`."""
+        """The start address, valid until `grow`."""
         return address_of(self._map) + self._first
 
     def view(self, count: int) -> NDArray[np.uint64]:
@@ -68,10 +66,9 @@ class Array:
         return np.frombuffer(self._map, np.uint64, count, self._first)
 
     def replace(self, first: int, last: int, file: int) -> None:
-        """Let the bytes from ``first`` to ``last``, multiples of a page, be those of an open file at the same place:
-        read only, and read when they are looked at. MemoryError if that is not possible.
+        """Map the page-aligned bytes ``first`` to ``last`` read-only from the same offsets of ``file``.
 
-        It can then grow in place only.
+        Afterwards the array can only grow in place. Raises MemoryError on failure.
         """
         place = self.address + first
         flags = mmap.MAP_SHARED | _MAP_FIXED
@@ -80,13 +77,13 @@ class Array:
         self.expect(first, last, in_order=False)
 
     def expect(self, first: int, last: int, in_order: bool) -> None:
-        """Whether the bytes from ``first`` to ``last`` will be read one after the other, or here and there."""
+        """Advise the system whether the bytes ``first`` to ``last`` will be read sequentially or at random."""
         if last > first:
             advice = mmap.MADV_NORMAL if in_order else mmap.MADV_RANDOM
             self._map.madvise(advice, self._first + first, last - first)
 
     def grow(self, size: int) -> None:
-        """Make it ``size`` bytes. MemoryError if they cannot be had."""
+        """Resize to ``size`` bytes, or raise MemoryError."""
         if size > self.reserved:
             if size - self.reserved > max(_HUGE, _below_ulimit()):
                 raise MemoryError(f"{size} bytes are more than the ulimit leaves")
@@ -105,7 +102,7 @@ class Array:
 
 @functools.cache
 def _libc() -> ctypes.CDLL:
-    """The C library's mmap: Python's cannot be told a place."""
+    """The C library, because Python's mmap cannot map at a fixed address."""
     library = ctypes.CDLL(None, use_errno=True)
     word, number = ctypes.c_size_t, ctypes.c_int
     library.mmap.argtypes = [word, word, number, number, number, ctypes.c_int64]
@@ -127,22 +124,22 @@ def _mapped(size: int) -> mmap.mmap:
 
 
 def _reserve(wanted: int, least: int) -> mmap.mmap | None:
-    """Addresses for ``wanted`` bytes, or for as many as can be had; None if those are not more than ``least``."""
+    """Map as many addresses as possible up to ``wanted`` bytes; None unless they exceed ``least``."""
     if not _NO_RESERVE or _addresses_count():
         return None
-    wanted = min(wanted, _below_ulimit() // 32)  # there are many arrays, and the first must not take all
+    wanted = min(wanted, _below_ulimit() // 32)  # leave room for the other arrays
     while wanted > least + _HUGE:
         try:
             return _mapped(wanted + _HUGE)
         except MemoryError:
-            # A limit on the addresses of a process.
+            # The address space is limited.
             wanted //= 4
     return None
 
 
 @functools.cache
 def _addresses_count() -> bool:
-    """Whether addresses are charged like memory on this system, so that none may be reserved."""
+    """Whether the system charges reserved addresses as memory (strict overcommit)."""
     try:
         return Path("/proc/sys/vm/overcommit_memory").read_text().strip() == "2"
     except OSError:
@@ -154,7 +151,7 @@ def _ask_for_huge_pages(where: mmap.mmap, first: int, size: int) -> None:
         try:
             where.madvise(mmap.MADV_HUGEPAGE, first, size // mmap.PAGESIZE * mmap.PAGESIZE)
         except OSError:
-            # A kernel without them: slower, not wrong.
+            # Huge pages are only an optimisation.
             return
 
 
@@ -169,12 +166,12 @@ def sparse(rows: int, columns: int, kind: np.dtype[Any]) -> NDArray[Any]:
 
 @functools.cache
 def reserve(beyond: bool = False) -> int:
-    """Bytes that one growing array may ever take: all memory there is, or ``beyond`` that many times more."""
+    """The address reserve of one array: the physical memory, or with ``beyond`` a multiple of it."""
     return int(psutil.virtual_memory().total) * (_BEYOND if beyond else 1)
 
 
 def available_memory() -> int:
-    """Bytes that this process may take: what the machine has left, its control group, or its ulimit."""
+    """Bytes available to this process: the least of free memory, the cgroup limit and the ulimit."""
     free = int(psutil.virtual_memory().available)
     for limit, used in zip(_CGROUP_LIMITS, _CGROUP_USED, strict=True):
         try:
@@ -201,7 +198,7 @@ def _below_ulimit() -> int:
 
 
 def default_budget() -> int:
-    """The share of what is available that an exploration takes when no budget is given."""
+    """The default memory budget in bytes."""
     return int(available_memory() * _SHARE)
 
 

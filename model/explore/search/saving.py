@@ -1,4 +1,4 @@
-"""When a search is written to its checkpoint: on request, now and then, and before a budget makes it lose states."""
+"""Decides when to write a checkpoint: on interruption, periodically, and before a budget drops states."""
 
 from __future__ import annotations
 
@@ -14,15 +14,15 @@ from model.explore.search.search import Search
 
 
 class Saving:
-    """Keeps a checkpoint of a search at ``path``.
+    """Maintains a checkpoint of a search at ``path``.
 
-    ``required``: CheckpointError at the start if nothing can be written there; else that is told once the search turns
-    out to be more than one batch. ``own_name``: the search's name is put into that of ``path``, so that it differs for
-    different parameters and options; then ``path`` is known from the start of the search on.
-    ``every``: also write it whenever so many seconds have passed since the last time. ``always``: also where a budget
-    runs out, so that the search can go on with a larger one; else only where it is interrupted. What goes wrong is told
-    to ``warn`` and kept in ``warnings``; the search goes on. ``written`` are the bytes of the last one, None if there
-    is none.
+    Write errors go to ``warn`` and ``warnings``, and the search continues. ``written`` is the size of the last
+    checkpoint, or None.
+
+    - ``required``: raise CheckpointError at the start if ``path`` is unusable. Otherwise warn after the first batch.
+    - ``own_name``: add a digest of the spec, parameters and options to the file name.
+    - ``every``: also write at this interval, in seconds.
+    - ``always``: also write when a budget runs out, and not only on interruption.
     """
 
     def __init__(
@@ -48,8 +48,8 @@ class Saving:
         self._at: tuple[int, ...] | None = None
 
     def at_start(self, search: Search) -> None:
-        """``search`` is about to begin."""
-        # The digest in the name takes as long as a small search, and most searches write no checkpoint.
+        """Check that the checkpoint can be written."""
+        # Computing the digest takes as long as a small search, and most searches write no checkpoint.
         others = self.path.parent.glob(f"{glob.escape(self.path.stem)}-*")
         if self._own_name and os.access(self.path.parent, os.W_OK | os.X_OK) and not any(others):
             return
@@ -67,12 +67,12 @@ class Saving:
             self._own_name = False
 
     def before_losing(self, search: Search) -> None:
-        """From now on ``search`` may drop states; this is the last moment from which it can go on."""
+        """Save the last point from which ``search`` can resume, before it may drop states."""
         if self._always:
             self._save(search)
 
     def now_and_then(self, search: Search) -> None:
-        """``search`` is between two batches."""
+        """Save if the interval has passed. Called between batches."""
         if self._unusable is not None and self._warn is not None:
             self._warn(self._unusable)
         self._unusable = None
@@ -80,7 +80,7 @@ class Saving:
             self._save(search)
 
     def at_end(self, search: Search, interrupted: bool) -> None:
-        """``search`` has ended or was ended."""
+        """Save a search that did not finish."""
         if interrupted or (self._always and search.budget is not None):
             self._save(search)
 

@@ -1,9 +1,8 @@
-"""Breadth-first search over packed states, level by level; the inner loop is compiled, budgets are kept here.
+"""Breadth-first search over packed states. The kernels run the inner loop; this module enforces the budgets.
 
-In each shard states lie in the order in which they were found, so a level is a range of numbers in every shard. A
-state's predecessor is not stored: which states were being expanded when it was found is known, and expanding those
-again tells which of them, and which instance, led to it. What is found, and its order, is the same for any number of
-threads; only how far a search gets before time or memory runs out is not.
+Each shard stores its states in the order found, so a level is a range of numbers in every shard. Predecessors are not
+stored: a trace expands again the batch during which a state was found. The states and their order do not depend on the
+number of threads, unless time or memory runs out.
 """
 
 from __future__ import annotations
@@ -28,14 +27,14 @@ from model.explore.search.limits import Limits, Progress
 from model.explore.search.shard import Block, Rows, Shard
 from model.explore.search.spill import Spill
 
-# States of a batch, and the least that are worth a second thread; fewer if each successor's arrangements are tried.
+# States in a batch, and the fewest that justify a second thread. Both are divided by the permutations tried per state.
 _CHUNK = 1 << 14
 _ALONE = 1 << 11
 _ROOM = 1 << 10
-# After a level of this size, buffers grow to so many words: threads meet less often, and a round still fits the cache.
+# From a level of this size on, buffers have this many words: threads meet less often, and a round still fits the cache.
 _LARGE_LEVEL = 1 << 17
 _BUFFER_WORDS = 3 << 12
-# More than one round can fill.
+# The first table has more slots than one round usually fills.
 _FIRST_BITS = 13
 _LEVELS = 1 << 10
 _PROGRESS_SECONDS = 0.1
@@ -48,7 +47,7 @@ Result = TypeVar("Result")
 
 @dataclass(frozen=True, slots=True)
 class Found:
-    """A state: its number in its shard."""
+    """A state, identified by its shard and its number there."""
 
     shard: int
     number: int
@@ -56,38 +55,37 @@ class Found:
 
 @dataclass(frozen=True, slots=True)
 class Occurrence:
-    """Where an event occurred first: in this state, or in the step of this instance from it."""
+    """The first occurrence of an event: in ``state``, or in the step of ``instance`` from it."""
 
     state: Found
     instance: int | None
 
 
 class Keeper(Protocol):
-    """Writes checkpoints, see `saving`."""
+    """Hooks for writing checkpoints. See `saving`."""
 
     def at_start(self, search: Search, /) -> None:
-        """Nothing was explored yet."""
+        """Called before the search begins."""
 
     def before_losing(self, search: Search, /) -> None:
-        """From now on states may be dropped."""
+        """Called before the first batch that may drop states."""
 
     def now_and_then(self, search: Search, /) -> None:
-        """A moment between two batches."""
+        """Called between batches."""
 
     def at_end(self, search: Search, interrupted: bool, /) -> None:
-        """A budget ran out."""
+        """Called when a budget ran out or the search was interrupted."""
 
 
 class Search:
-    """One exploration. After `run`: ``complete``, or ``budget`` says what ran out.
+    """One breadth-first search. After `run`, it is ``complete`` or ``budget`` names the budget that ran out.
 
-    ``first`` has the first occurrence of each event. ``starts`` has, for each depth, the number in each shard of the
-    first state of that depth. ``parents`` and ``children`` are parallel: from mark i on, parents from numbers
-    ``parents[i]`` found states from numbers ``children[i]``. ``resumed``: all this was taken from a checkpoint.
-    With ``edges`` it records the state graph while memory is plentiful: see `take_edges`.
+    ``first`` maps each event to its first occurrence. ``starts[d]`` has each shard's first state of depth d. Batch i
+    began to expand at ``parents[i]`` and to add states at ``children[i]``. With ``edges``, the search records the state
+    graph while memory allows: see `take_edges`.
 
-    ``stop`` is asked between two batches whether to end with the budget `INTERRUPTED`; so is the clock for the limit.
-    A batch is up to 131,072 states: mostly milliseconds, but tenths of a second where many steps lead from each.
+    ``stop`` and the time limit are checked between batches. A batch has up to 131,072 states and takes milliseconds, or
+    tenths of a second if states have many successors.
     """
 
     def __init__(
@@ -139,26 +137,25 @@ class Search:
         for shard in self.shards:
             shard.block.words[c.MOVES_ONLY] = 1
 
-    # ---- what was found
+    # ---- results
 
     @property
     def counts(self) -> tuple[int, ...]:
-        """States of each shard."""
+        """The number of states in each shard."""
         return tuple(s.count for s in self.shards)
 
     @property
     def count(self) -> int:
-        """Number of states."""
         return sum(self.counts)
 
     @property
     def offsets(self) -> NDArray[np.int64]:
-        """With states numbered shard by shard: the number of the first state of each shard, and the total."""
+        """The global number of each shard's first state, followed by the total."""
         return np.cumsum([0, *self.counts], dtype=np.int64)
 
     @property
     def expanded(self) -> tuple[int, ...]:
-        """States of each shard whose steps were computed."""
+        """The number of expanded states in each shard."""
         return tuple(s.expanded for s in self.shards)
 
     @property
@@ -168,7 +165,7 @@ class Search:
 
     @property
     def transitions(self) -> int:
-        """Enabled instances over all expanded states."""
+        """The number of enabled instances, summed over the expanded states."""
         return sum(int(s.block.fired.sum()) for s in self.shards)
 
     @property
@@ -178,63 +175,62 @@ class Search:
 
     @property
     def stopped(self) -> bool:
-        """Whether it was asked to stop."""
+        """Whether the ``stop`` callback asks to stop."""
         return self._stop is not None and self._stop()
 
     @property
     def can_go_on(self) -> bool:
-        """Whether nothing that was found was lost: from here it can be taken up again."""
+        """Whether the search can be resumed: it has begun, and has dropped no state."""
         return self.count > 0 and self._lost is None and not self.growth.dropped
 
     @property
     def memory(self) -> int:
-        """Bytes in use now: states, tables, buffers, levels, marks."""
+        """Bytes in use for states, tables, buffers, and level and batch boundaries."""
         return self.growth.memory
 
     @property
     def peak_memory(self) -> int:
-        """Most bytes in use at any moment."""
         return max(self.growth.peak, self.memory)
 
     def depth_of(self, state: Found) -> int:
-        """Steps of a shortest path to ``state``."""
+        """The length of a shortest path to ``state``."""
         return self.starts.last_at_most(state.shard, state.number)
 
     @property
     def depth(self) -> int:
-        """Steps to the farthest state found."""
+        """The greatest depth of any state found."""
         return max((self.depth_of(Found(s, n - 1)) for s, n in enumerate(self.counts) if n), default=0)
 
     @property
     def complete_depth(self) -> int:
-        """All states up to this depth were found; -1 if not even all initial ones."""
+        """The depth up to which all states were found; -1 if initial states are missing."""
         if self.complete:
             return self.depth
         if self._lost is not None:
             return self._lost
-        # When a level is expanded, the next one was found.
+        # Expanding a level completes the next one.
         return self._level + (self.expanded == self.starts[-1])
 
     @property
     def _level(self) -> int:
-        """The depth of the states that are being expanded; -1 before there are any."""
+        """The depth being expanded; -1 before the first level."""
         return len(self.starts) - 2
 
     def parents_of(self, state: Found) -> list[range]:
-        """For each shard numbers of states; one of them leads to ``state``, not an initial one, on a shortest path."""
+        """A range in each shard. Together they contain a shortest-path predecessor of the non-initial ``state``."""
         mark = self.children.last_at_most(state.shard, state.number)
         ends = self.parents[mark + 1] if mark + 1 < len(self.parents) else self.expanded
-        # A mark may cover several levels.
+        # A batch may cover several levels.
         depth = self.depth_of(state)
         nearer = zip(self.parents[mark], ends, self.starts[depth - 1], self.starts[depth], strict=True)
         return [range(max(first, low), min(last, high)) for first, last, low, high in nearer]
 
     def take_edges(self) -> Edges | None:
-        """The edges that were recorded, if they were asked for and all are there. The search lets go of them."""
+        """Hand over the recorded edges; None unless all were recorded."""
         return self._edges.take()
 
     def scratch(self, room: int = 0) -> list[Block]:
-        """Blocks of its own over this search's states and tables, to look things up with."""
+        """New blocks that share this search's states and tables, for lookups."""
         blocks = []
         for shard in self.shards:
             block = Block(self.program, self.native.shards, max(room, _ROOM))
@@ -245,12 +241,12 @@ class Search:
         return blocks
 
     def parts(self, shard: int) -> Iterator[tuple[int, NDArray[np.uint64]]]:
-        """The packed states of a shard in parts, each with the number of its first state."""
+        """The packed states of a shard in chunks, each with the number of its first state."""
         states = self.shards[shard].states
         return ((first, states[first : first + _PART]) for first in range(0, len(states), _PART))
 
     def map(self, function: Callable[[Item], Result], items: Iterable[Item], most: int | None = None) -> list[Result]:
-        """``function`` of each item, on up to ``most`` of the search's threads if there are enough states for that."""
+        """Apply ``function`` to each item, on up to ``most`` threads if the search is large enough to gain from it."""
         threads = min(self._threads, most or self._threads)
         if threads == 1 or self.count < _PART:
             return [function(item) for item in items]
@@ -282,7 +278,7 @@ class Search:
             if helpers is not None:
                 helpers.shutdown()
             self.seconds = time.perf_counter() - self._started
-        self._tell(last=True)
+        self._report_progress(last=True)
 
     def _find_initial(self) -> None:
         kernels, first = self.native.kernels, self.shards[0].block
@@ -303,7 +299,7 @@ class Search:
             self._lost = -1
 
     def _enlarge_buffers(self, level: int) -> None:
-        """Their size affects the order of states, so it depends only on the largest ``level`` so far."""
+        """Buffer size affects the order of states, so it must depend only on the size of the largest ``level``."""
         first = self.shards[0].block
         room = _BUFFER_WORDS // first.record_words
         if level >= _LARGE_LEVEL and room > first.words[c.ROOM] and not self.growth.final:
@@ -312,7 +308,7 @@ class Search:
             self.growth.grow()
 
     def _advance(self, helpers: ThreadPoolExecutor | None) -> None:
-        """Expand some states of the level; grow if there is need."""
+        """Expand one batch, and grow the tables if needed."""
         self.parents.append(self.expanded)
         self.children.append(self.counts)
         self.growth.marks = 2 * self.parents.nbytes + self.starts.nbytes
@@ -343,20 +339,20 @@ class Search:
         self._check_time(more)
         if self._saving is not None and more and self.budget is None:
             self._saving.now_and_then(self)
-        self._tell()
+        self._report_progress()
 
     def _run_threads(self, helpers: ThreadPoolExecutor | None) -> bool:
-        """Let compiled code run to the END of each shard, or some levels on; whether something has to grow."""
+        """Run the kernel up to each shard's END, or through several small levels. Returns whether a shard must grow."""
         ends = [int(s.block.words[c.END]) for s in self.shards]
         expanded = sum(self.parents[-1])
         small = sum(ends) - expanded < self._alone
-        # Who may stop after any batch does so after the same one with any number of threads.
-        lonely = helpers is None and not self.limits.stop_at_first and self.limits.until is None
+        # A search that may stop early must stop after the same batch with any number of threads.
+        single = helpers is None and not self.limits.stop_at_first and self.limits.until is None
         shared = self._shared
         shared[c.ARRIVED] = shared[c.LEVEL_COUNT] = 0
-        deepen = (lonely or small) and tuple(ends) == self.starts[-1] and not self.growth.final
+        deepen = (single or small) and tuple(ends) == self.starts[-1] and not self.growth.final
         shared[c.LEVEL_MOST] = _LEVELS if deepen else 0
-        shared[c.STOP] = expanded + (self._chunk if lonely else self._alone)
+        shared[c.STOP] = expanded + (self._chunk if single else self._alone)
         shared[c.EACH] = self._chunk // len(self.shards)
         threads = 1 if helpers is None or small else self._threads
         share = len(self.shards) // threads
@@ -364,7 +360,12 @@ class Search:
 
         def part(me: int) -> int:
             last = len(self.shards) if me == threads - 1 else (me + 1) * share
-            return run(blocks, me * share, last, shared.ctypes.data, threads, me, self.native.workspace)
+            try:
+                return run(blocks, me * share, last, shared.ctypes.data, threads, me, self.native.workspace)
+            except BaseException:
+                # A helper can fail to allocate its workspace, and the others must not wait for it.
+                shared[c.ABORT] = 1
+                raise
 
         try:
             others = [helpers.submit(part, me) for me in range(1, threads)] if helpers else []
@@ -372,7 +373,7 @@ class Search:
             for other in others:
                 other.result()
         except BaseException:
-            # Those that were submitted would wait for this thread forever, and whoever ends `helpers` for them.
+            # Otherwise the helpers would wait at the barrier forever, and so would their shutdown.
             shared[c.ABORT] = 1
             raise
         for level in self._levels[: shared[c.LEVEL_COUNT]].tolist():
@@ -380,7 +381,7 @@ class Search:
         return bool(answer)
 
     def _run_exactly(self) -> bool:
-        """One round, shard by shard, such that no state beyond the state budget is kept."""
+        """Run one round shard by shard, so that the state budget is met exactly."""
         for shard in self.shards:
             words, first = shard.block.words, shard.expanded
             last = min(int(words[c.END]), first + c.ROWS)
@@ -391,7 +392,7 @@ class Search:
         for number, shard in enumerate(self.shards):
             for source in self.shards:
                 records = source.block.records(number)
-                # On a long chain of single states most shards have none, and asking for room takes the longest.
+                # On a long chain most shards receive nothing, and `prepare` is slow.
                 if len(records):
                     self.growth.prepare(number, len(records))
                     source.block.send(number, self.native.kernels.insert, shard.block)
@@ -399,7 +400,7 @@ class Search:
         return False
 
     def _read_logs(self) -> None:
-        """Take over what compiled code noted; of occurrences in several shards the nearest to the start counts."""
+        """Collect the events that the kernels logged, keeping the occurrence nearest to an initial state."""
         for number, shard in enumerate(self.shards):
             words = shard.block.words
             for word, bits, state, instance in shard.block.log[: words[c.LOG_COUNT]].tolist():
@@ -421,7 +422,7 @@ class Search:
         if more and self.budget is None and self.stopped:
             self.budget = INTERRUPTED
 
-    def _tell(self, last: bool = False) -> None:
+    def _report_progress(self, last: bool = False) -> None:
         now = time.perf_counter()
         if self._report is None or not (last or now - self._reported >= _PROGRESS_SECONDS):
             return

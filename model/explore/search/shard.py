@@ -17,16 +17,15 @@ from model.explore.layout import INSTANCE_BITS, INSTANCES
 from model.explore.packing import PackedProgram
 from model.explore.search.memory import LARGE, Array, address_of, reserve
 
-LOAD = 3 / 4  # tables grow beyond this
+LOAD = 3 / 4  # load factor at which a table grows
 _LINES = 128  # processors fetch cache lines of 64 bytes in pairs
-FULL = 15 / 16  # and, if they may not grow, take no more than this
+FULL = 15 / 16  # maximum load factor of a table that cannot grow
 
 
 class Block:
-    """The words that compiled code reads and writes for one shard, and the small arrays that they point to.
+    """The kernels' context for one shard, and the small arrays that it points to.
 
-    No two arrays share a cache line: the blocks belong to different threads. ``buffers`` are the records for each
-    shard: shape (shards, records, words + 1).
+    ``buffers`` holds the outgoing records, with shape (shards, records, words + 1).
     """
 
     def __init__(self, program: PackedProgram, shards: int, room: int) -> None:
@@ -56,7 +55,7 @@ class Block:
         for slot, rows in ((c.BUFFERS, self.buffers), (c.NUMBERS, self.numbers), (c.COPIES, self._copies)):
             self.words[slot : slot + shards] = range(address_of(rows), address_of(rows) + rows.nbytes, rows[0].nbytes)
         self.rewind()
-        # Memory of the arrays as far as they are usually filled.
+        # Count the buffers only as far as they usually fill.
         self.nbytes = shards * self.record_words * 8 * room + (shards + 1) * 4 * records
         self.nbytes += sum(each.nbytes for each in (self.words, self.seen, self.fired, self.log))
 
@@ -69,7 +68,7 @@ class Block:
         self.words[c.CURSORS : c.CURSORS + self.shards] = self.words[c.BUFFERS : c.BUFFERS + self.shards]
 
     def records(self, shard: int) -> NDArray[np.uint64]:
-        """What was written for ``shard``: shape (records, words + 1)."""
+        """The records for ``shard``, with shape (records, words + 1)."""
         used = int(self.words[c.CURSORS + shard] - self.words[c.BUFFERS + shard])
         return self.buffers[shard, : used // (8 * self.record_words)]
 
@@ -96,7 +95,6 @@ class Rows:
         self.columns: Final = [array.array("q") for _ in range(shards)]
 
     def append(self, row: Iterable[int]) -> None:
-        """Add a row."""
         for column, value in zip(self.columns, row, strict=True):
             column.append(value)
 
@@ -110,19 +108,18 @@ class Rows:
         return zip(*self.columns, strict=True)
 
     def last_at_most(self, shard: int, value: int) -> int:
-        """The index of the last row whose entry for ``shard`` is at most ``value``; entries never decrease."""
+        """The index of the last row whose entry for ``shard`` is at most ``value``. Columns must be sorted."""
         return bisect.bisect_right(self.columns[shard], value) - 1
 
     @property
     def nbytes(self) -> int:
-        """Memory, without what the lists keep in reserve."""
         return 8 * len(self) * len(self.columns)
 
 
 class Shard:
-    """States, table and block of one shard. ``bits``: log2 of the table's slots, at least 5 (two buckets).
+    """The states, hash table and block of one shard.
 
-    ``beyond``: there may be more states than memory.
+    ``bits`` is log2 of the table size, at least 5. ``beyond`` reserves addresses for more states than fit in memory.
     """
 
     def __init__(self, program: PackedProgram, shards: int, room: int, bits: int, beyond: bool = False) -> None:
@@ -146,32 +143,30 @@ class Shard:
 
     @property
     def count(self) -> int:
-        """Number of states."""
         return int(self.block.words[c.COUNT])
 
     @property
     def expanded(self) -> int:
-        """Number of states whose steps were computed."""
         return int(self.block.words[c.NEXT])
 
     @property
     def most(self) -> int:
-        """Most states that one round can add."""
+        """The most states that one round can add."""
         return int(self.block.words[c.MOST])
 
     @property
     def capacity(self) -> int:
-        """States that there is room for without growth of the array."""
+        """The number of states that fit in the array."""
         return self.rows.size // self.row_bytes
 
     @property
     def limit_of_table(self) -> int:
-        """States beyond which the table should grow."""
+        """The number of states at which the table should grow."""
         return int(LOAD * (1 << self.bits))
 
     @property
     def fixed_bytes(self) -> int:
-        """Memory besides the states."""
+        """Memory used by everything except the states."""
         return self.table.size + self.block.nbytes
 
     @property
@@ -182,12 +177,12 @@ class Shard:
 
 
 def rows_of(records: NDArray[np.uint64]) -> NDArray[np.int64]:
-    """Of each record the row of the state that it is a successor of, in the call that wrote it."""
+    """For each record, the row of its source state in the `expand` call that wrote it."""
     return ((records[:, -1] & np.uint64(0xFFFFFFFF)) >> np.uint64(INSTANCE_BITS)).astype(np.int64)
 
 
 def instances_of(records: NDArray[np.uint64]) -> NDArray[np.int64]:
-    """Of each record the number of the instance that led to it."""
+    """For each record, the action instance that produced it."""
     return (records[:, -1] & np.uint64(INSTANCES - 1)).astype(np.int64)
 
 

@@ -1,11 +1,8 @@
-"""States that memory has no room for: the oldest ones are moved to files, where compiled code still finds them.
+"""Spills the oldest states to disk when they do not fit in memory.
 
-Each shard has a file, which has no name and so ends with the process. What was moved lies in the file at the same place
-as in the array of states, and is mapped there instead of memory: nothing else has to know. Old states are compared with
-rarely, and never written to. What is read again is in the system's cache, which takes it back when it needs memory.
-
-It costs a write of every state that is moved, and a read of some kilobytes, from the cache or from the disk, for each
-comparison with one.
+Each shard has an anonymous temporary file, which is mapped over the start of its state array, so the kernels need no
+change. Old states are never written and rarely compared. Spilling costs one write per state, and one page read for each
+comparison with a spilled state.
 """
 
 from __future__ import annotations
@@ -26,18 +23,18 @@ _PIECE: Final = 1 << 24
 
 
 class SpillError(FileError):
-    """States cannot be moved to the directory that was named; the message says why."""
+    """The spill directory cannot be used."""
 
 
 class Spill:
-    """Moves the states of ``shards`` shards to files in ``directory``. SpillError if they cannot be made there."""
+    """Moves states to one file per shard in ``directory``. Raises SpillError if the files cannot be created."""
 
     def __init__(self, directory: Path, shards: int) -> None:
         self.directory: Final = directory
         self.problem: str | None = None
         self._moved: Final = [0] * shards
         try:
-            # Without names: nothing is left behind, whatever ends the process.
+            # Anonymous files disappear however the process ends.
             self._files: Final = [
                 tempfile.TemporaryFile(dir=directory, buffering=0)  # noqa: SIM115 - open as long as states are there
                 for _ in range(shards)
@@ -47,16 +44,15 @@ class Spill:
 
     @property
     def bytes(self) -> int:
-        """What was moved, in bytes."""
+        """Bytes spilled in total."""
         return sum(self._moved)
 
     def bytes_of(self, shard: int) -> int:
-        """What was moved of one shard."""
+        """Bytes spilled from one shard."""
         return self._moved[shard]
 
     def move(self, shards: Sequence[Shard]) -> int:
-        """Move the older half of the states that are in memory; bytes moved. 0, and ``problem`` says why, where the
-        disk does not take them."""
+        """Spill the older half of the states in memory, and return the bytes moved. A failure sets ``problem``."""
         total = 0
         for number, shard in enumerate(shards):
             first = self._moved[number]
@@ -81,7 +77,7 @@ class Spill:
             first += os.pwrite(descriptor, view[first : min(last, first + _PIECE)], first)
 
     def expect(self, shards: Sequence[Shard], in_order: bool) -> None:
-        """Whether what was moved will be read in order, or here and there."""
+        """Advise the system whether spilled states will be read sequentially or at random."""
         for moved, shard in zip(self._moved, shards, strict=True):
             shard.rows.expect(0, moved, in_order)
 

@@ -1,6 +1,6 @@
-"""The state that stands for an orbit, in plain Python: of the states that permutations lead to, the least, as packed.
+"""The canonical state of an orbit: its least state in packed order.
 
-`codegen.canon` writes the same for the search. Here the permutation is told as well, which traces need.
+`codegen.canon` compiles the same function for the search. This version also returns the permutation, for traces.
 """
 
 from __future__ import annotations
@@ -17,7 +17,7 @@ _WORD = 64
 
 @dataclass(frozen=True, slots=True)
 class Place:
-    """Where what one cell says of an element lies in the element's key: ``bits`` of word ``word`` from ``shift``."""
+    """The position of a cell in an element's sort key."""
 
     word: int
     shift: int
@@ -26,8 +26,10 @@ class Place:
 
 @dataclass(frozen=True, slots=True)
 class Keys:
-    """How the elements of a sorted class are compared: ``cells`` has, for each, the cells that speak of it, in the same
-    order for all, and ``places`` where each lies in the key; a key is ``words`` words, the first counts most."""
+    """The sort keys of a sorted class.
+
+    ``cells`` lists the cells indexed by each element, and ``places`` their positions in a key of ``words`` words.
+    """
 
     elements: tuple[int, ...]
     cells: tuple[tuple[int, ...], ...]
@@ -36,7 +38,7 @@ class Keys:
 
 
 def keys_of(machine: Machine, layout: Layout, of: Class) -> Keys:
-    """The keys of a sorted class. Cells that take no bits say nothing and are left out."""
+    """The keys of a sorted class, without the cells that take no bits."""
     cells = machine.cells()
     by_element = []
     for element in of.elements:
@@ -77,7 +79,7 @@ class Canonical:
         self.moves = moves([len(c.elements) for c in symmetry.permuted])
 
     def of(self, state: Sequence[int]) -> tuple[tuple[int, ...], dict[type[Sort], list[int]]]:
-        """The canonical state of raw ``state``'s orbit, raw, and a permutation that leads from one to the other."""
+        """The canonical form of the raw ``state``, and a permutation that maps ``state`` to it."""
         now = list(state)
         holds = {c.sort: list(range(self.machine.sorts[c.sort].size)) for c in self.symmetry.classes}
         best = self._sorted(now, holds)
@@ -99,7 +101,7 @@ class Canonical:
     def _sorted(
         self, state: Sequence[int], holds: dict[type[Sort], list[int]]
     ) -> tuple[tuple[int, ...], list[int], dict[type[Sort], list[int]]]:
-        """``state`` with every sorted class in order, packed and raw; ``holds``: which element is in which place."""
+        """``state`` with every sorted class in order, packed and raw, and ``holds``, the element at each position."""
         new = list(state)
         now = {sort: list(held) for sort, held in holds.items()}
         for of, keys in zip(self.symmetry.sorted, self.keys, strict=True):

@@ -1,8 +1,7 @@
-"""Which elements of a machine may be exchanged, and the gate: a spec that tells them apart is refused, with the place.
+"""Finds the interchangeable elements of a machine, and rejects specs that break their declared symmetry.
 
-A spec says nothing of single elements; it speaks of all or of some. So exchanging elements of a sort changes nothing
-unless something orders or computes with them, or a table gives them different constants. The first is refused; the
-second splits the sort into classes of equal elements.
+A spec cannot name single elements, so it can distinguish them in only two ways. Ordering or computing with them is an
+error. Different constants in a table split the sort into classes.
 """
 
 from __future__ import annotations
@@ -17,13 +16,16 @@ from model.language.types import SortType, Type, domain_type
 from model.language.walking import walk
 
 MAX_PERMUTATIONS = 5_040
-"""So many are tried for each state, at most."""
+"""The most permutations tried per state."""
 
 _EQUALITY = ("==", "!=")
 
 
 def symmetry_of(machine: Machine) -> Symmetry:
-    """The symmetry of ``machine``. SpecError if it has none, tells apart what it calls symmetric, or has too much."""
+    """The symmetry of ``machine``.
+
+    Raises SpecError if there is none, it is broken, or it needs too many permutations.
+    """
     sorts = [s for s, declared in machine.sorts.items() if declared.symmetric]
     if not sorts:
         names = ", ".join(s.__name__ for s in machine.sorts) or "it has no sorts"
@@ -42,7 +44,7 @@ def symmetry_of(machine: Machine) -> Symmetry:
 
 
 def _check(machine: Machine, sorts: Sequence[type[Sort]]) -> None:
-    """Refuse what tells elements of ``sorts`` apart."""
+    """Reject variables and expressions that distinguish elements of ``sorts``."""
     symmetric: dict[Type, str] = {SortType(s): s.__name__ for s in sorts}
     for variable in machine.variables:
         kind = domain_type(variable.domain)
@@ -51,27 +53,27 @@ def _check(machine: Machine, sorts: Sequence[type[Sort]]) -> None:
                 f"{variable.name} holds {kind}, which is symmetric: symmetry reduction does not support such variables",
                 variable.at,
             )
-    for whose, expr in _expressions(machine):
+    for owner, expr in _expressions(machine):
         for each in walk(expr):
             if isinstance(each, Op) and each.op not in _EQUALITY:
                 for name in [symmetric[arg.type] for arg in each.args if arg.type in symmetric]:
                     raise SpecError(
-                        f"{whose} breaks the symmetry of {name}: {each!r} does more than compare its elements "
+                        f"{owner} breaks the symmetry of {name}: {each!r} does more than compare its elements "
                         "for equality. Declare the sort without symmetric=True, or check without --symmetry",
                         each.at,
                     )
 
 
 def _expressions(machine: Machine) -> Iterator[tuple[str, Expr]]:
-    """Everything that a step or a claim is made of, with whose it is."""
+    """The expressions of all actions and properties except liveness, each with a label for its owner."""
     for action in machine.actions:
-        whose = f"action {action.name}"
+        owner = f"action {action.name}"
         for guard in action.guards:
-            yield whose, guard.condition
+            yield owner, guard.condition
         for update in action.updates:
-            yield whose, update.condition
-            yield whose, update.value
-            yield from ((whose, index) for index in update.indices)
+            yield owner, update.condition
+            yield owner, update.value
+            yield from ((owner, index) for index in update.indices)
     for p in (*machine.properties, *machine.terminals):
         if not p.kind.is_liveness:
             yield f"{'terminal' if p.kind is PropertyKind.TERMINAL else 'property'} {p.name}", p.condition
@@ -82,7 +84,7 @@ def _classes(machine: Machine, sort: type[Sort]) -> list[Class]:
 
 
 def alike(machine: Machine, sort: type[Sort]) -> list[list[int]]:
-    """The elements of a symmetric ``sort`` by what the tables say of them, in order."""
+    """Group the elements of a symmetric ``sort`` that have the same constants in every table."""
     groups: list[list[int]] = []
     for element in range(machine.sorts[sort].size):
         like = next((g for g in groups if not _differing(machine, sort, g[0], element)), None)
@@ -94,7 +96,7 @@ def alike(machine: Machine, sort: type[Sort]) -> list[list[int]]:
 
 
 def _differing(machine: Machine, sort: type[Sort], one: int, other: int) -> str:
-    """The name of a table that changes when ``one`` and ``other`` are exchanged, or nothing."""
+    """The name of a table that changes when ``one`` and ``other`` are swapped, or an empty string."""
     exchange = {one: other, other: one}
     for table in machine.tables:
         if sort in table.sorts:
@@ -116,7 +118,7 @@ def _why_none(machine: Machine, sort: type[Sort]) -> str:
 
 
 def _arranged(machine: Machine, classes: Sequence[Class]) -> Symmetry:
-    """``classes`` shared out such that the fewest permutations are tried."""
+    """Divide ``classes`` into sorted and permuted ones, minimising the permutations to try."""
     sorts = list(dict.fromkeys(c.sort for c in classes))
 
     def order(chosen: Sequence[type[Sort]]) -> int:
@@ -132,9 +134,9 @@ def _arranged(machine: Machine, classes: Sequence[Class]) -> Symmetry:
     )
     tried = math.prod(c.order for c in found.permuted)
     if tried > MAX_PERMUTATIONS:
-        whose = Symmetry((), found.permuted).describe(machine)
+        owner = Symmetry((), found.permuted).describe(machine)
         raise SpecError(
-            f"{machine.name}: {tried:,} permutations of {whose} would be tried for each state; "
+            f"{machine.name}: {tried:,} permutations of {owner} would be tried for each state; "
             f"at most {MAX_PERMUTATIONS:,} are. Declare one of these sorts without symmetric=True",
             machine.sorts[found.permuted[-1].sort].at,
         )
@@ -142,7 +144,7 @@ def _arranged(machine: Machine, classes: Sequence[Class]) -> Symmetry:
 
 
 def _independent(machine: Machine, sorts: Sequence[type[Sort]]) -> bool:
-    """Whether no variable speaks of two elements of ``sorts``."""
+    """Whether no variable is indexed by two elements of ``sorts``."""
     return all(sum(s in sorts for s in v.sorts) <= 1 for v in machine.variables)
 
 

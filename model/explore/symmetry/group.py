@@ -1,4 +1,4 @@
-"""The group of a symmetry reduction: which elements are exchanged, and what that does to cells and instances."""
+"""Symmetry groups, and their action on cells."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from model.language import Machine, Sort
 
 @dataclass(frozen=True, slots=True)
 class Class:
-    """Elements of one sort, two or more, that may be exchanged for each other."""
+    """Two or more interchangeable elements of one sort."""
 
     sort: type[Sort]
     elements: tuple[int, ...]
@@ -24,11 +24,9 @@ class Class:
 
 @dataclass(frozen=True, slots=True)
 class Symmetry:
-    """Which elements are exchanged. Those of ``sorted`` classes are put in order by what is said of each; for those of
-    ``permuted`` classes all permutations are tried.
+    """The classes of interchangeable elements. ``sorted`` ones are ordered by key; ``permuted`` ones try all orders.
 
-    A sort can be sorted if no variable speaks of two of its elements, or of one and one of another sorted sort: then
-    what is said of an element does not change when others are exchanged.
+    Sorts can be sorted if no variable has two indices among them, as a key is then unchanged by swapping others.
     """
 
     sorted: tuple[Class, ...]
@@ -36,7 +34,6 @@ class Symmetry:
 
     @property
     def classes(self) -> tuple[Class, ...]:
-        """All of them."""
         return self.sorted + self.permuted
 
     @property
@@ -55,7 +52,7 @@ class Symmetry:
 
 
 def swapped_cells(machine: Machine, sort: type[Sort], one: int, other: int) -> list[tuple[int, int]]:
-    """The pairs of cells that exchanging ``one`` and ``other`` of ``sort`` exchanges."""
+    """The pairs of cells that are swapped when the elements ``one`` and ``other`` of ``sort`` are."""
     cells = machine.cells()
     index = {(c.variable.name, c.indices): i for i, c in enumerate(cells)}
     exchange = {one: other, other: one}
@@ -71,10 +68,9 @@ def swapped_cells(machine: Machine, sort: type[Sort], one: int, other: int) -> l
 
 
 def moves(sizes: Sequence[int]) -> list[tuple[int, int]]:
-    """Exchanges of neighbours that lead through all arrangements of several rows: (row, place), the shortest way.
+    """Adjacent swaps (row, position) that visit every permutation of several rows once.
 
-    Each row's are those of Steinhaus, Johnson and Trotter; a row goes through all of its own between two moves of the
-    rows after it.
+    Each row follows the Steinhaus-Johnson-Trotter order, and runs through it between two swaps of later rows.
     """
     if not sizes:
         return []
@@ -86,10 +82,10 @@ def moves(sizes: Sequence[int]) -> list[tuple[int, int]]:
 
 
 def _neighbours(size: int) -> list[int]:
-    """Places p of exchanges of p and p + 1 that lead through all arrangements of ``size`` things."""
+    """The positions p of the swaps (p, p + 1) that visit every permutation of ``size`` items."""
     if size <= 1:
         return []
-    # The last one walks through a row of the others, which move by one between two walks.
+    # The last item sweeps across the others, which make one swap between sweeps.
     down = list(range(size - 2, -1, -1))
     found = list(down)
     at_left = True

@@ -1,7 +1,7 @@
-"""From a run over canonical states to a run of the machine.
+"""Lifts a run over canonical states to a run of the machine.
 
-The elements of a canonical state have other names than in the run: the permutation that makes it of the run's state
-says which. Where several do, any of them is right: they differ by a symmetry of the state itself.
+The permutation that canonicalises the current state translates the arguments of each step. If several permutations do,
+they differ by a symmetry of that state, so any of them is correct.
 """
 
 from __future__ import annotations
@@ -14,14 +14,17 @@ from model.semantics import Fault, Semantics, State
 
 
 class Run:
-    """Follows a run of a machine, step by step; ``state`` is where it is."""
+    """Executes a run step by step. ``state`` is the current state."""
 
     def __init__(self, semantics: Semantics, first: State) -> None:
         self.semantics = semantics
         self.state = first
 
     def step(self, number: int) -> tuple[int, State, Fault | None]:
-        """Take the step of instance ``number``: that number, and the state after it; a fault leaves the state."""
+        """Fire instance ``number``.
+
+        Returns that number, the next state, and any fault, which leaves the state as is.
+        """
         result = self.semantics.fire(self.semantics.instances[number], self.state)
         if isinstance(result, Fault):
             return number, self.state, result
@@ -30,16 +33,16 @@ class Run:
 
 
 class Lift(Run):
-    """Follows a run of canonical states, as a run of the machine."""
+    """Executes a run of canonical states as a run of the machine."""
 
     def __init__(self, semantics: Semantics, canonical: Canonical, first: State) -> None:
-        """``first`` is an initial state, which need not be a canonical one."""
+        """``first`` is an initial state, not necessarily canonical."""
         super().__init__(semantics, first)
         self._canonical = canonical
         self._numbers = {(id(i.action), i.values): n for n, i in enumerate(semantics.instances)}
 
     def step(self, number: int) -> tuple[int, State, Fault | None]:
-        """Take the step that is instance ``number`` in the canonical state; the answer is in the run's own names."""
+        """Fire the instance that corresponds to ``number`` in the canonical state, and return its own number."""
         _, images = self._canonical.of(self.state)
         names = {sort: _inverse(image) for sort, image in images.items()}
         instance = self.semantics.instances[number]

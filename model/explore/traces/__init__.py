@@ -1,1 +1,1 @@
-"""From numbers of states to runs in the spec's words: shortest, and changing few cells."""
+"""Builds shortest traces from a finished search, preferring those that change few cells."""

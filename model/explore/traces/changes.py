@@ -1,7 +1,6 @@
-"""How many cells a step changes, counted on packed states, thousands at a time.
+"""Counts the cells that steps change, vectorised over packed states.
 
-A changed cell is marked by the top bit of its field, in place. So marks can be counted, and the marks of a run joined:
-the cells that it changes at all.
+A changed cell is marked by the top bit of its field, so marks can be counted, and joined over a run with OR.
 """
 
 from __future__ import annotations
@@ -31,12 +30,12 @@ class Changes:
     def marks(self, before: Words, after: Words) -> Words:
         """A bit for each cell that differs: arrays of shape (n, words)."""
         differing = before ^ after
-        # Below the top bit of a field something differs: the sum carries into it, and never beyond.
+        # A difference in the lower bits of a field carries into its top bit, and no further.
         carried = (differing & self._below) + self._below
         return (carried | differing) & self._top
 
     def count(self, before: Words, after: Words) -> NDArray[np.int64]:
-        """How many cells differ: shape (n,)."""
+        """The number of cells that differ in each row."""
         return counted(self.marks(before, after))
 
 

@@ -1,7 +1,6 @@
-"""Where shortest runs into an event may end: all states, or all steps, at the least depth at which it occurs.
+"""Finds all states or steps in which an event occurs at its least depth.
 
-The search notes the first occurrence only. The others at its depth are found again: by its condition, compiled for this
-question alone, among the states of one level; for the event of a step by the condition of each instance.
+The search logs only the first occurrence. The others are found by evaluating the event's condition over that level.
 """
 
 from __future__ import annotations
@@ -21,14 +20,14 @@ from model.lowering.lower import Event, EventKind, Instance
 
 _STEP_KINDS = (EventKind.STEP, EventKind.RANGE, EventKind.WRITE)
 _FAULTS = (EventKind.RANGE, EventKind.WRITE)
-_MAX_INSTANCES = 512  # whose conditions are worth compiling
+_MAX_INSTANCES = 512  # the most whose conditions are compiled
 _WORD = 64
 _PART = 1 << 16
 
 
 @dataclass(frozen=True, slots=True)
 class LastSteps:
-    """Steps into an event: of each its source, its instance and the marks of the cells that it changes."""
+    """Steps in which an event occurs: source, instance, and marks of the changed cells."""
 
     sources: Numbers
     instances: Numbers
@@ -37,9 +36,9 @@ class LastSteps:
 
 @dataclass(frozen=True, slots=True)
 class Endings:
-    """The ``states``, ascending, of one ``depth`` at which runs end; or at which their last step, of ``steps``, starts.
+    """The sorted ``states`` at one ``depth`` where traces end, or where their last ``steps`` start.
 
-    A faulty step has no state after it, so it changes nothing.
+    A faulty step has no successor, so it changes nothing.
     """
 
     depth: int
@@ -48,11 +47,11 @@ class Endings:
 
 
 class NoEndings(Exception):
-    """All endings cannot be had, or are not worth it; the message says why."""
+    """The endings are unavailable or too costly to find."""
 
 
 class Finder:
-    """Finds the endings of runs of one finished search."""
+    """Finds the `Endings` of events in a finished search."""
 
     def __init__(self, search: Search, steps: Steps, changes: Changes) -> None:
         self._search: Final = search
@@ -60,7 +59,7 @@ class Finder:
         self._changes: Final = changes
 
     def endings(self, event: Event, first: Occurrence) -> Endings:
-        """All occurrences of ``event`` at the depth of its ``first``. NoEndings if they cannot be had."""
+        """All occurrences of ``event`` at the depth of ``first``. May raise NoEndings."""
         depth = self._search.depth_of(first.state)
         level = self._steps.at_depth(depth)
         if event.kind in _STEP_KINDS:
@@ -71,23 +70,25 @@ class Finder:
         return Endings(depth, level[bits != 0])
 
     def _condition(self, event: Event) -> Node:
-        """Where a state's own event occurs; for a deadlock, where it does in a state without sound steps."""
+        """The condition of a state event. That of a deadlock applies only to states without successors."""
         program = self._search.program
         graph = program.graph
         if event.kind is not EventKind.DEADLOCK:
             return dict(program.state_events)[program.events.index(event)]
         fault = {i.number: graph.either([i.write_fault, i.range_fault]) for i in program.instances}
-        able = [i for i in program.instances if fault[i.number] is not graph.false]
-        if len(able) > _MAX_INSTANCES:
+        candidates = [i for i in program.instances if fault[i.number] is not graph.false]
+        if len(candidates) > _MAX_INSTANCES:
             raise NoEndings("too many action instances can end the trace")
-        return graph.no(graph.either([program.terminal, *(graph.both([*i.conjuncts, fault[i.number]]) for i in able)]))
+        return graph.no(
+            graph.either([program.terminal, *(graph.both([*i.conjuncts, fault[i.number]]) for i in candidates)])
+        )
 
     def _without_steps(self, level: Numbers) -> Numbers:
-        able = [np.unique(batch.sources) for batch in self._steps.batches(level)]
-        return np.setdiff1d(level, np.concatenate(able), assume_unique=True)
+        candidates = [np.unique(batch.sources) for batch in self._steps.batches(level)]
+        return np.setdiff1d(level, np.concatenate(candidates), assume_unique=True)
 
     def _bits(self, numbers: Numbers, conditions: Sequence[Node]) -> Iterator[NDArray[np.uint64]]:
-        """For the states ``numbers``, part by part, at most 64 conditions as the bits of a word."""
+        """Evaluate up to 64 conditions as bits for the states ``numbers``, in chunks."""
         predicates = self._search.native.predicates_of(conditions)
         for first in range(0, len(numbers), _PART):
             states = self._steps.packed(numbers[first : first + _PART])
@@ -96,13 +97,15 @@ class Finder:
             yield bits
 
     def _last_steps(self, event: Event, depth: int, level: Numbers) -> Endings:
-        able = [(i.number, c) for i in self._search.program.instances if (c := self._occurs(event, i)) is not None]
-        if len(able) > _MAX_INSTANCES:
+        candidates = [
+            (i.number, c) for i in self._search.program.instances if (c := self._occurs(event, i)) is not None
+        ]
+        if len(candidates) > _MAX_INSTANCES:
             raise NoEndings("too many action instances can end the trace")
         rows: list[Numbers] = []
         instances: list[Numbers] = []
-        for start in range(0, len(able), _WORD):
-            some = able[start : start + _WORD]
+        for start in range(0, len(candidates), _WORD):
+            some = candidates[start : start + _WORD]
             bits = np.concatenate(list(self._bits(level, [c for _, c in some])))
             for k, (number, _) in enumerate(some):
                 hits = np.flatnonzero(bits >> np.uint64(k) & np.uint64(1))
@@ -116,7 +119,7 @@ class Finder:
         return Endings(depth, states, self._with_targets(states, sources, acting))
 
     def _with_targets(self, states: Numbers, sources: Numbers, acting: Numbers) -> LastSteps:
-        """The steps of the pairs ``sources``, ``acting``, with what they change."""
+        """The steps given by ``sources`` and the instances ``acting``, with the cells that they change."""
         most = int(acting.max()) + 1
         wanted = np.sort(sources * most + acting)
         found: list[LastSteps] = []
@@ -134,7 +137,7 @@ class Finder:
         )
 
     def _occurs(self, event: Event, instance: Instance) -> Node | None:
-        """Where a step of ``instance`` is taken in which ``event`` occurs; None if nowhere."""
+        """The condition under which ``event`` occurs in a step of ``instance``; None if it never does."""
         program = self._search.program
         graph = program.graph
         match event.kind:
@@ -144,10 +147,10 @@ class Finder:
                 what = [graph.no(instance.write_fault), instance.range_fault]
             case _:
                 number = program.events.index(event)
-                says = [node for event_number, node in instance.events if event_number == number]
-                if not says:
+                conditions = [node for event_number, node in instance.events if event_number == number]
+                if not conditions:
                     return None
-                what = [graph.no(instance.write_fault), graph.no(instance.range_fault), *says]
+                what = [graph.no(instance.write_fault), graph.no(instance.range_fault), *conditions]
         node = graph.both([*instance.conjuncts, *what])
         return None if node is graph.false else node
 

@@ -1,4 +1,4 @@
-"""Traces: from state numbers back to a run in the spec's words."""
+"""Reconstructs traces from the states of a finished search."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ _WINDOW = 1 << 13
 
 @dataclass(frozen=True, slots=True)
 class _Followed:
-    """A run that was followed: the instances' numbers, and for each of them the state after it and the step."""
+    """A replayed run: its instance numbers, and the state and step that each produced."""
 
     begin: State
     numbers: list[int]
@@ -39,19 +39,19 @@ class _Followed:
 
 
 def _common(some: Sequence[int], others: Sequence[int]) -> int:
-    """How many are equal at the beginning."""
+    """The length of the common prefix."""
     pairs = enumerate(zip(some, others, strict=False))
     return next((i for i, (a, b) in pairs if a != b), min(len(some), len(others)))
 
 
 class Recovery:
-    """Shortest traces of one finished search; where ``budget`` has no time left, the first found."""
+    """Builds shortest traces for a finished search. Once ``budget`` has no time left, they are not simplified."""
 
     def __init__(self, search: Search, most_states: int = MAX_STATES, budget: Budget | None = None) -> None:
         self._search = search
         self._most_states = most_states
         self._budget = budget
-        # Long runs into several violations are mostly the same.
+        # Traces to different violations often share a long prefix.
         self._known: dict[Found, tuple[Found, int]] = {}
         self._last = _Followed((), [], [], [])
         self._machine = search.program.machine
@@ -63,10 +63,9 @@ class Recovery:
     def simple_trace(
         self, at: Occurrence, event: Event | None = None, most: int | None = None
     ) -> tuple[Trace, Fault | None, str | None]:
-        """A shortest run to any first occurrence of ``event``, or to the state ``at``, that changes few cells.
+        """A shortest trace to ``event``, or to ``at``, that changes few cells.
 
-        With the fault of its last step, if that is one; and, where no such run was looked for, why: the run is then a
-        shortest one to ``at``.
+        Also returns the fault of its last step, if any, and a note if the trace was not fully simplified.
         """
         if self._search.program.canonical is not None:
             found: SimpleRun | str = "--symmetry does not track which cells change"
@@ -85,13 +84,13 @@ class Recovery:
         return *self._ending(found.path, end), found.note
 
     def refusal(self, states: int, levels: int) -> str | None:
-        """Account for a simple run through so many states; why none is looked for, if so."""
+        """Charge for simplifying a trace through ``states`` states. Returns the reason if that is refused."""
         if not self._most_states:
             return "no simplification was requested"
         return self.time_out or self._simplest.pay(states, levels)
 
     def simple_way(self, steps: Steps, levels: Sequence[Level], endings: Endings) -> SimpleRun | str:
-        """One of the runs through ``levels`` that changes few cells; or why there is none."""
+        """A run through ``levels`` that changes few cells, or the reason why none was found."""
         return self._simplest.run_along(steps, levels, endings)
 
     @functools.cached_property
@@ -100,24 +99,24 @@ class Recovery:
 
     @property
     def time_out(self) -> str | None:
-        """Why there is no time left, None if there is some."""
+        """The reason why no time is left, or None."""
         return None if self._budget is None else self._budget.time_out
 
     def trace(self, at: Occurrence) -> Trace:
-        """A shortest run to the state ``at``; with an instance, that instance's step, faulty or not, is the last."""
+        """A shortest trace to the state of ``at``, followed by the step of its instance if it has one."""
         return self._ending(self.path(at.state), at)[0]
 
     def _ending(self, path: Sequence[tuple[Found, int | None]], at: Occurrence) -> tuple[Trace, Fault | None]:
         return self._follow(path if at.instance is None else [*path, (at.state, at.instance)])
 
     def along(self, path: Sequence[tuple[Found, int | None]], loop_start: int | None = None) -> Trace:
-        """The run through the states of ``path``, each with the number of the instance that leads to it."""
+        """The trace of ``path``, whose entries are a state and the instance that leads to it."""
         return self._follow(path, loop_start)[0]
 
     def _follow(
         self, path: Sequence[tuple[Found, int | None]], loop_start: int | None = None
     ) -> tuple[Trace, Fault | None]:
-        """The run, and the fault of its last step, which leads nowhere, if it is one."""
+        """Replay ``path``. Returns the trace, and the fault of its last step if any."""
         run = self._run(path[0][0])
         begin = run.state
         numbers = [instance for _, instance in path[1:] if instance is not None]
@@ -137,7 +136,7 @@ class Recovery:
         return Trace(named_state(self._machine, begin), tuple(steps), loop_start), fault
 
     def _run(self, first: Found) -> Run:
-        """A run that starts in ``first``, or in an initial state for which that stands."""
+        """A run that starts in ``first``, or under symmetry in an initial state of its orbit."""
         canonical = self._search.program.canonical
         if canonical is None:
             return Run(self._semantics, self._raw(first))
@@ -146,7 +145,7 @@ class Recovery:
         return Lift(self._semantics, canonical, self._starts[first])
 
     def _initial(self, canonical: Found) -> State:
-        """The first initial state for which this one stands."""
+        """The first initial state whose canonical form is ``canonical``."""
         search, block = self._search, self._blocks[0]
         wanted = search.shards[canonical.shard].states[canonical.number]
 
@@ -157,7 +156,7 @@ class Recovery:
 
         for states in initial_batches(search.program, search.native, int(block.words[c.ROOM])):
             if stands_for_one(states):
-                # Records don't say which state they are of.
+                # Records do not identify their source, so bisect.
                 row = bisect.bisect_left(range(1, len(states)), True, key=lambda n: stands_for_one(states[:n]))
                 return self._layout.unpack([int(word) for word in states[row]])
         raise AssertionError(f"{canonical} is the canonical state of no initial one")
@@ -169,7 +168,7 @@ class Recovery:
         return self._semantics.step(self._semantics.instances[number], state, fault)
 
     def path(self, state: Found) -> list[tuple[Found, int | None]]:
-        """States from an initial one to ``state``, each with the number of the instance that leads to it."""
+        """A shortest path to ``state``: each state with the instance that leads to it."""
         found: list[tuple[Found, int | None]] = []
         while self._search.depth_of(state) > 0:
             if state not in self._known:
@@ -184,7 +183,7 @@ class Recovery:
         return found[::-1]
 
     def _look_back(self, state: Found) -> bool:
-        """Note the states before ``state`` over many small levels, expanded together; whether there are such."""
+        """Find the ancestors of ``state`` through many small levels at once. Returns False if there are none such."""
         depth, starts = self._search.depth_of(state), self._search.starts
         low = depth - _LEVELS
         if low < 0 or sum(starts[depth]) - sum(starts[low]) > _WINDOW:

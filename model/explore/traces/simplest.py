@@ -1,11 +1,9 @@
-"""Among the shortest runs into an event one that changes few cells: easier to read than the first that is found.
+"""Chooses, among the shortest runs to an event, one that changes few cells and so is easier to read.
 
-A run costs the cells that its steps change, added up; among the cheapest, one that changes the fewest different cells
-is taken, and among those the one whose instances come first in order. The costs are found backwards, level by level:
-what is left to pay from a state is the least over its steps into the next level. That expands every state nearer than
-the event once more, so it is done only while those are few, and the same bound for all events of a search keeps it
-small beside the search. If more sets of cells are as good as can be followed, some of them are let go, and that is
-told. Nothing here depends on threads.
+Runs are ranked by the total number of changes, then by the number of distinct cells changed, then by instance order.
+Costs are computed backwards, level by level, which expands every nearer state again. One budget for all events of a
+search limits that work. If there are too many ties, some are dropped and a note says so. The result does not depend on
+the number of threads.
 """
 
 from __future__ import annotations
@@ -25,11 +23,11 @@ from model.explore.traces.steps import Batch, Numbers, Steps
 from model.lowering.lower import Event
 
 MAX_STATES = 1 << 19
-"""States that are expanded again for all runs of one search together."""
+"""The most states expanded again for all traces of one search."""
 MAX_BEFORE_GOAL = 1 << 15
-"""The same for the run to one goal, which is seldom looked at."""
-_LEVEL = 1 << 10  # what a level costs besides its states, counted in states
-_ROW_BYTES = 24  # for each state of the levels that are kept
+"""The same for one witness of a `sometimes` property, which users rarely read."""
+_LEVEL = 1 << 10  # overhead of a level, counted in states
+_ROW_BYTES = 24  # per state in the levels
 _SMALL_BYTES = 1 << 24
 _MAX_LABELS = 1 << 14
 _FEW_LABELS = 1 << 6
@@ -40,9 +38,9 @@ Path = list[tuple[Found, int | None]]
 
 @dataclass(frozen=True, slots=True)
 class SimpleRun:
-    """A run: its states, each with the instance that leads to it; ``last``: an instance that acts at the end.
+    """A path of states, each with the instance that leads to it, and optionally a ``last`` instance to fire.
 
-    ``note`` says what was not looked for, None if this is a run that changes the fewest cells.
+    ``note`` is None if the run is known to change the fewest cells.
     """
 
     path: Path
@@ -51,7 +49,7 @@ class SimpleRun:
 
 
 class Level(Protocol):
-    """What is left to pay from the states of one level: FAR where no run to an ending leads through a state."""
+    """The remaining cost from each state of a level; FAR for states that lead to no ending."""
 
     @property
     def left(self) -> NDArray[np.int32]:
@@ -83,7 +81,7 @@ class _Level:
 
 
 class Simplest:
-    """Finds simple runs of one finished search; see the module."""
+    """Finds the simplest runs of a finished search."""
 
     def __init__(self, search: Search, most_states: int = MAX_STATES, budget: Budget | None = None) -> None:
         self._search: Final = search
@@ -94,9 +92,9 @@ class Simplest:
         self._finder: Final = Finder(search, self._steps, self._changes)
 
     def run(self, event: Event, first: Occurrence, most: int | None = None) -> SimpleRun | str:
-        """A simple one of the shortest runs into ``event``, which occurred at ``first``; or why none is looked for.
+        """A simplest run to ``event``, which occurred at ``first``, or the reason for not searching.
 
-        ``most``: look for none where more states than these would have to be expanded again.
+        ``most`` limits the states that are expanded again.
         """
         refusal = self._take(first, self._spare if most is None else most)
         if refusal is not None:
@@ -118,18 +116,18 @@ class Simplest:
             return str(error)
 
     def run_along(self, steps: Steps, levels: Sequence[Level], endings: Endings) -> SimpleRun | str:
-        """The same for the runs through ``levels``, which were paid for, by ``steps``."""
+        """The same for runs through ``levels``. Call `pay` first."""
         try:
             return self._between(steps, levels, endings)
         except OutOfTime as error:
             return str(error)
 
     def pay(self, states: int, levels: int) -> str | None:
-        """Account for ``states`` in some levels that have to be expanded again; why not, if that is too much."""
+        """Charge for expanding ``states`` in ``levels`` levels again. Returns the reason if that is too much."""
         return self._pay(states, levels, self._spare)
 
     def _take(self, at: Occurrence, most: int) -> str | None:
-        """Account for what has to be expanded again; why not, if it is too much."""
+        """Charge for the levels before ``at``. Returns the reason if that is too much."""
         depth = self._search.depth_of(at.state)
         nearer = sum(self._search.starts[depth])
         ends = self._search.starts[depth + 1] if depth + 1 < len(self._search.starts) else self._search.counts
@@ -158,7 +156,7 @@ class Simplest:
 def _backwards(
     steps: Steps, changes: Changes, levels: Sequence[Level], endings: Endings, check: Callable[[], None]
 ) -> None:
-    """Fill the ``levels``, from the initial states to the endings, with what is left to pay."""
+    """Compute the remaining cost of every state in ``levels``, starting from the endings."""
     last = levels[-1]
     rows = last.rows(endings.states)
     last.left[rows] = 0
@@ -177,7 +175,7 @@ def _backwards(
 
 
 def leading(batch: Batch, level: Level) -> tuple[Batch, NDArray[np.int64]]:
-    """The steps of ``batch`` to states of ``level`` from which an ending can be reached, and what is left there."""
+    """The steps of ``batch`` into states of ``level`` that lead to an ending, and the remaining costs there."""
     rows = level.rows(batch.targets)
     left = np.where(rows >= 0, level.left[rows], FAR)
     chosen = left != FAR
@@ -186,7 +184,7 @@ def leading(batch: Batch, level: Level) -> tuple[Batch, NDArray[np.int64]]:
 
 @dataclass(frozen=True, slots=True)
 class _Label:
-    """A cheapest way to a state: the cells that it changed, and its last step."""
+    """A cheapest path to a state: the set of cells that it changed, and its last step."""
 
     state: int
     changed: int
@@ -195,7 +193,7 @@ class _Label:
 
 
 class _Forwards:
-    """Follows the cheapest runs from the initial states on, with all sets of changed cells that none is part of."""
+    """Follows the cheapest runs forwards, keeping the minimal sets of changed cells for each state."""
 
     def __init__(self, steps: Steps, changes: Changes, levels: Sequence[Level], check: Callable[[], None]) -> None:
         self._check: Final = check
@@ -205,7 +203,7 @@ class _Forwards:
         self._spare = _MAX_LABELS
 
     def run(self, endings: Endings) -> SimpleRun:
-        """The run to one of the ``endings``."""
+        """The best run to one of the ``endings``."""
         first = self._steps.at_depth(0)
         left = self._levels[0].left
         cheapest = first[left[self._levels[0].rows(first)] == left.min()]
@@ -226,12 +224,12 @@ class _Forwards:
         return SimpleRun(self._path(best), last, note)
 
     def _next(self, labels: list[_Label], depth: int) -> list[_Label]:
-        """The labels one step on, those that come first in order first."""
+        """The labels of the next level, in order of preference."""
         here, level = self._levels[depth], self._levels[depth + 1]
         by_state: dict[int, list[int]] = {}
         for order, label in enumerate(labels):
             by_state.setdefault(label.state, []).append(order)
-        # Source label, instance: so that ways come in order, and the first to bring a set of cells keeps it.
+        # Sorted by source label and instance, so the first path with a given set of cells wins.
         reached: list[tuple[int, int, int, int]] = []
         for batch in self._steps.batches(np.array(sorted(by_state), np.int64)):
             self._check()
@@ -260,16 +258,16 @@ class _Forwards:
             known.append(label)
             found.append(label)
         # A smaller set may have come after a larger one.
-        found = [x for x in found if not any(_is_part(k.changed, x.changed) for k in kept[x.state])]
+        found = [x for x in found if not any(_is_proper_subset(k.changed, x.changed) for k in kept[x.state])]
         self._spare -= len(found)
         if self._spare < 0:
-            # Each of them is on a cheapest run, so any may be left out.
+            # All labels are on cheapest runs, so any may be dropped.
             smallest = sorted(range(len(found)), key=lambda i: found[i].changed.bit_count())[:_FEW_LABELS]
             found = [found[i] for i in sorted(smallest)]
         return found
 
     def _last(self, labels: list[_Label], endings: Endings) -> tuple[_Label, int]:
-        """The label and the last instance of the run whose last step is one of the endings'."""
+        """The best label and last instance for endings that are steps."""
         assert endings.steps is not None
         level, steps = self._levels[-1], endings.steps
         costs = counted(steps.marks)
@@ -297,7 +295,7 @@ class _Forwards:
         return path[::-1]
 
 
-def _is_part(some: int, of: int) -> bool:
+def _is_proper_subset(some: int, of: int) -> bool:
     return some != of and some & ~of == 0
 
 

@@ -1,6 +1,6 @@
-"""The steps of a finished search, looked up again: states are expanded anew and their successors found in the tables.
+"""Recomputes the steps of a finished search, by expanding states and looking up their successors.
 
-States get one numbering, shard by shard and in each shard in the order found, so that arrays can be kept about them.
+States are numbered globally, shard by shard, so that analyses can keep arrays indexed by state.
 """
 
 from __future__ import annotations
@@ -29,7 +29,7 @@ Numbers = NDArray[np.int64]
 
 @dataclass(frozen=True, slots=True)
 class Batch:
-    """The steps from ``states``: of each the row of its source in ``states``, its target, and its instance."""
+    """The steps from ``states``: for each, the row of its source in ``states``, its target, and its instance."""
 
     states: Numbers
     rows: Numbers
@@ -42,19 +42,19 @@ class Batch:
         return self.states[self.rows]
 
     def by_row(self) -> Batch:
-        """The same with the steps in order of their sources."""
+        """The batch sorted by source."""
         order = np.argsort(self.rows, kind="stable")
         return Batch(self.states, self.rows[order], self.targets[order], self.instances[order])
 
     def only(self, chosen: NDArray[np.bool_]) -> Batch:
-        """The same with only the steps of the mask ``chosen``."""
+        """The steps that the mask ``chosen`` selects."""
         return Batch(self.states, self.rows[chosen], self.targets[chosen], self.instances[chosen])
 
 
 class Steps:
-    """Looks up the steps of a finished ``search``. Faulty steps, which lead nowhere, are not there.
+    """Looks up the steps of a finished ``search``, except faulty ones.
 
-    Where the search is not complete, the target of a step may have been dropped: it is then no state's number.
+    In an incomplete search, a dropped target has a number beyond all states.
     """
 
     def __init__(self, search: Search) -> None:
@@ -73,7 +73,7 @@ class Steps:
 
     @functools.cached_property
     def _copy(self) -> NDArray[np.uint64] | None:
-        """All states in one array, if they are few: small searches spend their time in calls of NumPy."""
+        """A copy of all states if they are few, which saves NumPy calls."""
         few = self.count * self._search.program.layout.words <= _COPIED_WORDS
         return np.concatenate([shard.states for shard in self._search.shards]) if few else None
 
@@ -83,7 +83,7 @@ class Steps:
         return Found(shard, number - int(self.offsets[shard]))
 
     def packed(self, numbers: Numbers) -> NDArray[np.uint64]:
-        """The packed states with these numbers, in any order: shape (n, words)."""
+        """The packed states with these numbers, which need not be sorted."""
         if self._copy is not None:
             return self._copy.take(numbers, axis=0)
         shards = np.searchsorted(self.offsets[1:-1], numbers, side="right")
@@ -99,7 +99,7 @@ class Steps:
         return self._search.program.layout.unpack_all(self.packed(numbers))
 
     def depth_of(self, number: int) -> int:
-        """Steps of a shortest path to the state."""
+        """The length of a shortest path to the state."""
         return self._search.depth_of(self.found(number))
 
     def at_depth(self, depth: int) -> Numbers:
@@ -110,7 +110,7 @@ class Steps:
         return np.concatenate([np.arange(first + low, first + high) for first, low, high in ranges if low < high])
 
     def backwards(self, least: int = 1) -> Iterator[Numbers]:
-        """All states, last level first, in ascending parts. Levels are joined up to ``least`` states."""
+        """All states in sorted chunks, last level first. Small levels are joined to reach ``least`` states."""
         starts, high = self._search.starts, self._search.counts
         for level in range(len(starts) - 1, -1, -1):
             low = starts[level]
@@ -136,7 +136,7 @@ class Steps:
         return found
 
     def batches(self, numbers: Numbers) -> Iterator[Batch]:
-        """The steps from the states ``numbers``, which ascend; each state is in exactly one batch."""
+        """The steps from the sorted states ``numbers``. Each state is in exactly one batch."""
         for first in range(0, len(numbers), _STATES):
             yield from self._expand(numbers[first : first + _STATES])
 

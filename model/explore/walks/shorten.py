@@ -1,8 +1,8 @@
-"""Shorter runs to an event that a random walk came to. What is left need not be the shortest run.
+"""Shrinks the run by which a random walk reached an event. The result need not be shortest.
 
-A run ends where the event first occurs. States of the run that one step leads between are joined by that step, which
-cuts loops too; then steps are left out, many at once at first, and what of the rest is still enabled is replayed. At
-last the shortest way is taken among the states of the run and those one step beside it, as long as that helps.
+The run is cut at the event's first occurrence, and shortcuts between its states remove loops. Then blocks of steps are
+deleted, largest first, and the steps that stay enabled are replayed. Last, shortcuts through neighbouring states are
+tried for as long as they help.
 """
 
 from __future__ import annotations
@@ -17,14 +17,14 @@ from model.explore.codegen.native import Native
 from model.explore.packing import PackedProgram
 from model.explore.walks.stepper import Stepper
 
-_LOOKS: Final = 50_000
+_MAX_EXPANSIONS: Final = 50_000
 
 Words = tuple[int, ...]
 
 
 @dataclass(frozen=True, slots=True)
 class Run:
-    """Instances from the start, the packed states that they lead through, and the step of the event, if it is one's."""
+    """A run's instances and packed states. ``last`` is the instance of the event, if it occurs in a step."""
 
     instances: tuple[int, ...]
     states: tuple[Words, ...]
@@ -32,23 +32,23 @@ class Run:
 
 
 @dataclass(frozen=True, slots=True)
-class _Look:
+class _Expansion:
     events: dict[int, int | None]
     successors: dict[int, Words]
 
 
 class Shortener:
-    """Shortens runs of one machine. It looks at most at `_LOOKS` states for each run, then it returns what it has."""
+    """Shrinks runs of one machine, expanding at most `_MAX_EXPANSIONS` states for each."""
 
     def __init__(self, program: PackedProgram, native: Native) -> None:
         self._pack: Final = program.layout.pack
         self._stepper: Final = Stepper(program, native)
-        self._known: dict[Words, _Look] = {}
+        self._known: dict[Words, _Expansion] = {}
         self._left = 0
 
     def shorten(self, event: int, start: Sequence[int], instances: Sequence[int]) -> Run:
-        """A run from the raw state ``start`` to ``event``, made of ``instances`` or of steps beside them."""
-        self._left = _LOOKS
+        """Shrink the run of ``instances`` from the raw state ``start`` to ``event``."""
+        self._left = _MAX_EXPANSIONS
         first = self._pack(start)
         best = self._replay(event, first, instances)
         assert best is not None, "a walk is a run"
@@ -69,7 +69,7 @@ class Shortener:
         return best
 
     def _without(self, event: int, run: Run, size: int) -> Run | None:
-        """``run`` without some ``size`` steps, if that still comes to ``event``."""
+        """``run`` without a block of ``size`` steps, if it still reaches ``event``."""
         for at in range(0, len(run.instances), size):
             if self._left <= 0:
                 return None
@@ -79,24 +79,24 @@ class Shortener:
         return None
 
     def _replay(self, event: int, state: Words, instances: Sequence[int]) -> Run | None:
-        """The run of those ``instances`` that are enabled in turn, up to ``event``; None if it never comes there."""
+        """Replay ``instances``, skipping disabled ones, until ``event``. None if it is not reached."""
         taken: list[int] = []
         states = [state]
         for instance in (*instances, None):
-            look = self._look(state)
-            if event in look.events:
-                return Run(tuple(taken), tuple(states), look.events[event])
-            if instance in look.successors:
-                state = look.successors[instance]
+            expansion = self._expand(state)
+            if event in expansion.events:
+                return Run(tuple(taken), tuple(states), expansion.events[event])
+            if instance in expansion.successors:
+                state = expansion.successors[instance]
                 taken.append(instance)
                 states.append(state)
         return None
 
     def _shortcuts(self, run: Run, *, beside: bool = False) -> Run:
-        """A shortest way among the states of ``run``; with ``beside``, among them and all that a step leads to."""
+        """A shortest path through the states of ``run``, and with ``beside`` also through their successors."""
         inside = set(run.states)
         if beside:
-            inside.update(target for state in run.states for target in self._look(state).successors.values())
+            inside.update(target for state in run.states for target in self._expand(state).successors.values())
             if len(inside) > self._left:
                 return run
         goal = run.states[-1]
@@ -106,7 +106,7 @@ class Shortener:
         while level and goal not in reached:
             further: list[Words] = []
             for state in level:
-                for instance, target in sorted(self._look(state).successors.items()):
+                for instance, target in sorted(self._expand(state).successors.items()):
                     if target in inside and target not in reached:
                         reached.add(target)
                         came[target] = (state, instance)
@@ -120,8 +120,8 @@ class Shortener:
             states.append(before)
         return Run(tuple(instances[::-1]), tuple(states[::-1]), run.last)
 
-    def _look(self, state: Words) -> _Look:
-        """The steps from a packed state, and the events in it or in a step from it."""
+    def _expand(self, state: Words) -> _Expansion:
+        """The successors of a packed state, and the events in it or in its steps."""
         found = self._known.get(state)
         if found is None:
             self._left -= 1
@@ -130,7 +130,7 @@ class Shortener:
             events = {noted.event: noted.instance for noted in self._stepper.noted()}
             instances, states = steps.pick(np.arange(int(steps.counts[0])))
             targets = [tuple(words) for words in states.tolist()]
-            found = _Look(events, dict(zip(instances.tolist(), targets, strict=True)))
+            found = _Expansion(events, dict(zip(instances.tolist(), targets, strict=True)))
             self._known[state] = found
         return found
 

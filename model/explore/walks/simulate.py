@@ -1,7 +1,7 @@
-"""`simulate`: random walks over a machine, for models that are too big to explore.
+"""`simulate`: checks a machine by random walks.
 
-The same claims are watched as by `explore`, but for those that only all states together can decide. Walks go on in
-batches until all that were asked for are done, time runs out, or a batch sees a violation.
+Properties that need the whole state graph stay UNKNOWN. Walks run in batches until all are done, time runs out, or a
+batch finds a violation.
 """
 
 from __future__ import annotations
@@ -41,10 +41,10 @@ def simulate(
     threads: int | None = None,
     progress: Callable[[int, int], None] | None = None,
 ) -> Simulation:
-    """``walks`` random walks of at most ``steps`` steps. Each begins in any initial state, then takes any enabled step.
+    """Run ``walks`` random walks of at most ``steps`` steps. Raises SpecError if the machine cannot be compiled.
 
-    The answer depends on ``seed``, not on ``threads``; a ``time_limit`` (seconds) that runs out cuts it short.
-    ``progress`` is called with the walks and the steps done. SpecError if the machine cannot be compiled.
+    The result depends on ``seed`` but not on ``threads``, unless ``time_limit`` (seconds) runs out. ``progress`` gets
+    the numbers of walks and steps done.
     """
     if walks < 1 or steps < 1 or seed < 0:
         raise ValueError(
@@ -71,8 +71,8 @@ def simulate(
             stopped = f"time limit of {time_limit:g} s ran out"
         if stopped is not None:
             break
-    judge = _Judge(program, native, total)
-    properties = judge.properties()
+    verdicts = _Verdicts(program, native, total)
+    properties = verdicts.properties()
     seconds = time.perf_counter() - compiled
     return Simulation(
         machine.name,
@@ -87,7 +87,7 @@ def simulate(
 
 
 def _in_order(walker: Walker, walks: int, size: int, threads: int) -> Iterator[BatchResult]:
-    """The batches in order of their number, some of them computed ahead in other threads."""
+    """Yield the batches in order, computing some ahead on other threads."""
     jobs = ((number, min(size, walks - number * size)) for number in range(-(-walks // size)))
     with ThreadPoolExecutor(threads) as pool:
         ahead: deque[Future[BatchResult]] = deque()
@@ -105,7 +105,7 @@ def _in_order(walker: Walker, walks: int, size: int, threads: int) -> Iterator[B
 
 
 class _Total:
-    """What all batches saw together."""
+    """The combined results of all batches."""
 
     def __init__(self, program: PackedProgram, walker: Walker) -> None:
         self._program: Final = program
@@ -118,7 +118,7 @@ class _Total:
         self.first: Final[dict[int, Sighting]] = {}
 
     def add(self, result: BatchResult) -> None:
-        """Add a batch; of the sightings of an event the one after the fewest steps counts, then the earlier walk."""
+        """Add a batch, keeping the shortest sighting of each event, and the earliest among equals."""
         self.walks += result.walks
         self.steps += result.steps
         self._longest = max(self._longest, result.longest)
@@ -133,7 +133,7 @@ class _Total:
 
     @property
     def violated(self) -> bool:
-        """Whether any claim is."""
+        """Whether any property is violated."""
         return any(self._program.events[event].is_violation for event in self.first)
 
     def seen(self, seconds: float, compile_seconds: float) -> Seen:
@@ -154,8 +154,8 @@ class _Total:
         )
 
 
-class _Judge:
-    """The properties' verdicts, with shortened traces."""
+class _Verdicts:
+    """Turns the sightings into verdicts with shrunk traces."""
 
     def __init__(self, program: PackedProgram, native: Native, total: _Total) -> None:
         self._program: Final = program
@@ -167,7 +167,7 @@ class _Judge:
         self._walks: Final = "the only walk" if walks == 1 else f"{walks:,} walks"
 
     def properties(self) -> tuple[PropertyVerdict, ...]:
-        """One for each property of the machine, then the built-in ones."""
+        """The verdicts of the machine's properties, then of the built-in ones."""
         built_in = (self._universal(event, event.kind.value) for event in BUILT_IN_EVENTS)
         return (*map(self._property, self._machine.properties), *built_in)
 
@@ -185,10 +185,10 @@ class _Judge:
             return self._universal(event, kind, "; its premise was never true" if idle else "")
         return PropertyVerdict(p.name, kind, Outcome.UNKNOWN, "random walks cannot check this property")
 
-    def _universal(self, event: Event, kind: str, aside: str = "") -> PropertyVerdict:
+    def _universal(self, event: Event, kind: str, suffix: str = "") -> PropertyVerdict:
         trace = self._trace(event)
         if trace is None:
-            how = f"no violation in {self._walks}{aside}"
+            how = f"no violation in {self._walks}{suffix}"
             return PropertyVerdict(event.name, kind, Outcome.UNKNOWN, how)
         fault = trace.steps[-1].fault if trace.steps else None
         how = f"violated{self._after(trace)}" + (f": {fault}" if fault is not None else "")
@@ -202,7 +202,7 @@ class _Judge:
         return f" after {in_steps(len(trace))}"
 
     def _trace(self, event: Event) -> Trace | None:
-        """A run to ``event``, shortened; None if no walk came to it."""
+        """A shrunk trace to ``event``, or None if no walk reached it."""
         number = self._number(event)
         sighting = self._total.first.get(number)
         if sighting is None:

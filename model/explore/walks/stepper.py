@@ -1,7 +1,6 @@
-"""The compiled successor function on states of one's own, outside of any search: for random walks and for replays.
+"""Computes the successors of arbitrary states outside a search, for random walks and replays.
 
-Compiled code notes each event (a violation, a goal) when it sees it for the first time; `Stepper.forget` makes it
-new again.
+The kernels log each event only once, until `Stepper.forget` is called.
 """
 
 from __future__ import annotations
@@ -24,21 +23,21 @@ Packed = NDArray[np.uint64]
 
 @dataclass(frozen=True, slots=True)
 class Successors:
-    """Steps without a fault, those of each row together and rows in order; ``counts`` of each row."""
+    """The non-faulty steps of some states, grouped by source. ``counts`` has the number for each."""
 
     counts: NDArray[np.int64]
     _records: Packed
     _order: NDArray[np.int64]
 
     def pick(self, chosen: NDArray[np.int64]) -> tuple[NDArray[np.int64], Packed]:
-        """Of the steps at the positions ``chosen`` the numbers of the instances, and the packed targets."""
+        """The instances and packed targets of the steps at the positions ``chosen``."""
         records = self._records[self._order[chosen]]
         return instances_of(records), np.ascontiguousarray(records[:, :-1])
 
 
 @dataclass(frozen=True, slots=True)
 class Noted:
-    """An event (by number) seen for the first time: in the state of this row or in a step of an instance from it."""
+    """The first occurrence of an event: in the state of ``row``, or in its step of ``instance``."""
 
     event: int
     row: int
@@ -46,7 +45,7 @@ class Noted:
 
 
 class Stepper:
-    """Computes steps, with buffers of its own: one for each thread."""
+    """Computes successors in its own buffers. Each thread needs its own."""
 
     def __init__(self, program: PackedProgram, native: Native) -> None:
         self._native: Final = native
@@ -54,13 +53,12 @@ class Stepper:
         self._block: Final = Block(program, native.shards, _ROOM)
 
     def forget(self) -> None:
-        """All events count as not seen yet."""
+        """Mark all events as unseen."""
         self._block.seen[:] = 0
         self._block.words[c.LOG_COUNT] = 0
 
     def successors(self, states: Packed) -> Successors:
-        """All steps from ``states`` (packed, shape (n, words)); instances of a row in an order that is always the
-        same."""
+        """All steps from the packed ``states``, in a deterministic order."""
         states = np.ascontiguousarray(states)
         block = self._block
         block.words[c.STATES] = states.ctypes.data
@@ -82,12 +80,12 @@ class Stepper:
         rows = rows_of(records)
         if bases[-1]:
             rows += np.repeat(bases, [len(part) for part in parts])
-        # Numbers of 16 bits are sorted in linear time.
+        # NumPy sorts 16-bit integers in linear time.
         order = np.argsort(rows.astype(np.uint16) if len(states) <= 1 << 16 else rows, kind="stable")
         return Successors(np.bincount(rows, minlength=len(states)), records, order)
 
     def noted(self) -> list[Noted]:
-        """What was noted since the last call, in order."""
+        """The events logged since the last call, in order."""
         words = self._block.words
         found = [
             Noted(64 * word + bit, row, instance if instance >= 0 else None)

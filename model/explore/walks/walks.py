@@ -1,8 +1,7 @@
-"""Random walks, many at a time: in each round all walks of a batch take one step, chosen evenly among those enabled.
+"""Batches of random walks. In each round, every walk takes one enabled step, chosen uniformly.
 
-Of every state that a walk visits all enabled steps are looked at, not only the one that is taken: a claim about steps,
-a fault or a deadlock next to the way is seen too. A batch has random numbers of its own, so what it does depends on the
-seed and on its number, not on threads.
+All enabled steps of a visited state are checked, not only the one taken. Each batch has its own random generator, so
+results do not depend on the number of threads.
 """
 
 from __future__ import annotations
@@ -21,7 +20,7 @@ from model.explore.packing import PackedProgram
 from model.explore.walks.stepper import Packed, Stepper
 
 WALKS: Final = 512
-_CHOICES: Final = 1 << 24  # of all walks of a batch together, kept until its traces are known
+_CHOICES: Final = 1 << 24  # the most choices that a batch stores for its traces
 _VISITED: Final = 1 << 17
 _NONE: Final = np.int32(-1)
 
@@ -33,8 +32,11 @@ def batch_size(steps: int) -> int:
 
 @dataclass(frozen=True, slots=True)
 class Sighting:
-    """The first occurrence of an event in a batch: the walk's start, its instances up to there, and the last one if
-    it is a step's. ``walk`` is counted over all batches, from 1."""
+    """The first occurrence of an event in a batch.
+
+    ``instances`` lead there from ``start``, and ``last`` is the event's step, if any. ``walk`` counts from 1 over all
+    batches.
+    """
 
     event: int
     walk: int
@@ -44,15 +46,15 @@ class Sighting:
 
     @property
     def length(self) -> int:
-        """Steps of the run that shows it."""
+        """The length of its trace."""
         return len(self.instances) + (self.last is not None)
 
 
 @dataclass(slots=True)
 class BatchResult:
-    """What the walks of one batch saw. ``steps`` is by action; ``dead_ends``: walks that could not go on.
+    """The results of one batch. ``steps`` counts by action, and ``dead_ends`` counts walks that had no enabled step.
 
-    ``starts`` are packed; ``choices`` has for each round the number of the instance that each walk took, -1 for none.
+    ``starts`` are packed. ``choices`` has, for each round, the instance that each walk took, or -1.
     """
 
     starts: Packed
@@ -67,12 +69,11 @@ class BatchResult:
 
     @property
     def walks(self) -> int:
-        """How many walks."""
         return len(self.starts)
 
 
 class Walker:
-    """Walks of at most ``steps`` steps over one machine, from its ``initial`` states (packed)."""
+    """Runs walks of at most ``steps`` steps from the packed ``initial`` states."""
 
     def __init__(
         self, program: PackedProgram, native: Native, initial: Packed, steps: int, seed: int, deadline: float | None
@@ -91,11 +92,11 @@ class Walker:
             self._action[i.number] = i.action
 
     def stop(self) -> None:
-        """End the batches that are under way in other threads; nobody wants them any more."""
+        """Cancel the batches that other threads are running."""
         self._stopped = True
 
     def batch(self, number: int, walks: int) -> BatchResult:
-        """Batch ``number``, from 0, of ``walks`` walks."""
+        """Run batch ``number``, counted from 0, with ``walks`` walks."""
         random = np.random.default_rng([self._seed, number])
         stepper = Stepper(self._program, self._native)
         starts = self._initial[random.integers(len(self._initial), size=walks)]
