@@ -1,4 +1,4 @@
-"""Holds the compiled exploration of a machine against the golden interpreter."""
+"""Compares the compiled explorer with the interpreter."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from model.verdict import Outcome
 
 
 def assert_agrees(machine: Machine) -> Exploration:
-    """Same states at the same distances, same counts, same verdicts; every trace is as short and replays."""
+    """Assert equal states, distances, counts and verdicts, and that every trace is shortest and replays."""
     golden = semantics.explore(machine)
     exploration = Exploration(machine)
     verdict = exploration.verdict

@@ -1,9 +1,11 @@
-"""Searches that are interrupted, and what it means that two ended alike."""
+"""Helpers to interrupt searches and compare their results."""
 
 from __future__ import annotations
 
 from collections.abc import Callable
 from pathlib import Path
+
+import numpy as np
 
 from model.explore import Exploration, Saving
 from model.language import Machine
@@ -13,7 +15,7 @@ SMALL = {"apps": 3, "size": 2, "nodes": 2, "capacity": 2, "quota": 4}
 
 
 def after(calls: int) -> Callable[[], bool]:
-    """Asks to stop from the ``calls``-th question on."""
+    """A stop callback that returns True from its ``calls``-th call on."""
     asked = 0
 
     def stop() -> bool:
@@ -30,10 +32,11 @@ def interrupted(machine: Machine, path: Path, calls: int, threads: int = 1, **mo
 
 
 def assert_same(one: Exploration, other: Exploration) -> None:
-    """States in the same order, depths, counts, verdicts and traces."""
+    """Assert the same states in the same order, and the same depths, counts, verdicts and traces."""
     a, b = one.verdict, other.verdict
-    assert (one.states == other.states).all()
-    assert (one.distances == other.distances).all()
+    assert list(one.search.starts) == list(other.search.starts)
+    for mine, theirs in zip(one.search.shards, other.search.shards, strict=True):
+        assert np.array_equal(mine.states, theirs.states)
     assert a.properties == b.properties
     for p, q in zip(a.properties, b.properties, strict=True):
         assert (p.trace and p.trace.to_json()) == (q.trace and q.trace.to_json())

@@ -1,4 +1,4 @@
-"""Machines with channels, and what the compiled explorer and the interpreter agree on about them."""
+"""Machines with channels, and helpers that check them against the interpreter."""
 
 from __future__ import annotations
 
@@ -54,7 +54,7 @@ def pipe(
     duplicates: bool = False,
     lossy: bool = False,
 ) -> Machine:
-    """Any message may be sent, whenever there is room, and is received some time."""
+    """Any message may be sent when there is room, and received later."""
     m = Machine("pipe")
     m.sort(App, apps, symmetric=True)
     fields = record(kind=Kind, app=App, units=range(1, units + 1), urgent=bool)
@@ -82,7 +82,7 @@ def pipe(
 
 
 def relay(order: Order, capacity: int = 3, *, conditional: bool = False) -> Machine:
-    """One step may receive one message and send two; what comes out is noted."""
+    """One step may receive one message and send two. Arrivals are recorded."""
     m = Machine("relay")
     m.sort(App, 2)
     channel = m.channel("line", record(app=App, hops=range(3)), capacity, order, blocking=True)
@@ -100,7 +100,7 @@ def relay(order: Order, capacity: int = 3, *, conditional: bool = False) -> Mach
 
     @m.action
     def pass_on(a: App) -> None:
-        """The message comes back behind those that wait, with one hop more."""
+        """Requeue the message with one more hop."""
         message = channel.receive(app=a)
         split = choose(bool)
         require(message.hops < 2)

@@ -1,10 +1,11 @@
-"""What runs out and what is then said: states, memory, time; stopping at the first violation; progress; threads."""
+"""State, memory and time budgets, stopping at the first violation, progress reports, and threads."""
 
 from __future__ import annotations
 
 from itertools import pairwise
 
 import pytest
+from checkpointing import assert_same
 
 from model import semantics
 from model.explore import Exploration, Progress, explore
@@ -14,12 +15,12 @@ from model.explore.search import search
 from model.explore.search.limits import Limits
 from model.explore.search.search import Search
 from model.language import Expr, Machine, require
-from model.verdict import Outcome, Verdict
+from model.verdict import Outcome
 from specs._support.loading import load_spec
 from specs.gang import gang
 from specs.registry import SHIPPED
 
-# A tracer would take more time here than the tests do; what they run is run by others too.
+# Coverage tracing is slow here, and other tests cover the same lines.
 pytestmark = pytest.mark.no_cover
 
 SMALL = {"apps": 2, "size": 3, "nodes": 2, "capacity": 2, "quota": 4}
@@ -31,7 +32,7 @@ def golden() -> semantics.Explored:
 
 
 def line(end: int, violated_at: int = -1) -> Machine:
-    """A path of ``end`` steps, one state a level."""
+    """A path of ``end`` steps, with one state per level."""
     m = Machine("line")
     x = m.scalar("x", range(end + 1), init=0)
 
@@ -67,7 +68,7 @@ def line(end: int, violated_at: int = -1) -> Machine:
     return m
 
 
-def test_a_state_budget_is_kept_exactly(golden: semantics.Explored) -> None:
+def test_a_state_budget_is_exact(golden: semantics.Explored) -> None:
     total = len(golden.distance)
     levels = [sum(d <= k for d in golden.distance.values()) for k in range(golden.depth + 1)]
     for most in (1, 2, 3, 7, 50, total - 1, total, total + 1):
@@ -89,7 +90,7 @@ def test_a_state_budget_is_kept_exactly(golden: semantics.Explored) -> None:
 
 @pytest.mark.parametrize("threads", [1, 2, 4])
 @pytest.mark.parametrize("most", [1000, 4816, 4817, 30_000, 90_427, 90_428])
-def test_a_large_state_budget_is_kept_exactly(most: int, threads: int) -> None:
+def test_a_large_state_budget_is_exact(most: int, threads: int) -> None:
     machine = gang(apps=4, size=3, nodes=2, capacity=4, quota=7)
     coverage = explore(machine, max_states=most, threads=threads).coverage
     assert coverage.distinct_states == most
@@ -107,7 +108,7 @@ def test_states_that_were_found_are_checked_when_the_state_budget_runs_out() -> 
     assert verdict.coverage.transitions == 10
 
 
-def test_what_is_decided_stays_decided_when_a_budget_runs_out() -> None:
+def test_decided_properties_survive_an_exhausted_budget() -> None:
     verdict = explore(line(100), max_states=60)
     assert verdict["halfway"].outcome is Outcome.HOLDS
     assert verdict["arrives"].outcome is Outcome.UNKNOWN
@@ -124,7 +125,7 @@ def test_a_memory_budget() -> None:
         assert not coverage.complete
         assert coverage.budget == f"memory budget of {budget:,} bytes ran out"
         assert exploration.search.peak_memory <= budget
-        # What the budget allows is used.
+        # The search makes use of its budget.
         assert coverage.distinct_states > 0.4 * share * whole.count
         assert exploration.verdict.outcome is Outcome.UNKNOWN
         assert exploration.search.complete_depth < whole.depth
@@ -152,7 +153,7 @@ def test_possible_needs_memory_too() -> None:
 
 
 def test_possible_needs_time_too(monkeypatch: pytest.MonkeyPatch) -> None:
-    """The search ends within its limit, just so."""
+    """The search finishes just within its time limit."""
     run = Search.run
     left = 0.0
 
@@ -194,11 +195,11 @@ def test_stop_at_the_first_violation() -> None:
     assert on["arrives"].outcome is Outcome.HOLDS
 
 
-def test_stopping_when_there_is_nothing_to_stop_for() -> None:
+def test_stop_at_first_without_a_violation() -> None:
     assert explore(gang(), stop_at_first=True).outcome is Outcome.HOLDS
 
 
-def test_progress_is_told() -> None:
+def test_progress_is_reported() -> None:
     seen: list[Progress] = []
     verdict = explore(gang(apps=5, size=3, nodes=2, capacity=4, quota=8), progress=seen.append)
     last = seen[-1]
@@ -209,7 +210,7 @@ def test_progress_is_told() -> None:
     assert all(p.memory_bytes > 0 for p in seen)
 
 
-def test_an_interrupt_ends_it_and_leaves_what_was_found() -> None:
+def test_an_interrupt_keeps_the_states_found() -> None:
     program = pack(gang(apps=5, size=2, nodes=3, capacity=4, quota=8))
 
     def interrupt(progress: Progress) -> None:
@@ -228,33 +229,21 @@ def test_budgets_are_not_negative() -> None:
         explore(gang(), max_states=-1)
 
 
-def shape(verdict: Verdict) -> object:
-    c = verdict.coverage
-    traces = [p.trace.to_json() if p.trace else None for p in verdict.properties]
-    return verdict.properties, traces, c.distinct_states, c.transitions, c.depth, dict(c.actions), c.complete, c.budget
-
-
 @pytest.mark.parametrize("budget", [{}, {"max_states": 3000}, {"stop_at_first": True}])
 def test_the_number_of_threads_changes_nothing(budget: dict[str, int]) -> None:
     machine = gang(apps=4, size=3, nodes=2, capacity=4, quota=7)
     one, *others = (Exploration(machine, threads=n, **budget) for n in (1, 2, 3, 4, 1))  # type: ignore[arg-type]
     for other in others:
-        assert shape(other.verdict) == shape(one.verdict)
-        assert (other.states == one.states).all()
-        assert (other.distances == one.distances).all()
+        assert_same(other, one)
 
 
 @pytest.mark.parametrize("name", list(SHIPPED))
-@pytest.mark.parametrize("symmetry", [False, True])
-def test_two_threads_on_every_shipped_spec(name: str, symmetry: bool) -> None:
-    """With a batch for each level, however small, so that both threads have a part in all of it."""
+def test_two_threads_on_every_shipped_spec(name: str) -> None:
+    """Even the smallest levels are shared between the threads."""
     scope = ("pods=2", "nodes=2", "misfits=0") if name == "kubernetes" else ()
-    if symmetry and not any(sort.symmetric for sort in load_spec(name, scope).sorts.values()):
-        pytest.skip("no sort is symmetric")
-    with pytest.MonkeyPatch.context() as patch:
-        patch.setattr(search, "_ALONE", 0)
-        two = Exploration(load_spec(name, scope), threads=2, symmetry=symmetry)
-    one = Exploration(load_spec(name, scope), threads=1, symmetry=symmetry)
-    assert shape(two.verdict) == shape(one.verdict)
-    assert (two.states == one.states).all()
-    assert (two.distances == one.distances).all()
+    machine = load_spec(name, scope)
+    for symmetry in {False, any(sort.symmetric for sort in machine.sorts.values())}:
+        with pytest.MonkeyPatch.context() as patch:
+            patch.setattr(search, "_ALONE", 0)
+            two = Exploration(machine, threads=2, symmetry=symmetry)
+        assert_same(two, Exploration(machine, threads=1, symmetry=symmetry))

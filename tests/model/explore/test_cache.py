@@ -1,4 +1,4 @@
-"""Compiled code that is kept between runs: the same answers, whatever has happened to the files."""
+"""The cache of object code, including damaged files."""
 
 from __future__ import annotations
 
@@ -30,14 +30,14 @@ def twice(code: jit.Code) -> int:
 
 @pytest.fixture
 def compiled(monkeypatch: pytest.MonkeyPatch) -> list[str]:
-    """The texts that were compiled, not loaded."""
+    """The texts that were compiled instead of loaded from the cache."""
     texts: list[str] = []
     real = jit._object_code
     monkeypatch.setattr(jit, "_object_code", lambda text: real(texts.append(text) or text))
     return texts
 
 
-def test_code_is_kept_and_loaded(kept_in: Path, compiled: list[str]) -> None:
+def test_code_is_cached_and_loaded(kept_in: Path, compiled: list[str]) -> None:
     assert twice(jit.compile_text(TEXT)) == 42
     (file,) = kept_in.iterdir()
     assert file.stat().st_mode & 0o077 == 0
@@ -48,7 +48,7 @@ def test_code_is_kept_and_loaded(kept_in: Path, compiled: list[str]) -> None:
 
 
 @pytest.mark.parametrize("harm", ["cut", "flipped", "empty", "other"])
-def test_a_file_that_is_not_whole_is_not_loaded(kept_in: Path, compiled: list[str], harm: str) -> None:
+def test_a_damaged_file_is_not_loaded(kept_in: Path, compiled: list[str], harm: str) -> None:
     jit.compile_text(TEXT)
     (file,) = kept_in.iterdir()
     whole = file.read_bytes()
@@ -59,9 +59,7 @@ def test_a_file_that_is_not_whole_is_not_loaded(kept_in: Path, compiled: list[st
     assert file.read_bytes() == whole
 
 
-def test_what_another_user_has_put_there_is_not_run(
-    kept_in: Path, compiled: list[str], monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_another_users_file_is_not_loaded(kept_in: Path, compiled: list[str], monkeypatch: pytest.MonkeyPatch) -> None:
     jit.compile_text(TEXT)
     monkeypatch.setattr(os, "getuid", lambda: 12345)
     jit.compile_text(TEXT)
@@ -86,12 +84,12 @@ def test_a_new_spec_compiles_no_machine_code(compiled: list[str]) -> None:
     assert (verdict.outcome, verdict.coverage.distinct_states, compiled) == (Outcome.HOLDS, 144, [])
 
 
-def test_symmetry_and_plain_are_kept_apart(kept_in: Path) -> None:
+def test_symmetric_and_plain_searches_do_not_share_code(kept_in: Path) -> None:
     counts = [explore(gang(apps=3), symmetry=s).coverage.distinct_states for s in (False, True, False, True)]
     assert counts[0] == counts[2] > counts[1] == counts[3]
 
 
-def test_a_cache_that_cannot_be_written_is_told_and_the_run_goes_on(tmp_path: Path) -> None:
+def test_an_unwritable_cache_is_only_a_warning(tmp_path: Path) -> None:
     place = tmp_path / "a-file"
     place.write_text("")
     command = [sys.executable, "-m", "gangproof", "check", "gang"]
@@ -102,7 +100,7 @@ def test_a_cache_that_cannot_be_written_is_told_and_the_run_goes_on(tmp_path: Pa
     assert f"compiled code cannot be cached in {place}" in " ".join(found.stdout.split())
 
 
-def test_the_oldest_go_when_all_take_too_much(kept_in: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_the_oldest_files_are_evicted(kept_in: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(cache, "_MAX_BYTES", 250)
     kept_in.mkdir(exist_ok=True)
     (kept_in / "mine.o").write_bytes(bytes(1000))
@@ -113,7 +111,7 @@ def test_the_oldest_go_when_all_take_too_much(kept_in: Path, monkeypatch: pytest
     assert cache.load(f"{3:064}") == bytes(68)
 
 
-def test_nothing_is_kept_where_it_is_turned_off(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
+def test_the_cache_can_be_moved_or_disabled(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
     monkeypatch.setenv("GANGPROOF_CACHE", "")
     assert cache.directory() is None
     assert cache.keep("key", b"code") is None
@@ -126,8 +124,8 @@ def test_nothing_is_kept_where_it_is_turned_off(monkeypatch: pytest.MonkeyPatch,
     assert cache.directory() == tmp_path / ".cache" / "gangproof"
 
 
-def test_code_in_a_circle_of_references_is_freed_in_order() -> None:
-    """The garbage collector comes to an engine and to the context of its module in any order."""
+def test_code_in_a_reference_cycle_is_freed_in_order() -> None:
+    """The garbage collector may free an engine and its module's context in either order."""
     script = f"""
 import gc
 from model.explore.codegen import jit
@@ -136,6 +134,7 @@ class Holder:
     pass
 
 gc.disable()
+gc.freeze()
 for _ in range(60):
     holder = Holder()
     holder.itself, holder.code = holder, jit.compile_text({TEXT!r})

@@ -1,4 +1,4 @@
-"""Files and places of checkpoints that are no good: what is noticed, told, and left alone."""
+"""Damaged checkpoints and unusable paths are reported, and other files are left intact."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ from model.verdict import Outcome
 from specs._support.loading import load_spec
 from specs.gang import gang
 
-# ---- files that are no good
+# ---- bad files
 
 
 @pytest.fixture
@@ -55,7 +55,7 @@ def test_any_missing_or_added_byte_is_noticed(good: Path, compiled: tuple[Packed
         checkpoint.read(good, search.Search(*compiled, Limits()))
 
 
-def test_a_checkpoint_of_something_else(good: Path, tmp_path: Path) -> None:
+def test_a_checkpoint_of_another_spec_is_rejected(good: Path, tmp_path: Path) -> None:
     with pytest.raises(CheckpointError, match=r"is a checkpoint of gang apps=4 .* not of gang apps=4 .*quota=8"):
         resume(good, quota=8)
     with pytest.raises(CheckpointError, match=r"is a checkpoint of gang .*, not of autoscaled_gang"):
@@ -85,7 +85,7 @@ def test_a_checkpoint_of_something_else(good: Path, tmp_path: Path) -> None:
         resume(tmp_path)
 
 
-def test_another_form_of_the_compiled_spec(good: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_an_incompatible_layout_is_rejected(good: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     real = checkpoint.identity
     monkeypatch.setattr(checkpoint, "identity", lambda program: {**real(program), "code": "other"})
     with pytest.raises(CheckpointError, match="incompatible version"):
@@ -100,18 +100,18 @@ def test_budgets_smaller_than_the_checkpoint(good: Path) -> None:
         Exploration(machine, resume=good, max_memory=100_000)
 
 
-# ---- places that are no good
+# ---- bad paths
 
 
 def test_nothing_but_a_checkpoint_is_overwritten(tmp_path: Path) -> None:
     mine = tmp_path / "thesis.txt"
     mine.write_text("forty years of work")
     saving = Saving(mine)
-    said = f"{mine} exists and is not a checkpoint; refusing to overwrite it, choose another file"
-    with pytest.raises(CheckpointError, match=f"^{said}$"):
+    message = f"{mine} exists and is not a checkpoint; refusing to overwrite it, choose another file"
+    with pytest.raises(CheckpointError, match=f"^{message}$"):
         Exploration(gang(**SMALL), stop=lambda: True, saving=saving)
     run = Exploration(gang(**SMALL), stop=lambda: True, saving=Saving(mine, required=False))
-    assert run.verdict.warnings == (said,)
+    assert run.verdict.warnings == (message,)
     assert mine.read_text() == "forty years of work"
     assert saving.written is None
     with pytest.raises(CheckpointError, match="there is no directory"):
@@ -122,33 +122,31 @@ def test_nothing_but_a_checkpoint_is_overwritten(tmp_path: Path) -> None:
         checkpoint.check_target(tmp_path)
 
 
-def test_a_disk_that_is_full_ends_neither_the_run_nor_the_last_checkpoint(
-    good: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    before, told = good.read_bytes(), list[str]()
+def test_a_full_disk_keeps_the_run_and_the_last_checkpoint(good: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    before, warned = good.read_bytes(), list[str]()
 
     def full(file: object, data: object) -> None:
         raise OSError(28, "No space left on device")
 
-    monkeypatch.setattr(checkpoint, "_put", full)
-    run = Exploration(sized(), saving=Saving(good, every=0.05, warn=told.append))
+    monkeypatch.setattr(checkpoint, "_write_all", full)
+    run = Exploration(sized(), saving=Saving(good, every=0.05, warn=warned.append))
     assert run.verdict.coverage.complete
-    run = Exploration(sized(), stop=after(5), saving=Saving(good, warn=told.append))
+    run = Exploration(sized(), stop=after(5), saving=Saving(good, warn=warned.append))
     assert run.verdict.coverage.budget == INTERRUPTED
     assert run.verdict.warnings == (f"no checkpoint in {good}: No space left on device",)
-    assert told[-1] == run.verdict.warnings[0]
+    assert warned[-1] == run.verdict.warnings[0]
     assert good.read_bytes() == before
     assert [p.name for p in good.parent.iterdir()] == [good.name]
 
 
 def test_two_runs_with_one_name(good: Path) -> None:
     before = good.read_bytes()
-    real, told = checkpoint._write, list[str]()
+    real, warned = checkpoint._write, list[str]()
 
     def slow(file: object, search: search.Search) -> int:
         with pytest.MonkeyPatch.context() as inner:
             inner.setattr(checkpoint, "_write", real)
-            other = Exploration(sized(), stop=after(3), saving=Saving(good, warn=told.append))
+            other = Exploration(sized(), stop=after(3), saving=Saving(good, warn=warned.append))
         assert other.verdict.coverage.budget == INTERRUPTED
         assert good.read_bytes() != before
         resume(good)
@@ -157,12 +155,12 @@ def test_two_runs_with_one_name(good: Path) -> None:
     with pytest.MonkeyPatch.context() as patch:
         patch.setattr(checkpoint, "_write", slow)
         interrupted(sized(), good, 8)
-    assert told == []
+    assert warned == []
     assert [p.name for p in good.parent.iterdir()] == [good.name]
     resume(good)
 
 
-def test_files_beside_it_are_left_alone(tmp_path: Path) -> None:
+def test_neighbouring_files_are_kept(tmp_path: Path) -> None:
     part = tmp_path / "run.part"
     part.write_text("mine")
     interrupted(gang(**SMALL), tmp_path / "run", 1)
@@ -170,16 +168,16 @@ def test_files_beside_it_are_left_alone(tmp_path: Path) -> None:
     assert sorted(p.name for p in tmp_path.iterdir()) == ["run", "run.part"]
 
 
-def test_a_checkpoint_of_something_else_is_not_overwritten(tmp_path: Path) -> None:
+def test_a_checkpoint_of_another_spec_is_not_overwritten(tmp_path: Path) -> None:
     path = tmp_path / "run"
     interrupted(sized(), path, 6)
     before = path.read_bytes()
-    for machine, more, said in [
+    for machine, more, message in [
         (sized(quota=8), {}, r"is a checkpoint of gang apps=4 .*, not of gang apps=4 .*quota=8"),
         (load_spec("yunikorn"), {}, "is a checkpoint of gang .*, not of yunikorn"),
         (sized(), {"symmetry": True}, "was written with another --symmetry setting"),
     ]:
-        with pytest.raises(CheckpointError, match=f"{said}.*; refusing to overwrite it, choose another file"):
+        with pytest.raises(CheckpointError, match=f"{message}.*; refusing to overwrite it, choose another file"):
             interrupted(machine, path, 1, **more)
         assert path.read_bytes() == before
     path.write_bytes(before[:100])
@@ -190,7 +188,7 @@ def test_a_checkpoint_of_something_else_is_not_overwritten(tmp_path: Path) -> No
     assert path.read_bytes() != before
 
 
-def test_a_name_of_its_own(tmp_path: Path) -> None:
+def test_default_names_differ_by_parameters_and_options(tmp_path: Path) -> None:
     runs: list[tuple[Machine, dict[str, bool]]] = [(sized(), {}), (sized(quota=8), {}), (sized(), {"symmetry": True})]
     paths = []
     for machine, more in runs:
@@ -205,11 +203,11 @@ def test_a_name_of_its_own(tmp_path: Path) -> None:
     assert saving.path == paths[0]
 
 
-def test_a_place_that_is_no_good_is_told_early(tmp_path: Path) -> None:
-    told = list[str]()
-    saving = Saving(tmp_path / "no" / "run", required=False, warn=told.append)
+def test_an_unusable_path_is_reported_early(tmp_path: Path) -> None:
+    warned = list[str]()
+    saving = Saving(tmp_path / "no" / "run", required=False, warn=warned.append)
     assert Exploration(sized(), saving=saving).verdict.coverage.complete
-    assert told == [
+    assert warned == [
         f"the checkpoint {saving.path} cannot be written: there is no directory {tmp_path / 'no'}; "
         "an interrupted run will not write a checkpoint"
     ]

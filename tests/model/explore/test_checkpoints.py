@@ -1,7 +1,8 @@
-"""A search that was interrupted anywhere and goes on from its checkpoint ends as one that was not interrupted."""
+"""A search that resumes from a checkpoint gives the same results as an uninterrupted one."""
 
 from __future__ import annotations
 
+import functools
 from pathlib import Path
 
 import numpy as np
@@ -15,16 +16,17 @@ from model.verdict import Outcome
 from specs._support.loading import load_spec
 from specs.gang import gang
 
-# A tracer would take more time here than the tests do; what they run is run by others too.
+# Coverage tracing is slow here, and other tests cover the same lines.
 pytestmark = pytest.mark.no_cover
 
 
 @pytest.fixture
 def level_by_level(monkeypatch: pytest.MonkeyPatch) -> None:
-    """The search comes back to Python after every level, however small."""
+    """Make the kernel return to Python after every level."""
     monkeypatch.setattr(search, "_LEVELS", 0)
 
 
+@functools.cache
 def broken_gang() -> Machine:
     """With violations, goals and cycles at different depths."""
     m = gang(**SMALL)
@@ -77,7 +79,7 @@ def test_interrupted_at_every_level(tmp_path: Path, threads: int) -> None:
 
 
 @pytest.mark.usefixtures("level_by_level")
-def test_interrupted_again_and_again(tmp_path: Path) -> None:
+def test_interrupted_repeatedly(tmp_path: Path) -> None:
     path = tmp_path / "run.checkpoint"
     whole = Exploration(broken_gang(), threads=1)
     interrupted(broken_gang(), path, 2)
@@ -100,18 +102,16 @@ def test_another_number_of_threads(tmp_path: Path, before: int, then: int) -> No
     assert_same(Exploration(gang(**parameters), threads=then, resume=path), Exploration(gang(**parameters)))
 
 
-@pytest.mark.parametrize(("calls", "before", "then"), [(2, 1, 2), (14, 2, 1), (24, 4, 3)])
-def test_buffers_grow_at_the_same_level_in_every_run(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, calls: int, before: int, then: int
-) -> None:
+def test_buffers_grow_at_the_same_level_in_every_run(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     machine, path = gang(apps=5, size=2, nodes=2, capacity=4, quota=8), tmp_path / "run.checkpoint"
     small_buffers = Exploration(machine)
     monkeypatch.setattr(search, "_LARGE_LEVEL", 20_000)
     whole = Exploration(machine, threads=1)
     assert whole.search.shards[0].most > small_buffers.search.shards[0].most
     assert (whole.search.counts, whole.search.fired) == (small_buffers.search.counts, small_buffers.search.fired)
-    assert not interrupted(machine, path, calls, before).verdict.coverage.complete
-    assert_same(Exploration(machine, threads=then, resume=path), whole)
+    for calls, before, then in [(2, 1, 2), (14, 2, 1), (24, 4, 3)]:
+        assert not interrupted(machine, path, calls, before).verdict.coverage.complete
+        assert_same(Exploration(machine, threads=then, resume=path), whole)
 
 
 @pytest.mark.usefixtures("level_by_level")
@@ -119,23 +119,23 @@ def test_buffers_grow_at_the_same_level_in_every_run(
     ("name", "given"), [("gang", ()), ("yunikorn", ()), pytest.param("autoscaled_gang", (), marks=pytest.mark.slow)]
 )
 def test_shipped_specs(tmp_path: Path, name: str, given: tuple[str, ...]) -> None:
-    path = tmp_path / "run.checkpoint"
-    whole = Exploration(load_spec(name, given))
+    path, machine = tmp_path / "run.checkpoint", load_spec(name, given)
+    whole = Exploration(machine)
     for calls in {1, 3, max(1, whole.verdict.coverage.depth // 2), whole.verdict.coverage.depth}:
-        part = interrupted(load_spec(name, given), path, calls, threads=2)
+        part = interrupted(machine, path, calls, threads=2)
         assert part.verdict.outcome is Outcome.UNKNOWN
-        assert_same(Exploration(load_spec(name, given), threads=1, resume=path), whole)
+        assert_same(Exploration(machine, threads=1, resume=path), whole)
 
 
-def test_interrupted_while_fair_runs_are_looked_for(tmp_path: Path) -> None:
-    path, name, given = tmp_path / "run.checkpoint", "yunikorn", ("edition=seed",)
-    whole = Exploration(load_spec(name, given))
+def test_interrupted_during_liveness_checking(tmp_path: Path) -> None:
+    path, machine = tmp_path / "run.checkpoint", load_spec("yunikorn", ("edition=seed",))
+    whole = Exploration(machine)
     asked: list[Exploration] = []
     saving = Saving(path)
-    lively = {p.name for p in load_spec(name, given).properties if p.kind.is_liveness}
+    lively = {p.name for p in machine.properties if p.kind.is_liveness}
     assert lively
     for calls in range(1, 200):
-        part = Exploration(load_spec(name, given), threads=1, stop=after(calls), saving=saving)
+        part = Exploration(machine, threads=1, stop=after(calls), saving=saving)
         if part.search.complete:
             asked.append(part)
             break
@@ -144,10 +144,10 @@ def test_interrupted_while_fair_runs_are_looked_for(tmp_path: Path) -> None:
     assert all(p.how.startswith(f"{INTERRUPTED} while ") for p in unknown)
     assert asked[0].verdict.outcome is Outcome.UNKNOWN
     assert saving.written == path.stat().st_size
-    assert_same(Exploration(load_spec(name, given), resume=path), whole)
+    assert_same(Exploration(machine, resume=path), whole)
 
 
-def test_a_budget_that_runs_out_leaves_a_checkpoint_from_which_a_larger_one_goes_on(tmp_path: Path) -> None:
+def test_resuming_with_a_larger_budget(tmp_path: Path) -> None:
     parameters = {"apps": 4, "size": 3, "nodes": 2, "capacity": 4, "quota": 7}
     whole = Exploration(gang(**parameters), threads=2)
     budgets: list[dict[str, int | float]] = [{"max_states": 30_000}, {"max_memory": 1_300_000}, {"time_limit": 1e-9}]
@@ -161,14 +161,14 @@ def test_a_budget_that_runs_out_leaves_a_checkpoint_from_which_a_larger_one_goes
         assert (np.bincount(again.distances) == np.bincount(whole.distances)).all()
 
 
-def test_a_run_that_ends_leaves_none(tmp_path: Path) -> None:
+def test_a_complete_run_writes_no_checkpoint(tmp_path: Path) -> None:
     saving = Saving(tmp_path / "run.checkpoint")
     assert Exploration(gang(), saving=saving).verdict.outcome is Outcome.HOLDS
     assert saving.written is None
     assert list(tmp_path.iterdir()) == []
 
 
-def test_now_and_then(tmp_path: Path) -> None:
+def test_periodic_checkpoints(tmp_path: Path) -> None:
     path = tmp_path / "run.checkpoint"
     parameters = {"apps": 4, "size": 3, "nodes": 2, "capacity": 4, "quota": 7}
     whole = Exploration(gang(**parameters), threads=1, saving=Saving(path, every=1e-9))
@@ -190,7 +190,7 @@ def test_with_symmetry(tmp_path: Path) -> None:
 @pytest.mark.usefixtures("level_by_level")
 @pytest.mark.parametrize("symmetry", [False, True])
 def test_a_checkpoint_of_the_first_release(tmp_path: Path, symmetry: bool, monkeypatch: pytest.MonkeyPatch) -> None:
-    """Its header does not say whether it was reduced by symmetry, so its states have to show that."""
+    """Its header has no symmetry flag, so the states themselves must be checked."""
     path, real = tmp_path / "run.checkpoint", checkpoint.identity
     with monkeypatch.context() as patch:
         patch.setattr(

@@ -1,4 +1,4 @@
-"""What is refused before anything runs, how folding keeps the meaning, and how the bytecode grows."""
+"""Size limits, constant folding, and the bytecode."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ from model.language import Expr, Machine, Scalar, SpecError, after, choose, impl
 from model.lowering.ground import Graph, Node
 from model.semantics import Semantics
 
-# A tracer would take more time here than the tests do; what they run is run by others too.
+# Coverage tracing is slow here, and other tests cover the same lines.
 pytestmark = pytest.mark.no_cover
 
 
@@ -74,7 +74,7 @@ Pair = tuple[Expr | int, Callable[[tuple[int, ...]], int]]
 
 @st.composite
 def integers(draw: st.DrawFn, cells: list[Scalar], depth: int) -> tuple[object, Callable[[tuple[int, ...]], int]]:
-    """An expression over ``cells`` and a Python function that says what it means."""
+    """An expression over ``cells``, and an equivalent Python function."""
     if depth == 0:
         if draw(st.booleans()):
             value = draw(VALUES)
@@ -95,7 +95,7 @@ def integers(draw: st.DrawFn, cells: list[Scalar], depth: int) -> tuple[object, 
         condition, holds = draw(booleans(cells, depth - 1))
         return ite(condition, left, right), lambda s: f(s) if holds(s) else g(s)  # type: ignore[arg-type]
     apply = {"+": operator.add, "-": operator.sub, "*": operator.mul}[kind]
-    # An expression on the left, so that Python does not compute with two numbers.
+    # Make the left operand an expression, so that Python does not fold two numbers.
     return apply(left + cells[0] * 0, right), lambda s: int(apply(f(s), g(s)))  # type: ignore[operator]
 
 
@@ -122,7 +122,7 @@ def booleans(draw: st.DrawFn, cells: list[Scalar], depth: int) -> tuple[object, 
 
 @given(st.data())
 @settings(max_examples=80)
-def test_compiled_expressions_mean_what_python_means(data: st.DataObject) -> None:
+def test_compiled_expressions_agree_with_python(data: st.DataObject) -> None:
     m = Machine("expressions")
     cells = [m.scalar(f"x{i}", domain, init=domain.start) for i, domain in enumerate(CELLS)]
 
@@ -150,7 +150,7 @@ def test_compiled_expressions_mean_what_python_means(data: st.DataObject) -> Non
     for state, found in zip(states, bits.tolist(), strict=True):
         for number, meaning in enumerate(wanted):
             assert (found >> number) & 1 == meaning(state)
-    # The golden interpreter reads the same expressions.
+    # The interpreter agrees too.
     for state in states[:: len(states) // 7]:
         for p, meaning in zip(m.properties, wanted, strict=True):
             assert semantics.evaluate(p.condition, state, {}) == meaning(state)
@@ -165,7 +165,7 @@ def leaves(graph: Graph) -> tuple[Node, Node, Node, Node]:
     )
 
 
-def test_equal_expressions_are_one_and_trivial_ones_fold() -> None:
+def test_expressions_are_shared_and_folded() -> None:
     g = Graph()
     x, y, p, q = leaves(g)
     assert g.add(x, y) is g.add(x, y)
@@ -177,7 +177,7 @@ def test_equal_expressions_are_one_and_trivial_ones_fold() -> None:
     assert g.both([q, g.true, p, q]) is g.both([p, q])
     assert g.less(x, g.const(4)) is g.true
     assert g.less(g.const(3), x) is g.false
-    # At the edge of an interval an order is an equality.
+    # At the edge of an interval, an inequality becomes an equality.
     assert g.less(x, g.const(1)) is g.equal(x, g.const(0))
     assert g.less(g.const(2), x) is g.equal(x, g.const(3))
     assert g.equal(g.ite(p, g.const(1), g.const(2)), g.const(2)) is g.no(p)
@@ -194,7 +194,7 @@ def test_equal_expressions_are_one_and_trivial_ones_fold() -> None:
 
 @pytest.mark.parametrize(("low", "high"), [(-7, 9), (-12, -3), (0, 5)])
 @pytest.mark.parametrize("by", [1, 2, 3, 5])
-def test_bounds_are_bounds(low: int, high: int, by: int) -> None:
+def test_intervals_contain_all_values(low: int, high: int, by: int) -> None:
     g = Graph()
     x, y = g.cell(0, range(low, high + 1), False), g.cell(1, range(-3, 4), False)
     for a in range(low, high + 1):
@@ -208,11 +208,11 @@ def test_bounds_are_bounds(low: int, high: int, by: int) -> None:
 # ---- growth
 
 
-def switchboard(actions: int, sixty: int = 60) -> Machine:
+def switchboard(actions: int, size: int = 60) -> Machine:
     m = Machine("switchboard")
-    cells = [m.scalar(f"x{i}", range(5), init=0) for i in range(sixty)]
+    cells = [m.scalar(f"x{i}", range(5), init=0) for i in range(size)]
     for k in range(actions):
-        a, b, c = cells[k % sixty], cells[7 * k % sixty], cells[(3 * k + 1) % sixty]
+        a, b, c = cells[k % size], cells[7 * k % size], cells[(3 * k + 1) % size]
 
         def move() -> None:
             require(a < 4, b + c < 6)
@@ -230,7 +230,7 @@ def switchboard(actions: int, sixty: int = 60) -> Machine:
     return m
 
 
-def test_bytecode_grows_with_the_actions_and_no_faster() -> None:
+def test_bytecode_grows_linearly_with_the_actions() -> None:
     lines = [len(successors_code(pack(switchboard(n))).words) for n in (20, 40, 80, 160)]
     for less, more in pairwise(lines):
         assert more < 2.2 * less

@@ -1,4 +1,4 @@
-"""The benchmark's sizes to the state, and what a verdict says about them."""
+"""Exact state counts for the benchmark sizes, and the contents of verdicts."""
 
 from __future__ import annotations
 
@@ -30,13 +30,13 @@ def test_gang(
     assert sum(coverage.actions.values()) == transitions
     assert verdict.outcome is Outcome.HOLDS
     assert all(p.outcome is Outcome.HOLDS for p in verdict.properties)
-    # Words of the states are 8 bytes each, so less would be wrong.
+    # Each word of a state takes 8 bytes, which is a lower bound.
     assert 8 * exploration.program.layout.words < coverage.bytes_per_state <= bytes_per_state
     assert exploration.search.peak_memory <= 40 * states
 
 
 class Item(Sort):
-    """Something that is lit."""
+    """A lamp."""
 
 
 def lamps(count: int) -> Machine:
@@ -84,7 +84,7 @@ def lamps(count: int) -> Machine:
     return m
 
 
-def test_what_verdicts_say() -> None:
+def test_verdict_contents() -> None:
     verdict = explore(lamps(3))
     said = {p.name: (p.kind, p.outcome, p.how, None if p.trace is None else len(p.trace)) for p in verdict.properties}
     premise = "all_((lit[i] & ~lit[i]) for i in Item)"
@@ -125,7 +125,7 @@ def test_one_state() -> None:
     assert verdict.outcome is Outcome.HOLDS
 
 
-def test_a_fault_is_told_with_its_line_and_bounds_what_holds() -> None:
+def test_a_fault_has_its_line_and_qualifies_other_verdicts() -> None:
     m = Machine("overflow")
     x = m.scalar("x", range(3), init=0)
     y = m.scalar("y", range(3), init=0)
@@ -151,3 +151,20 @@ def test_a_fault_is_told_with_its_line_and_bounds_what_holds() -> None:
     # The faulty step counts: the action is enabled.
     assert verdict.coverage.transitions == 3
     assert verdict["deadlock_free"].outcome is Outcome.HOLDS
+
+
+def test_warnings_of_the_spec_are_in_the_verdict() -> None:
+    def spec() -> Machine:
+        m = Machine("forgetful")
+        x = m.scalar("x", range(2), init=0)
+
+        @m.action
+        def flip() -> None:
+            x.next = 1 - x
+
+        def small() -> Expr:
+            return x < 2
+
+        return m
+
+    assert "small" in explore(spec()).warnings[0]

@@ -1,4 +1,4 @@
-"""The compiled explorer against the golden interpreter, machine by machine: what each operator and statement means."""
+"""The compiled explorer against the interpreter, for each operator and statement."""
 
 from __future__ import annotations
 
@@ -33,7 +33,7 @@ from model.language import (
 from model.verdict import Outcome
 from specs.gang import gang
 
-# A tracer would take more time here than the tests do; what they run is run by others too.
+# Coverage tracing is slow here, and other tests cover the same lines.
 pytestmark = pytest.mark.no_cover
 
 
@@ -360,7 +360,7 @@ def constant_cells() -> Machine:
 
 
 def enabledness() -> Machine:
-    """Properties that speak of what can happen."""
+    """Properties about enabled actions."""
     m = Machine("enabledness")
     m.sort(App, 2, symmetric=True)
     state = m.variable("state", App, Light, init=Light.RED)

@@ -1,4 +1,4 @@
-"""Channels: the compiled explorer against the interpreter, and counts by hand."""
+"""Channels: the compiled explorer against the interpreter and closed-form counts."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ from model.language import (
 from model.language.mutation import mutated, with_update, without_guard, without_update
 from model.verdict import Outcome
 
-# A tracer would take more time here than the tests do; what they run is run by others too.
+# Coverage tracing is slow here, and other tests cover the same lines.
 pytestmark = pytest.mark.no_cover
 
 
@@ -50,8 +50,8 @@ def test_a_channel_has_as_many_states_as_contents(capacity: int, apps: int, unit
         assert each.verdict.outcome is Outcome.HOLDS
 
 
-def test_steps_are_as_many_as_messages() -> None:
-    """All states but full ones can send each content; a queue gives its first message, a bag any that it has."""
+def test_step_counts_of_queues_and_bags() -> None:
+    """A channel with room accepts any message. A queue delivers its first message, and a bag any."""
     contents, capacity = 8, 2
     fifo = assert_agrees(pipe(Order.FIFO, capacity, 2, 1)).verdict.coverage
     assert fifo.actions == {
@@ -75,7 +75,7 @@ def test_a_message_into_a_full_channel_is_a_fault_with_a_trace(order: Order) -> 
 
 
 @pytest.mark.parametrize("order", Order)
-def test_a_channel_that_blocks_is_red_without_its_guard(order: Order) -> None:
+def test_a_blocking_channel_overflows_without_its_guard(order: Order) -> None:
     mutant = mutated(lambda: pipe(order, 2, 1, 1), without_guard("send", "<= 2"))
     assert outcome(pipe(order, 2, 1, 1), "values_in_range") is Outcome.HOLDS
     assert outcome(mutant, "values_in_range") is Outcome.VIOLATED
@@ -90,12 +90,12 @@ def test_a_channel_that_blocks_is_red_without_its_guard(order: Order) -> None:
         with_update("receive", "pipe_2_units", lambda value: ite(value == 2, value, 2)),
     ],
 )
-def test_the_invariant_of_a_queue_is_red_when_a_write_is_missing(edit: object) -> None:
+def test_a_missing_write_violates_the_queue_invariant(edit: object) -> None:
     assert outcome(mutated(lambda: pipe(Order.FIFO, 2), edit), "consistent") is Outcome.VIOLATED  # type: ignore[arg-type]
 
 
 @pytest.mark.parametrize("edit", [without_update("receive", "pipe_1"), without_update("send", "pipe_6")])
-def test_the_invariant_of_a_bag_is_red_when_a_write_is_missing(edit: object) -> None:
+def test_a_missing_write_violates_the_bag_invariant(edit: object) -> None:
     assert outcome(mutated(lambda: pipe(Order.ANY, 1, 1), edit), "consistent") is Outcome.VIOLATED  # type: ignore[arg-type]
 
 
@@ -114,7 +114,7 @@ def test_a_channel_for_each_node(order: Order, to_all: bool) -> None:
     verdict = assert_agrees(broadcast(order, 2, 2, to_all=to_all)).verdict
     each = sequences(2, 2) if order is Order.FIFO else bags(2, 2)
     if not to_all:
-        # a set of apps beside each inbox; what was heard is known for good
+        # Each node has an inbox and a set of apps.
         assert verdict.coverage.distinct_states == (each * 2**2) ** 2
     assert verdict["consistent"].outcome is Outcome.HOLDS
     assert verdict["values_in_range"].outcome is Outcome.HOLDS
@@ -141,7 +141,7 @@ def test_two_names_for_one_channel_are_two_writes() -> None:
 
 
 def twice(order: Order, capacity: int, how: str) -> Machine:
-    """One step of two channels that may be the same one."""
+    """A step that uses two channels, which may be the same one."""
     m = Machine("twice")
     m.sort(Node, 2)
     inbox = m.channel("inbox", record(urgent=bool), capacity, order, over=Node, blocking=True)
@@ -176,9 +176,9 @@ def twice(order: Order, capacity: int, how: str) -> Machine:
 @pytest.mark.parametrize(
     ("capacity", "how", "states"),
     [
-        # Two different channels, each urgent or not; no room for both in one.
+        # The messages fit only in two different channels.
         (1, "both", 3),
-        # One channel gets two messages, so this never happens.
+        # One channel would get two messages, so the action is never enabled.
         (1, "all", 1),
         (1, "all but one", 3),
         # Two bags of any contents: (c + 1)(c + 2) / 2 each.
@@ -186,7 +186,7 @@ def twice(order: Order, capacity: int, how: str) -> Machine:
         (2, "forward", 36),
     ],
 )
-def test_room_for_all_that_comes_by_two_names(capacity: int, how: str, states: int) -> None:
+def test_an_aliased_bag_waits_for_room(capacity: int, how: str, states: int) -> None:
     verdict = assert_agrees(twice(Order.ANY, capacity, how)).verdict
     assert verdict["values_in_range"].outcome is Outcome.HOLDS
     assert verdict["one_write_per_cell"].outcome is Outcome.HOLDS
@@ -194,13 +194,13 @@ def test_room_for_all_that_comes_by_two_names(capacity: int, how: str, states: i
 
 
 @pytest.mark.parametrize(("capacity", "how"), [(1, "both"), (1, "all"), (2, "all but one")])
-def test_a_queue_by_two_names_waits_for_room(capacity: int, how: str) -> None:
+def test_an_aliased_queue_waits_for_room(capacity: int, how: str) -> None:
     verdict = assert_agrees(twice(Order.FIFO, capacity, how)).verdict
     assert verdict["values_in_range"].outcome is Outcome.HOLDS
     assert verdict["one_write_per_cell"].outcome is Outcome.HOLDS
 
 
-def test_a_queue_that_is_received_from_and_sent_to_by_two_names() -> None:
+def test_receiving_and_sending_on_an_aliased_queue_conflict() -> None:
     found = assert_agrees(twice(Order.FIFO, 2, "forward")).verdict["one_write_per_cell"]
     assert found.outcome is Outcome.VIOLATED
     assert ": inbox.length[node1] is written at line " in found.how
@@ -216,7 +216,7 @@ class Cause(enum.Enum):
     B_C = 1
 
 
-def test_contents_whose_words_are_the_same_when_joined() -> None:
+def test_messages_whose_joined_names_collide() -> None:
     m = Machine("words")
     bag = m.channel("bag", record(urgency=Urgency, cause=Cause), 1, Order.ANY, blocking=True)
 
@@ -274,7 +274,7 @@ def test_sending_in_a_for_statement_fills_a_bag() -> None:
 
     verdict = assert_agrees(m).verdict
     assert verdict.outcome is Outcome.HOLDS
-    # nothing sent: any set waits; else any set but the empty one is under way
+    # Any set can wait with nothing sent, and any non-empty set can be in transit.
     assert verdict.coverage.distinct_states == 2**3 + (2**3 - 1)
 
 
@@ -284,7 +284,7 @@ FIELDS = {"kind": Kind, "app": App, "node": Node, "units": range(-1, 1), "urgent
 @settings(max_examples=12)
 @given(data=st.data())
 def test_any_channel_has_as_many_states_as_contents(data: st.DataObject) -> None:
-    """Any fields, options and pattern of receiving; each channel holds any sequence, or any bag, of its contents."""
+    """For any fields, options and receive pattern, a channel reaches every sequence or bag of messages."""
     order, over = data.draw(st.sampled_from(Order), "order"), data.draw(st.booleans(), "over")
     most = 2 if over else 3
     names = data.draw(st.lists(st.sampled_from(sorted(FIELDS)), min_size=1, max_size=most, unique=True), "fields")

@@ -1,4 +1,4 @@
-"""Sets, elements, records and timers: the compiled explorer against the interpreter, and counts by hand."""
+"""Sets, elements, records and timers: the compiled explorer against the interpreter and closed-form counts."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ from model.language.describe import describe
 from model.language.mutation import mutated, without_guard
 from model.verdict import Outcome
 
-# A tracer would take more time here than the tests do; what they run is run by others too.
+# Coverage tracing is slow here, and other tests cover the same lines.
 pytestmark = pytest.mark.no_cover
 
 # ---- sets and elements
@@ -150,7 +150,7 @@ def test_a_record_is_its_fields() -> None:
 
     exploration = assert_agrees(m)
     assert exploration.verdict.outcome is Outcome.HOLDS
-    # tries and place of each pod: 0, not bound | 1 or 2, not bound or on either node; the last one that was bound
+    # Each pod has 0 tries, or 1 or 2 tries and one of three places. Either pod can be the last one bound.
     assert exploration.verdict.coverage.distinct_states == 1 + 2 * 2 * 3 + 2 * (2 * 3) ** 2
 
 
@@ -194,7 +194,7 @@ def alarm(most: int, apps: int, *, urgent: bool = True, unless: bool = False) ->
 
 @pytest.mark.parametrize(("most", "apps"), [(1, 1), (2, 2), (3, 2), (2, 3)])
 def test_a_timer_is_off_or_counts_down_or_has_expired(most: int, apps: int) -> None:
-    """Lazy timers take every value; urgent ones, too: one that has expired lets the others be started at any value."""
+    """Lazy timers reach every combination of values, and urgent ones at most as many."""
     for urgent in (True, False):
         assert states_of(alarm(most, apps, urgent=urgent)) <= 2 * (most + 2) ** apps
     assert states_of(alarm(most, apps, urgent=False)) == 2 * (most + 2) ** apps
@@ -281,7 +281,7 @@ def test_units_that_are_computed_stay_in_range_or_are_a_fault(units: int) -> Non
     assert outcome(m, "values_in_range") is expected
 
 
-# ---- nothing but plain variables
+# ---- desugaring
 
 
 @pytest.mark.parametrize(
@@ -295,7 +295,7 @@ def test_units_that_are_computed_stay_in_range_or_are_a_fault(units: int) -> Non
         lambda: alarm(2, 2),
     ],
 )
-def test_the_text_without_constructs_is_the_same_machine(build: object) -> None:
+def test_the_desugared_text_is_the_same_machine(build: object) -> None:
     machine: Machine = build()  # type: ignore[operator]
     names: dict[str, object] = {}
     exec(describe(machine), names)  # noqa: S102
@@ -329,10 +329,10 @@ def test_three_sorts_index_a_variable() -> None:
     assert Exploration(names["three"]()).states.tolist() == exploration.states.tolist()  # type: ignore[operator]
 
 
-# ---- the actions that constructs bring along, in fairness and in claims
+# ---- generated actions in fairness and properties
 
 
-def test_fairness_speaks_of_the_clock_and_of_losses() -> None:
+def test_fairness_of_the_clock_and_of_losses() -> None:
     m = Machine("fair")
     line = m.channel("line", record(urgent=bool), 1, lossy=True)
     timer = m.timer("timer", most=2)

@@ -1,4 +1,4 @@
-"""Packing of states into words, and machines whose states take one to many words."""
+"""State packing, and machines whose states take one or more words."""
 
 from __future__ import annotations
 
@@ -39,7 +39,7 @@ def test_packing_is_exact(domains: list[range], data: st.DataObject) -> None:
     packed = [layout.pack(state) for state in states]
     assert [list(layout.unpack(words)) for words in packed] == states
     assert layout.unpack_all(np.array(packed, np.uint64)).tolist() == states
-    # Different states are different words, and no field straddles two.
+    # Packing is injective, and no field straddles two words.
     assert (packed[0] == packed[1]) == (states[0] == states[1])
     assert all(f.shift + f.bits <= 64 for f in layout.fields)
     taken = [0] * layout.words

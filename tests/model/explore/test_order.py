@@ -1,5 +1,4 @@
-"""The order of states, and with it which of several traces is shown, comes from the states alone: not from the number
-of threads, nor from where the search grew or was interrupted."""
+"""The order of states, and so the choice of trace, does not depend on threads, table growth or interruptions."""
 
 from __future__ import annotations
 
@@ -19,12 +18,12 @@ from model.explore.search.search import Search
 from model.language import Expr, Machine, choose, require
 from model.semantics import Semantics
 
-# A tracer would take more time here than the tests do; what they run is run by others too.
+# Coverage tracing is slow here, and other tests cover the same lines.
 pytestmark = pytest.mark.no_cover
 
 
 def fan(first: int, second: int) -> Machine:
-    """One state, then ``first``, then ``first * second``, of which pairs have their next states in common."""
+    """Levels of 1, ``first`` and ``first * second`` states; pairs of the latter share successors."""
     m = Machine("fan")
     stage = m.scalar("stage", range(5), init=0)
     x, y = m.scalar("x", range(first), init=0), m.scalar("y", range(second), init=0)
@@ -85,7 +84,7 @@ def small_batches(monkeypatch: pytest.MonkeyPatch) -> None:
 
 
 def widest(found: Search) -> tuple[int, int]:
-    """States of the largest level, and of its largest shard."""
+    """The size of the largest level, and of its largest shard."""
     levels = [[b - a for a, b in zip(*pair, strict=True)] for pair in itertools.pairwise(found.starts)]
     level = max(levels, key=sum)
     return sum(level), max(level)
@@ -99,7 +98,7 @@ def test_levels_about_as_large_as_a_batch(second: int) -> None:
 
 @pytest.mark.parametrize("ending", [{"stop_at_first": True}, {"max_states": 300}, {"max_states": 700}])
 @pytest.mark.usefixtures("small_batches")
-def test_a_search_that_ends_early_ends_at_the_same_place(ending: dict[str, int]) -> None:
+def test_an_early_stop_is_independent_of_threads(ending: dict[str, int]) -> None:
     one, *others = (Exploration(fan(9, 40), threads=n, **ending) for n in (1, 2, 3, 4))  # type: ignore[arg-type]
     assert not one.verdict.coverage.complete
     for other in others:
@@ -121,7 +120,7 @@ def test_larger_batches_of_a_large_level() -> None:
     "threads", [2, pytest.param(1, marks=pytest.mark.slow), pytest.param(4, marks=pytest.mark.slow)]
 )
 @pytest.mark.usefixtures("small_batches")
-def test_taken_up_again_with_another_number_of_threads(tmp_path: Path, threads: int) -> None:
+def test_resuming_with_another_number_of_threads(tmp_path: Path, threads: int) -> None:
     path = tmp_path / "run.checkpoint"
     whole = Exploration(fan(20, 80), threads=1)
     for calls in range(1, 20, 3):
@@ -133,7 +132,7 @@ def test_taken_up_again_with_another_number_of_threads(tmp_path: Path, threads: 
             assert_same(Exploration(fan(20, 80), threads=after, resume=path), whole)
 
 
-def test_a_fan_taken_up_again(tmp_path: Path) -> None:
+def test_resuming_a_wide_level(tmp_path: Path) -> None:
     path = tmp_path / "run.checkpoint"
     whole = Exploration(fan(128, 127), threads=1)
     for calls in range(2, 5):
@@ -143,10 +142,7 @@ def test_a_fan_taken_up_again(tmp_path: Path) -> None:
 
 
 def searched(machine: Machine, *first_bits: int) -> list[Search]:
-    """Searches by 1, 2 and 4 threads for each size that tables begin with, which all find the same in the same order.
-
-    With large tables nothing has to grow.
-    """
+    """Search with 1, 2 and 4 threads for each initial table size, and assert the same order of states."""
     program = pack(machine)
     native = Native(program)
     made = [Search(program, native, Limits(), threads=n, first_bits=bits) for bits in first_bits for n in (1, 2, 4)]
@@ -160,7 +156,7 @@ def searched(machine: Machine, *first_bits: int) -> list[Search]:
 
 
 @pytest.mark.parametrize(("first", "second"), [(128, 127), (40, 407)])
-def test_a_level_that_is_one_batch_but_for_one_shard(first: int, second: int) -> None:
+def test_a_level_with_one_shard_larger_than_a_batch(first: int, second: int) -> None:
     found = searched(fan(first, second), 16)
     level, shard = widest(found[0])
     assert level < search._CHUNK
@@ -169,7 +165,7 @@ def test_a_level_that_is_one_batch_but_for_one_shard(first: int, second: int) ->
 
 def test_growth_inside_a_batch_does_not_move_its_end() -> None:
     found = searched(fan(300, 300), 11, 13, 17)
-    # What grew more often stopped more often.
+    # Smaller tables make the search pause more often.
     assert len(found[1].parents) > len(found[-2].parents)
 
 

@@ -1,4 +1,4 @@
-"""``possible`` against networkx on random graphs, and on graphs that are worst for the order of marking."""
+"""``possible`` against networkx on random graphs, and on worst cases for the backward sweep."""
 
 from __future__ import annotations
 
@@ -11,12 +11,12 @@ from model.explore import explore
 from model.language import Expr, Machine, Scalar, among, choose, ite, require
 from model.verdict import Outcome
 
-# A tracer would take more time here than the tests do; what they run is run by others too.
+# Coverage tracing is slow here, and other tests cover the same lines.
 pytestmark = pytest.mark.no_cover
 
 
 def graph_machine(size: int, edges: dict[int, list[int]], goals: list[list[int]]) -> Machine:
-    """A state per node and an action per number of edge of a node."""
+    """A state per node, and an action for each k that follows a node's k-th edge."""
     m = Machine("graph")
     x = m.scalar("x", range(size), init=0)
     for k in range(max(map(len, edges.values()), default=0) or 1):
@@ -77,7 +77,7 @@ def test_against_networkx(case: tuple[int, dict[int, list[int]], list[list[int]]
 
 
 def ladder(size: int, broken: int | None = None) -> tuple[Machine, Scalar]:
-    """From 0 to any number in a step; from there down by one, to 1, from which 0 is reached. A step may be missing."""
+    """0 leads to every number, and every other number to the one below, except ``broken``."""
     m = Machine("ladder")
     x = m.scalar("x", range(size), init=0)
 
@@ -99,8 +99,8 @@ def ladder(size: int, broken: int | None = None) -> tuple[Machine, Scalar]:
 
 
 @pytest.mark.parametrize(("size", "broken"), [(3000, None), (3000, 1500), (3000, 1), (40, 39)])
-def test_long_ways_back(size: int, broken: int | None) -> None:
-    """All states but one are found in one level, in an order that is not that of the ways back."""
+def test_long_paths_to_the_goal(size: int, broken: int | None) -> None:
+    """Almost all states are in one level, and not in the order of the paths back."""
     machine, x = ladder(size, broken)
 
     @machine.possible

@@ -1,7 +1,6 @@
-"""Every shipped spec: the compiled explorer against the golden interpreter.
+"""The compiled explorer against the interpreter on every bundled spec.
 
-A sample of states in the default scopes, all states and all verdicts in small ones: the interpreter takes minutes for
-what the explorer does in a second.
+The interpreter takes minutes where the explorer takes a second, so the fast tests check only a sample of states.
 """
 
 from __future__ import annotations
@@ -28,7 +27,7 @@ SMALL: Mapping[str, tuple[str, ...]] = MappingProxyType(
         "ray": ("jobs=1 retries=0 vanish=false crash=false",),
     }
 )
-"""Where the default parameters have too many states for the interpreter, or are not all."""
+"""Scopes for specs whose defaults are too large for the interpreter, or omit an edition."""
 CASES = [(spec, scope) for spec in SHIPPED for scope in SMALL.get(spec, ("",))]
 SAMPLE = 40
 ALWAYS, STEP = PropertyKind.ALWAYS, PropertyKind.STEP
@@ -41,7 +40,7 @@ LARGE = ("kueue", "autoscaled_gang", "volcano_reclaim", "composite")
     ("spec", "scope"), [pytest.param(*c, marks=pytest.mark.slow) if c[0] in LARGE else c for c in CASES]
 )
 def test_a_sample_of_states(spec: str, scope: str) -> None:
-    """All steps of each state lead to states that were found, at most one level on; what holds always holds there."""
+    """Each successor was found, at most one level deeper, and the interpreter confirms the properties that hold."""
     machine = load_spec(spec, scope.split())
     exploration, semantics = Exploration(machine), Semantics(machine)
     distances = exploration.distances.tolist()

@@ -1,4 +1,4 @@
-"""Simulation: seeds and threads, statistics, shortened traces, time limits; distinct states, exact and estimated."""
+"""Random walks: seeds, threads, statistics, shrinking and time limits; counting distinct states."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ def without_times(answer: Simulation) -> Simulation:
 
 
 def far(length: int = 60, jobs: int = 3) -> Machine:
-    """A counter that goes up, down and up by two, beside jobs that come and go and have nothing to do with it."""
+    """A counter that moves by -1, 1 or 2, and jobs that add irrelevant steps."""
     m = Machine("far")
     m.sort(Job, jobs)
     x = m.scalar("x", range(length + 2), init=0)
@@ -65,7 +65,7 @@ def far(length: int = 60, jobs: int = 3) -> Machine:
 
 
 @pytest.mark.parametrize("threads", [2, 3, 7])
-def test_the_seed_decides_and_threads_do_not(threads: int) -> None:
+def test_results_depend_on_the_seed_but_not_on_threads(threads: int) -> None:
     machine = gang(apps=3, size=3, nodes=2, capacity=4, quota=7)
     alone = simulate(machine, walks=3_000, steps=40, seed=9, threads=1)
     assert without_times(simulate(machine, walks=3_000, steps=40, seed=9, threads=threads)) == without_times(alone)
@@ -73,7 +73,7 @@ def test_the_seed_decides_and_threads_do_not(threads: int) -> None:
     assert other.seen.actions != alone.seen.actions
 
 
-def test_threads_do_not_decide_where_walks_stop() -> None:
+def test_walks_stop_independently_of_threads() -> None:
     machine = far()
     alone = without_times(simulate(machine, walks=5_000, steps=200, seed=4, threads=1))
     assert alone.outcome is Outcome.VIOLATED
@@ -85,17 +85,17 @@ def test_threads_do_not_decide_where_walks_stop() -> None:
 def test_a_trace_is_shortened() -> None:
     machine = far()
     answer = simulate(machine, walks=2_000, steps=400, seed=1)
-    told = answer["not_there"]
-    assert told.outcome is Outcome.VIOLATED
-    assert told.trace is not None
-    assert Semantics(machine).replay(told.trace) is None
-    # A walk there takes hundreds of steps; 15 times two_up is the shortest.
-    assert len(told.trace) == 15 == len(explore(machine)["not_there"].trace or ())
+    result = answer["not_there"]
+    assert result.outcome is Outcome.VIOLATED
+    assert result.trace is not None
+    assert Semantics(machine).replay(result.trace) is None
+    # A walk takes hundreds of steps. The shortest trace is two_up 15 times.
+    assert len(result.trace) == 15 == len(explore(machine)["not_there"].trace or ())
     assert answer["all_busy"].how == "reached after 3 steps"
 
 
-def test_steps_next_to_the_way_are_looked_at() -> None:
-    """A fault that hardly any walk takes, and a step that is forbidden, are seen from the state before."""
+def test_steps_not_taken_are_checked() -> None:
+    """A fault that almost no walk takes is still seen from its source state."""
     m = Machine("beside")
     x = m.scalar("x", range(1_000), init=0)
 
@@ -115,7 +115,7 @@ def test_steps_next_to_the_way_are_looked_at() -> None:
     assert Semantics(m).replay(answer["values_in_range"].trace) is None
 
 
-def test_every_enabled_step_is_as_likely_and_every_start() -> None:
+def test_steps_and_starts_are_chosen_uniformly() -> None:
     m = Machine("even")
     m.sort(Job, 4)
     x = m.scalar("x", range(9), init=one_of(0, 1))
@@ -137,13 +137,13 @@ def test_every_enabled_step_is_as_likely_and_every_start() -> None:
         return x >= 2
 
     seen = simulate(m, walks=10_000, steps=1).seen
-    # One of five; the standard deviation is 40.
+    # The probability is 1/5, and the standard deviation is 40.
     assert 1_800 < seen.actions["two"] < 2_200
     assert seen.steps == seen.walks == 10_000
     assert seen.distinct_states == 2 + 4 + 2
 
 
-def test_what_walks_cannot_judge_stays_unknown() -> None:
+def test_properties_of_the_whole_graph_stay_unknown() -> None:
     answer = simulate(load_spec("yunikorn", ["edition=seed"]), walks=50)
     assert answer.outcome is Outcome.UNKNOWN
     kinds = {p.kind: p.how for p in answer.properties if p.kind in ("possible", "leads_to", "eventually")}
@@ -157,14 +157,14 @@ def test_statistics_of_short_walks() -> None:
     assert seen.values[0].never == ("FINISHED",)
 
 
-def test_a_time_limit_ends_it() -> None:
+def test_a_time_limit_stops_the_walks() -> None:
     answer = simulate(gang(apps=4, size=3, capacity=4, quota=7), walks=10**9, steps=100, time_limit=0.3)
     assert answer.outcome is Outcome.UNKNOWN
     assert answer.stopped == "time limit of 0.3 s ran out"
     assert 0 < answer.seen.walks < 10**9
 
 
-def test_what_cannot_be_asked_for() -> None:
+def test_invalid_arguments() -> None:
     for wrong in ({"walks": 0}, {"steps": 0}, {"seed": -1}):
         with pytest.raises(ValueError, match="positive"):
             simulate(gang(), **wrong)  # type: ignore[arg-type]
@@ -174,7 +174,7 @@ def test_what_cannot_be_asked_for() -> None:
         gangproof.simulate("gang", strolls=300)
 
 
-def test_the_face_simulates() -> None:
+def test_the_public_api_simulates() -> None:
     assert gangproof.simulate(gangproof.machine("gang", apps=1), walks=300, steps=20).seen.distinct_states == 16
     assert gangproof.simulate("gang", apps=1).seen.distinct_states == 16
     assert gangproof.check("gang", apps=1).coverage.distinct_states == 16
@@ -193,7 +193,7 @@ def test_distinct_states_are_counted_exactly(words: int) -> None:
     assert counter.count() == (len(expected), True)
 
 
-def test_more_states_than_are_kept_are_estimated() -> None:
+def test_large_counts_are_estimated() -> None:
     counter = DistinctStates(2, most=50_000)
     rows = np.arange(400_000, dtype=np.uint64)
     states = np.stack([rows // np.uint64(7), rows % np.uint64(7)], axis=1)
@@ -205,7 +205,7 @@ def test_more_states_than_are_kept_are_estimated() -> None:
     assert abs(count - 400_000) < 400_000 * 4 // 100  # five standard errors
 
 
-def test_states_with_one_hash_are_told_apart(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_states_with_equal_hashes_stay_distinct(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("model.explore.coverage.distinct.hashes", lambda states: np.zeros(len(states), np.uint64))
     states = np.array([[1, 2], [3, 4], [1, 2], [5, 6], [3, 4]], np.uint64)
     assert sorted(map(tuple, distinct(states).tolist())) == [(1, 2), (3, 4), (5, 6)]

@@ -1,4 +1,4 @@
-"""The hash table by itself, driven as the search drives it: collisions, growth, fullness."""
+"""The hash table on its own: collisions, growth and full tables."""
 
 from __future__ import annotations
 
@@ -81,10 +81,10 @@ class Table:
 
 @given(st.integers(1, 6), st.booleans(), st.data())
 @settings(max_examples=60)
-def test_it_is_a_set_that_keeps_the_order(words: int, collide: bool, data: st.DataObject) -> None:
+def test_the_table_is_an_ordered_set(words: int, collide: bool, data: st.DataObject) -> None:
     word = st.integers(0, 3) | st.integers(0, 2**64 - 1) | st.sampled_from([2**63, 2**64 - 1, 2**32])
     states = data.draw(st.lists(st.tuples(*[word] * words), max_size=120))
-    # Words that differ in one place only.
+    # Add states that differ in one bit.
     states += [(*s[:-1], s[-1] ^ 1) for s in states[::7]]
     table = Table(words, bits=9, collide=collide)
     table.insert(states)
@@ -105,7 +105,7 @@ def test_all_states_colliding_over_bucket_boundaries(words: int, extra: int) -> 
     table.insert(states + states[::-1])
     assert table.states == states
     assert table.find(states) == list(range(count))
-    # One chain from the first bucket on.
+    # All states form one chain from the first bucket.
     entries = np.frombuffer(table.shard.table._map, np.uint32)
     assert np.flatnonzero(entries).tolist() == list(range(count))
     table.grow(10)
@@ -155,14 +155,14 @@ def test_slots_keep_bits_of_the_hash_beside_the_number() -> None:
     entries = np.frombuffer(table.shard.table._map, np.uint32)
     entries = entries[entries != 0]
     assert sorted((entries & 0xFFF).tolist()) == list(range(1, 2001))
-    # Twenty bits of hash: they spread.
+    # The 20 hash bits are well spread.
     assert len(set((entries >> 12).tolist())) > 1900
 
 
 @pytest.mark.parametrize("words", [1, 2, 3, 4, 5, 6])
 @pytest.mark.parametrize("count", [AHEAD - 1, AHEAD, AHEAD + 1, 2 * AHEAD, 2 * AHEAD + 1])
 def test_batches_at_the_boundaries_of_the_pipeline(words: int, count: int) -> None:
-    """A state that is in the pipeline twice, at any distance, is one state."""
+    """A state that is in the pipeline twice, at any distance, is inserted once."""
     table = Table(words, bits=9, room=4 * AHEAD)
     states = [(2**64 - 1 - i % (count - 1), *[i % (count - 1)] * (words - 1)) for i in range(count)]
     table.insert([*states, *states[::-1]])
@@ -174,7 +174,7 @@ def test_batches_at_the_boundaries_of_the_pipeline(words: int, count: int) -> No
 
 @pytest.mark.parametrize("words", [1, 2, 6])
 @pytest.mark.parametrize("past", [-1, 0, 1])
-def test_growth_of_a_table_filled_to_where_it_should_grow(words: int, past: int) -> None:
+def test_growth_at_the_load_limit(words: int, past: int) -> None:
     bits = 8
     table = Table(words, bits=bits)
     count = table.shard.limit_of_table + past

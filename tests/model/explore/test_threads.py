@@ -1,5 +1,4 @@
-"""Numbers of threads that are refused, and what ends a search between the start of its threads and their first meeting:
-it is raised, and nothing waits for a thread that never comes."""
+"""Invalid thread counts, and exceptions that must not leave threads waiting at a barrier."""
 
 from __future__ import annotations
 
@@ -20,13 +19,11 @@ from specs.gang import gang
 ROOT = Path(__file__).resolve().parents[3]
 
 RAISING = """
-import sys
+import threading
 from concurrent.futures import ThreadPoolExecutor
 from model.explore import explore
 from model.explore.search import search
 from specs.gang import gang
-
-which, after = int(sys.argv[1]), sys.argv[2] == "after"
 
 class Failing(ThreadPoolExecutor):
     submitted = 0
@@ -37,29 +34,42 @@ class Failing(ThreadPoolExecutor):
             return super().submit(*arguments)
         if after:
             super().submit(*arguments)
-        raise KeyboardInterrupt("in the wrong moment")
+        raise KeyboardInterrupt(f"submission {which}")
 
-search.ThreadPoolExecutor = Failing
+def run():
+    try:
+        explore(machine, threads=4)
+    except (KeyboardInterrupt, MemoryError) as error:
+        print(error)
+
+def workspace(self):
+    if threading.current_thread() is not threading.main_thread():
+        raise MemoryError("no workspace")
+    return self._workspaces.address
+
+machine = gang()
 search._ALONE = 0
-try:
-    explore(gang(), threads=4)
-except KeyboardInterrupt as error:
-    print(error)
+search.ThreadPoolExecutor = Failing
+for which in (1, 2, 3):
+    for after in (False, True):
+        run()
+search.ThreadPoolExecutor = ThreadPoolExecutor
+search.Native.workspace = property(workspace)
+run()
 """
 
 
-@pytest.mark.parametrize("after", ["before", "after"])
-@pytest.mark.parametrize("which", [1, 2, 3])
-def test_what_is_raised_while_threads_are_started_ends_the_search(which: int, after: str) -> None:
+def test_an_exception_while_threads_start_ends_the_search() -> None:
+    """In a child process, because a failure would hang."""
     done = subprocess.run(
-        [sys.executable, "-c", RAISING, str(which), after],
+        [sys.executable, "-c", RAISING],
         env={**os.environ, "PYTHONPATH": str(ROOT)},
         capture_output=True,
         text=True,
-        timeout=60,
+        timeout=120,
         check=True,
     )
-    assert done.stdout == "in the wrong moment\n"
+    assert done.stdout.splitlines() == [*(f"submission {n}" for n in (1, 1, 2, 2, 3, 3)), "no workspace"]
 
 
 @pytest.mark.parametrize("threads", [0, -1])

@@ -1,4 +1,4 @@
-"""What is told after the search keeps to the time limit, but for the traces of violations; and long runs are quick."""
+"""Analyses after the search obey the time limit, except for counterexamples. Long traces are built quickly."""
 
 from __future__ import annotations
 
@@ -17,12 +17,12 @@ from model.language import Expr, Machine, one_of, require
 from model.semantics import Semantics
 from model.verdict import Outcome, PropertyVerdict
 
-# A tracer would take more time here than the tests do; what they run is run by others too.
+# Coverage tracing is slow here, and other tests cover the same lines.
 pytestmark = pytest.mark.no_cover
 
 
 def ladder(length: int) -> Machine:
-    """Up to the end, on one of three sides, which may be changed on every rung; one action never happens."""
+    """Climb to the top on one of three sides, changing sides on any rung. One action never fires."""
     m = Machine("ladder")
     at = m.scalar("at", range(length + 1), init=0)
     side = m.scalar("side", range(3), init=one_of(0, 1))
@@ -57,7 +57,7 @@ def ladder(length: int) -> Machine:
 
 
 def late(exploration: Exploration) -> None:
-    """Let the time of what comes after the search be over."""
+    """Use up the time that remains after the search."""
     exploration.search.seconds = 1e9
     exploration._budget = Budget(exploration.search)
     exploration._recovery = Recovery(exploration.search, budget=exploration._budget)
@@ -67,7 +67,7 @@ def answers(exploration: Exploration) -> list[PropertyVerdict]:
     return [exploration._property(p) for p in exploration.program.machine.properties]
 
 
-def test_a_violation_has_a_shortest_trace_also_when_time_is_out() -> None:
+def test_a_violation_has_a_shortest_trace_after_the_time_limit() -> None:
     machine = ladder(20)
     exploration = Exploration(machine, time_limit=60)
     late(exploration)
@@ -80,7 +80,7 @@ def test_a_violation_has_a_shortest_trace_also_when_time_is_out() -> None:
     assert goal.trace is not None
 
 
-def test_a_long_run_to_a_goal_is_not_looked_up_then() -> None:
+def test_a_long_witness_is_skipped_after_the_time_limit() -> None:
     exploration = Exploration(ladder(1_200), time_limit=60)
     late(exploration)
     bad, goal = answers(exploration)
@@ -89,7 +89,7 @@ def test_a_long_run_to_a_goal_is_not_looked_up_then() -> None:
     assert goal.note == "the trace was not built: time limit of 60 s ran out"
 
 
-def test_what_was_not_seen_is_told_as_far_as_there_is_time() -> None:
+def test_the_coverage_report_is_partial_after_the_time_limit() -> None:
     whole = Exploration(ladder(20), time_limit=60)
     late(whole)
     some = whole.unseen
@@ -103,8 +103,8 @@ def test_what_was_not_seen_is_told_as_far_as_there_is_time() -> None:
     assert full.unfinished is None
     whole = json.loads((files("gangproof") / "schemas" / "check.json").read_text())
     schema = {"$defs": whole["$defs"], **whole["properties"]["coverage"]}
-    for told, reason in ((some, "time limit of 60 s ran out"), (full, None)):
-        written = told.to_json()
+    for report, reason in ((some, "time limit of 60 s ran out"), (full, None)):
+        written = report.to_json()
         jsonschema.validate(written, schema)
         assert written["unfinished"] == reason
         assert (written["blocked"] == []) == (reason is not None)
@@ -122,6 +122,6 @@ def test_a_run_through_many_small_levels_is_a_shortest_one(monkeypatch: pytest.M
             trace = found.trace(Occurrence(state, None))
             assert len(trace) == search.depth_of(state) > 1_000
             assert semantics.replay(trace) is None
-        # Again, with what is known by now.
+        # The second call uses cached predecessors.
         again = found.trace(Occurrence(state, None))
         assert again == trace

@@ -1,4 +1,4 @@
-"""What an exploration did not see: blocked actions, values never taken, steps that change nothing."""
+"""The coverage report: blocked actions, values never taken, and idle steps."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ from model.semantics import explore as slowly
 from model.verdict import Outcome
 from specs.gang import gang
 
-# A tracer would take more time here than the tests do; what they run is run by others too.
+# Coverage tracing is slow here, and other tests cover the same lines.
 pytestmark = pytest.mark.no_cover
 
 
@@ -29,7 +29,7 @@ class Job(Sort):
 
 
 class Phase(enum.Enum):
-    """Where a job is."""
+    """The phase of a job."""
 
     WAITING = 0
     RUNNING = 1
@@ -37,7 +37,7 @@ class Phase(enum.Enum):
 
 
 def idle(jobs: int = 2, *, symmetric: bool = False) -> Machine:
-    """Takes with ``when`` where ``require`` is meant; nothing can finish."""
+    """Uses ``when`` where ``require`` is meant, and no job can finish."""
     m = Machine("idle")
     m.sort(Job, jobs, symmetric=symmetric)
     held = m.variable("held", Job, range(6), init=0)
@@ -59,13 +59,13 @@ def idle(jobs: int = 2, *, symmetric: bool = False) -> Machine:
 def test_which_conjunct_blocks() -> None:
     verdict = explore(idle(), coverage=True)
     assert verdict.unseen is not None
-    (told,) = verdict.unseen.blocked
-    assert (told.action, told.instances, told.cases) == ("finish", 2, 18)
-    first, second, third = told.conjuncts
+    (report,) = verdict.unseen.blocked
+    assert (report.action, report.instances, report.cases) == ("finish", 2, 18)
+    first, second, third = report.conjuncts
     assert first == Conjunct("held[j] >= 2", first.at, 12, 6, (("j", "job1"),), 3)
     assert second == Conjunct("phase[j] == Phase.WAITING", second.at, 0, 0, None, 0)
     assert third == Conjunct("sum_(held[k] for k in Job) < 2", third.at, 12, 6, (("j", "job1"),), 3)
-    assert told.never_together == ((0, 2),)
+    assert report.never_together == ((0, 2),)
     assert first.at.startswith("tests/model/explore/test_unseen.py:")
 
 
@@ -78,7 +78,7 @@ def test_values_of_all_cells_of_a_variable_together() -> None:
     )
 
 
-def test_idle_steps_are_steps_and_told() -> None:
+def test_idle_steps_count_as_steps_and_are_reported() -> None:
     exploration = assert_agrees(idle())
     verdict = exploration.with_coverage()
     assert verdict["deadlock_free"].outcome is Outcome.HOLDS
@@ -91,7 +91,7 @@ def test_idle_steps_are_steps_and_told() -> None:
     assert stuck.trace.last == {"held[job1]": 2, "held[job2]": 2, "phase[job1]": "WAITING", "phase[job2]": "WAITING"}
 
 
-def test_what_was_found_before_time_ran_out_is_told(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_partial_results_survive_the_time_limit(monkeypatch: pytest.MonkeyPatch) -> None:
     def late(*_: object) -> None:
         raise OutOfTime("time ran out")
 
@@ -102,7 +102,7 @@ def test_what_was_found_before_time_ran_out_is_told(monkeypatch: pytest.MonkeyPa
     assert [each.action for each in found.idle] == ["take"]
 
 
-def test_an_end_may_be_idle() -> None:
+def test_a_terminal_state_may_be_idle() -> None:
     m = idle()
 
     @m.terminal
@@ -146,7 +146,7 @@ def test_a_cell_that_is_written_twice_is_not_idle() -> None:
 
 
 def wide(values: range, steps: tuple[int, ...]) -> Machine:
-    """A scalar that is ``steps[0]`` at first, then ``steps[1]``, ..."""
+    """A scalar that takes the values ``steps`` in turn."""
     m = Machine("wide")
     x = m.scalar("x", values, init=steps[0])
     position = m.scalar("position", range(len(steps)), init=0)
@@ -176,13 +176,13 @@ def wide(values: range, steps: tuple[int, ...]) -> Machine:
     ],
 )
 def test_domains_of_all_sizes(values: range, steps: tuple[int, ...], taken: int | None, never: tuple[str, ...]) -> None:
-    told = Exploration(wide(values, steps)).unseen.values[0]
-    assert (told.size, told.taken, told.never) == (len(values), taken, never)
+    report = Exploration(wide(values, steps)).unseen.values[0]
+    assert (report.size, report.taken, report.never) == (len(values), taken, never)
 
 
 @pytest.mark.parametrize("width", [2, 12, 13, 40, 64, 70])
 def test_guards_of_many_conjuncts(width: int) -> None:
-    """A counter that conjunct i wants to be other than i, for each value that it takes, and one that never holds."""
+    """Conjunct i is false only when the counter is i, so the guard never holds."""
     m = Machine("guarded")
     x = m.scalar("x", range(width), init=0)
     y = m.scalar("y", bool, init=False)
@@ -197,15 +197,15 @@ def test_guards_of_many_conjuncts(width: int) -> None:
         require(*(x != n for n in range(width)))
         y.next = True
 
-    (told,) = Exploration(m).unseen.blocked
-    assert len(told.conjuncts) == min(width, 64) == len(conjuncts_of(m.actions[1]))
-    plain = told.conjuncts[: 63 if width > 64 else width]
+    (report,) = Exploration(m).unseen.blocked
+    assert len(report.conjuncts) == min(width, 64) == len(conjuncts_of(m.actions[1]))
+    plain = report.conjuncts[: 63 if width > 64 else width]
     assert {(c.false, c.alone, c.nearest_states) for c in plain} == {(1, 1, 1)}
     if width > 64:
-        assert (told.conjuncts[63].false, told.conjuncts[63].alone) == (width - 63, width - 63)
+        assert (report.conjuncts[63].false, report.conjuncts[63].alone) == (width - 63, width - 63)
 
 
-def test_more_instances_than_are_worth_a_look() -> None:
+def test_the_instances_examined_are_capped() -> None:
     m = Machine("many")
     m.sort(Job, 36)
     x = m.variable("x", Job, bool, init=False)
@@ -215,9 +215,9 @@ def test_more_instances_than_are_worth_a_look() -> None:
         require(x[j], x[k])
         x[j] = False
 
-    (told,) = Exploration(m).unseen.blocked
-    assert (told.instances, told.looked_at, told.cases) == (1296, MAX_CONDITIONS // 2, MAX_CONDITIONS // 2)
-    assert told.never_together == ((0,), (1,))
+    (report,) = Exploration(m).unseen.blocked
+    assert (report.instances, report.looked_at, report.cases) == (1296, MAX_CONDITIONS // 2, MAX_CONDITIONS // 2)
+    assert report.never_together == ((0,), (1,))
 
 
 def test_smallest_sets_that_never_hold() -> None:
@@ -227,7 +227,7 @@ def test_smallest_sets_that_never_hold() -> None:
     assert never_together({0b001}, 3) == ((1,), (2,))
 
 
-def test_of_an_incomplete_exploration_only_values_are_told() -> None:
+def test_an_incomplete_search_reports_only_values() -> None:
     verdict = explore(gang(), max_states=3, coverage=True)
     assert verdict.unseen is not None
     assert (verdict.unseen.blocked, verdict.unseen.idle, verdict.unseen.stuck) == ((), (), None)
@@ -236,8 +236,8 @@ def test_of_an_incomplete_exploration_only_values_are_told() -> None:
     assert verdict.unseen.to_json()["unfinished"] == verdict.coverage.budget
 
 
-def test_each_state_is_looked_at_once(monkeypatch: pytest.MonkeyPatch) -> None:
-    """On 90,428 states with an action that never fires: compiled code is given blocks of states."""
+def test_each_state_is_evaluated_once(monkeypatch: pytest.MonkeyPatch) -> None:
+    """The kernel gets whole chunks of the 90,428 states."""
     m = gang(apps=4, size=3, nodes=2, capacity=4, quota=7)
     broken = m.scalar("broken", bool, init=False)
 
@@ -266,7 +266,7 @@ def test_each_state_is_looked_at_once(monkeypatch: pytest.MonkeyPatch) -> None:
 
 
 def test_idle_steps_of_many_instances_are_all_counted() -> None:
-    """Each of 2,209 instances does nothing in the only state, and nothing else ever happens."""
+    """All 2,209 instances are idle in the only state."""
     m = Machine("many")
     m.sort(Job, 47)
     x = m.variable("x", Job, bool, init=False)
@@ -282,15 +282,15 @@ def test_idle_steps_of_many_instances_are_all_counted() -> None:
     assert found.stuck.states == 1
 
 
-def test_with_symmetry_the_same_is_told_up_to_exchange() -> None:
+def test_the_report_is_the_same_up_to_symmetry() -> None:
     plain = Exploration(idle(3, symmetric=True)).unseen
     reduced = Exploration(idle(3, symmetric=True), symmetry=True)
-    told = reduced.unseen
+    report = reduced.unseen
     assert reduced.verdict.coverage.distinct_states == 10
-    assert told.values == plain.values
-    assert [b.never_together for b in told.blocked] == [b.never_together for b in plain.blocked]
-    assert [each.action for each in told.idle] == ["take"]
-    assert told.stuck is not None
+    assert report.values == plain.values
+    assert [b.never_together for b in report.blocked] == [b.never_together for b in plain.blocked]
+    assert [each.action for each in report.idle] == ["take"]
+    assert report.stuck is not None
     assert plain.stuck is not None
-    assert len(told.stuck.trace) == len(plain.stuck.trace) == 6
-    assert Semantics(idle(3)).replay(told.stuck.trace) is None
+    assert len(report.stuck.trace) == len(plain.stuck.trace) == 6
+    assert Semantics(idle(3)).replay(report.stuck.trace) is None

@@ -1,4 +1,4 @@
-"""Mutants that break properties: which property none breaks, budgets, and what a mutant does not change."""
+"""Vacuity checking with mutants: unbroken properties, budgets, and mutants without effect."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ class Job(Sort):
 
 
 def jobs(*, ends: bool = False) -> Machine:
-    """Jobs take slots; some claims about them say nothing."""
+    """Jobs take slots. One property is vacuous."""
     m = Machine("jobs")
     m.sort(Job, 2)
     held = m.variable("held", Job, range(3), init=0)
@@ -68,35 +68,35 @@ def jobs(*, ends: bool = False) -> Machine:
     return m
 
 
-def judge(build: Callable[[], Machine], plain: Verdict, **options: Any) -> Verdict:
+def check_vacuity(build: Callable[[], Machine], plain: Verdict, **options: Any) -> Verdict:
     return with_vacuity(plain, vacuity(build, plain, **options))
 
 
 @cache
-def judged() -> tuple[Verdict, Verdict, Vacuity]:
+def checked() -> tuple[Verdict, Verdict, Vacuity]:
     plain = explore(jobs())
-    verdict = judge(jobs, plain, threads=1)
+    verdict = check_vacuity(jobs, plain, threads=1)
     assert verdict.vacuity is not None
     return plain, verdict, verdict.vacuity
 
 
 def test_a_property_that_no_mutant_breaks_is_vacuous() -> None:
-    plain, verdict, found = judged()
+    plain, verdict, found = checked()
     assert plain.outcome is Outcome.HOLDS
     assert found.unbroken == ("always_true",)
     assert (found.undecided, found.not_asked, found.budget) == ((), (), None)
     assert {b.property for b in found.broken} == {"done_holds_nothing", "all_done", "can_end", "deadlock_free"}
     assert verdict.outcome is Outcome.VACUOUS
-    told = verdict["always_true"]
-    assert told.outcome is Outcome.VACUOUS
-    assert told.how == f"all {plain.coverage.distinct_states} states; none of {found.tried} mutants breaks it"
+    result = verdict["always_true"]
+    assert result.outcome is Outcome.VACUOUS
+    assert result.how == f"all {plain.coverage.distinct_states} states; none of {found.tried} mutants breaks it"
     assert found.mutants == len(generic_mutants(jobs())) + len(paired_guards(jobs()))
     assert found.tried > found.mutants // 2
 
 
-def test_what_is_told_to_break_breaks() -> None:
-    """Each mutant is found again by its words, and the golden interpreter says the same of it."""
-    _, _, found = judged()
+def test_reported_mutants_violate_their_properties() -> None:
+    """The interpreter confirms each reported mutant."""
+    _, _, found = checked()
     every = {m.edit.what: m for m in generic_mutants(jobs())}
     for broken in found.broken:
         golden = slowly(mutated(jobs, every[broken.mutant].edit))
@@ -106,8 +106,8 @@ def test_what_is_told_to_break_breaks() -> None:
             assert golden.violated[broken.property] == broken.trace_length
 
 
-def test_what_decides_nothing_is_told() -> None:
-    _, _, found = judged()
+def test_mutants_without_effect_are_reported() -> None:
+    _, _, found = checked()
     every = {m.edit.what: m for m in generic_mutants(jobs())}
     plain = slowly(jobs())
     for what in found.unchanged:
@@ -119,7 +119,7 @@ def test_what_decides_nothing_is_told() -> None:
     assert not any("take without the guard held[j] < 2" in what for what in found.unchanged)
 
 
-def test_a_machine_that_may_end_anywhere_is_not_asked_for_deadlocks() -> None:
+def test_deadlock_is_skipped_if_every_state_is_terminal() -> None:
     def build() -> Machine:
         return jobs(ends=True)
 
@@ -135,14 +135,14 @@ def test_it_stops_once_all_are_broken() -> None:
 
 
 def test_the_same_answer_each_time() -> None:
-    _, _, first = judged()
+    _, _, first = checked()
     second = vacuity(jobs, explore(jobs()), threads=2)
     assert [(b.property, b.mutant) for b in first.broken] == [(b.property, b.mutant) for b in second.broken]
     assert (first.tried, first.unchanged) == (second.tried, second.unchanged)
 
 
 def test_a_time_limit_leaves_properties_undecided() -> None:
-    verdict = judge(jobs, explore(jobs()), time_limit=0.0)
+    verdict = check_vacuity(jobs, explore(jobs()), time_limit=0.0)
     assert verdict.vacuity is not None
     assert verdict.vacuity.budget == "time limit of 0 s ran out"
     assert "always_true" in verdict.vacuity.undecided
@@ -152,7 +152,7 @@ def test_a_time_limit_leaves_properties_undecided() -> None:
 
 
 def far(size: int = 300_000) -> Machine:
-    """Without its guard it goes much farther than with it."""
+    """Has far more states without its guard."""
     m = Machine("far")
     x = m.scalar("x", range(size), init=0)
 
@@ -176,16 +176,16 @@ def far(size: int = 300_000) -> Machine:
     return m
 
 
-def test_what_a_mutant_breaks_beyond_its_budget_is_undecided() -> None:
+def test_a_violation_beyond_a_mutants_budget_is_undecided() -> None:
     plain = explore(far())
-    verdict = judge(far, plain, threads=1)
+    verdict = check_vacuity(far, plain, threads=1)
     found = verdict.vacuity
     assert found is not None
     assert (found.unbroken, found.undecided) == ((), ("small", "not_negative"))
     assert found.budget == "1 mutant was not explored to the end: state budget of 50,272 ran out"
     assert verdict.outcome is Outcome.UNKNOWN
     assert verdict["small"].outcome is Outcome.HOLDS
-    # A little nearer, and the same mutant breaks it.
+    # In a smaller domain, the same mutant violates it.
     nearer = vacuity(lambda: far(300), explore(far(300)), threads=1)
     assert ("small", 5) in {(b.property, b.trace_length) for b in nearer.broken}
     assert (nearer.unbroken, nearer.undecided, nearer.budget) == (("not_negative",), (), None)
@@ -221,7 +221,7 @@ def test_the_time_limit_is_that_of_the_whole_check() -> None:
     assert (found.budget, found.tried) == ("time limit of 90 s ran out", 0)
 
 
-def test_what_two_guards_hold_is_not_vacuous() -> None:
+def test_a_doubly_guarded_property_is_not_vacuous() -> None:
     def build() -> Machine:
         m = Machine("twice")
         x = m.scalar("x", range(9), init=0)
@@ -241,7 +241,7 @@ def test_what_two_guards_hold_is_not_vacuous() -> None:
 
         return m
 
-    verdict = judge(build, explore(build()))
+    verdict = check_vacuity(build, explore(build()))
     assert verdict.outcome is Outcome.HOLDS
     assert verdict.vacuity is not None
     (small,) = [b for b in verdict.vacuity.broken if b.property == "small"]
@@ -249,7 +249,7 @@ def test_what_two_guards_hold_is_not_vacuous() -> None:
     assert small.trace_length == 5
 
 
-def test_what_does_not_hold_is_not_asked() -> None:
+def test_violated_properties_are_skipped() -> None:
     def build() -> Machine:
         m = jobs()
 
@@ -285,7 +285,7 @@ def test_a_users_file_is_read_once(tmp_path: Path, capsys: pytest.CaptureFixture
     path = tmp_path / "spec.py"
     path.write_text(SPEC)
     build: Callable[[], Machine] = spec_builder(f"{path}:spec")
-    verdict = judge(build, explore(build()))
+    verdict = check_vacuity(build, explore(build()))
     assert capsys.readouterr().err.split() == ["read"]
     assert verdict.vacuity is not None
     assert verdict.vacuity.unbroken == ("nothing",)

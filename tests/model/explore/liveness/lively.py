@@ -1,4 +1,4 @@
-"""Holds the compiled answers about liveness against their meaning."""
+"""Compares the compiled liveness verdicts with the interpreter's."""
 
 from __future__ import annotations
 
@@ -10,8 +10,7 @@ from model.verdict import Outcome, PropertyVerdict
 
 
 def check_liveness(machine: Machine) -> tuple[Explored, dict[str, PropertyVerdict]]:
-    """Assert that each liveness property gets the answer that the interpreter gives, with a shortest stem, and that
-    each lasso is a fair run that violates it. What both found."""
+    """Assert equal verdicts and stem lengths, and that each lasso is a fair counterexample. Returns both results."""
     expected = explore(machine)
     semantics = Semantics(machine)
     found = {p.name: p for p in Exploration(machine).verdict.properties}

@@ -1,4 +1,4 @@
-"""What each fairness is enough for, on machines small enough to be followed by hand."""
+"""Weak and strong fairness on small machines with known answers."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ class Light(enum.Enum):
 
 
 def answer(machine: Machine) -> PropertyVerdict:
-    """The answer for the machine's only liveness property, held against the interpreter."""
+    """The verdict of the machine's only liveness property, checked against the interpreter."""
     _, found = check_liveness(machine)
     (p,) = (p for p in machine.properties if p.kind.is_liveness)
     return found[p.name]
@@ -46,7 +46,7 @@ def loop_of(found: PropertyVerdict) -> tuple[list[str], list[str]]:
 
 
 def light(fairness: Callable[[Machine, dict[str, Callable[..., None]]], Sequence[Fairness]]) -> Machine:
-    """Red, green, red, ...; when it is green, and only then, it can break."""
+    """A light that alternates between red and green, and can break only while green."""
     m = Machine("light")
     color = m.scalar("color", Light, init=Light.RED)
 
@@ -84,28 +84,28 @@ def test_without_fairness_a_run_may_stop_at_once() -> None:
 
 
 def test_a_step_that_changes_nothing_is_no_progress() -> None:
-    """Else the run that flickers forever would be fair to all the other actions, which it never lets happen."""
+    """Otherwise a run that only flickers would count as progress."""
     found = answer(light(lambda m, a: [m.progress(), strong(a["flicker"])]))
     assert loop_of(found) == ([], ["go()", "stop()"])
 
 
-def test_weak_fairness_is_not_enough_for_what_is_disabled_again_and_again() -> None:
+def test_weak_fairness_does_not_force_an_intermittent_action() -> None:
     found = answer(light(lambda m, a: [weak(a["go"]), weak(a["stop"]), weak(a["breaks"])]))
     assert found.outcome is VIOLATED
     assert loop_of(found) == ([], ["go()", "stop()"])
 
 
-def test_strong_fairness_is() -> None:
+def test_strong_fairness_forces_an_intermittent_action() -> None:
     assert answer(light(lambda m, a: [weak(a["go"]), strong(a["breaks"])])).outcome is HOLDS
 
 
-def test_strong_fairness_does_not_make_it_enabled() -> None:
+def test_strong_fairness_does_not_enable_an_action() -> None:
     found = answer(light(lambda m, a: [strong(a["breaks"])]))
     assert loop_of(found) == ([], [])
 
 
-def test_weak_fairness_is_enough_for_what_stays_enabled() -> None:
-    """A green light at which nobody looks stays green until it breaks."""
+def test_weak_fairness_forces_an_action_that_stays_enabled() -> None:
+    """The light stays green until it breaks."""
     m = Machine("light")
     color = m.scalar("color", Light, init=Light.GREEN)
 
@@ -157,8 +157,8 @@ def server(
     return m
 
 
-def test_some_argument_is_not_each() -> None:
-    """As long as there are others to be served, an application may be passed over."""
+def test_fairness_of_an_action_may_starve_an_argument() -> None:
+    """Serving other applications satisfies the fairness, so one may starve."""
     found = answer(server(lambda serve: [weak(serve)], forever=True))
     assert found.outcome is VIOLATED
     assert "for a = app1" in found.how
@@ -182,10 +182,7 @@ def test_some_argument_is_enough_for_somebody() -> None:
 
 
 def placement(fairness: Callable[[Callable[..., None]], Sequence[Fairness]]) -> Machine:
-    """An application is put onto one of two nodes and taken away again; it claims that every application gets a node.
-
-    A node that is full takes nobody else.
-    """
+    """Applications are put on and taken off two nodes, one per node. Each should eventually get a node."""
     m = Machine("placement")
     m.sort(App, 2)
     m.sort(Node, 2)
@@ -233,7 +230,7 @@ def test_each_of_some_parameters(
 
 
 def ending(terminal: bool) -> Machine:
-    """Counts down from 2; half of the time there is nothing to count."""
+    """Counts down from 2, and may jam at 1."""
     m = Machine("ending")
     left = m.scalar("left", range(3), init=2)
     stuck = m.scalar("stuck", bool, init=False)
@@ -263,14 +260,14 @@ def ending(terminal: bool) -> Machine:
 
 @pytest.mark.parametrize("terminal", [True, False])
 def test_a_run_that_ends_stays_in_its_last_state(terminal: bool) -> None:
-    """What has not happened by then never will, whether the end is intended or a deadlock."""
+    """The last state repeats forever, whether it is terminal or a deadlock."""
     found = answer(ending(terminal))
     assert found.outcome is VIOLATED
     assert loop_of(found) == (["count()", "jam()"], [])
 
 
 def test_a_faulty_step_is_no_way_out() -> None:
-    """It has no state after it, so fairness to it is no promise."""
+    """A faulty step has no successor, so fairness cannot force it."""
     m = Machine("overflow")
     x = m.scalar("x", range(2), init=0)
 
@@ -290,7 +287,7 @@ def test_a_faulty_step_is_no_way_out() -> None:
 
 
 def requests(fairness: Sequence[str], *, lossy: bool = False) -> Machine:
-    """An application asks, is answered, and asks again; a request may be lost."""
+    """Applications ask repeatedly. With ``lossy``, one is answered only while no other asks."""
     m = Machine("requests")
     m.sort(App, 2)
     asking = m.variable("asking", App, bool, init=False)
@@ -332,7 +329,7 @@ def test_every_premise_is_followed(fairness: Sequence[str], lossy: bool, outcome
 
 
 def levels(goal: int) -> Machine:
-    """Up from 0 to 3, then round 4, 5, 4, 5, ..., or back to 1; several states satisfy the premise."""
+    """Counts up to 3, then returns to 1 or alternates between 4 and 5. Two states satisfy the premise."""
     m = Machine("levels")
     x = m.scalar("x", range(6), init=0)
 
@@ -359,7 +356,7 @@ def levels(goal: int) -> Machine:
 
 
 def test_several_premises() -> None:
-    """After 1 comes 3; after 3 comes 1 or the end of the ladder, which never leads to 1 or 3 again."""
+    """1 leads to 3. From 3, a run returns to 1 or never visits either again."""
     found = answer(levels(0))
     assert found.outcome is VIOLATED
     assert loop_of(found) == (["up()"], ["up()", "up()", "reset()"])
@@ -369,7 +366,7 @@ def test_several_premises() -> None:
 
 
 def test_a_premise_inside_the_loop() -> None:
-    """The premise may hold only on the loop: then the goal must fail all the way round."""
+    """The goal must be false on the whole loop, not only after the premise."""
     m = Machine("round")
     x = m.scalar("x", range(4), init=0)
 
@@ -400,7 +397,7 @@ def test_vacuous() -> None:
     assert (found.outcome, found.how) == (VACUOUS, "premise never true: (x == 2)")
 
 
-def test_what_holds_at_once_is_told() -> None:
+def test_a_trivial_goal_is_reported() -> None:
     m = Machine("idle")
     x = m.scalar("x", range(2), init=0)
 
@@ -419,8 +416,8 @@ def test_what_holds_at_once_is_told() -> None:
     )
 
 
-def test_choices_are_not_meant_separately() -> None:
-    """A fair coin is more than fairness asks: the same side may come up forever."""
+def test_fairness_does_not_apply_to_each_choice() -> None:
+    """Fairness does not apply to each choice, so one value may never come up."""
     m = Machine("coin")
     m.sort(App, 1)
     side = m.variable("side", App, range(3), init=0)

@@ -1,4 +1,4 @@
-"""Liveness on more states than one batch, more demands than one word, more levels than can be wasted; and budgets."""
+"""Liveness with many batches, demands and levels, and under budgets."""
 
 from __future__ import annotations
 
@@ -37,7 +37,7 @@ class Column(Sort):
 
 
 def wheels(cells: int, size: int, *, exit_on_all: bool = False, apart: bool = True) -> Machine:
-    """Wheels turn; one may leave while any (or only while all) of them stand at 1."""
+    """Wheels turn, and a run may leave while any of them, or with ``exit_on_all`` each, is at 1."""
     m = Machine("wheels")
     m.sort(Cell, cells)
     x = m.variable("x", Cell, range(size), init=0)
@@ -65,8 +65,8 @@ def wheels(cells: int, size: int, *, exit_on_all: bool = False, apart: bool = Tr
     return m
 
 
-def judged(machine: Machine, name: str) -> PropertyVerdict:
-    """The answer, whose lasso, if any, is a fair run that violates it."""
+def checked_verdict(machine: Machine, name: str) -> PropertyVerdict:
+    """The verdict, after checking that its lasso, if any, is a fair counterexample."""
     answer = explore(machine)[name]
     if answer.trace is not None:
         p = next(p for p in machine.properties if p.name == name)
@@ -75,20 +75,20 @@ def judged(machine: Machine, name: str) -> PropertyVerdict:
 
 
 def test_fair_wheels_in_many_batches() -> None:
-    """100,000 states before the exit. Each wheel comes to 1 again and again, so strong fairness lets one leave."""
-    assert judged(wheels(5, 10), "leaves").outcome is Outcome.HOLDS
+    """100,000 states. Each wheel passes 1 infinitely often, so strong fairness forces the exit."""
+    assert checked_verdict(wheels(5, 10), "leaves").outcome is Outcome.HOLDS
 
 
 def test_wheels_that_never_agree() -> None:
-    """They need not ever stand at 1 together. On the loop each must turn, and so turns ten times."""
-    answer = judged(wheels(5, 10, exit_on_all=True), "leaves")
+    """The wheels need never be at 1 together. On a fair loop, each makes ten steps."""
+    answer = checked_verdict(wheels(5, 10, exit_on_all=True), "leaves")
     assert answer.outcome is Outcome.VIOLATED
     assert answer.how == "a fair run repeats a loop of 50 steps forever, after 0 steps"
 
 
-def test_two_fair_wheels_that_must_not_turn_far() -> None:
-    """Without fairness for each, the loop turns only one; it would pass 1, so it does not exist."""
-    assert judged(wheels(3, 10, apart=False), "leaves").outcome is Outcome.HOLDS
+def test_wheels_with_shared_fairness() -> None:
+    """Even a loop that turns only one wheel passes 1."""
+    assert checked_verdict(wheels(3, 10, apart=False), "leaves").outcome is Outcome.HOLDS
 
 
 def board(kind: Callable[[Each], Fairness]) -> Machine:
@@ -112,15 +112,15 @@ def board(kind: Callable[[Each], Fairness]) -> Machine:
 
 
 def test_more_demands_than_one_word_holds() -> None:
-    """Weakly fair runs light all others in turn: a lamp cannot be lit while it is."""
-    assert judged(board(strong), "last_lamp").outcome is Outcome.HOLDS
-    answer = judged(board(weak), "last_lamp")
+    """A weakly fair loop must light all the other lamps."""
+    assert checked_verdict(board(strong), "last_lamp").outcome is Outcome.HOLDS
+    answer = checked_verdict(board(weak), "last_lamp")
     assert answer.outcome is Outcome.VIOLATED
     assert answer.how == "a fair run repeats a loop of 80 steps forever, after 0 steps"
 
 
 def pairs(size: int) -> Machine:
-    """A property with as many combinations of arguments as two groups of predicates."""
+    """Properties with more combinations of arguments than one word of conditions holds."""
     m = Machine("pairs")
     m.sort(Row, size)
     m.sort(Column, size)
@@ -153,14 +153,14 @@ def pairs(size: int) -> Machine:
 
 def test_many_arguments() -> None:
     machine = pairs(7)
-    answer = judged(machine, "is_visited")
+    answer = checked_verdict(machine, "is_visited")
     assert answer.outcome is Outcome.VIOLATED
     assert "for r = row1, c = column2" in answer.how
-    assert judged(machine, "is_visited_at_last").outcome is Outcome.HOLDS
+    assert checked_verdict(machine, "is_visited_at_last").outcome is Outcome.HOLDS
 
 
 def chain(length: int) -> Machine:
-    """A long way up, and one step below the top back to the start."""
+    """A long chain, with an edge from the last state but one back to the start."""
     m = Machine("chain")
     x = m.scalar("x", range(length + 1), init=0)
 
@@ -186,13 +186,13 @@ def chain(length: int) -> Machine:
 
 
 def test_a_long_stem_and_a_long_loop() -> None:
-    answer = judged(chain(1_000), "half_leads_to_top")
+    answer = checked_verdict(chain(1_000), "half_leads_to_top")
     assert answer.trace is not None
     assert (answer.trace.loop_start, len(answer.trace)) == (500, 1_500)
 
 
 def test_the_same_answer_with_any_number_of_threads() -> None:
-    """And the same lasso, step by step."""
+    """The lasso is also the same."""
     for machine in (wheels(4, 8, exit_on_all=True), pairs(5), chain(300)):
         one, two, four = (explore(machine, threads=n) for n in (1, 2, 4))
         assert one.properties == two.properties == four.properties
@@ -239,8 +239,8 @@ def counters() -> Machine:
     return m
 
 
-def test_where_memory_is_scarce_states_from_which_every_way_ends_are_struck_out_first() -> None:
-    """The steps of all states would take 660,000 bytes; what a search leaves of its budget is less."""
+def test_acyclic_states_are_trimmed_when_memory_is_scarce() -> None:
+    """The whole graph would take 660,000 bytes, which is more than the budget leaves."""
     machine = counters()
     search = Exploration(machine).search
     assert search.count * 48 + 5 * search.transitions > 650_000

@@ -1,4 +1,4 @@
-"""Compiled answers about liveness against the interpreter on random machines, and both against networkx on graphs."""
+"""Liveness: the explorer against the interpreter on random machines, and both against networkx on graphs."""
 
 from __future__ import annotations
 
@@ -21,14 +21,14 @@ from model.semantics.liveness import refutes
 from model.strategies import live_machines
 from model.trace import Trace
 
-# A tracer would take more time here than the tests do; what they run is run by others too.
+# Coverage tracing is slow here, and other tests cover the same lines.
 pytestmark = pytest.mark.no_cover
 
 SLOW_TO_DRAW = [HealthCheck.too_slow, HealthCheck.data_too_large, HealthCheck.large_base_example]
 
 
 def agree_on(count: int, most_states: int) -> Counter[str]:
-    """How often ``count`` random machines gave each answer, and how many lassos had how long a loop."""
+    """Check ``count`` random machines, and count the outcomes and the shapes of lassos."""
     seen: set[str] = set()
     answers: Counter[str] = Counter()
     for number in itertools.count():
@@ -56,7 +56,7 @@ def agree_on(count: int, most_states: int) -> Counter[str]:
     raise AssertionError
 
 
-def test_the_explorer_agrees_and_the_machines_are_worth_it(capsys: pytest.CaptureFixture[str]) -> None:
+def test_the_explorer_agrees_on_varied_machines(capsys: pytest.CaptureFixture[str]) -> None:
     answers = agree_on(40, 100)
     with capsys.disabled():
         print("\n ", dict(sorted(answers.items())))
@@ -72,12 +72,12 @@ def test_the_explorer_agrees_on_thousands() -> None:
     assert agree_on(3_000, 400)["loop"] >= 100
 
 
-# ---- against networkx: fair runs by trying every set of states that a run may visit infinitely often
+# ---- against networkx, by enumerating the sets of states that a run can visit infinitely often
 
 
 @dataclass(frozen=True)
 class Edge:
-    """A step from state to state, of an action (``label``), with the number of its argument."""
+    """An edge, labelled with the number of its action."""
 
     source: int
     target: int
@@ -86,7 +86,7 @@ class Edge:
 
 @dataclass(frozen=True)
 class Case:
-    """A random graph on states 0.. (0 is initial), what a run must avoid and start with, and what fairness it has."""
+    """A graph with initial state 0, a goal, an optional trigger, and fairness conditions."""
 
     states: int
     edges: tuple[Edge, ...]
@@ -171,7 +171,7 @@ def machine_of(case: Case) -> Machine:
 
 
 def shortest_stem(case: Case) -> int | None:
-    """Steps to the nearest set of states that a fair run without the goal may visit forever; None if there is none."""
+    """The distance to the nearest set of states without the goal that a fair run can stay in, or None."""
     whole = nx.DiGraph()
     whole.add_nodes_from(range(case.states))
     whole.add_edges_from((e.source, e.target) for e in case.edges)
@@ -202,7 +202,7 @@ def is_fair(case: Case, inf: set[int]) -> bool:
     return True
 
 
-def test_the_meaning_against_all_sets_of_states() -> None:
+def test_the_interpreter_against_all_sets_of_states() -> None:
     rnd = random.Random(7)
     violated = 0
     for _ in range(400):
@@ -226,12 +226,11 @@ def test_the_explorer_against_all_sets_of_states() -> None:
     assert len(stems) >= 4
 
 
-# ---- the judge of lassos refuses
+# ---- the lasso checker
 
 
 def test_wrong_lassos_are_refused() -> None:
-    """Of a lasso that is right, every other place of the loop's start, every shorter run, is refused or right too: then
-    it is a loop and fair by the sets of states above."""
+    """Truncate valid lassos and move their loop starts. Any variant that is accepted must be a valid loop."""
     rnd = random.Random(9)
     reasons: Counter[str] = Counter()
     for _ in range(40):

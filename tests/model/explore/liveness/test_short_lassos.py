@@ -1,4 +1,4 @@
-"""That no lasso with as short a stem has a shorter loop, and that no such stem changes fewer cells: by brute force."""
+"""Brute-force checks that lassos have the shortest loop, and the stem that changes the fewest cells."""
 
 from __future__ import annotations
 
@@ -20,15 +20,15 @@ from model.semantics.liveness import arguments, demands, moves, refutes
 from model.trace import Trace
 from model.verdict import PropertyVerdict
 
-# A tracer would take more time here than the tests do; what they run is run by others too.
+# Coverage tracing is slow here, and other tests cover the same lines.
 pytestmark = pytest.mark.no_cover
 
 Cost = tuple[int, frozenset[int]]  # cells changed, counted with and without repetition
-Size = tuple[int, int, int, int]  # steps before the loop, on it; cells changed before it, in all and different ones
+Size = tuple[int, int, int, int]  # stem length, loop length, changes in the stem, distinct cells changed
 
 
 class Lassos:
-    """All there is to know about the violations of one machine's liveness properties, in the plainest way."""
+    """A brute-force search for the liveness violations of one machine."""
 
     def __init__(self, machine: Machine) -> None:
         self.semantics = Semantics(machine)
@@ -36,7 +36,7 @@ class Lassos:
         self.steps = {s: moves(self.semantics, s) for s in self.distance}
 
     def least(self, p: Property) -> Size | None:
-        """The least size of a lasso that violates ``p``, one number after the other; None if there is none."""
+        """The lexicographically least size of a lasso that violates ``p``, or None."""
         sizes = [self._least(p, env) for env in arguments(self.semantics.machine, p)]
         return min((s for s in sizes if s is not None), default=None)
 
@@ -44,7 +44,7 @@ class Lassos:
         s = self.semantics
         without = {x for x in self.distance if not s.evaluate(p.condition, x, env)}
         triggers = {x for x in without if p.trigger is None or s.evaluate(p.trigger, x, env)}
-        # Runs are in a state before the claim starts, or after.
+        # The flag says whether the claim has started.
         runs: dict[tuple[State, bool], set[Cost]] = {}
         for state, depth in self.distance.items():
             if depth == 0:
@@ -78,7 +78,7 @@ class Lassos:
         return None
 
     def shortest_round(self, p: Property, start: State, inside: set[State]) -> int | None:
-        """Steps of the shortest fair way from ``start`` back to it, 0 if a run can stay; None if there is none."""
+        """The length of the shortest fair loop at ``start``: 0 if a run can stutter, None if there is none."""
         asked = demands(self.semantics.machine, self.semantics.instances, p.fairness)
         able = {
             s: frozenset(i for i, d in enumerate(asked) if d.instances & {n for n, _ in self.steps[s]}) for s in inside
@@ -128,7 +128,6 @@ def check(machine: Machine, seen: Counter[str]) -> None:
             assert (trace is None) == (least is None)
             if trace is not None and least is not None:
                 assert refutes(lassos.semantics, p, trace) is None
-                # Of stems that change as many cells in all, one that changes the fewest different ones.
                 assert size_of(trace) == least, p.name
                 assert found[p.name].note is None
                 seen[f"loop of {min(4, least[1])}"] += 1
@@ -145,7 +144,7 @@ def test_no_loop_in_a_random_graph_is_shorter() -> None:
 
 
 def maze(number: int) -> Machine:
-    """A few cells, and random moves that set some of them where others have some values."""
+    """A few cells, with random guarded assignments."""
     rnd = random.Random(number)
     m = Machine("maze")
     cells = [m.scalar(f"x{i}", range(3), init=one_of(0, 1) if rnd.random() < 0.2 else 0) for i in range(4)]
@@ -176,7 +175,7 @@ def maze(number: int) -> Machine:
     return m
 
 
-def test_no_shortest_way_to_a_shortest_loop_in_a_maze_changes_fewer_cells() -> None:
+def test_stems_in_a_maze_change_the_fewest_cells() -> None:
     seen: Counter[str] = Counter()
     for number in range(60):
         check(maze(number), seen)
@@ -188,15 +187,14 @@ LONGER = "a shorter loop may exist: "
 
 @cache
 def exact_cases(seed: int) -> list[tuple[Machine, PropertyVerdict]]:
-    """Random machines, and what an exact search says of each."""
+    """Random machines and their verdicts with the exact loop search."""
     rnd = random.Random(seed)
     cases = [machine_of(random_case(rnd)) for _ in range(60)]
     return [(m, Exploration(m).verdict.properties[0]) for m in cases]
 
 
 def compare_with_exact(seed: int, reason: str, exhaust: Callable[[], None]) -> Counter[str]:
-    """What is shown once ``exhaust`` has taken away what an exact search needs is fair, never shorter, and says so
-    unless nothing could be shorter."""
+    """After ``exhaust`` disables the exact search, lassos are still fair, and have a note unless they are shortest."""
     cases = exact_cases(seed)
     exhaust()
     seen: Counter[str] = Counter()
@@ -214,31 +212,31 @@ def compare_with_exact(seed: int, reason: str, exhaust: Callable[[], None]) -> C
         else:
             assert other.note == LONGER + reason
         seen["longer"] += longer > 0
-        seen["told"] += other.note is not None
+        seen["noted"] += other.note is not None
         seen["certain"] += other.note is None
     return seen
 
 
-def test_where_the_pairs_are_too_many_a_greedy_loop_is_shown(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_too_many_pairs_give_a_greedy_loop(monkeypatch: pytest.MonkeyPatch) -> None:
     reason = "there are too many combinations of fairness conditions"
     seen = compare_with_exact(22, reason, lambda: monkeypatch.setattr(shortest, "_MAX_PAIRS", 0))
-    assert min(seen["longer"], seen["told"], seen["certain"]) >= 1, seen
+    assert min(seen["longer"], seen["noted"], seen["certain"]) >= 1, seen
 
 
-def test_where_the_work_is_too_much_the_first_loop_is_shown(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_too_much_work_gives_the_first_loop(monkeypatch: pytest.MonkeyPatch) -> None:
     seen = compare_with_exact(
         22, "there are too many steps to search", lambda: monkeypatch.setattr(shortest, "_MAX_WORK", 0)
     )
-    assert min(seen["longer"], seen["told"], seen["certain"]) >= 1, seen
+    assert min(seen["longer"], seen["noted"], seen["certain"]) >= 1, seen
 
 
 @pytest.mark.parametrize("out", [OutOfTime("time ran out"), OutOfMemory()])
-def test_where_a_budget_runs_out_the_first_loop_is_shown(monkeypatch: pytest.MonkeyPatch, out: OutOfBudget) -> None:
+def test_an_exhausted_budget_gives_the_first_loop(monkeypatch: pytest.MonkeyPatch, out: OutOfBudget) -> None:
     def stop(*_: object) -> None:
         raise out
 
-    seen = compare_with_exact(22, str(out), lambda: monkeypatch.setattr(ShortLoops, "_look", stop))
-    assert min(seen["longer"], seen["told"], seen["certain"]) >= 1, seen
+    seen = compare_with_exact(22, str(out), lambda: monkeypatch.setattr(ShortLoops, "_search", stop))
+    assert min(seen["longer"], seen["noted"], seen["certain"]) >= 1, seen
 
 
 def rings(*lengths: int) -> Machine:
@@ -268,7 +266,7 @@ def rings(*lengths: int) -> Machine:
     return m
 
 
-def test_so_many_starts_have_a_greedy_loop(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_more_greedy_starts_give_shorter_loops(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(shortest, "_MAX_PAIRS", 0)
     machine = rings(8, 6, 5, 4, 3, 2)
     loops = []

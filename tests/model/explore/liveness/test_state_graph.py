@@ -30,7 +30,7 @@ def test_verdicts_and_traces_do_not_depend_on_how_it_is_built(seed: int, monkeyp
     machines = [machine_of(random_case(rnd)) for _ in range(8)]
     recorded = [explore(machine).properties for machine in machines]
     assert any(p.outcome is Outcome.VIOLATED for properties in recorded for p in properties)
-    monkeypatch.setattr(edges, "_LEAST_BUDGET", 1 << 62)
+    monkeypatch.setattr(edges, "_MIN_BUDGET", 1 << 62)
     assert [explore(machine).properties for machine in machines] == recorded
     monkeypatch.setattr(Graphs, "whole", None)
     assert [explore(machine).properties for machine in machines] == recorded
@@ -63,7 +63,7 @@ def test_the_edges_are_the_steps(way: str, threads: int, monkeypatch: pytest.Mon
 
 
 def test_a_tile_is_expanded_again_when_one_shard_gets_all_its_successors() -> None:
-    """Nothing may be counted twice, or lost."""
+    """No step may be lost or counted twice."""
     m = Machine("funnel")
     x = m.scalar("x", range(3000), init=0)
 

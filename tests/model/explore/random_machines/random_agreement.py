@@ -1,4 +1,4 @@
-"""What it means that the compiled explorer and the golden interpreter agree on a machine."""
+"""Compares the compiled explorer with the interpreter on a random machine."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ BUILT_IN = ("deadlock_free", "values_in_range", "one_write_per_cell")
 
 
 def check_agreement(machine: Machine) -> Explored:
-    """Assert that both find the same states, steps and verdicts, and that every trace is a run. What was found."""
+    """Assert equal states, steps and verdicts, and that every trace replays. Returns the interpreter's result."""
     expected = explore(machine)
     found = Exploration(machine)
     coverage = found.verdict.coverage

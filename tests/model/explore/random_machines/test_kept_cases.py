@@ -1,4 +1,4 @@
-"""Machines that an engine once got wrong, as small as Hypothesis made them."""
+"""Regression cases, shrunk by Hypothesis."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ from random_agreement import check_agreement
 
 from model.language import Expr, Machine, Sort, all_, require
 
-# A tracer would take more time here than the tests do; what they run is run by others too.
+# Coverage tracing is slow here, and other tests cover the same lines.
 pytestmark = pytest.mark.no_cover
 
 
@@ -19,7 +19,7 @@ class Node(Sort):
     """A node."""
 
 
-def test_a_trace_is_shortest_where_ways_of_many_lengths_meet() -> None:
+def test_a_trace_is_shortest_where_paths_of_many_lengths_meet() -> None:
     m = Machine("ways_of_many_lengths")
     m.sort(App, 1)
     m.sort(Node, 3)
@@ -51,5 +51,5 @@ def test_a_trace_is_shortest_where_ways_of_many_lengths_meet() -> None:
         return True
 
     expected = check_agreement(m)
-    # two steps of two, and a third; a step of two from one is a fault
+    # `two` fills a node in one step, and overflows after `one`.
     assert expected.violated == {"not_all_full": 3, "values_in_range": 2}

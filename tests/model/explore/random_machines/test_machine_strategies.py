@@ -13,7 +13,7 @@ from model.language.describe import describe
 from model.language.walking import walk
 from model.strategies import machines
 
-# A tracer would take more time here than the tests do; what they run is run by others too.
+# Coverage tracing is slow here, and other tests cover the same lines.
 pytestmark = pytest.mark.no_cover
 
 FAST = settings(
@@ -35,7 +35,7 @@ def expressions(machine: Machine) -> Iterator[Expr]:
 
 
 def features(machine: Machine) -> set[str]:
-    """What of the language a machine uses."""
+    """The language features that a machine uses."""
     found = {f"{d.size} elements" for d in machine.sorts.values()}
     found |= {"ordered" for d in machine.sorts.values() if d.ordered}
     found |= {"symmetric" for d in machine.sorts.values() if d.symmetric}

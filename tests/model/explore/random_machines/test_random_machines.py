@@ -1,4 +1,4 @@
-"""The compiled explorer against the golden interpreter, on machines that Hypothesis writes."""
+"""The compiled explorer against the interpreter on random machines."""
 
 from __future__ import annotations
 
@@ -15,17 +15,17 @@ from model.language.describe import describe
 from model.semantics import Explored, explore
 from model.strategies import machines
 
-# A tracer would take more time here than the tests do; what they run is run by others too.
+# Coverage tracing is slow here, and other tests cover the same lines.
 pytestmark = pytest.mark.no_cover
 
 SLOW_TO_DRAW = [HealthCheck.too_slow, HealthCheck.data_too_large, HealthCheck.large_base_example]
 
 
 def explored_all(count: int, most_states: int, look: Callable[[Machine], Explored]) -> list[Explored]:
-    """What ``look`` says of ``count`` machines.
+    """Apply ``look`` to ``count`` distinct machines.
 
-    Hypothesis first tries the simplest example, and makes five variants of each one that it draws anew. For machines
-    that differ more, this runs it many times for two examples.
+    Hypothesis tries the simplest example first, then several variants of each new one. Many runs of two examples give
+    more varied machines.
     """
     found: dict[str, Explored] = {}
     for number in itertools.count():
@@ -45,7 +45,7 @@ def explored_all(count: int, most_states: int, look: Callable[[Machine], Explore
 
 
 def distribution(found: list[Explored]) -> dict[str, float]:
-    """Shares of machines, and how often each kind of claim decides."""
+    """The share of machines with each feature and each kind of violation."""
     kinds = Counter(name.rstrip("0123456789") for each in found for name in each.violated)
     count = len(found)
     return {
@@ -70,7 +70,7 @@ def show(found: list[Explored]) -> dict[str, float]:
     return shares
 
 
-def test_the_explorer_agrees_and_the_machines_are_worth_it(capsys: pytest.CaptureFixture[str]) -> None:
+def test_the_explorer_agrees_on_varied_machines(capsys: pytest.CaptureFixture[str]) -> None:
     found = explored_all(130, 500, check_agreement)
     with capsys.disabled():
         shares = show(found)

@@ -1,4 +1,4 @@
-"""The compiled explorer against the golden interpreter on mutants of random machines: faults that no author writes."""
+"""The compiled explorer against the interpreter on mutants of random machines."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from model.language.checks import check_action
 from model.language.generic_mutants import generic_mutants
 from model.strategies import machines
 
-# A tracer would take more time here than the tests do; what they run is run by others too.
+# Coverage tracing is slow here, and other tests cover the same lines.
 pytestmark = pytest.mark.no_cover
 
 RANDOM = settings(

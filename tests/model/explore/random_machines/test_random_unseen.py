@@ -1,4 +1,4 @@
-"""What an exploration says that it did not see, against the golden interpreter's states, on random machines."""
+"""The coverage report against the interpreter on random machines."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from model.lowering.grounding import Grounder
 from model.semantics import Explored, Semantics, State, explore
 from model.strategies import machines
 
-# A tracer would take more time here than the tests do; what they run is run by others too.
+# Coverage tracing is slow here, and other tests cover the same lines.
 pytestmark = pytest.mark.no_cover
 
 RANDOM = settings(
@@ -39,22 +39,22 @@ def check_values(machine: Machine, exploration: Exploration, golden: Explored) -
     for variable, taken in zip(machine.variables, exploration.unseen.values, strict=True):
         every = [machine.show(variable.domain, raw) for raw in machine.values(variable.domain)]
         missing = [value for value in every if value not in seen[variable.name]]
-        told = []
+        report = []
         for run in taken.never:
             first, _, last = run.partition("..")
-            told += every[every.index(first) : every.index(last or first) + 1]
-        assert (taken.variable, told) == (variable.name, missing)
+            report += every[every.index(first) : every.index(last or first) + 1]
+        assert (taken.variable, report) == (variable.name, missing)
         assert (taken.taken, taken.size) == (len(every) - len(missing), len(every))
 
 
 def check_conjuncts(machine: Machine, action: Action, exploration: Exploration, states: list[State]) -> None:
-    """Counted one by one, for an action that may well have fired."""
+    """Count the conjuncts state by state, also for actions that fired."""
     s = Semantics(machine)
     grounder = Grounder(machine, exploration.program.graph)
     blockers = Blockers(s, exploration.search.native, grounder, len(states), 10**9)
     own = next(a for a in s.machine.actions if a is action)
     shards = [shard.states for shard in exploration.search.shards]
-    told = blockers.explain(own, lambda: iter(shards))
+    report = blockers.explain(own, lambda: iter(shards))
     instances = [i for i in s.instances if i.action is action]
     conjuncts = conjuncts_of(action)
     false, alone, patterns = Counter[int](), Counter[int](), set()
@@ -69,24 +69,24 @@ def check_conjuncts(machine: Machine, action: Action, exploration: Exploration, 
                 if not each and holds.count(False) == 1:
                     alone[n] += 1
                     nearest[n][number] += 1
-    assert (told.instances, told.looked_at) == (len(instances), len(instances))
-    assert told.cases == len(instances) * len(states)
-    for n, conjunct in enumerate(told.conjuncts):
+    assert (report.instances, report.looked_at) == (len(instances), len(instances))
+    assert report.cases == len(instances) * len(states)
+    for n, conjunct in enumerate(report.conjuncts):
         assert (conjunct.false, conjunct.alone) == (false[n], alone[n])
         assert conjunct.nearest_states == max(nearest[n].values(), default=0)
         if conjunct.nearest is not None:
             chosen = next(i for i, each in enumerate(instances) if s.arguments(each) == conjunct.nearest)
             assert nearest[n][chosen] == conjunct.nearest_states
-    for chosen in told.never_together:
+    for chosen in report.never_together:
         assert not any(all(holds[n] for n in chosen) for holds in patterns)
     fulfilled = {n for n in range(len(conjuncts)) if any(holds[n] for holds in patterns)}
     if len(fulfilled) < len(conjuncts):
-        assert {n for (n,) in told.never_together} == set(range(len(conjuncts))) - fulfilled
+        assert {n for (n,) in report.never_together} == set(range(len(conjuncts))) - fulfilled
 
 
 @RANDOM
 @given(machines(300))
-def test_what_was_not_seen(machine: Machine) -> None:
+def test_the_coverage_report(machine: Machine) -> None:
     golden = explore(machine)
     exploration = Exploration(machine)
     unseen = exploration.unseen

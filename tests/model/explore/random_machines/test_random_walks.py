@@ -1,4 +1,4 @@
-"""Random walks against the golden interpreter, on random machines: every walk replays, and what it saw is true."""
+"""Random walks against the interpreter on random machines."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ from model.semantics import Fault, Semantics, State, explore
 from model.strategies import machines
 from model.verdict import Outcome
 
-# A tracer would take more time here than the tests do; what they run is run by others too.
+# Coverage tracing is slow here, and other tests cover the same lines.
 pytestmark = pytest.mark.no_cover
 
 RANDOM = settings(
@@ -87,11 +87,11 @@ def test_every_walk_is_a_run(machine: Machine) -> None:
     }
     seen = {program.layout.unpack(state) for states in result.states for state in states.tolist()}
     assert seen == visited
-    told = {program.events[x.event].name: x.length for x in result.sightings if program.events[x.event].is_violation}
-    assert told == violated
+    report = {program.events[x.event].name: x.length for x in result.sightings if program.events[x.event].is_violation}
+    assert report == violated
 
 
-def test_what_is_told_is_true_and_most_is_found() -> None:
+def test_violations_are_real_and_most_are_found() -> None:
     expected, found = Counter[str](), Counter[str]()
 
     @RANDOM

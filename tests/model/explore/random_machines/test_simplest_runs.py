@@ -1,4 +1,4 @@
-"""That a trace changes as few cells as any shortest one, against all shortest runs of random machines."""
+"""Brute-force checks that no shortest run changes fewer cells than the trace."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ from model.verdict import PropertyVerdict
 from specs._support.loading import load_spec
 from specs.gang import gang
 
-# A tracer would take more time here than the tests do; what they run is run by others too.
+# Coverage tracing is slow here, and other tests cover the same lines.
 pytestmark = pytest.mark.no_cover
 
 SLOW_TO_DRAW = [HealthCheck.too_slow, HealthCheck.data_too_large, HealthCheck.large_base_example]
@@ -34,7 +34,7 @@ def differing(before: State, after: State) -> frozenset[int]:
 
 
 class AllRuns:
-    """What the shortest runs to every state of a machine cost, and all steps."""
+    """All steps of a machine, and the costs of all shortest runs to each state."""
 
     def __init__(self, machine: Machine) -> None:
         self.machine = machine
@@ -54,7 +54,7 @@ class AllRuns:
         return {(total + len(changed), cells | changed) for total, cells in self.costs[state]}
 
     def ends(self, p: PropertyVerdict) -> dict[int, set[Cost]]:
-        """What runs into ``p`` cost, by their length."""
+        """The costs of the runs that end in the event of ``p``, by length."""
         found: dict[int, set[Cost]] = {}
         declared = {q.name: q for q in self.machine.properties}.get(p.name)
         holds = self.semantics.evaluate
@@ -131,7 +131,7 @@ def test_no_shortest_run_of_a_random_machine_changes_fewer_cells() -> None:
 
 
 def maze(number: int) -> Machine:
-    """A few cells, and random moves that set some of them where others have some values; many ways lead to an end."""
+    """A few cells, with random guarded assignments and many paths to each violation."""
     random = Random(number)
     m = Machine("maze")
     cells = [m.scalar(f"x{i}", range(3), init=one_of(0, 1) if random.random() < 0.2 else 0) for i in range(5)]
@@ -221,7 +221,7 @@ def test_the_trace_does_not_depend_on_threads(assignments: list[str], stop_at_fi
         assert one.properties == two.properties
 
 
-def test_states_that_were_dropped_are_no_part_of_a_run() -> None:
+def test_traces_avoid_dropped_states() -> None:
     machine = load_spec("yunikorn", ["edition=seed", "queues=two_leaves"])
     for budget in range(100, 900, 100):
         verdict = Exploration(machine, max_states=budget).verdict
@@ -232,7 +232,7 @@ def test_states_that_were_dropped_are_no_part_of_a_run() -> None:
                 assert p.note is None
 
 
-def test_where_too_many_states_lie_before_the_end_the_first_run_is_shown_and_it_is_said() -> None:
+def test_a_trace_that_is_too_costly_to_simplify_has_a_note() -> None:
     exploration = Exploration(load_spec("yunikorn", ["edition=seed", "queues=two_leaves"]))
     few = Recovery(exploration.search, most_states=10)
     event = Event(EventKind.ALWAYS, "no_starving_gangs")

@@ -1,4 +1,4 @@
-"""What it means that an exploration up to symmetry agrees with the golden interpreter, which knows of none."""
+"""Compares a search under symmetry reduction with the interpreter's full search."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from model.verdict import Outcome
 
 
 def check_symmetric_agreement(machine: Machine) -> Explored:
-    """Assert: exactly one state of each orbit, same distances, same verdicts, shortest traces that are runs."""
+    """Assert one state per orbit, equal distances and verdicts, and shortest traces that replay."""
     golden = explore(machine)
     found = Exploration(machine, symmetry=True)
     canonical = found.program.canonical
@@ -24,7 +24,7 @@ def check_symmetric_agreement(machine: Machine) -> Explored:
     assert dict(zip(map(tuple, found.states.tolist()), found.distances.tolist(), strict=True)) == orbits
     coverage = found.verdict.coverage
     assert coverage.distinct_states == len(orbits)
-    # A start that is not symmetric may reach one state of an orbit later than another.
+    # An asymmetric start may reach the states of one orbit at different depths.
     assert coverage.depth == max(orbits.values())
     assert {a for a, n in coverage.actions.items() if n} == {a for a, n in golden.fired.items() if n}
     assert (coverage.transitions == 0) == (golden.transitions == 0)
@@ -46,7 +46,7 @@ def check_symmetric_agreement(machine: Machine) -> Explored:
 
 
 def permuted(canonical: Canonical, state: Sequence[int], by: Mapping[type[Sort], Sequence[int]]) -> State:
-    """Raw ``state`` with the elements of the sorts ``by`` exchanged: what was said of e is said of ``by[sort][e]``."""
+    """The raw ``state`` with each element e of the sorts in ``by`` renamed to ``by[sort][e]``."""
     machine = canonical.machine
     cells = machine.cells()
     index = {(c.variable.name, c.indices): i for i, c in enumerate(cells)}

@@ -1,4 +1,4 @@
-"""Sets, elements, channels and timers keep elements exchangeable: they are explored up to symmetry, exactly."""
+"""Symmetry reduction is exact for sets, elements, channels and timers."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from model.explore import explore
 from model.language import Expr, Machine, Order, Sort, all_, any_, choose, record, require, when
 from model.verdict import Outcome
 
-# A tracer would take more time here than the tests do; what they run is run by others too.
+# Coverage tracing is slow here, and other tests cover the same lines.
 pytestmark = pytest.mark.no_cover
 
 
@@ -83,7 +83,7 @@ def test_orbits_are_exact(order: Order, apps: int, nodes: int) -> None:
 
 
 @pytest.mark.parametrize("order", Order)
-def test_three_apps_on_two_nodes_hold_and_break_what_the_whole_exploration_says(order: Order) -> None:
+def test_verdicts_match_the_full_search(order: Order) -> None:
     whole, some = explore(mixed(order)), explore(mixed(order), symmetry=True)
     assert 6 < whole.coverage.distinct_states / some.coverage.distinct_states <= 12
     for p, q in zip(whole.properties, some.properties, strict=True):

@@ -1,4 +1,4 @@
-"""Exploration up to symmetry: exact orbits, same verdicts, concrete traces; and what is refused."""
+"""Symmetry reduction: exact orbits, equal verdicts, concrete traces, and rejected specs."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ from model.verdict import Outcome
 from specs._support.loading import load_spec
 from specs.gang import gang
 
-# A tracer would take more time here than the tests do; what they run is run by others too.
+# Coverage tracing is slow here, and other tests cover the same lines.
 pytestmark = pytest.mark.no_cover
 
 SLOW_TO_DRAW = [
@@ -48,15 +48,15 @@ class Node(Sort):
 
 
 class Phase(enum.Enum):
-    """Of an application."""
+    """The phase of an application."""
 
     IDLE = 0
     BUSY = 1
     DONE = 2
 
 
-def test_many_arrangements_are_not_a_long_batch() -> None:
-    """However many are tried of each successor, it is asked often whether to stop."""
+def test_batches_shrink_with_the_number_of_permutations() -> None:
+    """The stop callback is polled often, however many permutations each successor needs."""
     asked: list[int] = []
 
     def stop() -> bool:
@@ -105,7 +105,7 @@ def test_shipped_specs(spec: str, parameters: list[str]) -> None:
     check_symmetric_agreement(load_spec(spec, parameters))
 
 
-def test_a_counterexample_is_told_in_concrete_names() -> None:
+def test_a_counterexample_has_concrete_names() -> None:
     machine = load_spec("gang", ["apps=3", "size=2", "nodes=2", "capacity=2", "quota=3"])
     broken = replace(machine.actions[1], guards=machine.actions[1].guards[:2])
     machine.actions[1] = broken
@@ -124,7 +124,7 @@ def test_a_counterexample_is_told_in_concrete_names() -> None:
 
 @st.composite
 def symmetric_machines(draw: st.DrawFn) -> Machine:
-    """Random machines all of whose sorts without an order are symmetric."""
+    """Random machines in which every unordered sort is symmetric."""
     machine = draw(machines(300))
     for sort, declared in machine.sorts.items():
         machine.sorts[sort] = replace(declared, symmetric=not declared.ordered)
@@ -144,7 +144,7 @@ def test_random_machines(machine: Machine) -> None:
 @settings(max_examples=60, deadline=None, suppress_health_check=SLOW_TO_DRAW)
 @given(symmetric_machines(), st.data())
 def test_exchanging_elements_commutes_with_every_step(machine: Machine, data: st.DataObject) -> None:
-    """What the gate lets through is symmetric: the successors of an exchanged state are the exchanged successors."""
+    """In an accepted spec, the successors of a permuted state are the permuted successors."""
     exploration = Exploration(machine, symmetry=True)
     canonical = exploration.program.canonical
     assert canonical is not None
@@ -177,7 +177,7 @@ def test_exchanging_elements_commutes_with_every_step(machine: Machine, data: st
 
 
 def wide(elements: int, fields: int, values: int, steps: int = 3) -> Machine:
-    """Elements with ``fields`` numbers each; every step sets one of them, anywhere."""
+    """Elements with ``fields`` numbers each. A step sets any one of them."""
     m = Machine("wide")
     m.sort(App, elements, symmetric=True)
     held = [m.variable(f"field{i}", App, range(values), init=0) for i in range(fields)]
@@ -213,7 +213,7 @@ def test_states_of_many_words(fields: int, values: int, words: int) -> None:
 
 @pytest.mark.parametrize("elements", range(2, 9))
 def test_numbers_of_equal_elements_are_multisets(elements: int) -> None:
-    """k of n elements chosen one by one, all alike: with one field of two values only how many are set is left."""
+    """With one binary field, an orbit is determined by the number of elements that are set."""
     machine = wide(elements, 1, 2, steps=elements)
     assert explore(machine, symmetry=True).coverage.distinct_states == elements + 1
     assert explore(machine).coverage.distinct_states == 2**elements
@@ -251,7 +251,7 @@ def linked(size: int, with_table: bool = False) -> Machine:
 
 @pytest.mark.parametrize(("size", "graphs"), [(2, 2), (3, 7), (4, 42)])
 def test_pairs_of_one_sort(size: int, graphs: int) -> None:
-    """Oriented graphs without names: 2, 7, 42 (OEIS A001174)."""
+    """Unlabelled oriented graphs: 2, 7, 42 (OEIS A001174)."""
     check_symmetric_agreement(linked(size))
     assert explore(linked(size), symmetry=True).coverage.distinct_states == graphs
 
@@ -284,12 +284,12 @@ def test_one_asymmetric_start_and_many() -> None:
     assert explore(m, symmetry=True).coverage.distinct_states == 3
 
 
-# ---- its parts
+# ---- components
 
 
 @pytest.mark.parametrize("size", range(1, 10))
 def test_the_network_sorts(size: int) -> None:
-    """What sorts all rows of zeros and ones sorts everything."""
+    """By the zero-one principle, binary inputs suffice."""
     for row in itertools.product((0, 1), repeat=size):
         new = list(row)
         for a, b in network(size):
@@ -299,7 +299,7 @@ def test_the_network_sorts(size: int) -> None:
 
 
 @pytest.mark.parametrize("sizes", [(1,), (2,), (3,), (4,), (5,), (2, 2), (3, 2), (2, 3, 2), (4, 3)])
-def test_moves_lead_through_all_arrangements(sizes: tuple[int, ...]) -> None:
+def test_moves_visit_all_permutations(sizes: tuple[int, ...]) -> None:
     rows = [list(range(n)) for n in sizes]
     seen = {tuple(map(tuple, rows))}
     for row, place in moves(sizes):
@@ -308,7 +308,7 @@ def test_moves_lead_through_all_arrangements(sizes: tuple[int, ...]) -> None:
     assert len(seen) == math.prod(map(math.factorial, sizes)) == len(moves(sizes)) + 1
 
 
-# ---- what is refused, or not said
+# ---- rejected specs and limits
 
 
 def test_a_spec_without_symmetry_is_refused() -> None:
@@ -339,8 +339,8 @@ def test_too_many_permutations_are_refused() -> None:
         symmetry_of(linked(8))
 
 
-def test_a_spec_that_tells_elements_apart_is_refused_with_its_line() -> None:
-    """The language compares only ordered elements; here the sort is called symmetric afterwards."""
+def test_a_spec_that_breaks_symmetry_is_refused_with_its_line() -> None:
+    """Only ordered sorts allow ``<``, so the sort is made symmetric afterwards."""
     m = Machine("first")
     m.sort(App, 2, ordered=True)
     phase = m.variable("phase", App, Phase, init=Phase.IDLE)
@@ -358,7 +358,7 @@ def test_a_spec_that_tells_elements_apart_is_refused_with_its_line() -> None:
     assert line.endswith("# this line")
 
 
-def test_a_fault_is_told_of_the_cell_that_the_trace_shows() -> None:
+def test_a_fault_names_the_cell_in_the_trace() -> None:
     m = Machine("counts")
     m.sort(App, 3, symmetric=True)
     x = m.variable("x", App, range(3), init=0)
@@ -398,7 +398,7 @@ def test_liveness_is_unknown_up_to_symmetry() -> None:
 
 
 def test_a_trace_starts_in_the_first_of_many_initial_states(monkeypatch: pytest.MonkeyPatch) -> None:
-    """2^16 initial states, of which 17 are canonical: they are not gone through one by one, nor for each trace."""
+    """The 2^16 initial states, of which 17 are canonical, are not enumerated in Python."""
     machine = Machine("wide")
     machine.sort(Node, 16, symmetric=True)
     up = machine.variable("up", Node, bool, init=one_of(False, True))
