@@ -181,17 +181,30 @@ class Growth:
         least = _MIN_SPILL_ROUNDS * sum(s.most for s in self._shards) * self._row
         return self._spill is not None and self._states >= least and self._spill.move(self._shards) > 0
 
+    def _make_room(self, size: int) -> bool:
+        """Spill until ``size`` more bytes fit in the budget. If they cannot, sizes become final."""
+        while self.memory + size > self.limit:
+            # Spill even a few states, because none are spilled once sizes are final.
+            if self._spill is None or not self._spill.move(self._shards):
+                self._final = self._memory_message()
+                return False
+        return True
+
+    def enlarge_buffers(self, room: int) -> None:
+        """Give every shard buffers for ``room`` records, if the memory budget allows."""
+        if self._make_room(sum(s.block.bytes_with(room) - s.block.nbytes for s in self._shards)):
+            for shard in self._shards:
+                shard.block.allocate_buffers(room)
+        self.grow()
+
     def _grow_tables(self) -> None:
         shards, bits, size = len(self._shards), self._shards[0].bits + 1, 8 << self._shards[0].bits
         if bits > MAX_BITS:
             self._final = f"the limit of {shards * int(FULL * (1 << MAX_BITS)):,} states was reached"
             return
         # Larger tables are useless without room for more states.
-        while self.memory + (shards + 1) * size // 2 > self.limit:
-            # Spill even a few states, because none are spilled once sizes are final.
-            if self._spill is None or not self._spill.move(self._shards):
-                self._final = self._memory_message()
-                return
+        if not self._make_room((shards + 1) * size // 2):
+            return
         self._expect(in_order=True)
 
         def rebuild(shard: Shard) -> None:

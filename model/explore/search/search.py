@@ -303,9 +303,7 @@ class Search:
         first = self.shards[0].block
         room = _BUFFER_WORDS // first.record_words
         if level >= _LARGE_LEVEL and room > first.words[c.ROOM] and not self.growth.final:
-            for shard in self.shards:
-                shard.block.allocate_buffers(room)
-            self.growth.grow()
+            self.growth.enlarge_buffers(room)
 
     def _advance(self, helpers: ThreadPoolExecutor | None) -> None:
         """Expand one batch, and grow the tables if needed."""

@@ -55,9 +55,12 @@ class Block:
         for slot, rows in ((c.BUFFERS, self.buffers), (c.NUMBERS, self.numbers), (c.COPIES, self._copies)):
             self.words[slot : slot + shards] = range(address_of(rows), address_of(rows) + rows.nbytes, rows[0].nbytes)
         self.rewind()
-        # Count the buffers only as far as they usually fill.
-        self.nbytes = shards * self.record_words * 8 * room + (shards + 1) * 4 * records
-        self.nbytes += sum(each.nbytes for each in (self.words, self.seen, self.fired, self.log))
+        self.nbytes = self.bytes_with(room)
+
+    def bytes_with(self, room: int) -> int:
+        """The block's memory with buffers for ``room`` records, counted as far as they usually fill."""
+        buffers = self.shards * self.record_words * 8 * room + (self.shards + 1) * 4 * (room + self._instances)
+        return buffers + sum(each.nbytes for each in (self.words, self.seen, self.fired, self.log))
 
     def ignore_events(self) -> None:
         """Count all events as seen, so that none is evaluated or logged."""

@@ -110,6 +110,15 @@ def test_a_level_of_more_than_eight_batches() -> None:
     assert level > batches._PARTS * search._CHUNK
 
 
+@pytest.mark.parametrize("spills", [False, True])
+def test_larger_buffers_keep_the_memory_budget(tmp_path: Path, spills: bool) -> None:
+    """The buffers would grow for the level of 160,000 states, when the budget is almost used up."""
+    budget = 3_000 << 10
+    found = Exploration(fan(400, 400), max_memory=budget, spill=tmp_path if spills else None, any_traces=True).search
+    assert widest(found)[0] >= search._LARGE_LEVEL
+    assert found.peak_memory <= budget
+
+
 @pytest.mark.usefixtures("small_batches")
 def test_larger_batches_of_a_large_level() -> None:
     found = assert_one_order(fan(60, 80))
