@@ -34,7 +34,7 @@ def first_stuck(search: Search, graphs: Graphs, goal: Node, budget: Budget) -> F
         graph.spread_back(graph.components(rest, budget), flags)
     shards = np.split(flags, search.offsets[1:-1])
     stuck = [Found(shard, int(own.argmin())) for shard, own in enumerate(shards) if not own.all()]
-    return min(stuck, key=lambda at: (search.depth_of(at), at.number, at.shard), default=None)
+    return min(stuck, key=search.rank, default=None)
 
 
 def _sweep(steps: Steps, flags: Flags, budget: Budget) -> None:

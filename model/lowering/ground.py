@@ -291,6 +291,11 @@ def equality(node: Node) -> tuple[Node, int] | None:
     return None
 
 
+def fixed_cells(conjuncts: Iterable[Node]) -> dict[int, int]:
+    """The cells that ``conjuncts`` equate with a constant, and those constants."""
+    return {node.value: value for node, value in filter(None, map(equality, conjuncts)) if node.op == "cell"}
+
+
 def parts(roots: Iterable[Node]) -> list[Node]:
     """``roots`` and all their subexpressions, operands first."""
     seen: dict[int, Node] = {}
@@ -303,4 +308,4 @@ def parts(roots: Iterable[Node]) -> list[Node]:
     return [seen[n] for n in sorted(seen)]
 
 
-__all__ = ["Graph", "Node", "equality", "parts"]
+__all__ = ["Graph", "Node", "equality", "fixed_cells", "parts"]

@@ -12,7 +12,7 @@ from dataclasses import dataclass
 
 from model.language import Action, Machine, Property, PropertyKind, SpecError, Update
 from model.language.properties import BUILT_IN
-from model.lowering.ground import Graph, Node, equality
+from model.lowering.ground import Graph, Node, fixed_cells
 from model.lowering.grounding import Environment, Grounder
 from model.lowering.intervals import Facts
 from model.semantics import Semantics
@@ -297,7 +297,7 @@ class _Lowering:
         """Substitute the instance's next state into ``templates``, and drop the events that become impossible."""
         if not templates:
             return []
-        known = {node.value: value for node, value in filter(None, map(equality, conjuncts)) if node.op == "cell"}
+        known = fixed_cells(conjuncts)
         before = {
             cell: self.graph.truth(bool(value)) if self.grounder.read(cell).boolean else self.graph.const(value)
             for cell, value in known.items()

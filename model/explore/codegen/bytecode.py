@@ -14,7 +14,7 @@ from model.explore.codegen.translate import signed
 from model.explore.kernels import opcodes as op
 from model.explore.layout import Layout
 from model.explore.packing import PackedProgram
-from model.lowering.ground import Node, equality
+from model.lowering.ground import Node, fixed_cells
 from model.lowering.lower import Instance
 
 # The kinds of registers, as their sizes in bytes.
@@ -88,7 +88,7 @@ def conditions_code(layout: Layout, bits: Sequence[Node], counted: Sequence[tupl
 
 def _always_moves(instance: Instance) -> bool:
     """Whether some write is certain to change its cell."""
-    known = {node.value: value for node, value in filter(None, map(equality, instance.conjuncts)) if node.op == "cell"}
+    known = fixed_cells(instance.conjuncts)
     for write in instance.writes:
         new, old = (write.value, known.get(write.cell)) if write.delta is None else (write.delta, 0)
         if old is not None and not new.low <= old <= new.high:

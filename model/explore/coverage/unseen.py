@@ -18,7 +18,7 @@ from model.explore.coverage.values import Values
 from model.explore.search.budget import Budget, OutOfTime
 from model.explore.search.search import Found, Occurrence, Search
 from model.explore.traces.recover import Recovery
-from model.lowering.ground import Node, equality
+from model.lowering.ground import Node, fixed_cells
 from model.lowering.grounding import Grounder
 from model.lowering.lower import Instance, Write
 from model.semantics import Semantics
@@ -90,9 +90,7 @@ class _IdleSteps:
     def _nothing_changes(self, instance: Instance) -> Node:
         """The condition under which the instance, if enabled, leaves the state unchanged."""
         graph = self._graph
-        known = {
-            node.value: value for node, value in filter(None, map(equality, instance.conjuncts)) if node.op == "cell"
-        }
+        known = fixed_cells(instance.conjuncts)
         same = [self._kept(write, known) for write in instance.writes]
         # A range fault needs no test, as it changes the cell.
         return graph.both([*same, graph.no(instance.write_fault)])
@@ -159,7 +157,7 @@ class _IdleSteps:
                 nearest.append(Found(shard, start + int(hits[0])))
         if not nearest:
             return None
-        at = min(nearest, key=lambda each: (self._search.depth_of(each), each.number, each.shard))
+        at = min(nearest, key=self._search.rank)
         return Stuck(total, recovery.trace(Occurrence(at, None)))
 
 

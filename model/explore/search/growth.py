@@ -104,7 +104,7 @@ class Growth:
     def words(self) -> str:
         """The message for the budget that caused states to be dropped."""
         if self._max_states is not None and self._left() == 0:
-            return f"state budget of {self._most:,} ran out"
+            return f"state budget of {self._max_states:,} ran out"
         return self._final or self._memory_message()
 
     def _memory_message(self) -> str:

@@ -196,6 +196,14 @@ class Search:
         """The length of a shortest path to ``state``."""
         return self.starts.last_at_most(state.shard, state.number)
 
+    def rank(self, state: Found) -> tuple[int, int, int]:
+        """A sort key that puts the states nearest to an initial state first."""
+        return self.depth_of(state), state.number, state.shard
+
+    def level_end(self, depth: int) -> tuple[int, ...]:
+        """The number of states up to and including ``depth`` in each shard."""
+        return self.starts[depth + 1] if depth + 1 < len(self.starts) else self.counts
+
     @property
     def depth(self) -> int:
         """The greatest depth of any state found."""
@@ -406,12 +414,9 @@ class Search:
                 for bit in range(64):
                     if bits >> bit & 1:
                         known = self.first.get(64 * word + bit)
-                        if known is None or self._order(found) < self._order(known):
+                        if known is None or self.rank(found.state) < self.rank(known.state):
                             self.first[64 * word + bit] = found
             words[c.LOG_COUNT] = 0
-
-    def _order(self, at: Occurrence) -> tuple[int, int, int]:
-        return self.depth_of(at.state), at.state.number, at.state.shard
 
     def _check_time(self, more: bool) -> None:
         limit = self.limits.seconds

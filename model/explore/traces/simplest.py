@@ -63,9 +63,7 @@ class _Level:
     """The states of one depth."""
 
     def __init__(self, search: Search, depth: int, offsets: Numbers) -> None:
-        starts = search.starts
-        ends = starts[depth + 1] if depth + 1 < len(starts) else search.counts
-        low, high = np.array(starts[depth], np.int64), np.array(ends, np.int64)
+        low, high = np.array(search.starts[depth], np.int64), np.array(search.level_end(depth), np.int64)
         self._offsets: Final = offsets
         self._low: Final = low
         self._high: Final = high
@@ -130,8 +128,7 @@ class Simplest:
         """Charge for the levels before ``at``. Returns the reason if that is too much."""
         depth = self._search.depth_of(at.state)
         nearer = sum(self._search.starts[depth])
-        ends = self._search.starts[depth + 1] if depth + 1 < len(self._search.starts) else self._search.counts
-        size = _ROW_BYTES * sum(ends)
+        size = _ROW_BYTES * sum(self._search.level_end(depth))
         if size > _SMALL_BYTES and self._search.memory + size > self._search.growth.limit:
             return "there is not enough memory"
         return self._pay(nearer, depth, most)

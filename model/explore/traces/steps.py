@@ -104,9 +104,7 @@ class Steps:
 
     def at_depth(self, depth: int) -> Numbers:
         """The states at this depth, in order of number."""
-        starts = self._search.starts
-        ends = starts[depth + 1] if depth + 1 < len(starts) else self._search.counts
-        ranges = zip(self._offsets, starts[depth], ends, strict=False)
+        ranges = zip(self._offsets, self._search.starts[depth], self._search.level_end(depth), strict=False)
         return np.concatenate([np.arange(first + low, first + high) for first, low, high in ranges if low < high])
 
     def backwards(self, least: int = 1) -> Iterator[Numbers]:
