@@ -93,9 +93,9 @@ def trace(mutant: Mutant, limit: float) -> tuple[float, str] | None:
     found = bounded(Encoding(program), asked, DEPTH, Deadline(limit))
     seconds = time.process_time() - before
     result = found.traces.get(mutant.violated)
-    told = f"{len(result)} steps" if result is not None else f"not found: {found.length} steps searched"
+    outcome = f"{len(result)} steps" if result is not None else f"not found: {found.length} steps searched"
     of_explorer = f"{seconds / explorer:.1f} times the explorer's {explorer:.2f}"
-    return math.inf if result is None else seconds, f"{seconds:8.1f}   {told}; {of_explorer}"
+    return math.inf if result is None else seconds, f"{seconds:8.1f}   {outcome}; {of_explorer}"
 
 
 def traces(names: list[str], limit: float) -> bool:
