@@ -55,7 +55,7 @@ class _Amounts:
         return {name: integral.until(end) for name, integral in sorted(self._of.items())}
 
 
-class _NodeBooks:
+class _NodeUsage:
     """The free resources of one node, and the devices of its pods."""
 
     def __init__(self, node: Node, capacity: Resources, node_type: str, gpu: str | None) -> None:
@@ -74,7 +74,7 @@ class Meter:
         self._start = start
         self._settings = settings
         self._gpu = gpu_resource(nodes)
-        self._nodes: dict[str, _NodeBooks] = {}
+        self._nodes: dict[str, _NodeUsage] = {}
         self._capacity, self._allocated, self._running = _Amounts(start), _Amounts(start), _Amounts(start)
         self._queues: dict[str, _Amounts] = {}
         self._hours = _Amounts(start)
@@ -85,40 +85,40 @@ class Meter:
 
     def add_node(self, node: Node, capacity: Resources, node_type: str, now: int) -> None:
         """Add a node with ``capacity`` free, priced by its type."""
-        self._nodes[node.name] = _NodeBooks(node, capacity, node_type, self._gpu)
+        self._nodes[node.name] = _NodeUsage(node, capacity, node_type, self._gpu)
         self._capacity.add(capacity, 1, now)
         self._hours.add({node_type: 1}, 1, now)
         self._touched[node.name] = None
 
     def remove_node(self, name: str, now: int) -> None:
         """Remove a node, whose pods must have been released."""
-        books = self._nodes.pop(name)
-        self._capacity.add(books.capacity, -1, now)
-        self._hours.add({books.node_type: 1}, -1, now)
+        usage = self._nodes.pop(name)
+        self._capacity.add(usage.capacity, -1, now)
+        self._hours.add({usage.node_type: 1}, -1, now)
         self._touched[name] = None
 
     def allocate(self, pod: int, queue: str, node: str, resources: Resources, now: int) -> None:
         """Add a pod to ``node``. Raises ValueError if it does not fit."""
-        books = self._nodes[node]
-        for name, amount in self._counted(books, resources):
+        usage = self._nodes[node]
+        for name, amount in self._counted(usage, resources):
             if amount:
-                left = books.free.get(name, 0) - amount
+                left = usage.free.get(name, 0) - amount
                 if left < 0:
                     raise ValueError(f"node {node!r} has no room for pod {pod}: {name} {amount} > {left + amount}")
-                books.free[name] = left
-        if books.devices is not None and self._gpu is not None:
-            books.held[pod] = books.devices.take(resources.amount(self._gpu))
+                usage.free[name] = left
+        if usage.devices is not None and self._gpu is not None:
+            usage.held[pod] = usage.devices.take(resources.amount(self._gpu))
         self._count(queue, resources, 1, now)
         self._touched[node] = None
 
     def release(self, pod: int, queue: str, node: str, resources: Resources, now: int) -> None:
         """Remove a pod from ``node``."""
-        books = self._nodes[node]
-        for name, amount in self._counted(books, resources):
+        usage = self._nodes[node]
+        for name, amount in self._counted(usage, resources):
             if amount:
-                books.free[name] += amount
-        if books.devices is not None:
-            books.devices.give(books.held.pop(pod))
+                usage.free[name] += amount
+        if usage.devices is not None:
+            usage.devices.give(usage.held.pop(pod))
         self._count(queue, resources, -1, now)
         self._touched[node] = None
 
@@ -137,21 +137,21 @@ class Meter:
             return
         before = fragmentation.sum
         for name in self._touched:
-            books = self._nodes.get(name)
-            if books is None or books.devices is None:
+            usage = self._nodes.get(name)
+            if usage is None or usage.devices is None:
                 fragmentation.remove(name)
             else:
-                fragmentation.update(books.node, books.free, books.devices.free)
+                fragmentation.update(usage.node, usage.free, usage.devices.free)
         self._touched.clear()
         if fragmentation.sum != before:
             self._fragmented.add(fragmentation.sum - before, now)
 
-    def _counted(self, books: _NodeBooks, resources: Resources) -> ItemsView[str, int]:
+    def _counted(self, usage: _NodeUsage, resources: Resources) -> ItemsView[str, int]:
         """Return ``Node.counted``, cached because there are few distinct requests."""
-        key = PODS in books.node.capacity, resources
+        key = PODS in usage.node.capacity, resources
         found = self._of_node.get(key)
         if found is None:
-            found = self._of_node[key] = books.node.counted(resources).items()
+            found = self._of_node[key] = usage.node.counted(resources).items()
         return found
 
     def _count(self, queue: str, resources: Resources, sign: int, now: int) -> None:

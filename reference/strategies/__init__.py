@@ -66,7 +66,8 @@ def _one_of(*choices: str) -> st.SearchStrategy[str]:
 @functools.cache
 def resources(names: tuple[str, ...] = (VCORE, MEMORY), *, low: int = 0, high: int = 4) -> st.SearchStrategy[Resources]:
     """Draw an amount in ``low..high`` for each of ``names``."""
-    return st.fixed_dictionaries({name: st.integers(low, high) for name in names}).map(Resources)
+    amounts = st.tuples(*(st.integers(low, high) for _ in names))
+    return amounts.map(lambda drawn: Resources(dict(zip(names, drawn, strict=True))))
 
 
 _TOLERATES = (Toleration(_TAINT.key, exists=False, value=_TAINT.value),)
@@ -86,6 +87,7 @@ _CONSTRAINTS = (
 )
 
 
+@functools.cache
 def constraints() -> st.SearchStrategy[Constraints]:
     """Draw constraints on the labels and taints of ``nodes``. Most draws have none."""
     return st.sampled_from(_CONSTRAINTS)
@@ -221,7 +223,7 @@ def clusters(
     """
     # Only the name depends on the position in a list, so shrinking can delete any node or application.
     named_nodes = tuple(replace(node, name=f"n{i}") for i, node in enumerate(draw(_several_nodes(max_nodes))))
-    tree = draw(queue_trees(policies=policies))
+    tree = draw(_queue_trees(tuple(policies)))
     leaves = [queue.name for queue in tree.leaves()]
     drawn = draw(_several_applications(max_apps, max_groups, max_members))
     apps = tuple(
@@ -240,6 +242,11 @@ def clusters(
 
 
 _RUNNING = st.lists(st.tuples(st.integers(0, 3), st.integers(0, 2)), max_size=2)
+
+
+@functools.cache
+def _queue_trees(policies: tuple[SortPolicy, ...]) -> st.SearchStrategy[QueueTree]:
+    return queue_trees(policies=policies)
 
 
 @functools.cache

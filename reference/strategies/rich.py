@@ -12,6 +12,7 @@ weights and reservations, node types, and GPUs by device.
 
 from __future__ import annotations
 
+import functools
 from dataclasses import replace
 
 from hypothesis import strategies as st
@@ -48,6 +49,7 @@ from reference.strategies import GPU, clusters
 LEVELS = ("zone", "rack")
 """Node labels of the topology, widest first; a few nodes lack one."""
 
+_clusters = functools.cache(clusters)
 _MORE = st.sampled_from((0, 0, 0, 1, 2))
 _FEW = st.integers(0, 2)
 _YES = st.booleans()
@@ -82,7 +84,7 @@ _LIMITED = st.sampled_from(
 @st.composite
 def rich_clusters(draw: st.DrawFn, features: frozenset[Feature], *, max_nodes: int = 4, max_apps: int = 3) -> Cluster:
     """Draw a valid cluster that uses some of ``features`` and no others."""
-    made = draw(clusters(max_nodes=max_nodes, max_apps=max_apps))
+    made = draw(_clusters(max_nodes=max_nodes, max_apps=max_apps))
     near = features & {Feature.TOPOLOGY, Feature.PREFERRED_TOPOLOGY}
     minds = features & {Feature.POD_AFFINITY, Feature.SPREAD}
     nodes, types = made.nodes, tuple[NodeType, ...]()

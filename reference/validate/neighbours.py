@@ -151,8 +151,8 @@ def _uneven(cluster: Cluster, placed: Sequence[Pods], select: Select) -> Iterato
             then, fewest = known[like]
             domain = mine.node.labels[constraint.topology_key]
             if then[domain] - fewest > constraint.max_skew:
-                told = f"{then[domain]} pods in {constraint.topology_key}={domain}, {fewest} in another domain"
-                yield True, mine.where, f"{told}: maxSkew is {constraint.max_skew}"
+                skew = f"{then[domain]} pods in {constraint.topology_key}={domain}, {fewest} in another domain"
+                yield True, mine.where, f"{skew}: maxSkew is {constraint.max_skew}"
 
 
 def _counted(

@@ -1,4 +1,4 @@
-"""A small cluster that is full to the last unit, and what may be said differently of it: one change breaks a rule."""
+"""A small cluster that is full to the last unit, with variations that each break one rule."""
 
 from __future__ import annotations
 

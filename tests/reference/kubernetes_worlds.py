@@ -1,4 +1,4 @@
-"""Random clusters and events for the Kubernetes reference, and the independent judge on what it has decided."""
+"""Random clusters and events for the Kubernetes reference, and validation of its decisions."""
 
 from __future__ import annotations
 
@@ -162,8 +162,8 @@ class World:
         return record
 
 
-def judged(scheduler: Scheduler) -> list[str]:
-    """What the independent judge says of the pods on the nodes that are there, each as an application of its own."""
+def violations_of(scheduler: Scheduler) -> list[str]:
+    """Validate the pods on the current nodes, each as a separate application."""
     cache = scheduler.cache
     placed = {name: where for name, where in sorted(cache.node_of.items()) if where in cache.infos}
     applications, assignments = [], []

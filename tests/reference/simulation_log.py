@@ -1,7 +1,6 @@
-"""A second, plain reading of a run: from the text of its log alone, everything that a metric needs, the slow way.
+"""Recomputes a run's metrics from its log alone, sharing no code with the simulation.
 
-It shares no code with the simulation. Between two instants nothing changes, so an integral is a sum over the gaps of
-what held in them, all of it added up anew each time.
+Nothing changes between two instants, so each integral is a sum over those gaps.
 """
 
 from __future__ import annotations
@@ -39,7 +38,7 @@ class JobSeen:
 
 @dataclass
 class World:
-    """What holds between two instants."""
+    """The state between two instants."""
 
     nodes: dict[str, Line] = field(default_factory=dict)
     pods: dict[int, PodSeen] = field(default_factory=dict)
@@ -117,7 +116,7 @@ def parse(lines: Iterable[str]) -> tuple[Line, list[Line]]:
 
 
 def instants(entries: list[Line]) -> Iterator[tuple[int, World]]:
-    """What holds after each instant, with its time; the world is one object that goes on changing."""
+    """Yield the time and state after each instant. The state is one object that keeps changing."""
     world = World()
     for place, entry in enumerate(entries):
         if entry["by"] == "simulation":

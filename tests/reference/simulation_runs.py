@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import functools
 from dataclasses import dataclass, replace
+from typing import Any
 
 from hypothesis import strategies as st
 
@@ -24,6 +26,7 @@ from reference.simulation.ray_autoscaler import RayAutoscaler
 from reference.strategies import clusters
 
 POLICIES = ("yunikorn", "yunikorn-current", "volcano", "kubernetes", "first-fit", "best-fit", "dot-product")
+_CLUSTERS = clusters(max_nodes=3, max_apps=4)
 LAUNCHED = NodeTypeSettings("small", Resources(vcore=6, memory=6), 2, launch_ms=700)
 
 
@@ -48,8 +51,15 @@ class Case:
         return list(lines({"policy": self.policy}, run.log))
 
 
+@functools.cache
+def one_of(*choices: Any) -> st.SearchStrategy[Any]:
+    """``sampled_from``, built once: Hypothesis validates and labels every new strategy."""
+    return st.sampled_from(choices)
+
+
+@functools.cache
 def _orders(policy: str) -> st.SearchStrategy[tuple[str, bool]]:
-    """What a policy may be told of the order of gangs, and whether one that waits holds up others."""
+    """Draw the values of ``order`` and ``strict`` that the policy supports."""
     if policy in ("yunikorn-current", "volcano", "kubernetes"):
         return st.just(("fifo", False))
     orders = ("fifo",) if policy == "yunikorn" else ("fifo", "size", "density")
@@ -61,8 +71,8 @@ def jobs(draw: st.DrawFn, cluster: Cluster) -> tuple[Job, ...]:
     found = []
     for app in cluster.applications:
         timeout = draw(st.integers(1, 3))
-        durations = tuple(draw(st.sampled_from((1, 400, 1500, 3000))) for _ in app.task_groups)
-        arrival = draw(st.sampled_from((0, 0, 500, 1000, 1500)))
+        durations = tuple(draw(one_of(1, 400, 1500, 3000)) for _ in app.task_groups)
+        arrival = draw(one_of(0, 0, 500, 1000, 1500))
         found.append(Job(replace(app, placeholder_timeout_seconds=timeout), arrival, durations))
     return tuple(found)
 
@@ -70,38 +80,38 @@ def jobs(draw: st.DrawFn, cluster: Cluster) -> tuple[Job, ...]:
 @st.composite
 def cases(draw: st.DrawFn, policies: tuple[str, ...] = POLICIES, *, quiet: bool = False) -> Case:
     """``quiet``: no node comes or goes, and no pod fails."""
-    cluster = draw(clusters(max_nodes=3, max_apps=4))
+    cluster = draw(_CLUSTERS)
     work = draw(jobs(cluster))
     changes: list[NodeChange] = []
     failures: list[PodFailure] = []
     settings = Settings(seed=draw(st.integers(0, 3)), patience_ms=20_000)
     if not quiet:
         for node in cluster.nodes[: draw(st.integers(0, 2))]:
-            gone = draw(st.sampled_from((0, 400, 800, 1000)))
+            gone = draw(one_of(0, 400, 800, 1000))
             changes.append(NodeChange(gone, node.name))
             if draw(st.booleans()):
-                changes.append(NodeChange(gone + draw(st.sampled_from((1, 600))), node.name, node))
+                changes.append(NodeChange(gone + draw(one_of(1, 600)), node.name, node))
         for job in work[: draw(st.integers(0, 2))]:
-            failures.append(PodFailure(draw(st.sampled_from((100, 700, 1500))), job.name, "g0"))
+            failures.append(PodFailure(draw(one_of(100, 700, 1500)), job.name, "g0"))
         settings = replace(
             settings,
             attempts=draw(st.integers(1, 3)),
-            pod_mtbf_ms=draw(st.sampled_from((None, 2000))),
-            node_mtbf_ms=draw(st.sampled_from((None, None, 3000))) if not changes else None,
+            pod_mtbf_ms=draw(one_of(None, 2000)),
+            node_mtbf_ms=draw(one_of(None, None, 3000)) if not changes else None,
             node_repair_ms=500,
             prices={"small": 250_000},
             type_label="zone",
         )
         if draw(st.booleans()) and all(plain(job) for job in work):
             settings = replace(settings, autoscaler=AutoscalerSettings((LAUNCHED,), 300, 1000))
-    policy = draw(st.sampled_from(policies))
+    policy = draw(one_of(*policies))
     order, strict = draw(_orders(policy))
-    release = draw(st.sampled_from((0, 0, 50)))
+    release = draw(one_of(0, 0, 50))
     return Case(cluster, Workload(work, tuple(changes), tuple(failures)), policy, order, strict, release, settings)
 
 
 def plain(job: Job) -> bool:
-    """Whether an autoscaler of Ray can say where the job's pods may run."""
+    """Whether Ray's label selectors can express the job's constraints."""
     return not any(group.constraints.affinity_terms for group in job.application.task_groups)
 
 
@@ -116,7 +126,7 @@ _LIMITS = st.tuples(st.sampled_from((None, None, 1, 2)), st.sampled_from((None, 
 
 @st.composite
 def crowded(draw: st.DrawFn, policies: tuple[str, ...] = POLICIES) -> Case:
-    """Many jobs that have to wait for each other, on few nodes, some of them in a zone of their own; all is quiet."""
+    """Many jobs that compete for a few nodes, without failures."""
     nodes = tuple(
         Node(f"n{i}", Resources(vcore=cpu, memory=memory), {"zone": "a"} if zone else {})
         for i, (cpu, memory, zone) in enumerate(draw(_NODES))
@@ -135,7 +145,7 @@ def crowded(draw: st.DrawFn, policies: tuple[str, ...] = POLICIES) -> Case:
             f"a{number}", ("root.a", "root.b")[leaf], shapes, weight=duration, placeholder_timeout_seconds=1
         )
         work.append(Job(app, arrival * 100, tuple(duration * 100 + 10 * i for i in range(len(shapes)))))
-    policy = draw(st.sampled_from(policies))
+    policy = draw(one_of(*policies))
     order, strict = draw(_orders(policy))
     cluster = Cluster(nodes, tree, ())
     return Case(cluster, Workload(tuple(work)), policy, order, strict, 0, Settings())

@@ -1,4 +1,4 @@
-"""Names of gangs, task groups and running pods are the user's: no two of them become one in a reference scheduler."""
+"""Users' names for gangs, task groups and pods never collide inside a reference scheduler."""
 
 from __future__ import annotations
 

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-import pytest
 from hypothesis import example, given, settings
 from simulation_runs import crowded
 from tiny_clusters import cluster, gang, leaf, tree
@@ -31,13 +30,12 @@ def backwards(question: Cluster) -> Cluster:
     )
 
 
-@pytest.mark.parametrize("policy", [*POLICIES, "kueue"])
 @settings(max_examples=settings.default.max_examples // 4)
 @given(CONTENDED | rich_clusters(kueue.SUPPORTED_FEATURES.union(*SUPPORTED_FEATURES.values())))
 @example(TIE)
-def test_the_order_of_the_input_decides_nothing(policy: str, question: Cluster) -> None:
-    question, _ = reduce_to(question, {**SUPPORTED_FEATURES, "kueue": kueue.SUPPORTED_FEATURES}[policy], policy)
-    if policy == "kueue":
-        assert kueue.place(backwards(question)) == kueue.place(question)
-    else:
-        assert schedule(backwards(question), policy) == schedule(question, policy)
+def test_the_order_of_the_input_decides_nothing(drawn: Cluster) -> None:
+    for policy in POLICIES:
+        question, _ = reduce_to(drawn, SUPPORTED_FEATURES[policy], policy)
+        assert schedule(backwards(question), policy) == schedule(question, policy), policy
+    question, _ = reduce_to(drawn, kueue.SUPPORTED_FEATURES, "kueue")
+    assert kueue.place(backwards(question)) == kueue.place(question)

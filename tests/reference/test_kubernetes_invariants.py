@@ -1,4 +1,4 @@
-"""Each invariant of the Kubernetes reference tells the slip that it is for, and a scenario tells it with its step."""
+"""Each invariant of the Kubernetes reference detects its corruption, and a scenario reports it with its step."""
 
 from __future__ import annotations
 
@@ -72,13 +72,13 @@ def _gate(made: Scheduler) -> None:
         (_gate, "w is ready, and is forgotten"),
     ],
 )
-def test_a_slip_in_the_books_is_told(slip: Callable[[Scheduler], None], told: str) -> None:
+def test_corrupted_state_is_reported(slip: Callable[[Scheduler], None], told: str) -> None:
     made = scheduler()
     slip(made)
     assert any(line.startswith(told) for line in broken_invariants(made))
 
 
-def test_what_a_decision_breaks_is_told() -> None:
+def test_an_invalid_decision_is_reported() -> None:
     made = Scheduler(Options())
     made.add_node(Node("n", Resources(vcore=2)))
     made.create_pod_group(PodGroup("g", 2))
@@ -98,7 +98,7 @@ def test_what_a_decision_breaks_is_told() -> None:
     ]
 
 
-def test_a_scenario_tells_them_with_the_step(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_scenario_reports_violations_with_their_step(monkeypatch: pytest.MonkeyPatch) -> None:
     scenario: dict[str, Any] = {
         "id": "x",
         "cluster": {"nodes": [{"name": "n", "allocatable": {"cpu": 1}}]},

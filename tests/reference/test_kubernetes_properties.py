@@ -1,4 +1,4 @@
-"""Random events on random clusters: what is decided stands before the judge, is atomic, and is the plain rule's."""
+"""Random events on random clusters: decisions are valid, atomic, and the same without the index."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from random import Random
 import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
-from kubernetes_worlds import World, judged, node, spec
+from kubernetes_worlds import World, node, spec, violations_of
 
 from reference.cluster import Cluster, Node, Resources
 from reference.schedulers import schedule
@@ -30,7 +30,7 @@ from reference.schedulers.kubernetes.snapshot import Cache, Snapshot
 from reference.strategies import clusters
 from reference.validate import validate
 
-# A tracer would take more time here than the tests do; what they run is run by others too.
+# Tracing would take longer than the tests, and other tests cover the same lines.
 pytestmark = pytest.mark.no_cover
 
 OPTIONS = st.builds(
@@ -44,7 +44,7 @@ SEEDS = st.integers(0, 2**32)
 
 @settings(max_examples=60, deadline=None)
 @given(SEEDS, OPTIONS)
-def test_every_decision_stands_before_the_judge(seed: int, options: Options) -> None:
+def test_every_decision_is_valid(seed: int, options: Options) -> None:
     world = World(Random(seed), options)
     latched: set[str] = set()
     for _ in range(40):
@@ -70,12 +70,12 @@ def test_no_node_is_overfull_or_wrong(seed: int, options: Options) -> None:
         world.step()
         if set(world.scheduler.cache.infos) != set(fixed):
             return
-        assert judged(world.scheduler) == []
+        assert violations_of(world.scheduler) == []
 
 
 @settings(max_examples=60, deadline=None)
 @given(SEEDS, OPTIONS)
-def test_what_a_cycle_tries_leaves_nothing_behind(seed: int, options: Options) -> None:
+def test_a_rollback_restores_the_snapshot(seed: int, options: Options) -> None:
     world = World(Random(seed), options)
     scheduler = world.scheduler
     for _ in range(30):
@@ -85,7 +85,7 @@ def test_what_a_cycle_tries_leaves_nothing_behind(seed: int, options: Options) -
             scheduler.decide()
             assert scheduler.snapshot.state() == before
             assert scheduler.snapshot.mark() == 0
-            # what the snapshot is brought up to is what a new one would be
+            # an updated snapshot equals a new one
             scheduler.snapshot.update(scheduler.cache)
             scheduler.cache.nodes_changed = True
             scheduler.cache.changed_groups = set(scheduler.cache.scheduled)
@@ -133,7 +133,7 @@ def test_the_index_changes_nothing(seed: int, options: Options) -> None:
 
 @settings(max_examples=30, deadline=None)
 @given(clusters(max_nodes=4, max_apps=4), OPTIONS, SEEDS)
-def test_the_batch_stands_before_the_judge_and_no_order_matters(cluster: Cluster, options: Options, seed: int) -> None:
+def test_the_placement_is_valid_and_independent_of_input_order(cluster: Cluster, options: Options, seed: int) -> None:
     given_ = {"edition": options.edition, "scoring_strategy": options.scoring_strategy, "seed": options.seed}
     result = schedule(cluster, "kubernetes", **given_)
     assert validate(cluster, result.placement) == []

@@ -40,7 +40,7 @@ def test_the_answer_does_not_depend_on_the_order_of_nodes_or_on_the_index(name: 
     assert run(scenario) == ()
 
 
-def test_a_difference_is_told_with_its_place() -> None:
+def test_a_difference_names_its_step() -> None:
     scenario = json.loads(json.dumps(ALL["kubernetes: K1"]))
     scenario["steps"][-1] |= {"scheduled": ["p1"], "conditions": {"pg1": "Unschedulable"}}
     assert run(scenario) == (

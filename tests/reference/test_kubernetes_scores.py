@@ -65,7 +65,7 @@ def snapshot(*nodes: Node, pods: tuple[tuple[Pod, str], ...] = ()) -> Snapshot:
         (MOST, asks(3000, 5000), info(4000, 10000), 62),
         (MOST, asks(3000, 5000), info(6000, 10000), 50),
         (MOST, asks(0, 0), info(10000, 20000, 6000, 5000), 42),
-        # a type that the node does not have does not count; a request that is not named is not nothing
+        # a resource that the node lacks is skipped, and a missing request gets a default
         (LEAST, asks(1000, 0), info(4000, 0), 75),
         (LEAST, PodSpec(Resources()), info(1000, 400 * 2**20), 70),
         (MOST, asks(1, 1), info(0, 0), 0),

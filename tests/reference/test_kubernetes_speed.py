@@ -1,4 +1,4 @@
-"""What a decision of the Kubernetes reference costs."""
+"""The cost of a decision of the Kubernetes reference."""
 
 from __future__ import annotations
 

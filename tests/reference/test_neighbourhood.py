@@ -63,7 +63,7 @@ def test_pods_that_have_left_do_not_change_the_filter(
 
 @settings(max_examples=settings.default.max_examples // 2)
 @given(st.lists(st.tuples(st.integers(1, 5), PODS), min_size=2, max_size=4), st.sampled_from(GangStyle))
-def test_the_judge_accepts_gangs_that_mind_each_other(
+def test_placements_with_rules_between_pods_are_valid(
     groups: list[tuple[int, InterPodConstraints]], style: GangStyle
 ) -> None:
     made = gangs(*groups)
@@ -73,7 +73,7 @@ def test_the_judge_accepts_gangs_that_mind_each_other(
 
 
 @pytest.mark.parametrize("policy", BORROWERS)
-def test_a_gang_is_tried_again_when_its_company_has_come(policy: str) -> None:
+def test_a_gang_is_retried_when_its_affinity_target_is_placed(policy: str) -> None:
     assert schedule(gangs((2, BESIDE_DB), (1, A_DB)), policy).placement.admitted == ("g0", "g1")
 
 
@@ -83,7 +83,7 @@ def test_pods_that_run_keep_others_away(policy: str) -> None:
     assert {each.node for each in placement.assignments} == {"b1", "x"}
 
 
-def test_placeholders_that_time_out_are_no_company() -> None:
+def test_placeholders_that_time_out_do_not_satisfy_affinity() -> None:
     """Two zones cannot hold three pods that are apart; the second gang fits beside the two placeholders."""
     made = replace(gangs((3, APART), (1, BESIDE_DB)), nodes=NODES[:3])
     pending = schedule(made, "yunikorn-current").placement.pending

@@ -1,5 +1,4 @@
-"""Affinity, anti-affinity and spread between pods: small placements that the judge refuses or accepts, by hand, and
-what no order of pods can bring about."""
+"""The validator on affinity, anti-affinity and spread, with small placements."""
 
 from __future__ import annotations
 
@@ -66,7 +65,7 @@ BESIDE_DB = InterPodConstraints(IS_WEB, affinity=(NEAR,))
 SPREAD = InterPodConstraints(IS_WEB, spread=(EVEN,))
 A_DB, A_WEB = InterPodConstraints(IS_DB), InterPodConstraints(IS_WEB)
 
-# groups, pods that run, placement, the places that the judge names
+# groups, running pods, placement, the locations of the violations
 CASES = {
     "one on each side": ((APART,), (), placed(g0="a1 b1"), []),
     "two in one zone": ((APART,), (), placed(g0="a1 a2"), ["g0/g@a1", "g0/g@a2"]),
@@ -102,7 +101,7 @@ CASES = {
 
 
 @pytest.mark.parametrize("what", CASES)
-def test_what_the_judge_says(what: str) -> None:
+def test_violations_of_small_placements(what: str) -> None:
     groups, running, placement, where = CASES[what]
     found = validate(question(*groups, running=running), placement)
     assert [v.where for v in found] == where
@@ -118,7 +117,7 @@ def test_spread_counts_the_nodes_that_the_pod_may_use() -> None:
 
 
 @pytest.mark.parametrize(("feature", "group"), [(Feature.POD_AFFINITY, APART), (Feature.SPREAD, SPREAD)])
-def test_who_does_not_know_gets_a_smaller_question(feature: Feature, group: InterPodConstraints) -> None:
+def test_unsupported_rules_are_dropped(feature: Feature, group: InterPodConstraints) -> None:
     made = question(group)
     assert features(made) & {Feature.POD_AFFINITY, Feature.SPREAD} == {feature}
     reduced, said = reduce_to(made, frozenset({Feature.ELASTIC}), "it")
@@ -128,7 +127,7 @@ def test_who_does_not_know_gets_a_smaller_question(feature: Feature, group: Inte
         refuse(made, frozenset({Feature.ELASTIC}), "it")
 
 
-def test_kubernetes_heeds_pods_that_run() -> None:
+def test_kubernetes_respects_the_anti_affinity_of_running_pods() -> None:
     """One that runs forbids zone a; nobody is preempted, whatever the priority."""
     made = question(A_DB, running=(("a1", APART),))
     app = replace(made.applications[0], priority=9)

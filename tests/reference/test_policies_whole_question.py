@@ -1,5 +1,4 @@
-"""What a policy says that it knows of a cluster it reads: the judge accepts every placement, and each feature is shown
-to change one."""
+"""Each feature that a policy supports changes some placement, and every placement is valid."""
 
 from __future__ import annotations
 
@@ -57,7 +56,7 @@ def asked(policy: str, question: Cluster) -> Placement:
 
 
 def without(feature: Feature, policy: str, question: Cluster) -> Placement:
-    """The answer of one who knows all that the policy does but the feature."""
+    """The policy's answer with the feature dropped."""
     reduced, _ = reduce_to(question, SUPPORTED_FEATURES[policy] - {feature}, policy)
     if feature is Feature.PRIORITY:
         reduced = replace(reduced, applications=tuple(replace(app, priority=0) for app in reduced.applications))
@@ -78,7 +77,7 @@ def in_one_rack() -> Cluster:
 
 
 def near_each_other() -> Cluster:
-    """Pods of one unit, which are best spread; the second gang's wish is one rack."""
+    """Pods of one unit, which score best when spread. The second gang prefers one rack."""
     near = (TopologyConstraint(("rack",), required=False),)
     app = replace(gang("app", "root.a", 2), topology=near)
     return Cluster(racks(3, 2, 3, 2), QUEUE, (app,))
@@ -159,7 +158,7 @@ KNOWN = [
 
 
 @pytest.mark.parametrize(("policy", "feature"), KNOWN)
-def test_what_is_known_changes_the_answer(policy: str, feature: Feature) -> None:
+def test_each_supported_feature_changes_an_answer(policy: str, feature: Feature) -> None:
     question = SHOWN[feature]()
     if (policy, feature) == (
         "kubernetes",
@@ -177,7 +176,7 @@ def test_what_is_known_changes_the_answer(policy: str, feature: Feature) -> None
 
 
 @pytest.mark.parametrize("policy", POLICIES)
-def test_a_rule_that_is_not_known_is_refused_and_none_is_claimed_that_no_test_shows(policy: str) -> None:
+def test_unsupported_rules_are_refused_and_supported_ones_are_tested(policy: str) -> None:
     assert SUPPORTED_FEATURES[policy] <= set(SHOWN)
     for feature in (RULES & set(SHOWN)) - SUPPORTED_FEATURES[policy]:
         with pytest.raises(Exception, match=feature.value):
@@ -187,7 +186,7 @@ def test_a_rule_that_is_not_known_is_refused_and_none_is_claimed_that_no_test_sh
 @pytest.mark.parametrize("policy", POLICIES)
 @settings(max_examples=30)
 @given(rich_clusters(SUPPORTED_FEATURES["volcano"] | SUPPORTED_FEATURES["kubernetes"]))
-def test_the_judge_accepts_what_is_answered(policy: str, question: Cluster) -> None:
+def test_random_placements_are_valid(policy: str, question: Cluster) -> None:
     reduced, _ = reduce_to(question, SUPPORTED_FEATURES[policy], policy)
     asked(policy, reduced)
 
@@ -196,7 +195,7 @@ def test_the_judge_accepts_what_is_answered(policy: str, question: Cluster) -> N
 @pytest.mark.parametrize("policy", POLICIES)
 @settings(max_examples=1500)
 @given(rich_clusters(SUPPORTED_FEATURES["volcano"] | SUPPORTED_FEATURES["kubernetes"]))
-def test_the_judge_accepts_whatever_is_answered(policy: str, question: Cluster) -> None:
+def test_many_random_placements_are_valid(policy: str, question: Cluster) -> None:
     reduced, _ = reduce_to(question, SUPPORTED_FEATURES[policy], policy)
     asked(policy, reduced)
 

@@ -1,5 +1,4 @@
-"""Applications that run already count against maxapplications, for the judge, every policy, the solver and its
-explanations (YuniKorn: an application may start while running + accepted ones are below maxapplications)."""
+"""Running applications count against maxapplications in the validator, the policies and the solver."""
 
 from __future__ import annotations
 
@@ -43,7 +42,7 @@ CASES = [
 
 @pytest.mark.parametrize("at", ["root", "root.q"])
 @pytest.mark.parametrize(("most", "running", "starts"), CASES)
-def test_judge_policies_and_solver_count_them(most: int, running: tuple[str, ...], starts: bool, at: str) -> None:
+def test_validator_policies_and_solver_count_them(most: int, running: tuple[str, ...], starts: bool, at: str) -> None:
     given = cluster(most, *running, at=at)
     assert [v.rule for v in validate(given, STARTED)] == ([] if starts else [Rule.MAX_APPLICATIONS])
     for policy in POLICIES:
@@ -68,7 +67,7 @@ def test_one_that_ends_makes_room_for_the_next() -> None:
     }
 
 
-def test_the_books_of_the_core_have_them() -> None:
+def test_the_core_counts_them() -> None:
     core = Core(cluster(2, "a"), Options.parse(strict=False))
     assert core.queues.states["root"].begun == 1
     assert broken_invariants(core) == []

@@ -1,5 +1,4 @@
-"""Volcano and kube-scheduler on the virtual clock: what they bind at one instant is what they bind in a snapshot, and
-what each does about time, quotas, priorities and lost nodes."""
+"""Volcano and kube-scheduler in a simulation: agreement with a snapshot, time, quotas, priorities and lost nodes."""
 
 from __future__ import annotations
 

@@ -63,7 +63,7 @@ def test_volcano_rejects_domains_that_cut_across_its_tree() -> None:
     assert "power that do not form a tier" in found.jobs[1].reason
 
 
-def test_a_minimum_of_the_whole_gang_is_waited_for_and_told_to_the_autoscaler() -> None:
+def test_the_total_minimum_delays_the_start_and_reaches_the_autoscaler() -> None:
     groups = tuple(TaskGroup(name, 1, units(1), size=3) for name in "xy")
     five = job(Application("b", "root.a", groups, min_members=5), 1, 9)
     assert TrackedJob(five).missing() == {"x": 3, "y": 2}
@@ -103,7 +103,7 @@ def test_a_job_that_needs_no_pod_is_refused() -> None:
 
 
 def random_case(policy: str, seed: int) -> Case:
-    """Crowded, with nodes that break and lack labels, and all that the policy knows."""
+    """A crowded run with failing nodes, missing labels, and every feature of the policy."""
     chance = random.Random(seed)
     pick, upto = chance.choice, chance.randint
 

@@ -153,8 +153,10 @@ def test_the_type_maximum_holds_up_a_gang_for_ever() -> None:
 
 
 def test_fgd_by_hand() -> None:
-    """A node with devices of 1000, 600 and 0 free. Who asks for a whole one cannot use 600; who asks for 700 neither;
-    500 fits anywhere with room; two whole ones do not fit; a pod without GPUs uses nothing of what is idle."""
+    """Devices have 1000, 600 and 0 free. Requests of 1000 and 700 cannot use the 600, and one of 500 can use all.
+
+    Two whole GPUs do not fit, and a pod without GPUs uses nothing.
+    """
     free = [1000, 600, 0]
     assert [unusable(asked, free) for asked in (1000, 700, 500, 2000)] == [600, 600, 0, 1600]
     node = Node("n", Resources(vcore=8, gpu=3000))
@@ -190,7 +192,7 @@ GROUPS = st.lists(
 
 @settings(max_examples=40)
 @given(NODES, GROUPS, st.lists(st.sampled_from((100, 250, 700, 1000, 1500, 2000)), max_size=5), st.integers(0, 4))
-def test_what_is_remembered_of_fragmentation_is_what_the_rule_says(
+def test_cached_fragmentation_equals_the_definition(
     node: Node, groups: list[TaskGroup], asked: list[int], cpu: int
 ) -> None:
     devices = Devices(node.capacity.amount("gpu"))
@@ -302,7 +304,7 @@ def test_a_scheduler_that_breaks_the_protocol_is_named(changes: list[Change], to
         simulate(one, Workload((Job(gang("a", "root.a", 4), 5, (10,)),)), Broken(*changes))
 
 
-def test_a_workload_that_does_not_fit_the_cluster_is_told() -> None:
+def test_a_workload_that_does_not_fit_the_cluster_is_refused() -> None:
     one = cluster([2], tree(A))
     with pytest.raises(InputError, match=r"'root\.z' is not a leaf queue"):
         simulate(one, Workload((Job(gang("a", "root.z", 1), 0, (10,)),)), make("first-fit", one))
@@ -345,7 +347,7 @@ def test_a_pod_fails_when_its_stream_says() -> None:
     assert (run.metrics.failed, run.metrics.restarts, run.jobs[0].reason) == (1, 1, "a pod failed")
 
 
-def test_who_comes_first_is_submitted_first() -> None:
+def test_jobs_are_submitted_in_order_of_arrival() -> None:
     """The numbers that applications have in a file do not matter, arrival does."""
     one = cluster([2], tree(A))
     block, late, early = (gang(name, "root.a", 2, submitted=n) for n, name in enumerate(("block", "late", "early")))

@@ -17,8 +17,7 @@ from reference.validate import validate
 
 
 def placed(case: Case, world: World) -> tuple[Cluster, Placement]:
-    """What holds at an instant, as a cluster of what is there and a placement of all pods: the judge is asked about
-    gangs of as many members as hold room."""
+    """Return an instant as a cluster and a placement. Each gang has as many members as are on nodes."""
     counts = Counter((pod.application, pod.task_group, pod.node) for pod in world.pods.values())
     held = Counter((pod.application, pod.task_group) for pod in world.pods.values())
     known = {node.name: node for node in case.cluster.nodes}

@@ -1,4 +1,4 @@
-"""Limits of users and groups: today's YuniKorn obeys them, and the judge, on its own, draws the same line."""
+"""User and group limits: the current YuniKorn obeys them, and the validator agrees independently."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ def question(root: list[Limit], leaf: list[Limit], users: list[User]) -> Cluster
 
 
 def pending(asked: Cluster) -> dict[str, str]:
-    """What the policy leaves; the judge accepts its placement, and refuses it with any one gang more."""
+    """Return the pending gangs. The placement must be valid, and invalid with any one gang more."""
     found = schedule(asked, POLICY).placement
     assert validate(asked, found) == []
     for name, why in found.pending.items():
@@ -57,7 +57,7 @@ def test_only_the_last_gang_waits(root: list[Limit], leaf: list[Limit], users: l
     assert says in why
 
 
-def test_scheduler_and_judge_agree_beside_running_pods() -> None:
+def test_scheduler_and_validator_agree_beside_running_pods() -> None:
     chance, everyone = random.Random(1), [ANN, BOB, EVE, JOE]
     named = [Limit(users=(n,)) for n in ("ann", "bob", "*")] + [Limit(groups=(n,)) for n in ("ml", "ops", "*")]
 
@@ -79,5 +79,5 @@ def test_scheduler_and_judge_agree_beside_running_pods() -> None:
 @pytest.mark.slow
 @settings(max_examples=1000)
 @given(rich_clusters(SUPPORTED_FEATURES[POLICY], max_apps=5))
-def test_the_judge_accepts_whatever_is_answered(asked: Cluster) -> None:
+def test_many_random_placements_are_valid(asked: Cluster) -> None:
     assert validate(asked, schedule(asked, POLICY).placement) == []

@@ -1,4 +1,4 @@
-"""The judge: each corruption is caught by its own rule, and by that rule alone."""
+"""The validator: each corruption is caught by its own rule, and by no other."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The judge on elastic and composite gangs: tables of what is whole, and what a smaller question is good for."""
+"""The validator on elastic and composite gangs, and on clusters with features dropped."""
 
 from __future__ import annotations
 
@@ -70,7 +70,7 @@ TREE = Application(
         ),
     ],
 )
-def test_what_is_whole(app: Application, counts: dict[str, int], wrong: list[str]) -> None:
+def test_minima_of_elastic_and_composite_gangs(app: Application, counts: dict[str, int], wrong: list[str]) -> None:
     made = Cluster((Node("n", Resources(vcore=99)),), QueueTree(Queue("root")), (app,))
     assert made.problems() == []
     placed = tuple(Assignment("a", name, "n", count) for name, count in sorted(counts.items()))
@@ -98,8 +98,8 @@ PLACED_STRICTER = frozenset({Feature.ELASTIC, Feature.MIN_MEMBERS, Feature.COMPO
 
 @settings(max_examples=60)
 @given(rich_clusters(PLACED_STRICTER))
-def test_what_is_good_for_the_smaller_question_is_good(cluster: Cluster) -> None:
-    """Fixed groups are stricter: what a scheduler of plain gangs does with them is a good placement as it was asked."""
+def test_a_placement_of_the_reduced_cluster_is_valid_for_the_original(cluster: Cluster) -> None:
+    """Fixed groups are stricter, so a placement of the reduced cluster is valid for the original."""
     used = features(cluster) & RULES
     plain, said = reduce_to(cluster, frozenset(), "it")
     for feature in used:
@@ -115,7 +115,7 @@ def test_what_is_good_for_the_smaller_question_is_good(cluster: Cluster) -> None
 
 @settings(max_examples=60)
 @given(rich_clusters(RULES))
-def test_a_smaller_question_has_what_is_known_and_nothing_else(cluster: Cluster) -> None:
+def test_a_reduced_cluster_has_only_supported_features(cluster: Cluster) -> None:
     assert cluster.problems() == []
     for feature in RULES:
         known = RULES - {feature}

@@ -1,4 +1,4 @@
-"""The judge matches constraints by itself, as Kubernetes does, and so does the node type."""
+"""The validator and ``Node`` each match constraints as Kubernetes does."""
 
 from __future__ import annotations
 
@@ -32,7 +32,6 @@ from reference.validate import Rule, validate
 @settings(max_examples=200)
 @given(nodes(), constraints())
 def test_matching_agrees_with_the_node_type(node: Node, wanted: Constraints) -> None:
-    """The judge matches constraints by itself; the cluster's own matcher must come to the same answer."""
     small = Cluster(
         (replace(node, capacity=Resources({VCORE: 1})),),
         QueueTree(Queue("root.q")),

@@ -1,4 +1,4 @@
-"""The batch run: its placements pass the judge, its reasons say what stopped each gang."""
+"""The design on a snapshot: placements are valid, and reasons name the cause."""
 
 from __future__ import annotations
 
@@ -43,7 +43,7 @@ EVERY = st.fixed_dictionaries(
 
 @settings(max_examples=150)
 @given(clusters(policies=tuple(SortPolicy)), EVERY)
-def test_placements_pass_the_judge(drawn: Cluster, options: dict[str, object]) -> None:
+def test_placements_are_valid(drawn: Cluster, options: dict[str, object]) -> None:
     result = schedule(drawn, **options)
     assert validate(drawn, result.placement) == []
     assert set(result.placement.admitted) | set(result.placement.pending) == {app.name for app in drawn.applications}

@@ -1,4 +1,4 @@
-"""Today's YuniKorn on a user's cluster: against its full shim, against cycles that skip nothing, and small cases."""
+"""The current YuniKorn on a cluster: against its full shim, against cycles without caches, and small cases."""
 
 from __future__ import annotations
 
@@ -6,21 +6,34 @@ from collections import Counter
 from dataclasses import replace
 
 import pytest
-from hypothesis import given, settings
+from hypothesis import example, given, settings
 from hypothesis import strategies as st
 from simulation_runs import Case, cases, crowded
-from tiny_clusters import cluster, gang, leaf, tree
+from tiny_clusters import cluster, gang, leaf, tree, units
 
-from reference.cluster import Cluster, GangStyle, Queue, QueueTree, SortPolicy
+from reference.cluster import Cluster, GangStyle, Node, Queue, QueueTree, RunningPod, SortPolicy
+from reference.cluster.settings.yunikorn import YuniKornSettings
 from reference.errors import InputError
 from reference.schedulers import SUPPORTED_FEATURES, schedule
 from reference.schedulers.yunikorn import NodeOrder
-from reference.schedulers.yunikorn.current import Partition, Result, timers
+from reference.schedulers.yunikorn.current import (
+    AddApplication,
+    Allocation,
+    AllocationRelease,
+    Partition,
+    PartitionOptions,
+    QueueConfig,
+    Result,
+    TerminationType,
+    timers,
+)
 from reference.schedulers.yunikorn.current.from_cluster import ClusterPartition
 from reference.schedulers.yunikorn.current.gangs import StepKind
+from reference.schedulers.yunikorn.current.reservations import RESERVATION_DELAY_MS
 from reference.schedulers.yunikorn.current.shim.shim import Shim
-from reference.schedulers.yunikorn.current.shim.states import TaskState
+from reference.schedulers.yunikorn.current.shim.states import ShimState, TaskState
 from reference.schedulers.yunikorn.current.shim.task import ShimApplication, Task
+from reference.schedulers.yunikorn.current.snapshot import SHIM_INTERVAL_MS
 from reference.simulation import make, simulate
 from reference.simulation.settings import Settings
 from reference.simulation.workload import Job, NodeChange, Workload
@@ -34,7 +47,7 @@ FEW = settings(max_examples=settings.default.max_examples // 3)
 
 
 def by_the_full_shim(question: Cluster) -> Counter[tuple[str, str, str]]:
-    """The pods of whole gangs, where the shim with all of its states has had its say before each cycle."""
+    """Return the pods of whole gangs. A gang's real pods come one shim interval after the shim lets it run."""
     partition = ClusterPartition(question, NodeOrder.FAIR)
     shim = Shim(partition)
     for node in question.nodes:
@@ -43,18 +56,39 @@ def by_the_full_shim(question: Cluster) -> Counter[tuple[str, str, str]]:
         groups = tuple(replace(group, min_resource=group.pod_resource) for group in app.task_groups)
         timeout = app.placeholder_timeout_seconds * 1000
         shim.add_application(ShimApplication(app.name, app.queue, groups, app.style, timeout))
-        for i, g in enumerate(group for group in groups for _ in range(group.min_member)):
-            shim.add_pod(Task(f"{app.name}-{i}", app.name, g.min_resource, g.name, constraints=g.constraints))
-    while True:
-        for _ in range(4):  # submit, reserve, ask; or resume, confirm, run, ask
-            shim.schedule()
+    for _ in ("submit", "reserve", "ask"):
+        shim.schedule()
+        shim.hear()
+        shim.settle()
+    starts: dict[ShimApplication, int] = {}
+
+    def settle() -> None:
+        busy = True
+        while busy:
             shim.hear()
             shim.settle()
-        if partition.schedule() is None:
-            partition.ended.clear()
-            if (timer := timers.first(partition)) is None:
-                break
-            assert partition.fire_placeholder_timer(timer[1].id)
+            before = partition.reservations_made
+            busy = bool(partition.outbox or partition.schedule()) or partition.reservations_made > before
+        for app in shim.applications.values():
+            if app.state is ShimState.RUNNING:
+                starts.setdefault(app, partition.now + SHIM_INTERVAL_MS)
+        partition.ended.clear()
+
+    while True:
+        settle()
+        now = partition.now
+        for app in (app for app, start in starts.items() if start == now):
+            for i, g in enumerate(group for group in app.task_groups for _ in range(group.min_member)):
+                shim.add_pod(Task(f"{app.id}-{i}", app.id, g.min_resource, g.name, False, g.constraints, now))
+        shim.schedule()
+        settle()
+        asks = (
+            ask.created + RESERVATION_DELAY_MS + 1 for app in partition.applications.values() for ask in app.waiting
+        )
+        times = [time for time in (timers.next_due(partition), *starts.values(), *asks) if time and time > now]
+        if not times:
+            break
+        partition.advance(min(times))
     reals = ([task for task in app.tasks.values() if not task.placeholder] for app in shim.applications.values())
     whole = (tasks for tasks in reals if all(task.state is TaskState.BOUND for task in tasks))
     return Counter((task.application, task.task_group, task.node) for tasks in whole for task in tasks)
@@ -66,8 +100,10 @@ def at_once(case: Case) -> Cluster:
 
 @FEW
 @given(clusters() | crowded().map(at_once), st.sampled_from(GangStyle))
+@example(cluster([2], QUEUE, gang("resumes", "root.a", 3), gang("waits", "root.a", 1, submitted=1)), GangStyle.SOFT)
 def test_the_full_shim_places_the_same(question: Cluster, style: GangStyle) -> None:
     question = replace(question, applications=tuple(replace(app, style=style) for app in question.applications))
+    question = replace(question, settings=replace(question.settings, yunikorn=YuniKornSettings(preemption=False)))
     placed = schedule(question, TODAY).placement.assignments
     assert {(a.application, a.task_group, a.node): a.count for a in placed} == by_the_full_shim(question)
 
@@ -168,3 +204,35 @@ def test_a_soft_gang_that_lost_a_placeholder_starts_after_its_timeout() -> None:
     changes = (NodeChange(10, "n0"), NodeChange(20, larger.name, larger))
     work = Workload((Job(gang("a", "root.a", 3), 0, (1,)),), changes)
     assert simulate(nodes, work, make(TODAY, nodes), Settings()).jobs[0].started == 900_000
+
+
+def test_preemption_spares_the_first_pod_of_an_application_although_it_is_the_youngest() -> None:
+    """The shim marks it as the originator. A driver of the core that does not would evict ``new-0``."""
+    queues = tree(leaf("root.a"), replace(leaf("root.b"), guaranteed=units(1)))
+    pods = tuple(
+        RunningPod(name, "n0", "root.a", gang(name, "root.a", 1).placeholder_ask, name[:3], created=age * 10**6)
+        for age, name in enumerate(("old-0", "old-1", "new-0"), 1)
+    )
+    question = cluster([3], queues, gang("b", "root.b", 1))
+    question = replace(question, running=pods)
+    assert [each.victim for each in schedule(question, TODAY).placement.evictions] == ["old-1"]
+
+
+def test_a_failed_preemption_is_retried_every_fifteen_seconds_and_not_when_room_changes() -> None:
+    """The ask fails at 30 s, because the only pod has a higher priority. A victim replaces that pod at 50 s."""
+    queues = [QueueConfig("root"), QueueConfig("root.a"), QueueConfig("root.b", guaranteed=units(1))]
+    partition = Partition(queues, PartitionOptions(preemption=True))
+    partition.add_node(Node("n0", units(1)))
+    for name in "ab":
+        partition.add_application(AddApplication(name, f"root.{name}"))
+    partition.update_allocation(Allocation("high", "a", units(1), "n0", priority=1))
+    partition.update_allocation(Allocation("ask", "b", units(1)))
+    for second in range(100):
+        partition.advance(second * 1000)
+        if second == 50:
+            partition.update_allocation(Allocation("low", "a", units(1), "n0"))
+            partition.release(AllocationRelease("a", "high", TerminationType.STOPPED_BY_RM))
+        partition.schedule()
+        if partition.applications["b"].requests["ask"].triggered_preemption:
+            break
+    assert partition.now == 60_000

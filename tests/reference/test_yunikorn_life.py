@@ -277,7 +277,7 @@ def test_events_are_refused_with_a_reason() -> None:
 
 
 def test_the_cursor_moves_with_the_line() -> None:
-    """Two gangs that cannot start are passed over; when the first leaves the line, the third is still found."""
+    """Two gangs that cannot start are skipped. When the first leaves the line, the third is still found."""
     gangs = [gang(name, "root.a", size, submitted=i, unit=unit) for i, (name, size, unit) in enumerate(
         (("a", 1, 3), ("b", 1, 3), ("c", 1, 1)))]  # fmt: skip
     core = Core(cluster((2,), tree(leaf("root.a")), *gangs), Options(strict=False))
@@ -293,7 +293,7 @@ def test_the_cursor_moves_with_the_line() -> None:
 
 
 def test_room_that_is_given_back_is_seen() -> None:
-    """A gang that was passed over for want of room is found again once a pod has ended."""
+    """A gang that was skipped for lack of room is tried again once a pod has ended."""
     made = cluster((2,), tree(leaf("root.a")), gang("x", "root.a", 1), gang("y", "root.a", 1, submitted=1, unit=2))
     core = Core(made, Options(strict=False))
     reserve(core, "x")

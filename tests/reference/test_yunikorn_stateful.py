@@ -37,7 +37,7 @@ from reference.schedulers.yunikorn import (
 )
 from reference.strategies import clusters
 
-# A tracer would take more time here than the tests do; what they run is run by others too.
+# Tracing would take longer than the tests, and other tests cover the same lines.
 pytestmark = pytest.mark.no_cover
 
 S = ApplicationState
@@ -193,12 +193,12 @@ def test_the_same_choices_give_the_same_records(cluster: Cluster, options: Optio
 
 
 def test_long_walks_reach_every_event_and_transition() -> None:
-    """Every event, outcome and state change happens somewhere: no invariant holds for want of trying."""
+    """Every event, outcome and state change occurs, so no invariant holds vacuously."""
     seen: set[object] = set()
     lively = Environment(extra_reals=1, early_reals=True, cordons=1, resubmit=True)
 
     @settings(max_examples=100)
-    @given(clusters(max_groups=1), st.sampled_from(Gate), st.randoms(use_true_random=False))
+    @given(clusters(max_groups=1), st.sampled_from(Gate), st.randoms(use_true_random=True))
     def walk(cluster: Cluster, gate: Gate, random: Random) -> None:
         core = Core(cluster, Options(gate=gate))
         for _ in range(50):

@@ -1,4 +1,4 @@
-"""What YuniKorn's own tests expect, where the program still does what its design says.
+"""Upstream's tests, where the program still follows its design.
 
 Each case names the upstream test (yunikorn-core, pkg/scheduler) whose numbers it uses.
 """

@@ -66,9 +66,9 @@ class Record:
     """Pods of a successful cycle whose node was deleted while it ran."""
 
     def __str__(self) -> str:
-        told = [f"{self.event.value} {self.name}".strip(), self.outcome.value]
-        told += [f"{what} {', '.join(names)}" for what, names in self._listed() if names]
-        return ": ".join([*told, self.reason] if self.reason else told)
+        parts = [f"{self.event.value} {self.name}".strip(), self.outcome.value]
+        parts += [f"{what} {', '.join(names)}" for what, names in self._listed() if names]
+        return ": ".join([*parts, self.reason] if self.reason else parts)
 
     def _listed(self) -> list[tuple[str, list[str]]]:
         return [

@@ -70,11 +70,11 @@ def total_scores(snapshot: Snapshot, pod: Pod, feasible: Placement, options: Opt
     spec, profile, around = pod.spec, options.profile, snapshot.around
     nodes = [info.node for info in feasible]
     taints = [intolerable_taints(spec.constraints.tolerations, node) for node in nodes]
-    wishes = [node_affinity_weight(spec.node_rules, node) for node in nodes]
-    most_taints, most_wishes = max(taints, default=0), max(wishes, default=0)
+    preferences = [node_affinity_weight(spec.node_rules, node) for node in nodes]
+    most_taints, most_preferences = max(taints, default=0), max(preferences, default=0)
     parts = {
         Plugin.TAINT_TOLERATION: [normalised(n, most_taints, True) for n in taints],
-        Plugin.NODE_AFFINITY: [normalised(n, most_wishes, False) for n in wishes],
+        Plugin.NODE_AFFINITY: [normalised(n, most_preferences, False) for n in preferences],
         Plugin.NODE_RESOURCES_FIT: [node_fit_score(options.scoring_strategy, spec, i, profile) for i in feasible],
         Plugin.BALANCED_ALLOCATION: [balanced_score(spec, info, profile) for info in feasible],
     }

@@ -104,12 +104,12 @@ class Kind:
                 heads.append((bucket, -heap[0][0], heap[0][1]))
         if not heads:
             return None
-        most_taints, most_wishes = max(b[0] for b, _, _ in heads), max(b[1] for b, _, _ in heads)
+        most_taints, most_preferences = max(b[0] for b, _, _ in heads), max(b[1] for b, _, _ in heads)
         weights = options.weights
 
         def total(bucket: Bucket, score: int) -> int:
             taints = weights[Plugin.TAINT_TOLERATION] * normalised(bucket[0], most_taints, True)
-            return score + taints + weights[Plugin.NODE_AFFINITY] * normalised(bucket[1], most_wishes, False)
+            return score + taints + weights[Plugin.NODE_AFFINITY] * normalised(bucket[1], most_preferences, False)
 
         return -max((total(bucket, score), -rank) for bucket, score, rank in heads)[1]
 

@@ -97,12 +97,12 @@ class _Player:
     def do(self, step: Field) -> list[str]:
         """Run one step and return its differences."""
         operation = step.need("op", "the operation of this step").name()
-        told, self.refusals = self.refusals, []
+        refusals, self.refusals = self.refusals, []
         if operation == "expect":
-            return [*([] if {"refused", "outcome"} & step.mapping().keys() else told), *self._compare(step)]
+            return [*([] if {"refused", "outcome"} & step.mapping().keys() else refusals), *self._compare(step)]
         self.happen(operation, step)
         broken, self.broken = [*self.broken, *broken_invariants(self.scheduler)], []
-        return [*told, *(f"{step.where} ({operation}): inconsistent scheduler state: {line}" for line in broken)]
+        return [*refusals, *(f"{step.where} ({operation}): inconsistent scheduler state: {line}" for line in broken)]
 
     def happen(self, operation: str, step: Field) -> None:
         """Apply the events of one step."""

@@ -138,7 +138,7 @@ class Scheduler:
         if node:
             tracked.phase, tracked.node, tracked.started = Phase.BOUND, node, self.queue.now
             self.cache.add(pod, node)
-            self._wake_those_that_mind()
+            self._wake_for_bound_pod()
         root = self.registry.key_of(pod)
         if root is None:
             return Record(EventName.CREATE_POD, pod.name)
@@ -190,7 +190,7 @@ class Scheduler:
         wrong = registry.why_invalid(root, self.options.edition)
         if wrong is not None:
             for leaf in registry.leaves_of(root):
-                self._tell(leaf, Reason.SCHEDULER_ERROR)
+                self._set_condition(leaf, Reason.SCHEDULER_ERROR)
             self.queue.back_off(entry)
             return Record(EventName.CYCLE, root, Outcome.SCHEDULER_ERROR, reason=wrong)
         self.snapshot.update(self.cache, bool(registry.terminating))
@@ -213,14 +213,14 @@ class Scheduler:
     def _decided(self, cycle: Cycle, result: Result) -> Record:
         root = cycle.entry.name
         if result.code is Code.ERROR:
-            self._tell_tree(cycle.tree, Reason.SCHEDULER_ERROR)
+            self._set_conditions(cycle.tree, Reason.SCHEDULER_ERROR)
             self.queue.back_off(cycle.entry)
             self._drop_if_done(root)
             return Record(EventName.CYCLE, root, Outcome.SCHEDULER_ERROR, steps=result.steps, reason=result.reason)
         if result.code is Code.SUCCESS:
             return self._succeed(cycle, result)
         preemption = self._post_filter(cycle.tree)
-        self._tell_tree(cycle.tree, Reason.UNSCHEDULABLE)
+        self._set_conditions(cycle.tree, Reason.UNSCHEDULABLE)
         if not preemption.failure:
             return self._preempt(cycle, result, preemption)
         if cycle.event_seen:
@@ -280,7 +280,7 @@ class Scheduler:
             assumed.append((pod, node))
         self._clear_nominations(cycle.tree)
         for leaf in cycle.tree.leaves():
-            self._tell(leaf.name, Reason.SCHEDULED if leaf.name in result.feasible else Reason.UNSCHEDULABLE)
+            self._set_condition(leaf.name, Reason.SCHEDULED if leaf.name in result.feasible else Reason.UNSCHEDULABLE)
         if self.options.edition is Edition.SEED and not lost:
             self.queue.activate(cycle.entry, self.registry.shape(root))
         else:
@@ -329,7 +329,7 @@ class Scheduler:
             return _refused(EventName.BIND_SUCCEEDED, name, "no binding of that pod is under way")
         self._binding.discard(name)
         tracked.phase, tracked.started = Phase.BOUND, self.queue.now
-        self._wake_those_that_mind()
+        self._wake_for_bound_pod()
         return Record(EventName.BIND_SUCCEEDED, name)
 
     def bind_failed(self, name: str) -> Record:
@@ -403,7 +403,7 @@ class Scheduler:
             if root != but:
                 self.queue.wake(root)
 
-    def _wake_those_that_mind(self) -> None:
+    def _wake_for_bound_pod(self) -> None:
         """Wake the roots with rules between pods, which a newly bound pod may help."""
         for root in self.queue.unschedulable():
             if any(tracked.pod.spec.minds_others for tracked in self.registry.pending(root)):
@@ -420,11 +420,11 @@ class Scheduler:
             for pod in leaf.pods:
                 self.registry.nominated.pop(pod.name, None)
 
-    def _tell_tree(self, tree: Group, reason: Reason) -> None:
+    def _set_conditions(self, tree: Group, reason: Reason) -> None:
         for leaf in tree.leaves():
-            self._tell(leaf.name, reason)
+            self._set_condition(leaf.name, reason)
 
-    def _tell(self, group: str, reason: Reason) -> None:
+    def _set_condition(self, group: str, reason: Reason) -> None:
         """Set PodGroupInitiallyScheduled, unless it is already True (K21)."""
         known = self.conditions.get(group)
         if group in self.registry.groups and not (known and known.status):

@@ -97,7 +97,7 @@ class Candidates:
             self._demand.take(fill.took)
             for each in (group, *self._twins):
                 self._rank(each)
-            self._try_again_where_too_few(fill.took)
+            self._rank_short_groups(fill.took)
             return number, filled
         return None
 
@@ -108,8 +108,8 @@ class Candidates:
             return node.looks[self._source]
         labels = self._labels.union(*(request.labels for request, _ in node.scheduled[self._source]))
         # Ignore other labels: they decide nothing, and some are unique to a node.
-        told = frozenset((label, node.labels.get(label)) for label in labels)
-        return told, node.holds[self._source]
+        relevant = frozenset((label, node.labels.get(label)) for label in labels)
+        return relevant, node.holds[self._source]
 
     def _is_one_of_twins(self, node: SchedulingNode) -> bool:
         return bool(node.twin) and not self._alike_once
@@ -138,7 +138,7 @@ class Candidates:
         for index, count in group.fill.took:
             heappush(self._watched[index], (-count, number, group.version, group))
 
-    def _try_again_where_too_few(self, took: Sequence[tuple[int, int]]) -> None:
+    def _rank_short_groups(self, took: Sequence[tuple[int, int]]) -> None:
         """Rank again the groups whose fill needs more of a request than remains."""
         for index, _ in took:
             watched, left = self._watched[index], self._demand.remaining[index]

@@ -37,7 +37,7 @@ from reference.schedulers.ray.status_text import is_status, read_status
 
 HEAD: Final = "headgroup"
 """KubeRay's name for the head's node type."""
-_MOST: Final = 1_000_000
+_MAX_COUNT: Final = 1_000_000
 _FINEST: Final = 10_000
 _WORKERS: Final = 2
 _NAMES: Final = {"cpu": "CPU", "memory": "memory", "google.com/tpu": "TPU"}
@@ -164,22 +164,22 @@ class _Reader:
             if group.optional("suspend", Field.boolean, False):
                 self._notices.add(group, "a worker group that is suspended has no nodes", "suspended")
                 continue
-            hosts = group.optional("numOfHosts", lambda f: f.integer(1, _MOST), 1)
+            hosts = group.optional("numOfHosts", lambda f: f.integer(1, _MAX_COUNT), 1)
             least = group.optional("minReplicas", _count, 0)
-            limit = group.optional("maxReplicas", _at_least(least, "minReplicas"), _MOST // hosts)
+            limit = group.optional("maxReplicas", _at_least(least, "minReplicas"), _MAX_COUNT // hosts)
             there = group.optional("replicas", _count, least)
             kind = NodeTypeConfig(
                 name.name(),
                 self._resources(group),
-                min(limit * hosts, _MOST),
-                min(least * hosts, _MOST),
+                min(limit * hosts, _MAX_COUNT),
+                min(least * hosts, _MAX_COUNT),
                 self._type_labels(group),
                 group.optional("priority", lambda f: f.integer(-INT64_MAX, INT64_MAX), 0),
                 group.optional("idleTimeoutSeconds", lambda f: float(_count(f)), None),
             )
             types[kind.name] = kind
             started = replace(kind, labels=_labels(group))
-            instances += [self._node(started, number) for number in range(min(there * hosts, _MOST))]
+            instances += [self._node(started, number) for number in range(min(there * hosts, _MAX_COUNT))]
         most = sum(kind.max_workers for kind in types.values() if kind.name != HEAD)
         return RayNodes(types, most + 1, idle, tuple(instances), root)
 
@@ -318,11 +318,11 @@ def _labels(group: Field) -> dict[str, str]:
 
 
 def _count(each: Field) -> int:
-    return each.integer(0, _MOST)
+    return each.integer(0, _MAX_COUNT)
 
 
 def _at_least(least: int, what: str) -> Callable[[Field], int]:
-    return lambda each: each.integer(least, _MOST, f"a whole number, at least {what} ({least})")
+    return lambda each: each.integer(least, _MAX_COUNT, f"a whole number, at least {what} ({least})")
 
 
 def _tpu_head(selector: dict[str, str]) -> str:

@@ -37,7 +37,7 @@ _PARTS: Final = (
     "cluster_resource_constraints",
 )
 _OPERATORS: Final = {"LABEL_OPERATOR_IN": Operator.IN, "LABEL_OPERATOR_NOT_IN": Operator.NOT_IN}
-_MOST: Final = 1_000_000
+_MAX_COUNT: Final = 1_000_000
 
 
 def is_snapshot(root: Field) -> bool:
@@ -86,7 +86,7 @@ def _instances(nodes: list[Field], configured: SchedulingRequest, bundle: ReadBu
 
 
 def _counted(field: Field, bundle: ReadBundle) -> Counted:
-    return _request(field.need("request", "a request"), bundle), _int64(field.get("count"), _MOST)
+    return _request(field.need("request", "a request"), bundle), _int64(field.get("count"), _MAX_COUNT)
 
 
 def _gang(field: Field, bundle: ReadBundle) -> GangResourceRequest:

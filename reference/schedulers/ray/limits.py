@@ -38,7 +38,7 @@ def initial_nodes(request: SchedulingRequest, edition: Edition) -> Nodes:
 
 def _running(instance: Instance, priority: int, edition: Edition) -> SchedulingNode:
     labels = {**instance.labels, **instance.dynamic_labels} if edition.has_labels else instance.dynamic_labels
-    node = SchedulingNode(
+    return SchedulingNode(
         instance.node_type,
         NodeStatus.SCHEDULABLE,
         total=instance.total,
@@ -48,8 +48,10 @@ def _running(instance: Instance, priority: int, edition: Edition) -> SchedulingN
         idle_ms=instance.idle_ms,
         launch_config_hash=instance.launch_config_hash,
         priority=priority,
+        instance=instance.name,
+        instance_status=instance.status,
+        kind=instance.kind,
     )
-    return _of(node, instance)
 
 
 def _of(node: SchedulingNode, instance: Instance) -> SchedulingNode:

@@ -53,7 +53,7 @@ PLACEMENT_GROUP_LABEL: Final = "_PG_"
 """The prefix of the label that keeps the bundles of a STRICT_SPREAD group apart. The group's ID follows it."""
 
 Bundle = tuple[tuple[str, Amount], ...]
-_MOST: Final = 1_000_000
+_MAX_COUNT: Final = 1_000_000
 """A larger number of nodes or equal requests is taken to be a mistake."""
 
 
@@ -134,7 +134,7 @@ class Reader:
             gangs=tuple(self.gang(field, place) for place, field in enumerate(root.list_of("gangs"))),
             constraints=tuple(self.counted(field) for field in root.list_of("constraints")),
             max_num_nodes=root.optional(
-                "max_num_nodes", lambda f: f.integer(0, _MOST), cluster.max_num_nodes if cluster else None
+                "max_num_nodes", lambda f: f.integer(0, _MAX_COUNT), cluster.max_num_nodes if cluster else None
             ),
             idle_timeout_s=root.optional("idle_timeout_s", seconds, cluster.idle_timeout_s if cluster else None),
             pending_idle_timeout_s=root.optional("pending_idle_timeout_s", seconds, None),
@@ -165,7 +165,7 @@ class Reader:
 
     def node_type(self, name: str, field: Field) -> NodeTypeConfig:
         only_keys(field, "resources", "max", "min", "labels", "priority", "idle_timeout_s", "launch_config_hash")
-        most = field.need("max", "the maximum number of nodes").integer(0, _MOST)
+        most = field.need("max", "the maximum number of nodes").integer(0, _MAX_COUNT)
         return NodeTypeConfig(
             name=name,
             resources=dict(self.bundle(field.need("resources", "a mapping of resources to amounts"))),
@@ -230,7 +230,7 @@ class Reader:
         return ResourceRequest(
             bundle=self.bundle(field.need("resources", "a mapping of resources to amounts")),
             label_selectors=field.optional("label_selectors", _selectors, ()),
-        ), field.optional("count", lambda f: f.integer(0, _MOST), 1)
+        ), field.optional("count", lambda f: f.integer(0, _MAX_COUNT), 1)
 
     def gang(self, field: Field, place: int) -> GangResourceRequest:
         """Read a placement group. Its default name is its index ``place``."""

@@ -39,7 +39,7 @@ from reference.schedulers.ray.request import InstanceStatus, NodeKind
 Json = dict[str, Any]
 START_MS: Final = 10**12
 """The start time of a script, far from 0 like a real clock."""
-_MOST: Final = 10_000
+_MAX_COUNT: Final = 10_000
 _READER: Final = Reader(DOUBLES)
 
 
@@ -54,7 +54,7 @@ class World:
         self.now_ms = START_MS
         self.loops: list[Json] = []
         self._names: dict[str, str] = {}
-        self._heard_of: dict[str, set[str]] = {"cloud_instance": set(), "node": set(), "launch": set()}
+        self._known: dict[str, set[str]] = {"cloud_instance": set(), "node": set(), "launch": set()}
         """All names seen so far. Late errors may refer only to these."""
 
     def do(self, step: Field) -> None:
@@ -77,7 +77,7 @@ class World:
         name = _name(step, "id")
         kind = step.optional("kind", lambda f: f.choice(NodeKind), NodeKind.WORKER)
         running = step.optional("running", Field.boolean, True)
-        self._heard_of["cloud_instance"].add(name)
+        self._known["cloud_instance"].add(name)
         self.cloud.instances[name] = CloudInstance(name, _name(step, "type"), kind, running)
 
     def op_cloud_instance_gone(self, step: Field) -> None:
@@ -108,7 +108,7 @@ class World:
         for resource, amount in available.items():
             if amount > total.get(resource, amount):
                 raise step.need("available", "").need(resource, "").error("at most the total")
-        self._heard_of["node"].add(name)
+        self._known["node"].add(name)
         self.gcs.nodes[name] = RayNode(
             name,
             step.optional("cloud_instance", Field.string, ""),
@@ -138,26 +138,26 @@ class World:
     def op_launch_error(self, step: Field) -> None:
         """Report that ``count`` instances of a ``launch`` (r1 is the first) have failed."""
         only_keys(step, "op", "launch", "type", "count")
-        count = step.optional("count", lambda f: f.integer(1, _MOST), 1)
-        self.cloud.errors.append(LaunchNodeError(self._heard(step, "launch"), _name(step, "type"), count))
+        count = step.optional("count", lambda f: f.integer(1, _MAX_COUNT), 1)
+        self.cloud.errors.append(LaunchNodeError(self._known_name(step, "launch"), _name(step, "type"), count))
 
     def op_terminate_error(self, step: Field) -> None:
         """Report that a ``cloud_instance`` could not be terminated."""
         only_keys(step, "op", "cloud_instance")
-        self.cloud.errors.append(TerminateNodeError(self._heard(step, "cloud_instance")))
+        self.cloud.errors.append(TerminateNodeError(self._known_name(step, "cloud_instance")))
 
     def op_refuse_drains(self, step: Field) -> None:
         """Set the ``nodes`` that refuse to drain."""
         only_keys(step, "op", "nodes")
         self.gcs.refuses = {
-            _one_of(each, self._heard_of["node"], "a node that there is or was") for each in step.list_of("nodes")
+            _one_of(each, self._known["node"], "a node that there is or was") for each in step.list_of("nodes")
         }
 
     def op_fail_installs(self, step: Field) -> None:
         """Fail the next ``count`` attempts to install Ray on a ``cloud_instance``."""
         only_keys(step, "op", "cloud_instance", "count")
-        count = step.optional("count", lambda f: f.integer(0, _MOST), 3)
-        self.installer.fails[self._heard(step, "cloud_instance")] = count
+        count = step.optional("count", lambda f: f.integer(0, _MAX_COUNT), 3)
+        self.installer.fails[self._known_name(step, "cloud_instance")] = count
 
     def op_instance(self, step: Field) -> None:
         """Insert an instance, or ``count`` numbered ones. ``history`` has each status with its age in seconds."""
@@ -167,8 +167,8 @@ class World:
         if not history:
             raise step.need("history", "").error("at least one status")
         kind = NodeKind.WORKER if step.get("cloud_instance") else NodeKind.UNMANAGED
-        name, count = _name(step, "id"), step.optional("count", lambda f: f.integer(1, _MOST), 1)
-        for key, names in self._heard_of.items():
+        name, count = _name(step, "id"), step.optional("count", lambda f: f.integer(1, _MAX_COUNT), 1)
+        for key, names in self._known.items():
             names |= {step.optional(key, Field.name, "")} - {""}
         for number in range(count):
             self.autoscaler.manager.put(
@@ -189,13 +189,13 @@ class World:
         self.now_ms += int(step.optional("after_s", seconds, 5.0) * 1000)
         self.cloud.launches, self.cloud.terminations, self.gcs.drained = [], [], []
         self.installer.attempts.clear()
-        self.loops.append(self._told(self.autoscaler.loop(self.config, self.now_ms)))
-        self._heard_of["launch"] |= {request for request, _, _ in self.cloud.launches}
+        self.loops.append(self._loop_json(self.autoscaler.loop(self.config, self.now_ms)))
+        self._known["launch"] |= {request for request, _, _ in self.cloud.launches}
 
-    def _heard(self, step: Field, key: str) -> str:
-        return _one_of(step.need(key, "a name"), self._heard_of[key], f"a {key} that there is or was")
+    def _known_name(self, step: Field, key: str) -> str:
+        return _one_of(step.need(key, "a name"), self._known[key], f"a {key} that there is or was")
 
-    def _told(self, loop: Loop) -> Json:
+    def _loop_json(self, loop: Loop) -> Json:
         """Return a loop as JSON. New instances are named i1, i2 and so on, in the order of their first events."""
         put = {each.id for each in self.autoscaler.instances} - set(self._names)
         for event in loop.events:
@@ -232,16 +232,16 @@ def read_config(root: Field, edition: Edition) -> AutoscalingConfig:
     given = root.get("reconcile")
     if given is not None:
         only_keys(given, *(each.name for each in fields(ReconcileConfig)))
-        retries = given.optional("max_num_retry_request_to_allocate", lambda f: f.integer(0, _MOST), None)
+        retries = given.optional("max_num_retry_request_to_allocate", lambda f: f.integer(0, _MAX_COUNT), None)
         named: Json = {name: seconds(each) for name, each in given.members() if name.endswith("_s")}
         if retries is not None:
             named["max_num_retry_request_to_allocate"] = retries
         timeouts = replace(timeouts, **named)
     return AutoscalingConfig(
         node_types=_READER.node_types(root),
-        max_num_nodes=root.optional("max_num_nodes", lambda f: f.integer(0, _MOST), None),
+        max_num_nodes=root.optional("max_num_nodes", lambda f: f.integer(0, _MAX_COUNT), None),
         upscaling_speed=root.optional("upscaling_speed", seconds, 1.0),
-        max_concurrent_launches=root.optional("max_concurrent_launches", lambda f: f.integer(0, _MOST), 10),
+        max_concurrent_launches=root.optional("max_concurrent_launches", lambda f: f.integer(0, _MAX_COUNT), 10),
         idle_timeout_s=root.optional("idle_timeout_s", seconds, None),
         pending_idle_timeout_s=root.optional("pending_idle_timeout_s", seconds, None),
         disable_launch_config_check=root.optional("disable_launch_config_check", Field.boolean, True),

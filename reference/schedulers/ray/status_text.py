@@ -29,7 +29,7 @@ _BUNDLE: Final = rf"\{{(?:{_PAIR}(?:, {_PAIR})*)?\}}"
 _SHAPE: Final = rf"{_BUNDLE} \* [0-9]{{1,7}}"
 _USAGE: Final = rf"{_AMOUNT}/{_AMOUNT} (.+?)(?: \({_AMOUNT} used of {_AMOUNT} reserved in placement groups\))?"
 _FORMER: Final = {"Total Constraints:": "From request_resources:", "Total Demands:": "Pending Demands:"}
-_MOST: Final = 1_000_000
+_MAX_BUNDLES: Final = 1_000_000
 
 
 def is_status(text: str) -> bool:
@@ -156,8 +156,8 @@ class _Status(Document):
             "{'GPU': 1.0} * 2 (STRICT_SPREAD): 1+ pending placement groups",
         )
         counted = [(self._bundle(each), int(n)) for each, n in re.findall(rf"({_BUNDLE}) \* {_COUNT}", shapes)]
-        if not 0 < int(count) * sum(n for _, n in counted) <= _MOST:
-            raise self._error(f"1 to {_MOST:,} bundles")
+        if not 0 < int(count) * sum(n for _, n in counted) <= _MAX_BUNDLES:
+            raise self._error(f"1 to {_MAX_BUNDLES:,} bundles")
         if int(count) > 1:
             self._warn("ray status shows the bundles of one placement group per strategy: all are assumed to be equal")
         for _ in range(int(count)):

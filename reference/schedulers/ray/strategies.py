@@ -53,6 +53,7 @@ _SELECTORS: tuple[list[Any], ...] = (
     ),
     *([[["acc", "in", ["b"]]], []], [[]], [], [[["zone", "in", []]]], [[["zone", "not_in", []], ["acc", "in", ["b"]]]]),
 )
+_ANY_LABELS, _ANY_SELECTORS = st.sampled_from(_LABELS), st.sampled_from(_SELECTORS)
 
 
 @st.composite
@@ -62,7 +63,7 @@ def _node_type(draw: st.DrawFn, amounts: tuple[float, ...]) -> Json:
     if draw(_of(False, False, True)):
         made["min"] = draw(st.integers(0, min(most, 3)))
     if draw(_of(False, True, True)):
-        made["labels"] = dict(draw(st.sampled_from(_LABELS)))
+        made["labels"] = dict(draw(_ANY_LABELS))
     if draw(_of(False, True, True)):
         made["priority"] = draw(_of(0, 1, 5, -1))
     if draw(_of(False, True)):
@@ -90,7 +91,7 @@ def _instance(draw: st.DrawFn, name: str, types: Json, unchecked: bool, amounts:
         made["available"] = left
     made["idle_ms"] = draw(_of(0, 0, 1000, 2000, 2500, 5000, 20_000))
     if draw(_of(False, True)):
-        made["labels"] = dict(draw(st.sampled_from(_LABELS)))
+        made["labels"] = dict(draw(_ANY_LABELS))
     if draw(_of(False, True)):
         made["dynamic_labels"] = {"_PG_" + draw(_of(*_GANGS)): ""}
     if draw(_of(False, False, True)):
@@ -104,7 +105,7 @@ def _gang(draw: st.DrawFn, name: str, amounts: tuple[float, ...]) -> Json:
     bundles = draw(st.lists(_bundles(amounts, 0), min_size=1, max_size=4))
     made: Json = {"id": name, "strategy": strategy, "bundles": bundles}
     if draw(_of(False, False, True)):
-        made["bundle_selectors"] = [draw(st.none() | st.sampled_from(_SELECTORS)) for _ in bundles]
+        made["bundle_selectors"] = [draw(st.none() | _ANY_SELECTORS) for _ in bundles]
     return made
 
 
@@ -113,7 +114,7 @@ def _request(draw: st.DrawFn, amounts: tuple[float, ...], selectors: bool = True
     names = (*_RESOURCES, IMPLICIT) if draw(_of(*[False] * 7, True)) else _RESOURCES
     made: Json = {"resources": draw(_bundles(amounts, 0, names)), "count": draw(_of(1, 1, 2, 3, 6, 0, 12))}
     if selectors and draw(_of(False, True)):
-        made["label_selectors"] = draw(st.sampled_from(_SELECTORS))
+        made["label_selectors"] = draw(_ANY_SELECTORS)
     return made
 
 

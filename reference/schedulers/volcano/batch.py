@@ -33,7 +33,7 @@ SUPPORTED_FEATURES: Final = frozenset(
 )
 """The cluster features that every edition supports."""
 
-_TOLD = frozenset({StepKind.COMMIT, StepKind.DISCARD, StepKind.ENQUEUE})
+_LOGGED = frozenset({StepKind.COMMIT, StepKind.DISCARD, StepKind.ENQUEUE})
 _NODES_ALWAYS_SCORED: Final = 100
 
 
@@ -95,7 +95,7 @@ class _Run:
         seen = {self._state()}
         while True:
             record = scheduler.run_session()
-            self.log += [step for step in record.steps if step.kind in _TOLD]
+            self.log += [step for step in record.steps if step.kind in _LOGGED]
             for task, (preemptor, action) in zip(record.evicted, record.preemptors, strict=True):
                 if task in self.snapshot.pods:
                     self._evictions.append(Eviction(self.snapshot.pods[task].name, preemptor, EvictionRule(action)))

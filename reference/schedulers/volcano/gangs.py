@@ -123,8 +123,8 @@ def topology_of(app: Application, network: Network) -> NetworkTopology | None:
     """
     if keys := _job_keys(app, network):
         return _hard(keys, network)
-    wishes = [each for each in app.all_topology if not each.required]
-    return NetworkTopology(TopologyMode.SOFT) if wishes and network.hyper_nodes else None
+    preferred = [each for each in app.all_topology if not each.required]
+    return NetworkTopology(TopologyMode.SOFT) if preferred and network.hyper_nodes else None
 
 
 def sub_jobs_of(app: Application, network: Network) -> tuple[SubJob, ...]:

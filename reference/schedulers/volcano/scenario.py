@@ -55,7 +55,7 @@ from reference.schedulers.volcano.options import (
 from reference.schedulers.volcano.plugins import PLUGINS
 from reference.schedulers.volcano.scheduler import Record, Scheduler
 
-_MOST: Final = 10**9
+_MAX_NUMBER: Final = 10**9
 _OF_EVENT: Final[Mapping[str, tuple[str, ...]]] = {
     "run_session": (),
     "task_ended": ("task",),
@@ -105,7 +105,7 @@ class _Player:
             self._accept(self.scheduler.add_queue(_queue(name, field)), field)
         for namespace, quotas in _members(root, "quotas"):
             for name, field in quotas.members():
-                self.scheduler.set_quota(namespace, name, field.integer(-_MOST, _MOST))
+                self.scheduler.set_quota(namespace, name, field.integer(-_MAX_NUMBER, _MAX_NUMBER))
         for name, field in _members(root, "jobs"):
             self._accept(self._add_job(name, field), field)
         self.bound: dict[str, str] = {}
@@ -144,7 +144,7 @@ class _Player:
             "set_quota": lambda: self.scheduler.set_quota(
                 _name(step, "namespace"),
                 _name(step, "quota"),
-                step.optional("weight", lambda f: f.integer(-_MOST, _MOST), None),
+                step.optional("weight", lambda f: f.integer(-_MAX_NUMBER, _MAX_NUMBER), None),
             ),
         }
         if op not in events:
@@ -165,7 +165,7 @@ class _Player:
         jobs = self.scheduler.jobs
         read: dict[str, Callable[[Field], Iterator[Found]]] = {
             "binds": lambda f: iter([("binds", f.string_map(), self.bound)]),
-            "binds_num": lambda f: iter([("binds_num", f.integer(0, _MOST), len(self.bound))]),
+            "binds_num": lambda f: iter([("binds_num", f.integer(0, _MAX_NUMBER), len(self.bound))]),
             "evicted": lambda f: iter([("evicted", sorted(e.string() for e in f.elements()), sorted(self.evicted))]),
             "pipelined": lambda f: iter(
                 [("pipelined", {k: [e.string() for e in v.elements()] for k, v in f.members()}, self.pipelined)]
@@ -175,7 +175,7 @@ class _Player:
                 [
                     (
                         "phase_counts",
-                        {k: v.integer(0, _MOST) for k, v in f.members()},
+                        {k: v.integer(0, _MAX_NUMBER) for k, v in f.members()},
                         dict(Counter(job.phase.value for job in jobs.values())),
                     )
                 ]
@@ -293,7 +293,7 @@ def _hyper_node(name: str, field: Field) -> HyperNode:
     if name == TOP:
         raise field.error("another name", repr(name), of_key=True)
     members = tuple(f.name() for f in field.list_of("members"))
-    return HyperNode(name, field.need("tier", "a number").integer(0, _MOST), members)
+    return HyperNode(name, field.need("tier", "a number").integer(0, _MAX_NUMBER), members)
 
 
 def _queue(name: str, field: Field) -> Queue:
@@ -302,17 +302,17 @@ def _queue(name: str, field: Field) -> Queue:
         *("weight", "capability", "deserved", "guarantee", "parent", "priority", "reclaimable", "open", "hierarchy"),
     )
     hierarchy = tuple(
-        (f.need("name", "a name").name(), f.need("weight", "a number").integer(1, _MOST))
+        (f.need("name", "a name").name(), f.need("weight", "a number").integer(1, _MAX_NUMBER))
         for f in field.list_of("hierarchy")
     )
     return Queue(
         name,
-        field.optional("weight", lambda f: f.integer(1, _MOST), 1),
+        field.optional("weight", lambda f: f.integer(1, _MAX_NUMBER), 1),
         kubernetes_resources(field.get("capability")),
         kubernetes_resources(field.get("deserved")),
         kubernetes_resources(field.get("guarantee")),
         field.optional("parent", Field.name, ROOT),
-        field.optional("priority", lambda f: f.integer(-_MOST, _MOST), 0),
+        field.optional("priority", lambda f: f.integer(-_MAX_NUMBER, _MAX_NUMBER), 0),
         field.optional("reclaimable", Field.boolean, True),
         field.optional("open", Field.boolean, True),
         hierarchy,
@@ -338,16 +338,16 @@ def _job(name: str, field: Field) -> tuple[JobSpec, dict[str, str]]:
         node = task.get("node")
         if node is not None:
             running |= dict.fromkeys(names, node.name())
-    members = {role: f.integer(0, _MOST) for role, f in _members(field, "min_task_member")}
+    members = {role: f.integer(0, _MAX_NUMBER) for role, f in _members(field, "min_task_member")}
     least = field.get("min_resources")
     spec = JobSpec(
         name,
         field.need("queue", "a queue").name(),
-        field.need("min_available", "a number").integer(0, _MOST),
+        field.need("min_available", "a number").integer(0, _MAX_NUMBER),
         tuple(tasks),
         field.optional("namespace", Field.name, "default"),
         members,
-        field.optional("priority", lambda f: f.integer(-_MOST, _MOST), 0),
+        field.optional("priority", lambda f: f.integer(-_MAX_NUMBER, _MAX_NUMBER), 0),
         None if least is None else kubernetes_resources(least),
         field.optional("phase", lambda f: f.choice(PodGroupPhase), PodGroupPhase.INQUEUE),
         field.optional("topology", _topology, None),
@@ -359,7 +359,7 @@ def _job(name: str, field: Field) -> tuple[JobSpec, dict[str, str]]:
 def _topology(field: Field) -> NetworkTopology:
     only_keys(field, "mode", "highest_tier_allowed")
     mode = field.need("mode", "hard or soft").choice(TopologyMode)
-    return NetworkTopology(mode, field.optional("highest_tier_allowed", lambda f: f.integer(0, _MOST), None))
+    return NetworkTopology(mode, field.optional("highest_tier_allowed", lambda f: f.integer(0, _MAX_NUMBER), None))
 
 
 def _task(name: str, field: Field) -> TaskSpec:
@@ -370,7 +370,7 @@ def _task(name: str, field: Field) -> TaskSpec:
         kubernetes_resources(field.get("resources")) if field.get("resources") else Resources(),
         field.optional("role", Field.string, ""),
         Constraints(node_selector=selector),
-        field.optional("priority", lambda f: f.integer(-_MOST, _MOST), 1),
+        field.optional("priority", lambda f: f.integer(-_MAX_NUMBER, _MAX_NUMBER), 1),
         field.optional("preemptable", Field.boolean, True),
         field.optional("preempts", Field.boolean, True),
         field.optional("critical", Field.boolean, False),

@@ -138,7 +138,7 @@ class Scheduler:
             return Record(EventName.REMOVE_NODE, name, "no node has that name")
         lost = sorted(node.tasks)
         for task in [node.tasks[task_name] for task_name in lost]:
-            self._make_anew(task)
+            self._recreate(task)
         self._around.remove_node(name)
         self._set_nodes({n: info for n, info in self.nodes.items() if n != name})
         return Record(EventName.REMOVE_NODE, name, evicted=tuple(lost))
@@ -151,7 +151,7 @@ class Scheduler:
             return Record(EventName.DRAIN_NODE, name, why)
         lost = sorted(node.tasks)
         for task in [node.tasks[task_name] for task_name in lost]:
-            self._make_anew(task)
+            self._recreate(task)
         node.node = replace(node.node, schedulable=False)
         self._set_nodes(self.nodes)
         return Record(EventName.DRAIN_NODE, name, evicted=tuple(lost))
@@ -241,7 +241,7 @@ class Scheduler:
             state = "there" if task is None else "on a node"
             return Record(EventName.TASK_ENDED, name, f"no such pod is {state}")
         if task.status is TaskStatus.RELEASING:
-            self._make_anew(task)
+            self._recreate(task)
         else:
             self._leave(task)
             task.job.set_status(task, TaskStatus.SUCCEEDED)
@@ -353,7 +353,7 @@ class Scheduler:
                 self._index.touch(task.node)
             task.node = ""
 
-    def _make_anew(self, task: Task) -> None:
+    def _recreate(self, task: Task) -> None:
         self._leave(task)
         task.job.set_status(task, TaskStatus.PENDING)
         task.number = next(self._numbers)

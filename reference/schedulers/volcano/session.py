@@ -361,11 +361,11 @@ class Session:
 
         As upstream, soft mode is hard mode with the whole cluster as the highest tier.
         """
-        wish = job.spec.network_topology
-        if wish is None or self.topology is None:
+        topology = job.spec.network_topology
+        if topology is None or self.topology is None:
             return None
-        tier = self.hyper_nodes.tier(TOP) if wish.mode is TopologyMode.SOFT else wish.highest_tier_allowed
-        return None if tier is None else self.topology.gradients(job, tier, wish.labels)
+        tier = self.hyper_nodes.tier(TOP) if topology.mode is TopologyMode.SOFT else topology.highest_tier_allowed
+        return None if tier is None else self.topology.gradients(job, tier, topology.labels)
 
     def is_seed(self) -> bool:
         """Return whether this is a 2019 edition, in which namespaces take turns."""

@@ -62,13 +62,13 @@ def ahead_of(core: Books, app: TrackedApplication) -> TrackedApplication | None:
     leaf = core.queues.leaf(app.leaf)
     if core.policy(leaf) is SortPolicy.FAIR:
         return None
-    first = _at_work(core, leaf)
+    first = _in_progress(core, leaf)
     if first is None and core.options.strict:
         first = _head(core, leaf)
     return None if first is app else first
 
 
-def _at_work(core: Books, leaf: QueueState) -> TrackedApplication | None:
+def _in_progress(core: Books, leaf: QueueState) -> TrackedApplication | None:
     """Return the application that has begun and must finish before another begins."""
     if core.policy(leaf) is SortPolicy.STATE_AWARE:
         return leaf.started[0] if leaf.started else None
@@ -100,7 +100,7 @@ def _next_placeholder(core: Books, leaf: QueueState) -> Event | None:
     if core.policy(leaf) is SortPolicy.FAIR:
         by_share = sorted(leaf.reserving, key=lambda app: (core.queues.share_of(app.held()), app.order))
         return next(_found(placeholder_allocation(core, app) for app in by_share), None)
-    first = _at_work(core, leaf)
+    first = _in_progress(core, leaf)
     if first is None and core.options.strict:
         first = _head(core, leaf)
     if first is not None or core.options.strict:

@@ -20,11 +20,12 @@ def broken_invariants(core: Books) -> list[str]:
 
 def _queues(core: Books) -> Iterator[str]:
     """Usage, owed amounts and application counts match the pods, and no maximum is exceeded."""
+    totals = {app: (app.held(), app.owed()) for app in core.applications.values()}
     for name, state in core.queues.states.items():
         below = [a for a in core.applications.values() if a.leaf == name or a.leaf.startswith(name + ".")]
-        held = total(app.held() for app in below)
+        held = total(totals[app][0] for app in below)
         yield from _same(f"queue {name}: used", state.used, core.queues.running[name] + held)
-        yield from _same(f"queue {name}: owed", state.owed, total(app.owed() for app in below))
+        yield from _same(f"queue {name}: owed", state.owed, total(totals[app][1] for app in below))
         for resource, limit in state.queue.maximum.items():
             used = state.used.get(resource, 0)
             if held.amount(resource) > 0 and used > max(limit, 0) and not any(app.recovered for app in below):
@@ -41,6 +42,7 @@ def _queues(core: Books) -> Iterator[str]:
 
 def _nodes(core: Books) -> Iterator[str]:
     """Free resources match the pods, and only recovered pods overcommit a node."""
+    recovered = any(app.recovered for app in core.applications.values())
     for node in core.cluster.nodes:
         pods = (pod for app in core.applications.values() for pod in app.allocations())
         held = total(pod.resources for pod in pods if pod.node == node.name)
@@ -48,7 +50,6 @@ def _nodes(core: Books) -> Iterator[str]:
         yield from _same(f"node {node.name}: free", core.nodes.free(node.name), expected)
         for resource, free in core.nodes.free(node.name).items():
             limited = resource != PODS or PODS in node.capacity
-            recovered = any(app.recovered for app in core.applications.values())
             if free < 0 and held.amount(resource) > 0 and limited and not recovered:
                 yield f"node {node.name}: {resource} over capacity by {-free}"
 
@@ -99,8 +100,7 @@ def _application(app: TrackedApplication) -> Iterator[str]:
         yield "holds a real pod but does not run"
     if any(p.parked is not None and not p.marked for p in app.placeholders.values()):
         yield "a real ask is parked on a placeholder that is not to be released"
-    parked = Counter(ask.key for ask in app.parked_asks())
-    everywhere = parked + Counter(app.real_asks.keys()) + Counter(app.reals.keys())
+    everywhere = Counter([*(ask.key for ask in app.parked_asks()), *app.real_asks, *app.reals])
     yield from (f"real pod #{key} is in {n} places" for key, n in everywhere.items() if n > 1)
     given_up = app.being_killed or app.state is ApplicationState.KILLED
     for group in app.application.task_groups:

@@ -167,12 +167,12 @@ class Queues:
 
     def share_of(self, used: Mapping[str, int], guaranteed: Resources = NOTHING) -> Fraction:
         """Return the dominant share of ``used`` in ``guaranteed``, or in the cluster for resources without one."""
-        shares = [Fraction(0)]
+        top, bottom = 0, 1
         for name, amount in used.items():
-            whole = guaranteed.get(name, 0) or self._cluster_total.get(name, 0)
-            if whole > 0:
-                shares.append(Fraction(amount, whole))
-        return max(shares)
+            whole = guaranteed.amount(name) or self._cluster_total.amount(name)
+            if whole > 0 and amount * bottom > top * whole:
+                top, bottom = amount, whole
+        return Fraction(top, bottom)
 
     def _change(self, leaf: str, resources: Resources, sign: int) -> None:
         for state in self.states[leaf].path:

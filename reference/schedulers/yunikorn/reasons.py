@@ -80,8 +80,8 @@ def why_no_quota(group: str, shortage: Shortage, system: str = "") -> Reason:
 
 def why_no_node(group: str, reasons: Counter[str | None], /, **details: int | str) -> Reason:
     """Count the nodes by what keeps a pod of the task group off them."""
-    told = sorted((-count, reason) for reason, count in reasons.items() if reason)
-    text = "".join((", " if i else ": ") + f"{-count} {reason}" for i, (count, reason) in enumerate(told))
+    counted = sorted((-count, reason) for reason, count in reasons.items() if reason)
+    text = "".join((", " if i else ": ") + f"{-count} {reason}" for i, (count, reason) in enumerate(counted))
     text = f"{reasons[None]} of {reasons.total()} nodes can take a {pod_of(group)}{text}"
     return Reason(text, ReasonCode.NO_NODE_FITS, task_group=group, nodes=reasons.total(), **details)
 

@@ -19,7 +19,7 @@ from reference.simulation.scheduler import Bound, Change, Closed, Ending, Releas
 from reference.simulation.schedulers.own import OwnNodes, left_by_pods
 from reference.simulation.schedulers.volcano_network import LiveNetwork
 
-_TOLD = frozenset({StepKind.ENQUEUE, StepKind.COMMIT, StepKind.DISCARD, StepKind.BACKFILL})
+_LOGGED = frozenset({StepKind.ENQUEUE, StepKind.COMMIT, StepKind.DISCARD, StepKind.BACKFILL})
 
 
 class VolcanoScheduler:
@@ -115,7 +115,7 @@ class VolcanoScheduler:
             record = self.scheduler.run_session()
             self._is_settled = not record.bound
             if record.bound:
-                said = (step for step in record.steps if step.kind in _TOLD)
+                said = (step for step in record.steps if step.kind in _LOGGED)
                 self._changes += (Said(step.kind.value, _fields(step)) for step in said)
             for task, node in record.bound:
                 self._changes.append(self._bound(task, node))

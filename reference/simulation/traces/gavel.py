@@ -19,7 +19,6 @@ from reference.simulation.traces.queues import dealt
 from reference.simulation.workload import Job, Workload
 
 COLUMNS = ("job_type", "steps", "arrival", "scale_factor")
-_MOST = 10**15
 
 
 def is_gavel(text: str) -> bool:
@@ -58,7 +57,7 @@ def _rows(file: str, text: str) -> Iterator[Field]:
 def _whole(row: Field, column: str) -> int:
     cell = row.need(column, "a number")
     text = cell.string()
-    if not re.fullmatch(r"[0-9]{1,15}", text) or not 1 <= int(text) <= _MOST:
+    if not re.fullmatch(r"[0-9]{1,15}", text) or int(text) < 1:
         raise cell.error("a whole number, 1 or more")
     return int(text)
 

@@ -24,7 +24,7 @@ def answer(problem: Json, edition: Edition = Edition.CURRENT, arithmetic: Arithm
 
 
 def comparable(found: Json) -> Json:
-    """An answer without what tells nothing: how infeasible requests of one bundle are split into groups."""
+    """Return an answer with the infeasible requests of each bundle merged."""
     infeasible: Counter[str] = Counter()
     for each in found["infeasible_requests"]:
         infeasible[json.dumps(each["resources"], sort_keys=True)] += each["count"]

@@ -1,4 +1,4 @@
-"""The JSON of ``gangproof schedule --policy ray``: what is refused, with place, found and expected; and the command."""
+"""The JSON input of ``gangproof schedule --policy ray``, its errors, and the command."""
 
 from __future__ import annotations
 
@@ -75,7 +75,7 @@ def problem(**more: Any) -> dict[str, Any]:
         ),
     ],
 )
-def test_what_cannot_be_used_is_told_with_its_place(given: dict[str, Any], told: str) -> None:
+def test_bad_input_is_refused_with_its_position(given: dict[str, Any], told: str) -> None:
     with pytest.raises(InputError) as error:
         read(given)
     assert told in str(error.value)

@@ -1,4 +1,4 @@
-"""What holds of every decision, and that the index finds the node that trying all of them finds."""
+"""Properties of every decision, and the index against a search of all nodes."""
 
 from __future__ import annotations
 
@@ -47,8 +47,8 @@ def fits(node: SchedulingNode, request: SchedulingRequest) -> bool:
     return True
 
 
-def judge(request: SchedulingRequest, reply: SchedulingReply) -> None:
-    """Everything that a decision has to keep, whatever the policy."""
+def check_properties(request: SchedulingRequest, reply: SchedulingReply) -> None:
+    """Assert the properties of a decision."""
     assert all(fits(node, request) for node in reply.nodes)
     counts = Counter(node.node_type for node in reply.nodes)
     for name, launched in reply.to_launch.items():
@@ -137,7 +137,7 @@ class Plain(Candidates):
 
 @pytest.mark.parametrize("edition", list(Edition), ids=lambda edition: edition.value)
 def test_every_decision(edition: Edition) -> None:
-    # Drawing costs most of it, so a part of the profile's examples: 40 of 100.
+    # Drawing dominates the cost, so this uses 40 % of the profile's examples.
     @settings(max_examples=settings.default.max_examples * 2 // 5)
     @given(problems())
     def holds(problem: Json) -> None:
@@ -147,7 +147,7 @@ def test_every_decision(edition: Edition) -> None:
         reply = scheduler.schedule(request, edition)
         assert comparable(answer(problem, edition, EXACT)) == comparable(decided)
         if edition is Edition.CURRENT:  # labels do not bind in 2.48, and twins take more than they have
-            judge(request, reply)
+            check_properties(request, reply)
         with pytest.MonkeyPatch.context() as patched:
             patched.setattr(scheduler, "Candidates", Plain)
             assert answer(problem, edition) == decided
@@ -159,14 +159,14 @@ def test_a_decision_that_breaks_a_rule_is_caught() -> None:
     problem = {"node_types": {"A": {"resources": {"CPU": 2}, "max": 1}}, "requests": [{"resources": {"CPU": 2}}]}
     request = read(problem, EXACT)
     reply = scheduler.schedule(request)
-    judge(request, reply)
+    check_properties(request, reply)
     (node,) = reply.nodes
     assert node.status is NodeStatus.TO_LAUNCH
     twice = (node.scheduled[0] * 2, ())
     with pytest.raises(AssertionError):
-        judge(
+        check_properties(
             request, SchedulingReply((SchedulingNode.from_config(request.node_types["A"]), node), (), (), True, EXACT)
         )
     node.__dict__["scheduled"] = twice
     with pytest.raises(AssertionError):
-        judge(request, reply)
+        check_properties(request, reply)

@@ -30,6 +30,12 @@ Json = dict[str, Any]
 Ask = Callable[[str, str, list[Json]], list[Json]]
 
 
+@pytest.fixture(autouse=True, scope="module")
+def needs_ray(ask_ray: Ask) -> None:
+    """Skip before any problem is drawn, which takes minutes in the slow tests."""
+    ask_ray(Edition.CURRENT.value, "ray_peer.py", [])
+
+
 def drawn(count: int, edition: Edition, decimals: bool) -> list[Json]:
     """That many random problems; release 2.48 does not know one of the states."""
     made: list[Json] = []

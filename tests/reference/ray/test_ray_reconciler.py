@@ -1,4 +1,4 @@
-"""What holds of every loop of the Reconciler, and of a cluster whose cloud does what it is asked."""
+"""Properties of every Reconciler loop, and convergence with a reliable cloud."""
 
 from __future__ import annotations
 
@@ -38,8 +38,8 @@ def test_the_table(edition: Edition, states: int, edges: int) -> None:
     assert may_run == {status for status in S if status.may_run_ray}
 
 
-def judge(world: World, before: tuple[ManagedInstance, ...], edition: Edition) -> None:
-    """Everything that a loop has to keep, whatever happens around it."""
+def check_properties(world: World, before: tuple[ManagedInstance, ...], edition: Edition) -> None:
+    """Assert the properties of a loop."""
     told, there = world.loops[-1], {each.id: each for each in before}
     for each in world.autoscaler.instances:
         was = there.get(each.id)
@@ -73,7 +73,7 @@ def test_every_loop(edition: Edition) -> None:
             before = world.autoscaler.instances
             world.do(step)
             if step.mapping()["op"] == "loop":
-                judge(world, before, edition)
+                check_properties(world, before, edition)
 
     holds()
 
@@ -141,7 +141,7 @@ def test_a_change_is_all_or_nothing() -> None:
 
 
 def test_a_launch_that_the_cloud_does_not_take_is_tried_again() -> None:
-    """The change of the instance stays though whoever should act on it fails."""
+    """The instance's update stays although its subscriber fails."""
 
     class Deaf(FakeCloud):
         def launch(self, shape: Mapping[str, int], request: str) -> None:

@@ -83,7 +83,7 @@ def test_a_job_gets_its_minimum_first_and_the_rest_in_later_turns() -> None:
     assert [made.jobs[name].ready_task_num for name in ("a", "b")] == [3, 3]
 
 
-def test_the_order_after_a_job_is_that_of_then() -> None:
+def test_the_order_is_recomputed_after_each_job() -> None:
     """V5: job1, job2 of ns1 and job3, job4 of ns2: after job1 come job3, job4, job2 where each fills what is fair."""
     jobs = [job("job1", 2, 2), job("job2", 2, 2), job("job3", 1, 1, "ns2"), job("job4", 1, 1, "ns2")]
     assert turns(scheduler(6, *jobs).run_session()) == ["job1", "job3", "job4", "job2"]
@@ -110,7 +110,7 @@ def test_a_namespace_comes_first_by_use_and_weight(uses: tuple[int, int], first:
         (Edition.CURRENT, {"a": ("ns1", 2), **dict.fromkeys("bde", ("ns2", 1))}, True),  # a keeps as much as c gets
     ],
 )
-def test_who_has_less_may_preempt(edition: Edition, running: dict[str, tuple[str, int]], evicted: bool) -> None:
+def test_the_smaller_share_may_preempt(edition: Edition, running: dict[str, tuple[str, int]], evicted: bool) -> None:
     """V8: the namespace with the smaller share, or of equal ones the job; c of ns2 preempts, or does not."""
     chosen = Configuration(("preempt",), tiers(("drf", "predicates", "gang")), edition)
     made = scheduler(sum(tasks for _, tasks in running.values()), configuration=chosen)
@@ -180,7 +180,7 @@ def test_a_pod_cannot_have_the_name_of_another() -> None:
     assert made.add_job(JobSpec("b", "q", 0, (TaskSpec("a-1"),))).reason == "two pods are named 'a-1'"
 
 
-def test_bad_options_are_told() -> None:
+def test_bad_options_are_refused() -> None:
     for options, told in (
         ({"edition": "next"}, "option edition: found 'next', expected one of seed, design, shipped, current"),
         ({"colour": 1}, "volcano has no option 'colour'"),

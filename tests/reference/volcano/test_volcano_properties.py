@@ -1,4 +1,4 @@
-"""What holds of Volcano's reference whatever happens to it."""
+"""Properties of Volcano's reference under random events."""
 
 from __future__ import annotations
 
@@ -21,9 +21,11 @@ from specs.volcano.shares import deserved
 
 @settings(max_examples=40)
 @given(cases())
-def test_what_runs_passes_the_judge_after_every_event(case: Case) -> None:
-    """Counts are what is there after every event and every step of a session; no node and no queue holds too much; no
-    eviction takes a job below its minimum; and what is bound is at least that, unless a bind failed."""
+def test_the_running_tasks_are_valid_after_every_event(case: Case) -> None:
+    """After every event and session step, counters match the tasks, and no node or queue is overcommitted.
+
+    No eviction takes a job below its minimum, and a job is bound whole unless a bind fails.
+    """
     scheduler = case.scheduler()
     scheduler.observer = lambda step: _nothing_is_broken(scheduler, step)
     for event in case.events:
@@ -118,7 +120,7 @@ def _where(scheduler: Scheduler) -> dict[str, tuple[TaskStatus, str]]:
 
 @settings(max_examples=25)
 @given(clusters(), st.sampled_from(["seed", "shipped", "current"]), st.randoms(use_true_random=False))
-def test_a_placement_of_a_cluster_passes_the_judge(cluster, edition: str, rng: random.Random) -> None:  # type: ignore[no-untyped-def]
+def test_a_placement_of_a_cluster_is_valid(cluster, edition: str, rng: random.Random) -> None:  # type: ignore[no-untyped-def]
     """Whole gangs, within nodes and queues; and neither index nor file order changes it."""
     placement = schedule(cluster, "volcano", edition=edition).placement
     assert validate(cluster, placement) == []

@@ -1,4 +1,4 @@
-"""Upstream's own tests of Volcano, and the tables of its design, as data; and that such data can fail."""
+"""Upstream's Volcano tests and the tables of its design as scenarios, and scenarios that must fail."""
 
 from __future__ import annotations
 
@@ -79,7 +79,7 @@ def test_an_event_that_is_refused_is_a_difference_and_no_crash() -> None:
         (lambda s: s.update(edition="next"), "edition: found 'next', expected one of seed, shipped, current"),
     ],
 )
-def test_a_malformed_scenario_is_told_with_its_path(change: Any, told: str) -> None:
+def test_a_malformed_scenario_is_refused_with_its_path(change: Any, told: str) -> None:
     scenario = _raw("VA4 ")
     change(scenario)
     with pytest.raises(InputError) as error:

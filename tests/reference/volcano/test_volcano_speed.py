@@ -1,4 +1,4 @@
-"""What a decision costs, counted in looks at nodes; and a production trace."""
+"""The cost of a decision in node evaluations, and a production trace."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Hypothesis: small clusters of Volcano's own kind, what happens to them, and what they look like to the judge."""
+"""Hypothesis strategies for small Volcano clusters and events, and their conversion for the validator."""
 
 from __future__ import annotations
 
@@ -50,7 +50,7 @@ Event = Callable[[Scheduler], Record]
 
 @dataclass(frozen=True)
 class Case:
-    """What a scheduler is made of, and what happens then: the events are told by name for a reader of a failure."""
+    """A scheduler's setup and its events. Events are names, so that a failure is readable."""
 
     configuration: Configuration
     nodes: tuple[Node, ...]
@@ -189,7 +189,7 @@ def cases(draw: st.DrawFn) -> Case:
 
 
 def as_placement(scheduler: Scheduler) -> tuple[Cluster, Placement]:
-    """What runs, for the judge: a gang for each task that runs, in the queues as a tree with their capability."""
+    """Return the running tasks as gangs of one, in a queue tree with the capabilities as maxima."""
 
     def queue(name: str) -> ClusterQueue:
         children = tuple(queue(n) for n, q in scheduler.queues.items() if q.parent == name and n != "root")

@@ -1,6 +1,6 @@
-"""Random events, possible and impossible ones: the books add up after each, and the cycle's short cuts change nothing.
+"""Random possible and impossible events: the invariants hold after each, and the cycle's caches change nothing.
 
-Two partitions take the same events. One forgets before each cycle what it has tried in vain; both do the same.
+Two partitions get the same events, and one drops its caches before each cycle.
 """
 
 from __future__ import annotations
@@ -46,7 +46,7 @@ from reference.schedulers.yunikorn.current.states import TRANSITIONS
 from reference.schedulers.yunikorn.options import NodeOrder
 from reference.validate import validate
 
-# A tracer would take more time here than the tests do; what they run is run by others too.
+# Tracing would take longer than the tests, and other tests cover the same lines.
 pytestmark = pytest.mark.no_cover
 
 LEGAL = {(a, c) for (a, _), c in TRANSITIONS.items()}
@@ -164,7 +164,7 @@ class Driver:
                     self.both("remove_application", app.id)
 
     def impossible(self, name: str) -> None:
-        """What a shim that does its work does not say."""
+        """A message that a correct shim never sends."""
         r = self.random
         app = self.fast.applications.get(name)
         known = [*app.requests, *app.allocations] if app is not None else []
@@ -191,7 +191,7 @@ class Driver:
                 self.both("remove_ask", name, key)
 
     def release(self, name: str, key: str, why: TerminationType) -> None:
-        """What the shim says once, and then once more."""
+        """Send a release twice."""
         self.both("release", AllocationRelease(name, key, why))
         if self.random.random() < 0.2:
             self.holds()
@@ -201,7 +201,7 @@ class Driver:
         size = self.random.randint(2, 6)
         self.both("add_node", Node(f"n{i}", Resources(vcore=size, memory=self.random.randint(2, 9))))
 
-    # --- what holds ---
+    # --- checks ---
 
     def both(self, call: str, *arguments: object) -> None:
         """The same event for both: the same answer, the same messages, and states that may follow each other."""
@@ -234,7 +234,7 @@ def reason(request: Request) -> TerminationType:
 
 
 def told(value: object) -> str:
-    """What an event gave, by keys: the requests of two partitions are different objects."""
+    """Return an event's result by keys, because the two partitions have different request objects."""
     if isinstance(value, Result):
         return f"{value.type} {value.request.key} {value.node}"
     if isinstance(value, tuple):
@@ -245,10 +245,10 @@ def told(value: object) -> str:
 
 
 def as_placement(partition: Partition) -> tuple[Cluster, Placement]:
-    """All that is allocated as gangs that are placed, so that the judge can look at nodes and queues.
+    """Return all allocations as placed gangs, for the validator.
 
-    A real pod on another node than its placeholder counts on the node, and in no queue. Applications that complete are
-    not counted as running, so maxapplications is not the judge's business here.
+    A real pod on another node than its placeholder counts on the node but in no queue. maxapplications is left out,
+    because Completing applications do not count as running.
     """
     gangs: list[Gang] = []
     cells: Counter[tuple[str, str, str]] = Counter()
@@ -281,7 +281,7 @@ def as_placement(partition: Partition) -> tuple[Cluster, Placement]:
 
 
 def run(seed: int, events: int) -> Counter[str]:
-    """So many events of a seed; what happened how often."""
+    """Run ``events`` events of a seed, and count them by kind."""
     driver = Driver(seed)
     for _ in range(events):
         driver.happen()
@@ -330,7 +330,7 @@ def test_draining_a_refused_node_lets_an_ask_reserve_another() -> None:
     assert kept(partition) == {"n1": ["x"]}
 
 
-def test_the_events_are_those_that_matter() -> None:
+def test_random_runs_reach_every_kind_of_event() -> None:
     happened = sum((run(seed, 100) for seed in range(30)), Counter())
     for what in ("schedule Allocated", "schedule Replaced", "release True", "remove_node True", "preempt True",
                  "fire_placeholder_timer True", "fire_state_timer True", "update_allocation False"):  # fmt: skip

@@ -108,7 +108,7 @@ def test_each_expected_value_counts() -> None:
         ({"op": "set", "name": "root.x", "maxapps": 1}, "steps[1].name", "one of root"),
     ],
 )
-def test_what_cannot_be_read_is_told_with_its_path(step: dict[str, Any], where: str, expected: str) -> None:
+def test_a_malformed_scenario_is_refused_with_its_path(step: dict[str, Any], where: str, expected: str) -> None:
     with pytest.raises(InputError) as caught:
         yunikorn.run({"steps": [{"op": "queue", "name": "root"}, step]})
     assert (caught.value.where, expected in caught.value.expected) == (where, True)
@@ -119,7 +119,7 @@ REPLACEMENTS: list[Any] = [None, True, 0, -1, "", "root", [], {}, {"a": 1}, {"vc
 
 @given(st.randoms(use_true_random=False))
 @settings(max_examples=100, deadline=None)
-def test_a_damaged_scenario_is_played_or_told(random: Random) -> None:
+def test_a_damaged_scenario_runs_or_is_refused(random: Random) -> None:
     """Steps dropped, moved and changed: what upstream refuses is a difference, what cannot be read an InputError."""
     content = copy.deepcopy(dict(random.choice(SCENARIOS).content))
     steps = content["steps"]
@@ -158,12 +158,12 @@ BEGIN = [
     ],
     ids=lambda step: str(step["op"]),
 )
-def test_what_the_core_ignores_is_told(step: dict[str, Any]) -> None:
+def test_an_ignored_step_is_a_difference(step: dict[str, Any]) -> None:
     [told] = yunikorn.run({"id": "x", "steps": [*BEGIN, step]})
     assert told == f"steps[4] ({step['op']}): ignored, as unknown: expected false, found true"
     assert yunikorn.run({"id": "x", "steps": [*BEGIN, {**step, "ignored": True}]}) == ()
 
 
-def test_what_the_core_heeds_is_not_ignored() -> None:
+def test_an_applied_step_does_not_count_as_ignored() -> None:
     [told] = yunikorn.run({"id": "x", "steps": [*BEGIN, {"op": "remove_node", "id": "n", "ignored": True}]})
     assert "expected true, found false" in told

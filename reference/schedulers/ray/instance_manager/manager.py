@@ -78,10 +78,10 @@ class InstanceManager:
             there = replace(there, history=(*there.history, (status, now_ms)))
         else:
             raise ReconcileError(f"{there.status.value} does not lead to {status.value}: {there.id}")
-        return _with_what_belongs_to_it(there, event)
+        return _with_event_fields(there, event)
 
 
-def _with_what_belongs_to_it(instance: ManagedInstance, event: InstanceUpdateEvent) -> ManagedInstance:
+def _with_event_fields(instance: ManagedInstance, event: InstanceUpdateEvent) -> ManagedInstance:
     match event.status:
         case InstanceStatus.ALLOCATED:
             if not event.cloud_instance or not event.type or event.kind is NodeKind.UNMANAGED:

@@ -18,14 +18,14 @@ class Priority(Plugin):
         return (-task.spec.priority,)
 
     def preemptable(self, preemptor: Task, candidates: Sequence[Task]) -> list[Task] | None:
-        return [task for task in candidates if _is_less(task, preemptor)]
+        return [task for task in candidates if _has_lower_priority(task, preemptor)]
 
     def job_starving(self, job: Job) -> bool | None:
         """A job starves while any task is neither ready nor pipelined."""
         return job.ready_task_num + job.waiting_task_num < len(job.tasks)
 
 
-def _is_less(task: Task, preemptor: Task) -> bool:
+def _has_lower_priority(task: Task, preemptor: Task) -> bool:
     if task.job is preemptor.job:
         return task.spec.priority < preemptor.spec.priority
     return task.job.spec.priority < preemptor.job.spec.priority

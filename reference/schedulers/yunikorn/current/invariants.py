@@ -105,6 +105,6 @@ def _of_users(books: Books) -> Iterator[str]:
 
 def _same(what: str, tracked: Mapping[str, int], requests: list[Request]) -> Iterator[str]:
     found = {name: n for name, n in tracked.items() if n}
-    wanted = {name: n for name, n in total(r.resources for r in requests).items() if n}
+    wanted = {name: n for name, n in total(r.resources for r in requests).items() if n} if requests else {}
     if found != wanted:
         yield f"{what} is {found}, what is there makes it {wanted}"

@@ -256,5 +256,5 @@ class Partition(Books):
 
     def drain_outbox(self) -> list[Message]:
         """Return and clear the messages for the shim."""
-        told, self.outbox = self.outbox, []
-        return told
+        messages, self.outbox = self.outbox, []
+        return messages

@@ -43,7 +43,7 @@ def release(books: Books, message: AllocationRelease) -> Removed:
         gone = _remove_all(books, app)
         if message.type is not TerminationType.TIMEOUT:
             remove_asks(books, app)
-        return _told(books, Removed(() if message.type in _NOT_ECHOED else tuple(gone)))
+        return _notify(books, Removed(() if message.type in _NOT_ECHOED else tuple(gone)))
     replaces = message.type is TerminationType.PLACEHOLDER_REPLACED
     request = _remove(books, app, message.key, message.type)
     removed = Removed()
@@ -57,10 +57,10 @@ def release(books: Books, message: AllocationRelease) -> Removed:
             removed = Removed(() if message.type in _NOT_ECHOED else (request,))
     if message.type is not TerminationType.TIMEOUT:
         remove_asks(books, app, message.key)
-    return _told(books, removed)
+    return _notify(books, removed)
 
 
-def _told(books: Books, removed: Removed) -> Removed:
+def _notify(books: Books, removed: Removed) -> Removed:
     """Notify the shim of the releases and of the confirmed real pods."""
     books.ask_for(removed.released, TerminationType.STOPPED_BY_RM, "removed")
     for real in removed.confirmed:
@@ -204,4 +204,4 @@ def remove_node(books: Books, node: str) -> Removed:
             books.give_back(app, request)
         released.append(request)
     books.change_total(capacity, -1)
-    return _told(books, Removed(tuple(released), tuple(confirmed)))
+    return _notify(books, Removed(tuple(released), tuple(confirmed)))

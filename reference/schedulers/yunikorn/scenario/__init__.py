@@ -40,7 +40,7 @@ from reference.schedulers.yunikorn.scenario.shim import ShimSteps
 CURRENT: Final = "current"
 USER: Final = "testuser"
 GROUP: Final = "testgroup"
-_MOST: Final = 2**62
+_MAX_NUMBER: Final = 2**62
 
 
 def run(scenario: Mapping[str, object]) -> tuple[str, ...]:
@@ -229,10 +229,10 @@ class _Player:
         found = self.ignored(step, not self.has(app, key, with_asks=type_ is not TerminationType.TIMEOUT))
         removed = self.partition.release(AllocationRelease(app, key, type_))
         if "released" in step.mapping():
-            found.append(("released", step.need("released", "how many").integer(0, _MOST), len(removed.released)))
+            found.append(("released", step.need("released", "how many").integer(0, _MAX_NUMBER), len(removed.released)))
         if "confirmed" in step.mapping():
-            told = [request.key for request in removed.confirmed]
-            found.append(("confirmed", step.optional("confirmed", Field.name, None), told[0] if told else None))
+            actual = [request.key for request in removed.confirmed]
+            found.append(("confirmed", step.optional("confirmed", Field.name, None), actual[0] if actual else None))
         return found
 
     def remove_ask(self, step: Field) -> Found:
@@ -311,16 +311,16 @@ class _Player:
     def clock(self, step: Field) -> Found:
         only_keys(step, "op", "to", "sizes")
         self.partition.drain_outbox()
-        self.partition.advance(step.need("to", "milliseconds").integer(0, _MOST))
+        self.partition.advance(step.need("to", "milliseconds").integer(0, _MAX_NUMBER))
         return self.sizes(step)
 
     def sizes(self, step: Field) -> Found:
         """Compare the number of releases in each message of this step."""
-        told = [len(m.released) for m in self.partition.drain_outbox() if isinstance(m, AllocationResponse)]
+        actual = [len(m.released) for m in self.partition.drain_outbox() if isinstance(m, AllocationResponse)]
         if step.get("sizes") is None:
             return []
-        expected = [f.integer(0, _MOST) for f in step.list_of("sizes")]
-        return [("sizes", expected, [size for size in told if size])]
+        expected = [f.integer(0, _MAX_NUMBER) for f in step.list_of("sizes")]
+        return [("sizes", expected, [size for size in actual if size])]
 
     def expect(self, step: Field) -> Found:
         return expectations(self.partition, step, USER, self.shim_steps.readers)
@@ -334,7 +334,7 @@ def _name(step: Field, key: str) -> str:
 
 
 def _count(field: Field) -> int:
-    return field.integer(0, _MOST)
+    return field.integer(0, _MAX_NUMBER)
 
 
 def _limit(field: Field) -> Limit:

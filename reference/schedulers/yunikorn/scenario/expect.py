@@ -23,7 +23,7 @@ from reference.schedulers.yunikorn.current.users import Tracker
 Found = list[tuple[str, object, object]]
 """Comparisons as (label, expected, actual)."""
 
-_MOST = 2**62
+_MAX_NUMBER = 2**62
 
 
 Reader = Callable[[str, Field], Found]
@@ -32,7 +32,9 @@ Reader = Callable[[str, Field], Found]
 
 def resources(field: Field) -> Resources:
     """Read integer amounts in base units, such as ``{"vcore": 1000}``."""
-    return Resources({name: amount.integer(-_MOST, _MOST) for name, amount in field.members("amounts by name")})
+    return Resources(
+        {name: amount.integer(-_MAX_NUMBER, _MAX_NUMBER) for name, amount in field.members("amounts by name")}
+    )
 
 
 def plain(value: object) -> str:
@@ -67,8 +69,8 @@ def _readers(partition: Partition, user: str) -> Mapping[str, Callable[[str, Fie
     tracked = partition.users
     return {
         "pd": _placeholder_data(partition),
-        "total": lambda name, field: [(name, field.integer(0, _MOST), partition.allocation_count())],
-        "ph": lambda name, field: [(name, field.integer(0, _MOST), partition.placeholder_count())],
+        "total": lambda name, field: [(name, field.integer(0, _MAX_NUMBER), partition.allocation_count())],
+        "ph": lambda name, field: [(name, field.integer(0, _MAX_NUMBER), partition.placeholder_count())],
         "usage": lambda name, field: [(name, _amounts(field), _usage(tracked.users.get(user)))],
         "users": lambda name, field: each_of(
             name, field, lambda key: _usage(tracked.users.get(key.string())), _amounts
@@ -96,7 +98,7 @@ def _readers(partition: Partition, user: str) -> Mapping[str, Callable[[str, Fie
             name,
             field,
             lambda key: _queue(partition, key).running + len(_queue(partition, key).allocating_accepted),
-            lambda f: f.integer(0, _MOST),
+            lambda f: f.integer(0, _MAX_NUMBER),
         ),
         "reserved": lambda name, field: each_of(
             name,
@@ -131,7 +133,7 @@ def _placeholder_data(partition: Partition) -> Reader:
             data = _app(partition, field.child(app_id, app_id)).placeholder_data
             for group, numbers in field.child(app_id, groups).mapping().items():
                 counts = field.child(app_id, groups).child(group, numbers)
-                wanted = [f.integer(0, _MOST) for f in counts.elements("[count, timed out, replaced]")]
+                wanted = [f.integer(0, _MAX_NUMBER) for f in counts.elements("[count, timed out, replaced]")]
                 have = data.get(group, PlaceholderData())
                 found.append((f"{name}.{app_id}.{group}", wanted, [have.count, have.timed_out, have.replaced]))
         return found

@@ -21,7 +21,7 @@ from reference.schedulers.yunikorn.current.shim import Shim, ShimApplication, Ta
 from reference.schedulers.yunikorn.current.shim.restart import restart
 from reference.schedulers.yunikorn.scenario.expect import Found, Reader, each_of, resources
 
-_MOST = 2**53
+_MAX_NUMBER = 2**53
 
 
 class ShimSteps:
@@ -56,7 +56,7 @@ class ShimSteps:
 
     def _expire(self, step: Field) -> Found:
         only_keys(step, "op", "to")
-        self._partition().advance(step.need("to", "milliseconds").integer(0, _MOST))
+        self._partition().advance(step.need("to", "milliseconds").integer(0, _MAX_NUMBER))
         self.shim.run()
         return []
 
@@ -72,7 +72,7 @@ class ShimSteps:
                 step.need("queue", "a leaf queue").name(),
                 tuple(_group(each) for each in step.list_of("groups")),
                 step.optional("style", lambda f: f.choice(GangStyle), GangStyle.SOFT),
-                step.optional("timeout", lambda f: f.integer(0, _MOST), 0),
+                step.optional("timeout", lambda f: f.integer(0, _MAX_NUMBER), 0),
                 "testuser",
                 ("testgroup",),
             )
@@ -90,7 +90,7 @@ class ShimSteps:
             resources(step.need("res", "amounts")),
             step.optional("tg", Field.string, ""),
             step.optional("placeholder", Field.boolean, False),
-            created=step.optional("created", lambda f: f.integer(0, _MOST), self._partition().now),
+            created=step.optional("created", lambda f: f.integer(0, _MAX_NUMBER), self._partition().now),
             node=step.optional("node", Field.name, ""),
         )
         return [("added", True, self.shim.add_pod(task))]
@@ -118,7 +118,7 @@ class ShimSteps:
 
     def _creations(self, step: Field) -> Found:
         only_keys(step, "op", "left")
-        self.shim.pods.creations_left = step.optional("left", lambda f: f.integer(0, _MOST), None)
+        self.shim.pods.creations_left = step.optional("left", lambda f: f.integer(0, _MAX_NUMBER), None)
         return []
 
     @property
@@ -138,8 +138,8 @@ class ShimSteps:
                 lambda app: [state.value for state in app.log], lambda f: [e.name() for e in f.elements()]
             ),
             "tasks": lambda name, field: each_of(name, field, self._task_state, Field.string),
-            "placeholder_pods": of_app(lambda app: count(app, True, False), lambda f: f.integer(0, _MOST)),
-            "bound": of_app(lambda app: count(app, False, True), lambda f: f.integer(0, _MOST)),
+            "placeholder_pods": of_app(lambda app: count(app, True, False), lambda f: f.integer(0, _MAX_NUMBER)),
+            "bound": of_app(lambda app: count(app, False, True), lambda f: f.integer(0, _MAX_NUMBER)),
             "orphans": lambda name, field: [
                 (name, sorted(e.name() for e in field.elements()), sorted(self.shim.manager.orphans))
             ],
@@ -161,7 +161,7 @@ def _group(field: Field) -> TaskGroup:
     only_keys(field, "name", "min", "res")
     return TaskGroup(
         field.need("name", "a name").name(),
-        field.need("min", "minMember").integer(0, _MOST),
+        field.need("min", "minMember").integer(0, _MAX_NUMBER),
         Resources(dict(resources(field.need("res", "minResource")))),
     )
 
