@@ -2,15 +2,21 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping
+from enum import Enum
+
 from gangproof.api.specs import SpecInfo
 from gangproof.render.text import paragraph
-from specs._support.parameters import Parameter, shown
+from model.verdict import typed
+from specs._support.editions import EDITION
+from specs._support.parameters import Parameter, shown, spelled
 
 
 def spec_text(entry: SpecInfo) -> str:
     """Return the parameters, actions, properties and mutants of a spec."""
     lines = [paragraph(f"{entry.name}: {entry.doc}", indent="  ")]
-    parameters = [f"{p.name}={_default(p)} ({p.kind})" for p in entry.parameters]
+    editions = {m.value: spelled(m) for p in entry.parameters if p.name == EDITION for m in type(p.default)}
+    parameters = [_parameter(p, editions) for p in entry.parameters]
     mutants = list(entry.mutants) or ["none"]
     for title, words in (
         ("parameters", parameters),
@@ -22,8 +28,13 @@ def spec_text(entry: SpecInfo) -> str:
     return "\n".join(lines)
 
 
-def _default(parameter: Parameter) -> str:
-    """Return the default, or that of each edition if they differ."""
-    if not parameter.by_edition:
-        return str(shown(parameter.default))
-    return ", ".join(f"{shown(value)} in {edition}" for edition, value in parameter.by_edition.items())
+def _parameter(parameter: Parameter, editions: Mapping[str, str]) -> str:
+    """Return the default, or that of each edition if they differ, and the possible values."""
+    defaults = [f"{_value(value)} in {editions[name]}" for name, value in (parameter.by_edition or {}).items()]
+    first, *others = parameter.kinds
+    kind = "|".join(map(spelled, first)) if issubclass(first, Enum) and not others else parameter.kind
+    return f"{parameter.name}={', '.join(defaults) or _value(parameter.default)} ({kind})"
+
+
+def _value(value: object) -> str:
+    return spelled(value) if isinstance(value, Enum) else typed(shown(value))

@@ -104,8 +104,8 @@ def test_both_editions_of_yunikorn_are_those_of_their_folders() -> None:
 def test_the_list_tells_the_defaults_of_each_edition(capsys: pytest.CaptureFixture[str]) -> None:
     assert run(["list"]) == 0
     told = " ".join(capsys.readouterr().out.split())
-    assert "edition=seed (seed|design|current), apps=2 in seed, 1 in current (int)" in told
-    assert "policy=fifo in seed (fifo|stateaware|fair)" in told
+    assert "edition=design (design|current), apps=2 in design, 1 in current (int)" in told
+    assert "policy=fifo in design (fifo|stateaware|fair)" in told
     catalogue = list_specs()
     entry = next(e for e in catalogue.specs if e.name == "yunikorn")
     assert {"replace", "replace_on_same_node"} <= set(entry.actions)

@@ -49,7 +49,7 @@ class View:
         self.name, self.description = name, description
         self._parts = parts
         self._keys = {key: _at(value) for key, value in keys.items()}
-        self._cached_entries = cache(lambda source: list(self.entries(source)))
+        self._cached_entries: Callable[[type], list[tuple[str | None, At]]] = cache(lambda of: list(self.entries(of)))
 
     def entries(self, source: type) -> Iterator[tuple[str | None, At]]:
         """Yield each key, or None for merged keys, and where a ``source`` has its value."""
