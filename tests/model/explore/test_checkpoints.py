@@ -59,14 +59,15 @@ def broken_gang() -> Machine:
 
 
 @pytest.mark.usefixtures("level_by_level")
-@pytest.mark.parametrize("threads", [1, 2])
-def test_interrupted_at_every_level(tmp_path: Path, threads: int) -> None:
+def test_interrupted_at_every_level(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    """One thread interrupts and two resume, or the reverse, however small the level is."""
+    monkeypatch.setattr(search, "_ALONE", 0)
     path = tmp_path / "run.checkpoint"
-    whole = Exploration(broken_gang(), threads=threads)
+    whole = Exploration(broken_gang(), threads=1)
     assert {p.outcome for p in whole.verdict.properties} >= {Outcome.HOLDS, Outcome.VIOLATED}
     depths: list[int] = []
     for calls in range(1, whole.verdict.coverage.depth + 1):
-        part = interrupted(broken_gang(), path, calls, threads)
+        part = interrupted(broken_gang(), path, calls, 1 + calls % 2)
         coverage = part.verdict.coverage
         assert coverage.budget == INTERRUPTED
         depth = part.search.complete_depth
@@ -74,7 +75,7 @@ def test_interrupted_at_every_level(tmp_path: Path, threads: int) -> None:
         assert depth >= coverage.depth - 1
         depths.append(depth)
         assert 0 < coverage.distinct_states < whole.search.count
-        assert_same(Exploration(broken_gang(), threads=threads, resume=path), whole)
+        assert_same(Exploration(broken_gang(), threads=2 - calls % 2, resume=path), whole)
     assert {*depths} >= {*range(whole.verdict.coverage.depth - 1)}
 
 
@@ -93,13 +94,12 @@ def test_interrupted_repeatedly(tmp_path: Path) -> None:
     assert_same(Exploration(broken_gang(), threads=1, resume=path), whole)
 
 
-@pytest.mark.parametrize(("before", "then"), [(1, 2), (2, 1), (2, 4), (4, 1), (3, 2)])
-def test_another_number_of_threads(tmp_path: Path, before: int, then: int) -> None:
-    path = tmp_path / "run.checkpoint"
-    parameters = {"apps": 4, "size": 3, "nodes": 2, "capacity": 4, "quota": 7}
-    part = interrupted(gang(**parameters), path, 9, before)
-    assert not part.verdict.coverage.complete
-    assert_same(Exploration(gang(**parameters), threads=then, resume=path), Exploration(gang(**parameters)))
+def test_another_number_of_threads(tmp_path: Path) -> None:
+    path, machine = tmp_path / "run.checkpoint", sized()
+    whole = Exploration(machine)
+    for before, then in [(1, 2), (2, 1), (2, 4), (4, 1), (3, 2)]:
+        assert not interrupted(machine, path, 9, before).verdict.coverage.complete
+        assert_same(Exploration(machine, threads=then, resume=path), whole)
 
 
 def test_buffers_grow_at_the_same_level_in_every_run(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:

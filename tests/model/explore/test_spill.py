@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import functools
 import mmap
 import os
 from pathlib import Path
@@ -34,6 +35,7 @@ def assert_same(one: Exploration, other: Exploration) -> None:
     assert list(one.search.starts) == list(other.search.starts)
 
 
+@functools.lru_cache(maxsize=2)
 def packed(of: Exploration) -> NDArray[np.uint64]:
     """The one-word states, sorted."""
     assert of.program.layout.words == 1

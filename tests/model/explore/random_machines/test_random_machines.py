@@ -8,7 +8,7 @@ from collections.abc import Callable
 
 import pytest
 from hypothesis import HealthCheck, Phase, given, seed, settings
-from random_agreement import check_agreement
+from random_agreement import ALL_FEATURES, check_agreement, features
 
 from model.language import Machine
 from model.language.describe import describe
@@ -71,7 +71,14 @@ def show(found: list[Explored]) -> dict[str, float]:
 
 
 def test_the_explorer_agrees_on_varied_machines(capsys: pytest.CaptureFixture[str]) -> None:
-    found = explored_all(130, 500, check_agreement)
+    used: set[str] = set()
+
+    def check(machine: Machine) -> Explored:
+        used.update(features(machine.finish()))
+        return check_agreement(machine)
+
+    found = explored_all(130, 500, check)
+    assert not ALL_FEATURES - used
     with capsys.disabled():
         shares = show(found)
     assert shares["over 20 states"] >= 1 / 2
