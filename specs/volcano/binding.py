@@ -287,7 +287,7 @@ class SpecReplayer:
     def perform(self, subject: Point, call: Call, before: NamedState, after: NamedState) -> Point:
         if call[0] == "open_session" or subject.session:
             return self._lead(subject.base, (*subject.session, call))
-        scheduler = copy.deepcopy(subject.base)
+        scheduler = self._copy(subject.base)
         record = self._happen(scheduler, *call)
         if record.reason:
             raise Divergence(record.reason)
@@ -306,6 +306,13 @@ class SpecReplayer:
         )
         cordoned = tuple(name for name, info in base.nodes.items() if not info.node.schedulable)
         return frozenset(jobs), cordoned, frozenset(base.quotas.items()), subject.session
+
+    def _copy(self, scheduler: Scheduler) -> Scheduler:
+        """Share the immutable parts, which are slow to copy."""
+        subject = self.subject
+        tasks = (part for task in scheduler.tasks.values() for part in (task.spec, task.shape, task.resreq))
+        shared = (subject.configuration, *subject.nodes, *scheduler.queues.values(), *subject.jobs.values(), *tasks)
+        return copy.deepcopy(scheduler, {id(each): each for each in shared})
 
     def _point(self, base: Scheduler, session: tuple[Call, ...], is_over: bool = False) -> Point:
         return Point(base, session, observed(self.subject, base, None, is_over=is_over))
@@ -336,7 +343,7 @@ class SpecReplayer:
 
     def _lead(self, base: Scheduler, session: tuple[Call, ...]) -> Point:
         """Rerun the session up to its last call, or raise Divergence."""
-        scheduler = copy.deepcopy(base)
+        scheduler = self._copy(base)
         ties = Chosen([(q, n, j) for _, (q, n, j) in (call for call in session if call[0] == "pop_job")])
         scheduler.ties = ties
         reader = SessionReader(self.subject)

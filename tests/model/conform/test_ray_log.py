@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import functools
+import itertools
 import random
 import re
 from pathlib import Path
@@ -155,3 +156,21 @@ def test_older_instances_are_not_checked(lines: list[str], parameters: dict[str,
     path.write_text("".join(f"2001-09-09T01:46:40.000000000Z {line}\n" for line in lines))  # kubectl logs --timestamps
     found = gangproof.conform("ray", path, **parameters)
     assert (found.ending, found.parameters, bool(found.not_checked)) == (Ending.CONFORMS, {}, True)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("statuses", "inferred"),
+    [
+        ("ALLOCATION_TIMEOUT TERMINATED", "errors=true"),
+        ("RAY_INSTALLING RAY_INSTALL_FAILED TERMINATED", "errors=true"),
+        ("TERMINATING TERMINATED", "timers=free"),
+    ],
+)
+def test_rare_transitions_need_no_parameters(statuses: str, inferred: str, tmp_path: Path) -> None:
+    history = ["QUEUED", "REQUESTED", "ALLOCATED", *statuses.split()]
+    changes = ["New instance QUEUED", *(f"Update instance {a}->{b}" for a, b in itertools.pairwise(history))]
+    path = tmp_path / "monitor.log"
+    path.write_text("\n".join([HEAD, *(told(43 + 3 * n, each) for n, each in enumerate(changes))]))
+    found = gangproof.conform("ray", path)
+    assert (found.ending, inferred in found.inferred) == (Ending.CONFORMS, True)
