@@ -80,6 +80,15 @@ def executing(frame: FrameType) -> tuple[list[Instruction], int]:
     return found, bisect.bisect_right(offsets, frame.f_lasti) - 1
 
 
+def handler(code: CodeType, index: int) -> int | None:
+    """Return the index of the exception handler that covers the instruction at ``index``, if there is one."""
+    offsets = _decoded(code)[1]
+    for entry in dis.Bytecode(code).exception_entries:  # type: ignore[attr-defined]
+        if entry.start <= offsets[index] < entry.end:
+            return bisect.bisect_left(offsets, entry.target)
+    return None
+
+
 def in_comprehension(frame: FrameType) -> bool:
     """Return whether ``frame`` is executing a list, set or dict comprehension."""
     found, i = executing(frame)

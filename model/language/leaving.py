@@ -1,7 +1,7 @@
 """Rejects ``return``, ``break`` and ``continue`` inside a ``when`` block.
 
-Python leaves the block whatever the condition, so the code after it would never be recorded. This cannot be observed at
-run time, so the block's source is inspected.
+Python leaves the block whatever the condition, so the code after it would never be recorded. The block's source shows
+the keyword. A spec from standard input or ``exec`` has no source, so the path out of the block is checked instead.
 """
 
 from __future__ import annotations
@@ -12,6 +12,8 @@ import linecache
 import re
 from collections.abc import Iterator
 from types import FrameType
+
+from model.language import bytecode
 
 _WORDS: dict[type[ast.stmt], str] = {ast.Return: "return", ast.Break: "break", ast.Continue: "continue"}
 _OWN_SCOPE = (ast.FunctionDef, ast.AsyncFunctionDef, ast.ClassDef)
@@ -26,6 +28,33 @@ def way_out_of_block(frame: FrameType) -> str | None:
         return None
     found = [w for w in _blocks(frame.f_code.co_filename) if w.lineno <= frame.f_lineno <= _head_end(w)]
     return next((word for block in found[-1:] for word in _ways_out(block.body, in_loop=False)), None)
+
+
+def skips_code(frame: FrameType, entered: int) -> bool:
+    """Return whether ``frame``, which is leaving the ``with`` block entered at instruction ``entered``, goes on
+    differently than at the block's end. That is where the block's handler resumes after a suppressed exception."""
+    if linecache.getlines(frame.f_code.co_filename):  # `way_out_of_block` has read the source
+        return False
+    found, leaving = bytecode.executing(frame)
+    start = bytecode.handler(frame.f_code, entered + 1)
+    if start is None or found[start + 1].opname != "WITH_EXCEPT_START" or (resume := found[start + 2].target) is None:
+        return False  # not a with statement
+    return _path(found, leaving + 1) != _path(found, resume)
+
+
+def _path(found: list[bytecode.Instruction], i: int) -> list[object]:
+    """The instructions from ``i`` to the next branch or exit. Indices would not do: the compiler copies short exits."""
+    path: list[object] = []
+    seen: set[int] = set()
+    while i not in seen:
+        seen.add(i)
+        each = found[i]
+        if each.opname not in ("JUMP", "POP_TOP", "POP_EXCEPT"):
+            path.append((each.opname, each.argval))
+            if each.target is not None or each.opname in ("EXIT", "RERAISE"):
+                break
+        i = i + 1 if each.target is None else each.target
+    return path
 
 
 @functools.lru_cache(maxsize=100)

@@ -8,10 +8,11 @@ import sys
 from types import TracebackType
 from typing import Any, TypeVar, overload
 
+from model.language import bytecode
 from model.language.blocks import Names
 from model.language.errors import SpecError, line_of, user_frame, where
 from model.language.expressions import After, Expr, Operand, Symbol, boolean, lift
-from model.language.leaving import way_out_of_block
+from model.language.leaving import skips_code, way_out_of_block
 from model.language.sorts import Sort, is_sort
 from model.language.tracing import OPEN, Guard, Kind, record, recording
 from model.language.types import check_value_domain
@@ -44,17 +45,22 @@ class when:
         self._recording.unentered.pop(id(self), None)
         self._recording.conditions.append(self._condition)
         frame = user_frame(sys._getframe(1))
-        way_out = way_out_of_block(frame)
-        if way_out is not None:
-            raise SpecError(
-                f"'{way_out}' inside a when block: the body always runs while the spec is read, so the code "
-                "after the block would always be skipped; put the other case in its own when block",
-                line_of(frame),
-            )
+        self._at, self._entered = line_of(frame), bytecode.executing(frame)[1]
+        if (way_out := way_out_of_block(frame)) is not None:
+            raise self._left_early(f"'{way_out}'")
         self._names = Names(frame, record.__code__)
+
+    def _left_early(self, how: str) -> SpecError:
+        return SpecError(
+            f"{how} inside a when block: the body always runs while the spec is read, so the code "
+            "after the block would always be skipped; put the other case in its own when block",
+            self._at,
+        )
 
     def __exit__(self, kind: type[BaseException] | None, error: BaseException | None, _: TracebackType | None) -> None:
         self._recording.conditions.pop()
+        if error is None and sys._getframe(1) is self._names.frame and skips_code(self._names.frame, self._entered):
+            raise self._left_early("'return', 'break' or 'continue'")
         name = self._names.changed(new_ones=True) if error is None else None
         if name is not None:
             raise SpecError(

@@ -1,16 +1,17 @@
-"""The instruction decoder agrees with `dis`. `make test-newest` runs this on another Python version."""
+"""The parts that depend on CPython's instructions. `make test-newest` runs this on another Python version."""
 
 from __future__ import annotations
 
 import dis
 import inspect
+import itertools
 import re
 from collections.abc import Iterator
 from types import CodeType
 
 import pytest
 
-from model.language import bytecode, quantifiers, traps, variables
+from model.language import Machine, SpecError, bytecode, quantifiers, traps, variables, when
 
 # Enough names, constants and arguments, and a jump long enough, for extended arguments.
 LONG = "def f(x):\n for i in x:\n" + "".join(f"  v{i} = g{i}.a{i}({i + 1000}) == x\n" for i in range(300))
@@ -45,3 +46,33 @@ def test_decoded_instructions_agree_with_dis(source: object) -> None:
         assert sum(each.opname == "CALL" for each in found) == len(calls)
         names = {each.offset for each in expected.values() if each.opcode in (*dis.hasname, *dis.haslocal)}
         assert names <= {each.offset for each in found}
+
+
+BLOCKS = """
+m = Machine("blocks")
+x, y = m.scalar("x", range(3), init=0), m.scalar("y", range(9), init=0)
+@m.action
+def act():
+    {outer}
+        with {items}:
+            x.next += 1
+            {last}
+        {rest}
+    {end}
+"""
+
+
+@pytest.mark.parametrize("items", ["when(True)", "when(True), when(False)"])
+@pytest.mark.parametrize("outer", ["for k in (1, 2):", "with when(y < 5):", "if m:"])
+def test_leaving_a_when_block_is_found_without_source(outer: str, items: str) -> None:
+    def build(last: str, rest: str, end: str) -> None:
+        source = BLOCKS.format(outer=outer, items=items, last=last, rest=rest, end=end)
+        exec(compile(source, "<stdin>", "exec"), {"Machine": Machine, "when": when})  # noqa: S102
+
+    for rest, end in itertools.product(("pass", "y.next += 1", "if m: y.next += 1"), ("pass", "y.next += 2")):
+        for last in ("pass", "if not m: return", "for _ in (1, 2): break"):
+            build(last, rest, end)
+        for last in ("return", "if m: return", *(("break", "continue") if outer.startswith("for") else ())):
+            if rest != "pass" or (end != "pass" and "return" in last):
+                with pytest.raises(SpecError, match=r"<stdin>:7: .* inside a when block"):
+                    build(last, rest, end)
