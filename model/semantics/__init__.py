@@ -170,12 +170,12 @@ class Semantics:
                 if number < len(trace.steps) or step.fault is None:
                     return f"step {number}: {result.message}"
                 if step.fault != result.message:
-                    return f"step {number}: the trace tells of another fault: {step.fault}"
+                    return f"step {number}: the trace has another fault: {step.fault}"
                 if named_state(self.machine, state) != step.state:
                     return f"step {number}: a faulty step has no state after it, the trace must repeat the one before"
                 return None
             if step.fault is not None:
-                return f"step {number}: the trace tells of a fault, there is none: {step.fault}"
+                return f"step {number}: the trace has a fault, but the step has none: {step.fault}"
             if named_state(self.machine, result) != step.state:
                 return f"step {number}: {step.call} leads to another state"
             state = result

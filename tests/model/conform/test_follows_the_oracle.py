@@ -1,4 +1,4 @@
-"""`conform` against the plain oracle, on random machines and on logs of their runs, whole, spoilt and with holes."""
+"""`conform` against the plain oracle, on random machines and on logs of their runs, whole, corrupted and with holes."""
 
 from __future__ import annotations
 
@@ -49,7 +49,7 @@ def logged(machine: Machine, chance: random.Random, steps: int) -> Log:
     return Log(tuple(replace(r, where=f"line {n}") for n, r in enumerate(records)), tuple(map(Pattern, unobserved)))
 
 
-def spoilt(log: Log, chance: random.Random) -> Log:
+def corrupted(log: Log, chance: random.Random) -> Log:
     """The same with a record dropped, doubled or moved."""
     records = list(log.records)
     if records:
@@ -95,12 +95,12 @@ def agree(machine: Machine, log: Log) -> Ending:
 
 @given(machines(most_states=60), _SEEDS)
 @settings(max_examples=40)
-def test_a_run_conforms_and_a_spoilt_one_as_the_oracle_says(machine: Machine, seed: int) -> None:
-    """The log of a run is a run, whatever it leaves out; of one that was spoilt both say the same."""
+def test_valid_and_corrupted_logs_agree_with_the_oracle(machine: Machine, seed: int) -> None:
+    """The log of a run is a run, whatever it leaves out; of one that was corrupted both say the same."""
     chance = random.Random(seed)
     log = logged(machine, chance, 6)
     assert agree(machine, log) in (Ending.CONFORMS, Ending.VACUOUS)
-    agree(machine, spoilt(log, chance))
+    agree(machine, corrupted(log, chance))
     agree(machine, flagged(log, chance))
 
 
@@ -129,7 +129,7 @@ def test_changes_are_followed_as_the_oracle_does(machine: Machine, seed: int) ->
     chance = random.Random(seed)
     log = changes(machine, chance, 6)
     assume(log.observed)
-    for some in (log, spoilt(log, chance), flagged(spoilt(log, chance), chance)):
+    for some in (log, corrupted(log, chance), flagged(corrupted(log, chance), chance)):
         found = conform(machine, some)
         matched, states = Oracle(machine).follow_changes(some)
         assert (found.ending is Ending.DIVERGES) is not bool(states)
@@ -142,13 +142,13 @@ def test_changes_are_followed_as_the_oracle_does(machine: Machine, seed: int) ->
 
 @given(_SEEDS)
 @settings(max_examples=15)
-def test_names_are_given_in_every_way_that_tells_a_difference(seed: int) -> None:
+def test_every_distinct_binding_of_names_is_tried(seed: int) -> None:
     """With names of its own for the elements, a log is a run if it is one for some way to give them."""
     chance = random.Random(seed)
     machine = gang()
     log = logged(machine, chance, 8)
     if chance.random() < 0.5:
-        log = spoilt(log, chance)
+        log = corrupted(log, chance)
     own = {"app1": "job-b", "app2": "job-a", "node1": "host-2", "node2": "host-1"}
 
     def renamed(text: str) -> str:
@@ -180,7 +180,7 @@ def test_a_budget_that_runs_out_is_unknown(most: int, ending: Ending) -> None:
     assert (found.budget is None) is (ending is Ending.VACUOUS)
 
 
-def test_what_every_explanation_breaks_is_broken() -> None:
+def test_a_property_that_every_explanation_violates_is_broken() -> None:
     """A gang that runs with one member of two, in a spec that lets it, is told with the record that showed it."""
     machine = next(m for m in MUTANTS if m.name == "runs_one_early").make()
     trace = explore(machine)["no_partial_gang_runs"].trace

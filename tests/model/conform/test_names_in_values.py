@@ -101,7 +101,7 @@ def test_names_in_values(lines: Sequence[object], ending: Ending) -> None:
         ([{"state": {"phase[a]": None}}, {"state": {"phase[a]": "NEW"}}], Ending.CONFORMS),
     ],
 )
-def test_a_value_that_nobody_knows_says_nothing(lines: Sequence[object], ending: Ending) -> None:
+def test_an_unknown_value_matches_anything(lines: Sequence[object], ending: Ending) -> None:
     assert follow(*lines).ending is ending
 
 
@@ -113,7 +113,7 @@ def test_records_of_one_time_before_one_that_stands_alone(alone: dict[str, objec
     assert found.ending is Ending.CONFORMS
 
 
-def test_one_cell_told_twice() -> None:
+def test_one_cell_logged_twice() -> None:
     with pytest.raises(FileError, match="two different values"):
         follow({**queued("a"), "state": {"phase[a]": "ON", "phase[ a]": "NEW"}})
 

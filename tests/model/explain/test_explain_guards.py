@@ -107,7 +107,7 @@ def test_choices_may_be_left_open() -> None:
     ]
 
 
-def test_a_faulty_step_is_told() -> None:
+def test_a_faulty_step_is_reported() -> None:
     m = choosing()
     (state,) = Semantics(m).initial_states()
     told = explain_call(m, "burst(a1)", state)
@@ -116,7 +116,7 @@ def test_a_faulty_step_is_told() -> None:
     assert not told.effect
 
 
-def test_what_a_sum_comes_from() -> None:
+def test_a_sum_is_explained_by_its_terms() -> None:
     m = gang()
     s = Semantics(m)
     state = s.initial_states()[0]
@@ -154,14 +154,14 @@ def test_what_a_sum_comes_from() -> None:
         ("allocate(", "cannot be read"),
     ],
 )
-def test_a_call_that_is_none(call: str, told: str) -> None:
+def test_an_invalid_call_is_refused(call: str, told: str) -> None:
     m = gang()
     with pytest.raises(QueryError) as caught:
         explain_call(m, call, Semantics(m).initial_states()[0])
     assert told in str(caught.value)
 
 
-def test_every_guard_of_the_shipped_specs_can_be_told() -> None:
+def test_every_guard_of_the_shipped_specs_can_be_explained() -> None:
     for name in ("gang", "yunikorn", "autoscaled_gang"):
         m = load_spec(name, [])
         s = Semantics(m)

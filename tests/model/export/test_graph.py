@@ -176,7 +176,7 @@ def counter(names: tuple[str, ...] = ("a",)) -> Machine:
     return m
 
 
-def test_what_is_too_large_is_refused_in_words() -> None:
+def test_too_large_an_input_is_refused() -> None:
     with pytest.raises(GraphTooLarge, match="more than 5 states: state budget of 5 ran out; use smaller"):
         state_graph(counter(), max_states=5)
     with pytest.raises(GraphTooLarge, match=r"projected on x\[a\] has more than 400 nodes"):

@@ -16,7 +16,7 @@ from test_peers import PEERS, needs
 from gangproof.testing import assert_holds
 from model import semantics
 from model.explore import explore
-from model.export.peers import missing_for_tlc, run_tlc
+from model.export.peers import missing_for_spin, missing_for_tlc, run_tlc
 from model.export.tla import tla
 from model.language import (
     Expr,
@@ -385,6 +385,7 @@ def test_bounded_model_checking_agrees(build: Callable[[], Machine]) -> None:
 @pytest.mark.parametrize("peer", PEERS)
 @pytest.mark.parametrize("build", MACHINES)
 def test_spin_and_tlc_agree(build: Callable[[], Machine], peer: str, tmp_path: Path) -> None:
+    needs(missing_for_spin() if peer == "spin" else missing_for_tlc())
     machine = build()
     assert PEERS[peer](machine, expected(machine), tmp_path) is None
 

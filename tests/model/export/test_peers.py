@@ -83,6 +83,7 @@ def some(names: Iterable[str]) -> list[Any]:
 @pytest.mark.parametrize("peer", PEERS)
 @pytest.mark.parametrize("call", SIZES)
 def test_a_shipped_spec(call: str, peer: str, tmp_path: Path) -> None:
+    needs(missing_for_spin() if peer == "spin" else missing_for_tlc())
     name, *given_ = call.split()
     machine = load_spec(name, given_)
     verdict = explore(machine)

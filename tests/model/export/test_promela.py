@@ -177,7 +177,7 @@ def test_numbers_that_spin_has_no_room_for() -> None:
         promela(m)
 
 
-def test_what_is_left_out_is_told(capsys: pytest.CaptureFixture[str]) -> None:
+def test_omitted_properties_are_listed(capsys: pytest.CaptureFixture[str]) -> None:
     assert run(["export", "composite", "--to", "promela"]) == 0
     out = capsys.readouterr()
     assert out.err.splitlines() == [

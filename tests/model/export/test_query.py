@@ -92,7 +92,7 @@ def machine() -> Machine:
         ("clock if phase[app1] == IDLE else 3", 3),
     ],
 )
-def test_what_a_text_means(text: str, value: object) -> None:
+def test_the_meaning_of_a_query(text: str, value: object) -> None:
     m = machine()
     s = Semantics(m)
     (state,) = s.initial_states()
@@ -147,7 +147,7 @@ def test_what_a_text_means(text: str, value: object) -> None:
         ("open" + " and open" * 2000, "at most 10,000"),
     ],
 )
-def test_what_means_nothing(text: str, told: str) -> None:
+def test_invalid_queries(text: str, told: str) -> None:
     with pytest.raises(QueryError) as caught:
         read_query(machine(), text)
     assert any(each in str(caught.value) for each in told.split("|")), str(caught.value)

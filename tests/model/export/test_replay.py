@@ -73,7 +73,7 @@ MACHINES = [("gang", []), ("yunikorn", []), ("composite", []), ("ray", []), (CHA
 
 
 @pytest.mark.parametrize(("spec", "given"), MACHINES)
-def test_a_run_comes_back(spec: str, given: list[str]) -> None:
+def test_a_run_round_trips(spec: str, given: list[str]) -> None:
     machine = load_spec(spec, given)
     states, trace = a_run(machine)
     assert len(trace) > 2
@@ -92,7 +92,7 @@ def test_a_run_comes_back(spec: str, given: list[str]) -> None:
         assert [s.state for s in found.trace.steps] == [s.state for s in trace.steps]
 
 
-def test_the_first_step_that_is_none() -> None:
+def test_the_first_invalid_step_is_reported() -> None:
     machine = gang()
     states, trace = a_run(machine)
     whole = itf(machine, trace)
@@ -139,7 +139,7 @@ def test_a_loop_and_a_fault() -> None:
         ({"vars": [], "states": [{"#meta": {}}, {"#meta": {"action": "submit"}}]}, "'arguments' is missing"),
     ],
 )
-def test_what_is_no_trace_of_the_spec(whole: object, said: str) -> None:
+def test_a_trace_of_another_spec_is_refused(whole: object, said: str) -> None:
     with pytest.raises(FileError, match=said):
         replay_itf(gang(), whole)
 

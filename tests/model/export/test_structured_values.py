@@ -208,7 +208,7 @@ def test_names_that_only_look_like_it_are_not(name: str) -> None:
     assert office([name, "db"])
 
 
-def test_what_was_not_seen_is_told_in_the_specs_words() -> None:
+def test_coverage_uses_the_specs_names() -> None:
     found = explore(office(), coverage=True).unseen
     assert found is not None
     named = [each.variable for each in found.values]
@@ -276,7 +276,7 @@ def test_sets_and_channels_can_be_asked_about(text: str, value: object) -> None:
         ("len(nothing) == 0", "nothing is no set and no channel"),
     ],
 )
-def test_what_cannot_be_asked_is_said(text: str, told: str) -> None:
+def test_an_unsupported_query_is_an_error(text: str, told: str) -> None:
     with pytest.raises(QueryError) as caught:
         read_query(office(), text)
     assert told in str(caught.value)

@@ -120,7 +120,7 @@ def test_itf_says_what_apalache_asks_for() -> None:
 @pytest.mark.parametrize(
     "whole", [{}, {"vars": [], "states": []}, {"vars": ["x"], "states": [{"#meta": {}, "x": 1.5}]}]
 )
-def test_what_is_no_trace_is_refused(whole: dict[str, object]) -> None:
+def test_a_malformed_trace_is_refused(whole: dict[str, object]) -> None:
     with pytest.raises(ValueError, match="not a valid ITF trace"):
         trace_of_itf(whole)
 

@@ -240,7 +240,7 @@ def test_enabled_puts_arguments_into_the_guard_and_quantifies_the_rest() -> None
     )
 
 
-def test_any_enabled_leaves_out_what_it_is_told() -> None:
+def test_any_enabled_omits_excluded_actions() -> None:
     s = small()
 
     @s.m.action

@@ -30,7 +30,7 @@ def rebuilt(machine: Machine, folder: Path) -> Machine:
     return made
 
 
-def test_the_gang_spec_comes_back(tmp_path: Path) -> None:
+def test_the_gang_spec_round_trips(tmp_path: Path) -> None:
     machine = gang(apps=2, size=2, nodes=1, capacity=3, quota=3)
     again = rebuilt(machine, tmp_path)
     assert describe(again) == describe(machine)
@@ -40,7 +40,7 @@ def test_the_gang_spec_comes_back(tmp_path: Path) -> None:
 
 @settings(max_examples=40, suppress_health_check=[HealthCheck.too_slow, HealthCheck.function_scoped_fixture])
 @given(machines(60))
-def test_random_machines_come_back(tmp_path: Path, machine: Machine) -> None:
+def test_random_machines_round_trip(tmp_path: Path, machine: Machine) -> None:
     again = rebuilt(machine, tmp_path)
     assert explore(again) == explore(machine)
     assert [d.names for d in again.sorts.values()] == [d.names for d in machine.sorts.values()]
@@ -57,7 +57,7 @@ def body_of(machine: Machine, name: str) -> list[str]:
     return [line[4:] for line in lines[start : start + 1 + length]]
 
 
-def test_what_was_read_before_a_write_is_read_before_it() -> None:
+def test_reads_are_hoisted_above_writes() -> None:
     s = small()
 
     @s.m.action

@@ -305,7 +305,7 @@ def test_properties_keep_what_they_say() -> None:
         (lambda s: s.m.progress(but=[s.start]), {"progress of tick": 1}),
     ],
 )
-def test_what_is_demanded(fairness: Any, expected: dict[str, int]) -> None:
+def test_the_demands_of_fairness(fairness: Any, expected: dict[str, int]) -> None:
     s = machine()
     one: Fairness = fairness(s)
     found = demands(s.m, Semantics(s.m).instances, [one])
@@ -333,7 +333,7 @@ def test_a_mutant_is_fair_to_its_edited_action() -> None:
 
 @settings(max_examples=25, suppress_health_check=[HealthCheck.too_slow, HealthCheck.function_scoped_fixture])
 @given(live_machines(40))
-def test_random_machines_come_back(tmp_path: Path, machine: Machine) -> None:
+def test_random_machines_round_trip(tmp_path: Path, machine: Machine) -> None:
     again = rebuilt(machine, tmp_path)
     assert explore(again) == explore(machine)
     assert [list(map(str, p.fairness)) for p in again.properties] == [

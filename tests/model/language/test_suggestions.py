@@ -75,7 +75,7 @@ mistakes += [
 
 
 @pytest.mark.parametrize(("build", "words"), mistakes)
-def test_a_mistake_is_told_with_what_to_write(build: Any, words: tuple[str, ...]) -> None:
+def test_an_error_suggests_the_fix(build: Any, words: tuple[str, ...]) -> None:
     check_mistake(build, words)
 
 

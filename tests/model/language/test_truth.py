@@ -658,7 +658,7 @@ def test_an_int_enum_is_an_enum_in_a_spec() -> None:
     assert repr(s.m.properties[0].condition) == "(ite((level == 1), 1, 2) <= 2)"
 
 
-def test_among_says_what_in_would() -> None:
+def test_among_tests_membership() -> None:
     s = small()
 
     @s.m.always

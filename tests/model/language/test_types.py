@@ -529,7 +529,7 @@ def test_mistake(build: object, words: tuple[str, ...]) -> None:
     check_mistake(build, words)
 
 
-def test_what_has_the_same_type_mixes() -> None:
+def test_values_of_one_type_mix() -> None:
     s = small()
 
     @s.m.always

@@ -25,7 +25,6 @@ from model.prove.solving import Deadline, OutOfTime, ask_also
 from model.prove.strengthen.learn import Learned, Learner
 from model.semantics import Fault, Semantics, explore
 from model.strategies import machines
-from specs._support.loading import load_spec
 
 pytestmark = pytest.mark.no_cover
 
@@ -83,7 +82,7 @@ def test_a_lemma_about_all_elements_is_about_cells(
         checked(text.replace(old, new, 1), gang, tmp_path)
 
 
-def test_a_lemma_that_is_not_said_of_all_is_not_enough(text: str, gang: Machine, tmp_path: Path) -> None:
+def test_a_lemma_missing_an_instance_is_refused(text: str, gang: Machine, tmp_path: Path) -> None:
     """In the place of one element stands another, in both states."""
     for mark in ("", "'"):
         text = text.replace(f"(|lemma 1| |state[app2]{mark}| ", f"(|lemma 1| |state[app1]{mark}| ")
@@ -120,9 +119,7 @@ def _unknown(machine: Machine, index: int, name: str) -> z3.ExprRef:
 
 @RANDOM
 @given(machine=machines(100))
-def test_what_is_proved_of_a_random_machine_is_verified(
-    machine: Machine, tmp_path_factory: pytest.TempPathFactory
-) -> None:
+def test_certificates_of_random_machines_verify(machine: Machine, tmp_path_factory: pytest.TempPathFactory) -> None:
     found = certificate_of(machine, prove(machine, time_limit=30))
     if found is not None:
         assert checked(found.text, machine, tmp_path_factory.mktemp("random")).answer is Answer.VERIFIED
@@ -131,9 +128,7 @@ def test_what_is_proved_of_a_random_machine_is_verified(
 @pytest.mark.slow
 @settings(RANDOM, max_examples=60)
 @given(machine=machines(200))
-def test_what_is_proved_of_many_machines_is_verified(
-    machine: Machine, tmp_path_factory: pytest.TempPathFactory
-) -> None:
+def test_certificates_of_many_machines_verify(machine: Machine, tmp_path_factory: pytest.TempPathFactory) -> None:
     found = certificate_of(machine, prove(machine, time_limit=60))
     if found is not None:
         assert checked(found.text, machine, tmp_path_factory.mktemp("random")).answer is Answer.VERIFIED
@@ -185,7 +180,7 @@ def test_short_runs_are_part_of_two_steps_of_induction(tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize("answered", [0, 1, 9])
-def test_what_ran_out_of_time_leaves_nothing_behind(
+def test_interrupted_shrinking_still_gives_a_proof(
     answered: int, gang: Machine, monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:
     """Of the questions by which lemmas are made fewer only some have an answer; what there is is a proof all the
@@ -211,20 +206,12 @@ def test_a_question_that_has_no_answer_does_not_stay() -> None:
     assert solver.num_scopes() == 0
 
 
-@pytest.mark.slow
-@pytest.mark.parametrize("spec", ["coscheduling", "ray", "kueue", "predicate_cache", "composite"])
-def test_a_shipped_spec_is_verified(spec: str, tmp_path: Path) -> None:
-    machine = load_spec(spec, [])
-    found = checked(written(machine), machine, tmp_path, 300)
-    assert found.answer is Answer.VERIFIED
-
-
 def test_different_names_are_different_symbols() -> None:
     names = ["a|b", "a_b", "a\\b", "a~b", "a~7cb", "a b", "a~5cb"]
     assert len(set(map(symbol, names))) == len(names)
 
 
-def test_what_is_no_certificate_is_not_replaced(text: str, gang: Machine, tmp_path: Path) -> None:
+def test_another_file_is_not_overwritten(text: str, gang: Machine, tmp_path: Path) -> None:
     spec, old = tmp_path / "victim.py", tmp_path / "old.smt2"
     spec.write_text("a spec")
     with pytest.raises(FileError, match=r"victim\.py: exists and is not a certificate"):

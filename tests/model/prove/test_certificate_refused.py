@@ -192,7 +192,9 @@ def test_a_lemma_is_a_formula_over_the_cells(body: str, told: str, text: str, ga
         (lambda t: t + "\n" + ";" * LARGEST, ": larger than 16 MiB"),
     ],
 )
-def test_what_is_no_certificate_is_bad_input(edit: Edit, told: str, text: str, gang: Machine, tmp_path: Path) -> None:
+def test_a_file_that_is_not_a_certificate_is_bad_input(
+    edit: Edit, told: str, text: str, gang: Machine, tmp_path: Path
+) -> None:
     with pytest.raises(FileError) as caught:
         checked(edit(text), gang, tmp_path)
     assert re.search(told if "\\" in told else re.escape(told), str(caught.value))

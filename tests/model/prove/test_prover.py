@@ -90,7 +90,7 @@ def test_a_run_that_begins_elsewhere_is_an_error(monkeypatch: pytest.MonkeyPatch
 
 @RANDOM
 @given(machines(200))
-def test_what_is_proved_is_true(machine: Machine) -> None:
+def test_proofs_agree_with_exploration(machine: Machine) -> None:
     known = explore(machine)
     proof = prove(machine, length=3, time_limit=30)
     for claimed in proof.claimed:
@@ -123,7 +123,7 @@ def test_gang_holds_for_every_depth() -> None:
     assert proof.left_out == ("every_app_finishes",)
 
 
-def test_what_is_not_inductive_is_unknown_and_says_what_blocks() -> None:
+def test_a_failed_induction_is_unknown_with_a_counterexample() -> None:
     proof = prove(gang(), strengthen=False, most_k=2, length=4)
     partial = proof["no_partial_gang_runs"]
     assert proof.outcome is partial.verdict.outcome is Outcome.UNKNOWN

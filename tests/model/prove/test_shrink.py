@@ -23,7 +23,7 @@ def proofs(draw: st.DrawFn) -> dict[Name, list[frozenset[Name]]]:
 
 @a_few(60)
 @given(proofs(), st.sampled_from(NAMES), st.integers(0, 12))
-def test_what_is_left_is_closed(can: dict[Name, list[frozenset[Name]]], goal: int, work: int) -> None:
+def test_the_result_is_closed_under_dependencies(can: dict[Name, list[frozenset[Name]]], goal: int, work: int) -> None:
     asked: list[Name] = []
 
     def ask(name: Name, among: Set[Name]) -> frozenset[Name] | None:

@@ -51,7 +51,7 @@ def far(most: int) -> Machine:
     return m
 
 
-def test_an_invariant_is_found_told_and_certified(tmp_path: Path) -> None:
+def test_an_invariant_is_found_shown_and_certified(tmp_path: Path) -> None:
     proof = prove(lights(), method=Method.SPACER, time_limit=60)
     never = proof["never_three"]
     assert (never.verdict.outcome, never.method, never.k) == (Outcome.HOLDS, Method.SPACER, 1)
@@ -109,7 +109,7 @@ def test_answers_are_those_of_the_semantics(machine: Machine) -> None:
 
 
 @pytest.mark.parametrize("wrong", ["x < 1", "x < 3", "x < 4"])
-def test_what_spacer_answers_is_not_trusted(wrong: str, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_spacers_answer_is_checked(wrong: str, monkeypatch: pytest.MonkeyPatch) -> None:
     """No step keeps the first, x = 2 breaks the second, the third does not imply the claim."""
 
     def invariant(horn: Horn, claim: Claim, known: Sequence[Node], seed: int, deadline: Deadline) -> list[Node]:
@@ -145,7 +145,7 @@ def test_no_time_is_unknown_with_the_time() -> None:
     assert all("time limit of 0 s ran out" in c.verdict.how for c in proof.claimed)
 
 
-def test_named_values_are_told_by_name() -> None:
+def test_named_values_are_shown_by_name() -> None:
     """Members have no order in a spec, though Spacer compares their numbers."""
     proof = prove(load_spec("gang", ["apps=1", "nodes=1"]), method=Method.SPACER, time_limit=60)
     assert proof.outcome is Outcome.HOLDS

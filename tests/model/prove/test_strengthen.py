@@ -61,7 +61,7 @@ def test_sums_are_found_and_prove_what_rests_on_them() -> None:
     assert claimed.verdict.how == "inductive at k = 1, with 1 lemma of 1 atom"
 
 
-def test_a_sum_of_some_states_only_is_none() -> None:
+def test_an_equality_must_hold_in_all_samples() -> None:
     """Every sample counts, not only those that coefficients are computed from."""
     program = lower(tokens())
     states = np.array([[10 - n, n] for n in range(11)] * 300 + [[3, 3]], np.int64)
@@ -70,7 +70,7 @@ def test_a_sum_of_some_states_only_is_none() -> None:
 
 @a_few(8)
 @given(machines(60))
-def test_what_a_step_leads_into_is_said_of_the_state_before(machine: Machine) -> None:
+def test_preconditions_are_over_the_state_before(machine: Machine) -> None:
     program = lower(machine)
     steps, s = Steps(program), Semantics(machine)
     states = sorted(explore(machine).distance)
@@ -135,7 +135,7 @@ def test_a_premise_that_is_only_not_seen_is_a_caution() -> None:
     assert "premise not seen" not in short["values_in_range"].verdict.how
 
 
-def test_what_is_asked_to_stop_says_so() -> None:
+def test_a_stop_request_is_reported() -> None:
     """What was proved before stays."""
     asked: list[None] = []
 

@@ -277,11 +277,11 @@ CORRUPTED = {
     ),
     "a fault that is none": (
         with_step(SOUND, 1, fault="mode becomes 7"),
-        "step 1: the trace tells of a fault, there is none: mode becomes 7",
+        "step 1: the trace has a fault, but the step has none: mode becomes 7",
     ),
     "another fault": (
         with_step(SOUND, 3, fault="x[db-0] becomes 4, outside 0..3"),
-        "step 3: the trace tells of another fault: x[db-0] becomes 4, outside 0..3",
+        "step 3: the trace has another fault: x[db-0] becomes 4, outside 0..3",
     ),
     "a state after a fault": (
         with_step(SOUND, 3, state=state_with(SOUND, 3, x_web=3)),
@@ -295,7 +295,7 @@ CORRUPTED = {
 
 
 @pytest.mark.parametrize(("trace", "said"), CORRUPTED.values(), ids=CORRUPTED.keys())
-def test_a_corrupted_trace_is_told(trace: Trace, said: str) -> None:
+def test_a_corrupted_trace_is_reported(trace: Trace, said: str) -> None:
     assert Semantics(toy()).replay(trace) == said
 
 

@@ -248,7 +248,7 @@ def different(jobs: int = 2) -> Machine:
 @pytest.mark.parametrize(
     ("build", "why"), [(ordered, "depends on the order"), (different, "different initial values of done")]
 )
-def test_what_cannot_be_read_is_unknown_with_the_line(build: Callable[..., Machine], why: str) -> None:
+def test_an_unsupported_construct_is_unknown_with_its_line(build: Callable[..., Machine], why: str) -> None:
     proof = proved(build)
     assert proof.outcome is Outcome.UNKNOWN
     for claimed in proof.claimed:
@@ -358,20 +358,20 @@ RANDOM = a_few(2)
 
 @RANDOM
 @given(families(100))
-def test_what_is_proved_for_any_size_is_true(machine: Machine) -> None:
+def test_proofs_for_any_size_agree_with_exploration(machine: Machine) -> None:
     holds_where_explored(machine, range(1, 4), 2)
 
 
 @pytest.mark.slow
 @settings(RANDOM, max_examples=100, derandomize=False)
 @given(families(200))
-def test_what_is_proved_of_many_machines_is_true(machine: Machine) -> None:
+def test_proofs_of_many_machines_agree_with_exploration(machine: Machine) -> None:
     """Few samples: then the induction has to see what is violated."""
     holds_where_explored(machine, range(1, 5), 2)
     holds_where_explored(machine, range(1, 5), 500)
 
 
-def test_what_a_summand_says_to_exist_has_an_end() -> None:
+def test_witnesses_inside_summands_terminate() -> None:
     def build(jobs: int) -> Machine:
         m = Machine("beaten")
         m.sort(Job, jobs)

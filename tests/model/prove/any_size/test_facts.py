@@ -94,7 +94,7 @@ def everything_said(machine: Machine, state: State, seed: int) -> None:
 
 @RANDOM
 @given(families(200), st.integers(0, 1000))
-def test_what_is_said_of_a_state_is_true_there(machine: Machine, seed: int) -> None:
+def test_explanations_are_true_in_their_state(machine: Machine, seed: int) -> None:
     for state in list(explore(machine).distance)[:3]:
         everything_said(machine, state, seed)
 
@@ -150,7 +150,7 @@ def test_facts_about_sums_are_true_of_random_numbers(seed: int) -> None:
     everything_said(p.machine, state, seed)
 
 
-def test_only_counters_of_what_is_never_negative_are_known_to_be() -> None:
+def test_only_sums_of_non_negative_terms_are_assumed_non_negative() -> None:
     p = pods(2, 2)
     obligations = Obligations(Words(p.machine), Deadline(60))
     a, n = App("a"), Node("n")

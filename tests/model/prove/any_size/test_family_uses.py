@@ -165,7 +165,7 @@ ASKED: dict[str, Callable[[Machine], Any]] = {
 
 
 @pytest.mark.parametrize("asked", ASKED)
-def test_what_a_machine_is_asked_about_sizes_is_unknown(asked: str) -> None:
+def test_reading_a_size_from_the_machine_is_unknown(asked: str) -> None:
     def build(jobs: int = 2, slots: int = 2) -> Machine:
         m = spec(jobs, slots)
         ASKED[asked](m)
@@ -183,7 +183,7 @@ def test_sizes_are_compared_with_each_other_is_unknown() -> None:
         family_of(build, {"jobs": 2, "slots": 2})
 
 
-def test_what_is_not_for_sorts_may_be_used_in_any_way() -> None:
+def test_other_parameters_may_be_used_in_any_way() -> None:
     def build(jobs: int = 2, slots: int = 2, most: int = 1) -> Machine:
         return spec(jobs, slots, len(range(most)) + most // 3)
 

@@ -78,14 +78,14 @@ def agree(machine: Machine, most: int) -> int:
 
 @RANDOM
 @given(families(200))
-def test_what_a_claim_is_after_a_step_is_what_it_was_said_to_be(machine: Machine) -> None:
+def test_weakest_preconditions_agree_with_the_interpreter(machine: Machine) -> None:
     agree(machine, _STATES)
 
 
 @pytest.mark.slow
 @settings(RANDOM, max_examples=300, derandomize=False)
 @given(families(200))
-def test_many_claims_after_steps_are_what_they_were_said_to_be(machine: Machine) -> None:
+def test_many_weakest_preconditions_agree_with_the_interpreter(machine: Machine) -> None:
     agree(machine, 40)
 
 
