@@ -73,7 +73,8 @@ class _Writer:
     def module(self) -> Iterator[str]:
         machine = self.machine
         body = [line for part in (self.declarations(), self.steps(), self.claims()) for line in part]
-        used = [n for n in language.__all__ if any(f"{n}(" in line or f"-> {n}" in line for line in body)]
+        used = [n for n in language.__all__ if any(f"{n}(" in line for line in body)]
+        used += ["Expr"] if self._properties() else []
         used += [n for n in ("Machine", "Sort") if n not in used]
         if self._enums():
             yield from ("from enum import Enum", "")

@@ -30,4 +30,7 @@ def accepted_digests(machine: Machine, prefix: str = "") -> Iterator[str]:
 
 
 def _hash(machine: Machine, prefix: str, docs: Mapping[str, str] | None) -> str:
-    return hashlib.sha256(f"{prefix}{describe(machine, docs)}".encode()).hexdigest()
+    text = describe(machine, docs)
+    if "-> Expr" not in text:  # stored digests of a spec with only leads_to properties lack this import
+        text = text.replace("import Expr, ", "import ", 1)
+    return hashlib.sha256(f"{prefix}{text}".encode()).hexdigest()

@@ -66,7 +66,7 @@ class Oracle:
         states = {s for s in self.semantics.initial_states() if self.may(None, s)}
         done = groups(log.records)
         for number, group in enumerate(done):
-            if group[0].gap:
+            if group[0].gap and states:
                 states = self.closed(states, None)
                 continue
             new: set[State] = set()

@@ -341,6 +341,16 @@ def test_random_machines_round_trip(tmp_path: Path, machine: Machine) -> None:
     ]
 
 
+def test_a_machine_with_only_a_leads_to_property_round_trips(tmp_path: Path) -> None:
+    s = machine()
+
+    @s.m.leads_to(fairness=[])
+    def done() -> tuple[Expr, Expr]:
+        return s.busy, ~s.busy
+
+    assert [p.name for p in rebuilt(s.m, tmp_path).properties] == ["done"]
+
+
 def test_a_property_with_another_machines_variable_is_refused() -> None:
     s, other = machine(), machine()
     with pytest.raises(SpecError, match="busy belongs to another machine"):

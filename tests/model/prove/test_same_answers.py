@@ -13,9 +13,8 @@ from model.language import Machine, Sort
 from model.proof import Claimed, Method
 from model.prove import prove, prove_any_size
 from model.prove.arithmetic import Formula
-from model.prove.solving import Deadline, ask
+from model.prove.solving import Deadline, ask, work_done
 from specs.gang import gang
-from specs.kueue import kueue
 
 pytestmark = pytest.mark.no_cover
 
@@ -38,8 +37,21 @@ def test_a_second_proof_is_the_first(method: Method, build: Callable[[], Machine
     assert kept
 
 
-def test_a_time_limit_that_is_not_reached_changes_nothing() -> None:
-    assert told(prove(kueue(), time_limit=3600).claimed) == told(prove(kueue()).claimed)
+def test_a_time_limit_that_is_not_reached_does_not_change_the_search(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Equal work is a stronger test than equal lemmas, which differ only for larger specs."""
+    check = z3.Solver.check
+    work: list[int] = []
+
+    def counted(solver: z3.Solver, *assumptions: Formula) -> object:
+        work.append(work_done(solver))
+        return check(solver, *assumptions)
+
+    monkeypatch.setattr(z3.Solver, "check", counted)
+    prove(gang())
+    unlimited = work.copy()
+    work.clear()
+    prove(gang(), time_limit=3600)
+    assert work == unlimited != []
 
 
 def test_a_second_proof_for_any_size_asks_the_same(monkeypatch: pytest.MonkeyPatch) -> None:
