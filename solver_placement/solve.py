@@ -112,13 +112,19 @@ def auto(problem: Problem, start: Packing, effort: Effort) -> Found:
     if patterns is None and node_variables(problem) > FEW_NODE_VARIABLES:
         return search(problem, start, effort)
     short = replace(effort, workers=1, patience=0.2)
+    known = bounded(problem, start, short)
+    if known.settled(problem, effort):
+        effort.watch.tell(problem.weight(start), known.bound)
+        return known
     model = NodeModel(problem) if patterns is None else PatternModel(problem, patterns)
-    return search_on(problem, two_phases(problem, model, bounded(problem, start, short), short), effort)
+    return search_on(problem, two_phases(problem, model, known, short), effort)
 
 
 def bounded(problem: Problem, start: Packing, effort: Effort) -> Found:
     """Return ``start`` with the relaxation's bounds on the weight, and on the nodes needed for its weight."""
-    bound = weight_bound(problem, effort.until(0.2 * effort.left()))
+    bound = problem.everything
+    if problem.weight(start) < bound:
+        bound = weight_bound(problem, effort.until(0.2 * effort.left()))
     if not effort.fewest_nodes:
         return Found(start, bound, 0)
     return Found(start, bound, nodes_bound(problem, start, effort.until(0.1 * effort.left())))

@@ -1,4 +1,4 @@
-"""Two reviews compared: which gangs, properties and lint findings change, and which settings differ."""
+"""Compare two reviews: the settings that differ, and the gangs, properties and lint findings that change."""
 
 from __future__ import annotations
 
@@ -21,14 +21,14 @@ from solver_placement.verification import Question, Verdict, Violation, verify
 from solver_placement.verification.inventory import Inventory
 
 ABSENT = "absent"
-_FOR_GOOD = (Outlook.NEVER, Outlook.STUCK)
+_PERMANENT = (Outlook.NEVER, Outlook.STUCK)
 _MAX_RECHECKS = 5
 _RECHECK_SECONDS = 10.0
 
 
 @dataclass(frozen=True, slots=True)
 class Change:
-    """Something that differs. ``kind`` is gang, property, lint, launches or setting; a side without it is "absent"."""
+    """One difference. ``kind`` is gang, property, lint, launches or setting. A missing side is "absent"."""
 
     kind: str
     name: str
@@ -74,7 +74,7 @@ def _differing(old: Mapping[str, str], new: Mapping[str, str], *, missing: str =
 
 
 def _gangs(before: Review, after: Review) -> Iterator[Change]:
-    """Yield the gangs that are admitted, evicted or blocked for good on one side only."""
+    """Yield the gangs that are admitted, evicted or permanently blocked on one side only."""
     placements = (before.placed.greedy, after.placed.greedy)
     states = [dict.fromkeys(p.admitted, "admitted") | dict.fromkeys(p.pending, "pending") for p in placements]
     for name, old, new in sorted(_differing(*states)):
@@ -82,7 +82,7 @@ def _gangs(before: Review, after: Review) -> Iterator[Change]:
         yield Change("gang", name, old, new, why, (old, new) == ("admitted", "pending"))
     old_outlooks, new_outlooks = (_outlooks(each) for each in (before, after))
     for name in sorted(old_outlooks.keys() & new_outlooks.keys()):
-        if (is_blocked := new_outlooks[name].outlook in _FOR_GOOD) != (old_outlooks[name].outlook in _FOR_GOOD):
+        if (is_blocked := new_outlooks[name].outlook in _PERMANENT) != (old_outlooks[name].outlook in _PERMANENT):
             sides = ("pending", "blocked") if is_blocked else ("blocked", "pending")
             is_regression = is_blocked and old_outlooks[name].outlook is Outlook.WAIT
             yield Change("gang", name, *sides, new_outlooks[name].reason, is_regression)
@@ -108,7 +108,7 @@ def _victims(review: Review) -> tuple[set[str], dict[str, str]]:
 def _properties(before: Review, after: Review) -> Iterator[Change]:
     """An undecided BEFORE proves no regression, and gangs that could not start at all are no worse off."""
     old, new = ({check.result.question: check for check in review.checks} for review in (before, after))
-    blocked = {name for name, each in _outlooks(before).items() if each.outlook in _FOR_GOOD}
+    blocked = {name for name, each in _outlooks(before).items() if each.outlook in _PERMANENT}
     for question in {**old, **new}:
         was, now = (side[question].outcome.value if question in side else ABSENT for side in (old, new))
         check = new.get(question)
@@ -143,7 +143,7 @@ def _verdict_among(check: Check, names: set[str]) -> Verdict:
 
 
 def _findings(before: Review, after: Review) -> Iterator[Change]:
-    """Counted by rule: a finding's place and numbers change with every edit."""
+    """Count findings by rule, because their locations and numbers change with every edit."""
     for rule in dict.fromkeys(f.rule for review in (before, after) for f in review.subject.findings):
         old, new = ([f.why for f in review.subject.findings if f.rule is rule] for review in (before, after))
         if len(old) != len(new):
@@ -165,7 +165,7 @@ def _settings(before: Review, after: Review) -> Iterator[Change]:
 
 
 def _objects(review: Review) -> dict[str, dict[str, object]]:
-    """The fields of everything in the input that has a name."""
+    """Return the fields of every named object in the input."""
     question = review.subject.question
     found: dict[str, dict[str, object]] = {"scheduler": {"policy": review.placed.policy}}
     kinds: dict[str, Iterable[Any]]
@@ -211,7 +211,7 @@ def _configuration(settings: Settings) -> dict[str, object]:
 
 
 def _limits(queue: Queue) -> Iterator[str]:
-    """In their order, which decides the group that an application counts for."""
+    """Yield the limits in order, because the order decides an application's group."""
     for limit in queue.limits:
         who = [*(f"user {name}" for name in limit.users), *(f"group {name}" for name in limit.groups)]
         what = [show_limit(limit.resources), f"maxapplications {limit.applications}" if limit.applications else ""]

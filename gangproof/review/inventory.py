@@ -8,8 +8,9 @@ from dataclasses import dataclass
 from typing import NamedTuple
 
 from gangproof.render.amounts import show_amount, show_resources
-from reference.cluster import NOTHING, Caveat, Cluster, Placement, Resources, total
+from reference.cluster import NOTHING, Application, Caveat, Cluster, Placement, Resources, total
 from reference.schedulers.amounts import resource_name
+from reference.schedulers.ray.as_cluster import APART
 
 
 class Cell(NamedTuple):
@@ -54,9 +55,7 @@ def gang_table(cluster: Cluster, greedy: Placement, optimal: Placement, caveats:
                 Cell(status.state.value.replace("_", " ")),
                 _count(gang.priority),
                 Cell(f"{len(pods)} / {status.minimum}", status.minimum),
-                Cell(
-                    show_resources(total(group.min_resource * group.most for group in gang.task_groups), cluster.system)
-                ),
+                Cell(show_resources(_requests(gang), cluster.system)),
                 Cell("\n".join([*detail, *notes.get(name, ())])),
             ]
         )
@@ -111,6 +110,12 @@ def queue_usage(cluster: Cluster) -> Mapping[str, Resources]:
         for queue in cluster.queues.path(leaf):
             used[queue.name] = used.get(queue.name, NOTHING) + amount
     return used
+
+
+def _requests(gang: Application) -> Resources:
+    """Omit the resources that only encode Ray's STRICT_SPREAD."""
+    whole = total(group.min_resource * group.most for group in gang.task_groups)
+    return Resources({name: amount for name, amount in whole.items() if not name.startswith(APART)})
 
 
 def _headings(cluster: Cluster, resources: Sequence[str], what: str) -> list[str]:

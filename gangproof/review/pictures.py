@@ -1,7 +1,6 @@
-"""A placement as a picture: per kind of node one bar a resource, cut into what each gang holds.
+"""Draw a placement: a bar for each node and resource, divided by gang.
 
-Nodes that hold the same things are one picture with a count, so that a thousand nodes stay a page. Widths are
-percentages of the node's capacity, for drawing only.
+Nodes with the same contents share one picture, so that a thousand nodes fit on a page.
 """
 
 from __future__ import annotations
@@ -43,7 +42,7 @@ class Bar:
 
 @dataclass(frozen=True, slots=True)
 class NodePicture:
-    """Nodes that look the same: their names, and their bars."""
+    """The names and bars of nodes with the same contents."""
 
     names: tuple[str, ...]
     pods: tuple[str, ...]
@@ -52,7 +51,7 @@ class NodePicture:
 
 
 class _Content(NamedTuple):
-    """What makes two nodes look the same: (application, task group, count) held, capacity, other use, not cordoned."""
+    """The key of a picture. ``pods`` holds (application, task group, count)."""
 
     pods: tuple[tuple[str, str, int], ...]
     capacity: Resources
@@ -61,7 +60,7 @@ class _Content(NamedTuple):
 
 
 def node_pictures(cluster: Cluster, placement: Placement, colours: Mapping[str, str]) -> list[NodePicture]:
-    """The pictures of all nodes: busiest first, nodes with the same content together."""
+    """Return the pictures of all nodes, busiest first."""
     cluster = after_evictions(cluster, placement)
     groups = {(a.name, g.name): g for a in cluster.applications for g in a.task_groups}
     held: dict[str, list[tuple[str, str, int]]] = {}
@@ -95,7 +94,7 @@ def node_pictures(cluster: Cluster, placement: Placement, colours: Mapping[str, 
 
 
 def quota_pictures(cluster: Cluster, placement: Placement, colours: Mapping[str, str]) -> list[NodePicture]:
-    """The same for each queue that has a maximum and gangs below it: often the quota is full, not the nodes."""
+    """Return a picture of each queue that has a maximum and gangs. Often the quota is full, not the nodes."""
     cluster = after_evictions(cluster, placement)
     groups = {(a.name, g.name): g for a in cluster.applications for g in a.task_groups}
     held: dict[str, list[Resources]] = {}
@@ -120,10 +119,7 @@ def quota_pictures(cluster: Cluster, placement: Placement, colours: Mapping[str,
 def side_by_side(
     left: list[NodePicture], right: list[NodePicture]
 ) -> list[tuple[list[str], NodePicture | None, NodePicture | None]]:
-    """Rows of nodes that look the same on both sides: their names and both pictures, None where a side lacks them.
-
-    Nodes that hold gangs come first.
-    """
+    """Pair the pictures of both sides by node, nodes with gangs first. A side that lacks the nodes has None."""
     one, other = ({name: picture for picture in side for name in picture.names} for side in (left, right))
     alike: dict[tuple[int, int], list[str]] = {}
     for name in sorted(one.keys() | other.keys()):
@@ -133,7 +129,7 @@ def side_by_side(
 
 
 def gang_colours(*clusters: Cluster) -> dict[str, str]:
-    """A CSS class for each gang, in order of submission."""
+    """Return a CSS class for each gang, in order of submission."""
     names = (a.name for each in clusters for a in sorted(each.applications, key=lambda a: (a.submitted, a.name)))
     return {name: f"g{i % COLOURS}" for i, name in enumerate(dict.fromkeys(names))}
 
@@ -145,13 +141,13 @@ def _bar(resource: str, capacity: int, parts: list[tuple[str, str, int]]) -> Bar
         if amount > 0
     )
     used = sum(amount for _, _, amount in parts)
-    if resource == MEMORY and capacity >= _GI:  # both numbers in one unit, so that they compare
+    if resource == MEMORY and capacity >= _GI:  # one unit for both numbers
         return Bar(resource, f"{used / _GI:.1f}", f"{capacity / _GI:.1f}Gi", segments)
     return Bar(resource, show(resource, used), show(resource, capacity), segments)
 
 
 def shown_resources(cluster: Cluster) -> list[str]:
-    """What gangs ask for, but for the count of pods: CPU and memory first, then by name."""
+    """Return the requested resources except ``pods``: CPU and memory first, then by name."""
     asked = {r for a in cluster.applications for g in a.task_groups for r, n in g.min_resource.items() if n > 0}
     asked = asked or {VCORE, MEMORY}
     real = (r for r in asked if r != PODS and not r.startswith(APART))

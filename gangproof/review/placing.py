@@ -83,7 +83,7 @@ def place(
     """Schedule, solve within ``seconds``, and validate. Raises InputError for a policy that cannot answer this."""
     known = policy_names() if isinstance(question, Cluster) else ("ray",)
     if policy is not None and policy not in known:
-        raise InputError(repr(policy), f"one of {', '.join(known)} for this input", where="policy")
+        raise InputError(f"policy {policy!r} does not apply to this input; choose one of {', '.join(known)}", "")
     if not isinstance(question, Cluster):
         if objectives or options:
             raise InputError("--objective and --option do not apply to Ray's autoscaler", "")
@@ -121,7 +121,7 @@ def _launches(request: SchedulingRequest, seconds: float) -> Placed:
         "this is one decision of the autoscaler; each placement group and each request has weight 1",
         "Ray has no prices, so the optimum serves the most demand with the fewest launches of any size",
         "nodes for min_workers and request_resources are launched as Ray does, in both placements",
-        "CPU is shown as vcore, GPU as gpu; preferences among label selectors and node types bind only Ray",
+        "preferences among label selectors and node types bind only Ray",
     ]
     best = solve(decision.question, launch=True, time_limit=seconds / 2, starts=starts)
     if request.max_num_nodes is not None and len(best.cluster.nodes) > request.max_num_nodes and best.launched:
@@ -139,7 +139,15 @@ def _launches(request: SchedulingRequest, seconds: float) -> Placed:
         cautions.append("request_resources cannot be satisfied")
     if not decision.question.applications:
         cautions.append("the input has no demand, so nothing is placed: add a JSON file with requests or gangs")
-    placed = Placed("ray", decision.answered, greedy, len(greedy.admitted), best, tuple(refusals), tuple(dropped))
+    placed = Placed(
+        "ray",
+        replace(decision.answered, system="ray"),
+        greedy,
+        len(greedy.admitted),
+        best,
+        tuple(refusals),
+        tuple(dropped),
+    )
     return replace(placed, launched=dict(sorted(reply.to_launch.items())), cautions=tuple(cautions))
 
 

@@ -80,7 +80,7 @@ def ways(
     found: dict[Way, None] = {}
     every = (
         (counts, *chosen)
-        for counts in _limited(app, _counts(app, grow))
+        for counts in list(_limited(app, _counts(app, grow)))
         for chosen in _domains(app, counts, domains, has_room, topologies)
     )
     for counts, within, missed in _limited(app, every):

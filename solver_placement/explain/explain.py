@@ -120,12 +120,13 @@ def waiting_gang(cluster: Cluster, gang: str) -> Application:
     running = {pod.application for pod in cluster.running}
     meant = [gang] if gang in running else sorted(name for name in {*names, *running} if name.endswith(f"/{gang}"))
     if len(meant) > 1:
-        raise InputError(f"{gang!r} in several namespaces", f"one of {sample(meant)}", where="GANG")
+        raise InputError(f"{gang!r} exists in several namespaces; choose one of {sample(meant)}", "", where="GANG")
     if meant and meant[0] in names:
         return names[meant[0]]
     if meant:
-        raise InputError(f"{gang!r}, which runs", "a gang that waits", where="GANG")
-    raise InputError(repr(gang), f"a gang that waits: {sample(sorted(names)) or 'there is none'}", where="GANG")
+        raise InputError(f"{gang!r} is running, not waiting", "", where="GANG")
+    choices = f"choose a gang that waits: {sample(sorted(names))}" if names else "no gang waits"
+    raise InputError(f"no waiting gang is named {gang!r}; {choices}", "", where="GANG")
 
 
 def settled(cluster: Cluster, placement: Placement, gang: str) -> Cluster:

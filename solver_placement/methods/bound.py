@@ -90,6 +90,8 @@ def nodes_bound(problem: Problem, packing: Packing, effort: Effort) -> int:
     weight = problem.weight(packing)
     if weight <= 0:
         return 0
+    if packing.nodes_used() == 1:
+        return 1
     relaxation = Relaxation(problem)
     relaxation.hint(packing)
     relaxation.model.add(weight_of(problem, relaxation.gangs) >= weight)

@@ -1,4 +1,4 @@
-"""Tiny clusters that state everything, every placement of them that the judge accepts, and what each comes to.
+"""Tiny clusters with every feature, all their valid placements, and the objective values of each.
 
 Shares nothing with the solver: objectives are computed from names, as docs/objectives.md defines them.
 """
@@ -158,7 +158,7 @@ def _choices(cluster: Cluster, names: Sequence[str]) -> list[list[tuple[str | As
 
 
 def _may_move(cluster: Cluster) -> Iterator[RunningPod]:
-    """Those that the judge would let come back to their node, and whose company nobody asks for."""
+    """Yield the pods that could return to their node, and that no affinity or spread selects."""
     demands = [g.neighbours for app in cluster.applications for g in app.task_groups]
     wanted = {term.selector for each in demands for term in (*each.affinity, *each.spread)}
     for pod in cluster.running:
@@ -171,13 +171,24 @@ def _may_move(cluster: Cluster) -> Iterator[RunningPod]:
 
 def good_placements(cluster: Cluster, names: Sequence[str]) -> Iterator[tuple[Cluster, Placement]]:
     """Each with the cluster that has the nodes which it launches."""
+    new = _new_nodes(cluster)
+    cores = {(app.name, g.name): g.min_resource["vcore"] for app in cluster.applications for g in app.task_groups}
+    cores |= {pod.name: pod.resources["vcore"] for pod in cluster.running}
+    free = {node.name: cluster.free(node)["vcore"] for node in (*cluster.nodes, *new)}
     for chosen in itertools.product(*_choices(cluster, names)):
         items = [item for each in chosen for item in each]
         cells, admitted, moves = (
             tuple(sorted(i for i in items if type(i) is kind)) for kind in (Assignment, str, Move)
         )
+        added: Counter[str] = Counter()
+        for a in cells:
+            added[a.node] += cores[a.application, a.task_group] * a.count
+        for move in moves:
+            added.update({move.target: cores[move.pod], move.source: -cores[move.pod]})
+        if any(amount > max(free[node], 0) for node, amount in added.items()):
+            continue  # most candidates fail this sum, which is much faster than the validator
         used = {a.node for a in cells} | {move.target for move in moves}
-        launched = replace(cluster, nodes=(*cluster.nodes, *(n for n in _new_nodes(cluster) if n.name in used)))
+        launched = replace(cluster, nodes=(*cluster.nodes, *(n for n in new if n.name in used)))
         pending = {app.name: "waits" for app in cluster.applications if app.name not in admitted}
         if not validate(launched, placement := Placement(cells, admitted, pending, moves)):
             yield launched, placement

@@ -1,4 +1,4 @@
-"""Greedy versus optimal, and the witness: judged anew, and nothing in it can be taken away."""
+"""Greedy versus optimal, and the minimality of the witness."""
 
 from __future__ import annotations
 
@@ -36,7 +36,7 @@ def yunikorn(cluster: Cluster) -> Placement:
 
 
 def crowded() -> Cluster:
-    """Small gangs come first and leave no node whole for the heavy one; much around it that does not matter."""
+    """Small gangs come first and leave no empty node for the heavy one. The rest is noise to shrink away."""
     nodes = tuple(Node(f"n{i}", Resources(vcore=4, memory=8), {"zone": "a"}) for i in range(5))
     leaves = (
         Queue("root.a", maximum=Resources(vcore=100), max_applications=50),
@@ -106,7 +106,7 @@ def test_a_minimal_witness_is_minimal(cluster: Cluster) -> None:
 
 @settings(max_examples=40)
 @given(cluster=clusters(max_nodes=4, max_apps=4))
-def test_shrinking_without_a_reason_to_keep_anything_ends_at_nothing(cluster: Cluster) -> None:
+def test_an_always_true_predicate_shrinks_to_an_empty_cluster(cluster: Cluster) -> None:
     for shrink in passes():
         cluster = shrink(cluster, lambda part: part.problems() == [])
     assert cluster.problems() == []
@@ -117,7 +117,7 @@ def test_shrinking_without_a_reason_to_keep_anything_ends_at_nothing(cluster: Cl
 
 @settings(max_examples=40)
 @given(cluster=clusters(max_nodes=4, max_apps=4))
-def test_a_judge_that_refuses_all_leaves_the_cluster_alone(cluster: Cluster) -> None:
+def test_an_always_false_predicate_leaves_the_cluster_unchanged(cluster: Cluster) -> None:
     for shrink in passes():
         assert shrink(cluster, lambda _: False) is cluster
 
@@ -153,7 +153,7 @@ def test_no_witness_where_greedy_is_optimal() -> None:
     assert found.policies[0].gap == 0
 
 
-def test_the_judge_sees_every_answer_of_the_solver(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_every_solver_result_is_validated(monkeypatch: pytest.MonkeyPatch) -> None:
     def roomier(cluster: Cluster) -> Cluster:
         return replace(cluster, nodes=tuple(replace(n, capacity=n.capacity * 9) for n in cluster.nodes))
 

@@ -1,4 +1,4 @@
-"""What large clusters are searched with, on small ones: never worse than the start, never above the bound."""
+"""The search for large clusters, on small ones: never worse than the start, and never above the bound."""
 
 from __future__ import annotations
 
@@ -165,9 +165,9 @@ def test_the_same_seed_takes_the_same_steps_on_a_slower_clock(monkeypatch: pytes
     cluster = inputs().mixed(400, 80, 20)(Path(), 4)
 
     def answer(seed: int) -> object:
-        told: list[tuple[int, int]] = []
-        watch = Watch(lambda value, bound: told.append((value, bound)))
-        return solve(cluster, seed=seed, steps=4, time_limit=1e7, watch=watch).placement, told
+        reported: list[tuple[int, int]] = []
+        watch = Watch(lambda value, bound: reported.append((value, bound)))
+        return solve(cluster, seed=seed, steps=4, time_limit=1e7, watch=watch).placement, reported
 
     first, clock = answer(1), time.monotonic
     monkeypatch.setattr(time, "monotonic", lambda: 1000 * clock())
@@ -182,18 +182,18 @@ def test_a_gap_ends_the_run_before_the_proof(method: str) -> None:
 
 
 @pytest.mark.parametrize("reports", [1, 2, 3, 4])
-def test_a_stopped_search_answers_with_what_it_last_told(reports: int) -> None:
-    told: list[tuple[int, int]] = []
+def test_a_stopped_search_returns_its_last_reported_result(reports: int) -> None:
+    reported: list[tuple[int, int]] = []
 
     def tell(value: int, bound: int) -> None:
-        told.append((value, bound))
-        if len(told) == reports:
+        reported.append((value, bound))
+        if len(reported) == reports:
             watch.stop()
 
     watch, cluster = Watch(tell), mixed(1)
     answer = solve(cluster, method="search", watch=watch)
     assert validate(cluster, answer.placement) == []
-    assert (answer.objective.weight, answer.bound) == told[reports - 1]
+    assert (answer.objective.weight, answer.bound) == reported[reports - 1]
 
 
 def test_a_small_input_loads_no_compiler() -> None:

@@ -1,4 +1,4 @@
-"""One call to CP-SAT: what it answers is exact."""
+"""CP-SAT's results are read exactly."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from solver_placement.engine import Effort, Outcome, run
 
 @pytest.mark.parametrize("maximise", [True, False])
 def test_objectives_that_no_float_can_tell_apart(maximise: bool) -> None:
-    """CP-SAT tells its objective as a float, and 2**54 + 1 is none."""
+    """CP-SAT reports its objective as a float, which cannot represent 2**54 + 1."""
     model = cp_model.CpModel()
     one, other = model.new_bool_var("one"), model.new_bool_var("other")
     model.add(one + other == 1)

@@ -1,4 +1,4 @@
-"""Every objective, with every rule and in every method, against every placement that the judge accepts."""
+"""Every objective, with every rule and in every method, against every placement that the validator accepts."""
 
 from __future__ import annotations
 
@@ -25,8 +25,8 @@ pytestmark = pytest.mark.no_cover
 DEMANDS = ("one per node", "anti", "affinity", "spread")
 
 
-def hold(chance: random.Random, names: Sequence[str], demands: Sequence[str], methods: Sequence[str]) -> None:
-    """Values are what the placement comes to, no placement is beyond a bound, and exact methods reach the best."""
+def check(chance: random.Random, names: Sequence[str], demands: Sequence[str], methods: Sequence[str]) -> None:
+    """Reported values match the placement, no placement exceeds a bound, and exact methods are optimal."""
     cluster = tiny(chance, names, demands)
     assert cluster.problems() == []
     good = list(good_placements(cluster, names))
@@ -44,11 +44,11 @@ def hold(chance: random.Random, names: Sequence[str], demands: Sequence[str], me
             assert (answer.status, reached) == (Status.OPTIMAL, max(every)), method
 
 
-def hold_any(chance: random.Random, methods: Sequence[str]) -> None:
+def check_any(chance: random.Random, methods: Sequence[str]) -> None:
     names = chance.sample(OBJECTIVES, chance.randint(1, 3))
     if "admission" not in names and chance.randrange(3):
         names.insert(0, "admission")
-    hold(chance, names, chance.sample(DEMANDS, chance.choice((0, 0, 1, 2))), methods)
+    check(chance, names, chance.sample(DEMANDS, chance.choice((0, 0, 1, 2))), methods)
 
 
 @pytest.mark.parametrize("name", OBJECTIVES[1:])
@@ -56,20 +56,20 @@ def hold_any(chance: random.Random, methods: Sequence[str]) -> None:
 @given(chance=st.randoms(use_true_random=True))
 def test_each_objective(name: str, chance: random.Random) -> None:
     first = name in ("priority", "guaranteed", "fairness")
-    hold(chance, (name, "admission") if first else ("admission", name), (), list(METHODS))
+    check(chance, (name, "admission") if first else ("admission", name), (), list(METHODS))
 
 
 @pytest.mark.parametrize("demand", DEMANDS)
 @settings(max_examples=20)
 @given(chance=st.randoms(use_true_random=True))
-def test_each_demand_on_neighbours(demand: str, chance: random.Random) -> None:
-    hold(chance, ("admission", "nodes"), (demand,), list(METHODS))
+def test_each_inter_pod_rule(demand: str, chance: random.Random) -> None:
+    check(chance, ("admission", "nodes"), (demand,), list(METHODS))
 
 
 @settings(max_examples=40)
 @given(chance=st.randoms(use_true_random=False))
 def test_any_objectives_with_any_demands(chance: random.Random) -> None:
-    hold_any(chance, list(METHODS))
+    check_any(chance, list(METHODS))
 
 
 @pytest.fixture
@@ -85,7 +85,7 @@ def as_if_large(monkeypatch: pytest.MonkeyPatch) -> None:
 def test_pools_and_windows(seeds: range) -> None:
     for seed in seeds:
         print("seed", seed)
-        hold_any(random.Random(-seed - 10_000), ["search"])
+        check_any(random.Random(-seed - 10_000), ["search"])
 
 
 @pytest.mark.slow
@@ -94,7 +94,7 @@ def test_thousands_of_tiny_inputs(first: int) -> None:
     others = [method for method in METHODS if method != "auto"]
     for seed in range(first, first + 100):
         print("seed", seed)
-        hold_any(random.Random(seed), ["auto", others[seed % len(others)]])
+        check_any(random.Random(seed), ["auto", others[seed % len(others)]])
 
 
 @pytest.mark.parametrize("seeds", [range(15), pytest.param(range(15, 150), marks=pytest.mark.slow)], ids=str)
@@ -112,7 +112,7 @@ def test_comparisons_hold_for_every_rule(seeds: range) -> None:
 
 @pytest.mark.parametrize("seeds", [range(40), pytest.param(range(40, 1000), marks=pytest.mark.slow)], ids=str)
 def test_explanations_agree_with_enumeration(seeds: range) -> None:
-    """What is said to block does; corrections and fits come with a placement that the judge has accepted."""
+    """A reported blocking set leaves no valid placement."""
     for seed in seeds:
         print("seed", seed)
         chance = random.Random(seed)

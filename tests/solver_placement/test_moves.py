@@ -1,4 +1,4 @@
-"""Moves before the judge, and the fewest of them on nodes that hold several pods."""
+"""Validation of moves, and the minimum number of moves."""
 
 from __future__ import annotations
 
@@ -65,7 +65,7 @@ GOOD = Move("p00", "n0", "n1")
         ),
     ],
 )
-def test_what_the_judge_says(moves: tuple[Move, ...], change: dict[str, object], broken: set[Rule]) -> None:
+def test_moves_are_validated(moves: tuple[Move, ...], change: dict[str, object], broken: set[Rule]) -> None:
     made = cluster([[2], [2], [3]], 1, 4)
     made = replace(made, running=(replace(made.running[0], **change), *made.running[1:]))
     placement = Placement((Assignment("big", "g", "n0", 1),), ("big",), moves=moves)

@@ -1,4 +1,4 @@
-"""Objectives one after the other, and nodes to launch, against every placement that the judge accepts."""
+"""Objectives one after the other, and nodes to launch, against every placement that the validator accepts."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ def gang(name: str, members: int, vcore: int, **more: object) -> Application:
 
 
 def good_placements(cluster: Cluster) -> Iterator[Placement]:
-    """Every placement with whole gangs that the judge accepts."""
+    """Yield every valid placement."""
     per_app = [[(), *placements(app, cluster.nodes)] for app in cluster.applications]
     for chosen in itertools.product(*per_app):
         admitted = tuple(sorted(a.name for a, cells in zip(cluster.applications, chosen, strict=True) if cells))
@@ -42,7 +42,7 @@ def good_placements(cluster: Cluster) -> Iterator[Placement]:
 
 
 def values(cluster: Cluster, placement: Placement, names: tuple[str, ...], prices: dict[str, int]) -> tuple[int, ...]:
-    """What ``names`` come to, each such that more is better."""
+    """Return the values of ``names``, signed so that more is better."""
     apps = [a for a in cluster.applications if a.name in placement.admitted]
     nodes = {a.node for a in placement.assignments}
     total = sum(node.capacity["vcore"] for node in cluster.nodes)
@@ -170,13 +170,13 @@ def test_who_watches_may_ask_for_an_end() -> None:
         )
         for i in range(150)
     )
-    told: list[tuple[str, int, int]] = []
-    watch: Watch = Watch(lambda value, bound: told.append((watch.phase, value, bound)))
+    reported: list[tuple[str, int, int]] = []
+    watch: Watch = Watch(lambda value, bound: reported.append((watch.phase, value, bound)))
     threading.Timer(1.0, watch.stop).start()
     cluster = Cluster(nodes, QUEUES, apps)
     answer = solve(cluster, method="search", time_limit=10**6, watch=watch)  # only the stop can end it
     assert validate(cluster, answer.placement) == []
     assert answer.objective.weight <= answer.bound
-    assert all(value >= bound if phase == "nodes" else value <= bound for phase, value, bound in told)
+    assert all(value >= bound if phase == "nodes" else value <= bound for phase, value, bound in reported)
     watch.stop()
     assert Effort(time.monotonic() + 60, watch=watch).left() == 0.0

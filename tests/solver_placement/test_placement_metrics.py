@@ -1,4 +1,4 @@
-"""Metrics, heuristics with devices, compaction and plots, by hand and against the judge."""
+"""Metrics, heuristics with devices, compaction and plots, on worked examples and against the validator."""
 
 from __future__ import annotations
 
@@ -87,7 +87,7 @@ def test_without_gpus_nothing_is_fragmented() -> None:
 
 @settings(max_examples=25)
 @given(clusters(max_nodes=3, max_apps=4))
-def test_every_policy_stands_before_the_judge(cluster: Cluster) -> None:
+def test_every_policy_gives_a_valid_placement(cluster: Cluster) -> None:
     for name, policy in ALL_POLICIES.items():
         placement = policy(cluster)
         assert validate(cluster, placement) == [], name
@@ -127,7 +127,7 @@ def test_fgd_keeps_whole_what_others_break() -> None:
 @settings(max_examples=25)
 @given(clusters(max_nodes=4, max_apps=3))
 def test_compaction_is_the_shortest_beginning(cluster: Cluster) -> None:
-    """First fit does not mind nodes that come later, so bisection is exact."""
+    """First fit ignores nodes that come later, so bisection is exact."""
     policy = ALL_POLICIES["first-fit"]
     trials = compaction(cluster, policy, trials=3, seed=5)
     busy = len({pod.node for pod in cluster.running})

@@ -35,11 +35,11 @@ OPTIMA = {
     "two gangs, the larger first": ({"A": 2}, []),
     "a gang starves behind another": ({"A": 2}, ["big"]),
 }
-"""What to launch, and who stays pending. The last is the control: Ray is right there."""
+"""Expected launches and pending demand. The last case is a control in which Ray is optimal."""
 
 
 def cluster_of(problem: dict[str, Any]) -> Cluster:
-    """A request is a gang of one; STRICT_SPREAD is anti-affinity by node, and PACK only a wish."""
+    """A request is a gang of one; STRICT_SPREAD is anti-affinity by node, and PACK only a preference."""
     types = {
         name: NodeType(name, Resources(each["resources"]), maximum=each["max"], price=PRICES.get(name, 1))
         for name, each in problem["node_types"].items()

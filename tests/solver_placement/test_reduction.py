@@ -1,4 +1,4 @@
-"""The reduction's corners: what counts as free, what is grouped, what is hopeless and why, the way back to names."""
+"""Edge cases of the reduction: free capacity, grouping, presolve, and the mapping back to names."""
 
 from __future__ import annotations
 
@@ -112,7 +112,7 @@ def test_an_overcommitted_queue_still_admits_what_does_not_use_the_type() -> Non
         (gang("a", 1, Resources(vcore=1), queue="root.full"), "queue root.full allows 0 applications"),
     ],
 )
-def test_hopeless_gangs_say_why(app: Application, reason: str) -> None:
+def test_presolve_gives_reasons(app: Application, reason: str) -> None:
     leaves = (Queue("root.a", maximum=Resources(vcore=12)), Queue("root.full", max_applications=0))
     tree = QueueTree(Queue("root", maximum=Resources(pods=5), children=leaves))
     nodes = (

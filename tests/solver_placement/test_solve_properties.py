@@ -1,9 +1,8 @@
-"""The solver against enumeration, against any greedy, and against what must not matter."""
+"""Compare the solver with enumeration and with greedy placements, and check its invariances."""
 
 from __future__ import annotations
 
 import time
-from collections.abc import Callable
 from dataclasses import replace
 
 import pytest
@@ -15,10 +14,9 @@ from reference.cluster import Assignment, Cluster, Node, Placement
 from reference.strategies import clusters, nodes
 from reference.validate import validate
 from solver_placement import METHODS, Status, solve
-from solver_placement.classes.problem import Problem
 from solver_placement.classes.reduction import reduce_cluster
 from solver_placement.engine import Effort
-from solver_placement.formulations.cpsat import Formulation, NodeModel
+from solver_placement.formulations.cpsat import NodeModel
 from solver_placement.formulations.patterns import PatternModel, all_patterns
 from solver_placement.methods.exact import Found, two_phases
 from solver_placement.methods.phase import Phase
@@ -31,7 +29,7 @@ INEXACT = sorted(set(METHODS) - set(EXACT))
 
 
 def twins(cluster: Cluster) -> Cluster:
-    """Every node and every gang twice: what is alike is then counted, and counts are above 1."""
+    """Duplicate every node and gang, so that classes have several members."""
     pods = tuple(replace(p, name=f"{p.name}{t}", node=f"{p.node}{t}") for p in cluster.running for t in "xy")
     return replace(
         cluster,
@@ -45,41 +43,41 @@ alike = clusters(max_nodes=2, max_apps=2, max_groups=1, max_members=3).map(twins
 tiny = clusters(max_nodes=3, max_apps=4, max_groups=2, max_members=3) | alike
 
 
-@pytest.mark.parametrize("method", EXACT)
 @settings(max_examples=40)
 @given(cluster=tiny)
-def test_the_optimum_is_the_one_of_enumeration(method: str, cluster: Cluster) -> None:
-    answer = solve(cluster, method=method)
-    assert validate(cluster, answer.placement) == []
-    assert answer.status is Status.OPTIMAL
-    assert (answer.objective.weight, answer.objective.nodes) == best(cluster)
-    assert (answer.bound, answer.nodes_bound) == (answer.objective.weight, answer.objective.nodes)
-    assert answer.gap == 0
+def test_exact_methods_find_the_optimum_of_enumeration(cluster: Cluster) -> None:
+    optimum = best(cluster)
+    for method in EXACT:
+        answer = solve(cluster, method=method)
+        assert validate(cluster, answer.placement) == [], method
+        assert (answer.status, answer.gap) == (Status.OPTIMAL, 0), method
+        assert (answer.objective.weight, answer.objective.nodes) == (answer.bound, answer.nodes_bound) == optimum, (
+            method
+        )
 
 
-@pytest.mark.parametrize("model", [NodeModel, lambda problem: PatternModel(problem, all_patterns(problem) or [])])
 @settings(max_examples=40)
 @given(cluster=tiny)
-def test_each_model_finds_the_optimum_from_nothing(model: Callable[[Problem], Formulation], cluster: Cluster) -> None:
-    problem = reduce_cluster(cluster)
+def test_each_model_finds_the_optimum_from_an_empty_start(cluster: Cluster) -> None:
+    problem, optimum = reduce_cluster(cluster), best(cluster)
     most = sum(gang.weight * gang.count for gang in problem.gangs)
-    effort = Effort(time.monotonic() + 60, workers=1)
-    found = two_phases(problem, model(problem), Found(problem.empty(), most, 0), effort)
-    problem.check(found.packing)
-    assert (problem.weight(found.packing), found.packing.nodes_used()) == best(cluster)
-    assert (found.bound, found.nodes_bound) == best(cluster)
+    for model in (NodeModel(problem), PatternModel(problem, all_patterns(problem) or [])):
+        found = two_phases(problem, model, Found(problem.empty(), most, 0), Effort(time.monotonic() + 60, workers=1))
+        problem.check(found.packing)
+        assert (problem.weight(found.packing), found.packing.nodes_used()) == optimum, model
+        assert (found.bound, found.nodes_bound) == optimum, model
 
 
-@pytest.mark.parametrize("method", INEXACT)
 @settings(max_examples=40)
 @given(cluster=tiny)
-def test_bounds_bracket_the_optimum_even_without_proof(method: str, cluster: Cluster) -> None:
-    answer = solve(cluster, method=method, time_limit=1.0)
+def test_bounds_bracket_the_optimum_even_without_proof(cluster: Cluster) -> None:
     weight, used = best(cluster)
-    assert validate(cluster, answer.placement) == []
-    assert answer.objective.weight <= weight <= answer.bound
-    if answer.objective.weight == weight:
-        assert answer.nodes_bound <= used <= answer.objective.nodes
+    for method in INEXACT:
+        answer = solve(cluster, method=method, time_limit=1.0)
+        assert validate(cluster, answer.placement) == [], method
+        assert answer.objective.weight <= weight <= answer.bound, method
+        if answer.objective.weight == weight:
+            assert answer.nodes_bound <= used <= answer.objective.nodes, method
 
 
 @settings(max_examples=40)
@@ -114,7 +112,7 @@ def test_no_greedy_beats_the_optimum(cluster: Cluster, data: st.DataObject) -> N
 
 
 def first_fit(cluster: Cluster, order: list[int]) -> Placement:
-    """Gangs in ``order``, pods one by one on the first node that takes them, judged by ``validate`` alone."""
+    """Gangs in ``order``, pods one by one on the first node that takes them, checked by ``validate`` alone."""
     placed: dict[tuple[str, str, str], int] = {}
     admitted: list[str] = []
 
@@ -173,7 +171,7 @@ def test_the_same_input_gives_the_same_placement(cluster: Cluster) -> None:
 
 @settings(max_examples=40)
 @given(cluster=tiny)
-def test_hopeless_gangs_are_hopeless_alone(cluster: Cluster) -> None:
+def test_gangs_removed_by_presolve_do_not_fit_alone(cluster: Cluster) -> None:
     problem = reduce_cluster(cluster)
     for app in cluster.applications:
         if app.name in problem.hopeless:
@@ -182,7 +180,7 @@ def test_hopeless_gangs_are_hopeless_alone(cluster: Cluster) -> None:
 
 @settings(max_examples=40)
 @given(cluster=tiny)
-def test_what_is_left_out_does_not_fit_beside_the_admitted(cluster: Cluster) -> None:
+def test_a_pending_gang_does_not_fit_beside_the_admitted(cluster: Cluster) -> None:
     answer = solve(cluster)
     admitted = [a for a in cluster.applications if a.name in answer.placement.admitted]
     for app in cluster.applications:

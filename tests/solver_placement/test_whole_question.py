@@ -1,4 +1,4 @@
-"""What gangs and nodes can say beyond plain gangs, against every placement that the judge accepts."""
+"""Compare the solver with enumeration for each feature beyond plain gangs."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ from solver_placement.solve import NEIGHBOURS, SUPPORTED_FEATURES
 pytestmark = pytest.mark.no_cover
 
 RULES = sorted(SUPPORTED_FEATURES - NEIGHBOURS, key=lambda f: f.name)
-"""Those that a part of a good placement keeps too, as ``best_weight`` needs; test_every_objective.py has the others."""
+"""Rules that every part of a valid placement obeys, as ``best_weight`` needs. See also test_every_objective.py."""
 
 
 def placements(app: Application, nodes: tuple[Node, ...]) -> Iterator[tuple[Assignment, ...]]:
@@ -179,7 +179,7 @@ def test_amounts_beyond_the_solver_are_refused_with_the_gang_that_asks_most() ->
         solve(cluster)
 
 
-def test_what_no_domain_holds_is_said() -> None:
+def test_a_gang_that_fits_no_domain_gets_that_reason() -> None:
     nodes = tuple(Node(f"n{i}", Resources(vcore=4), {"rack": str(i)}) for i in range(3))
     near = (TopologyConstraint(("rack",)),)
     app = Application("wide", "root", (TaskGroup("g", 2, Resources(vcore=3)),), topology=near)
@@ -188,7 +188,7 @@ def test_what_no_domain_holds_is_said() -> None:
     assert (answer.bound, dict(answer.placement.pending)) == (0, {"wide": reason})
 
 
-def test_too_many_ways_to_be_whole_are_refused() -> None:
+def test_a_gang_with_too_many_ways_is_rejected() -> None:
     groups = tuple(TaskGroup(f"g{i}", 0, Resources(vcore=i + 1), size=9) for i in range(9))
     app = Application("free", "root", groups, min_members=40)
     cluster = Cluster((Node("n", Resources(vcore=400)),), QueueTree(Queue("root")), (app,))

@@ -51,7 +51,7 @@ def test_one_weight_stops_every_job(capsys: pytest.CaptureFixture[str], paths: l
 
 
 @pytest.mark.parametrize(
-    ("paths", "status", "told"),
+    ("paths", "status", "reported"),
     [
         ([BEFORE, AFTER], 1, "3 regressions"),
         ([AFTER, BEFORE], 0, "0 regressions"),
@@ -59,9 +59,11 @@ def test_one_weight_stops_every_job(capsys: pytest.CaptureFixture[str], paths: l
         ([AFTER], 2, "needs two whole inputs"),
     ],
 )
-def test_fail_on_regression(tmp_path: Path, capsys: pytest.CaptureFixture, paths: list, status: int, told: str) -> None:
+def test_fail_on_regression(
+    tmp_path: Path, capsys: pytest.CaptureFixture, paths: list, status: int, reported: str
+) -> None:
     assert run(["review", *paths, "--fail-on-regression", "-o", str(tmp_path / "page.html")]) == status
-    assert told in "".join(capsys.readouterr())
+    assert reported in "".join(capsys.readouterr())
 
 
 def test_two_parts_are_one_input() -> None:

@@ -63,9 +63,9 @@ def test_own_checks_and_policy(example: str, system: str | None, policy: str, ch
     assert [each.exposed for each in found.advisories] == ([("cpu",)] if policy == "ray" else [])
     assert max(map(len, review_text(found).splitlines())) <= 80
     page = unescape(render(found))
-    told = [*found.subject.warnings, *found.placed.dropped, *found.cautions, *found.placed.greedy.pending.values()]
-    told += [*(c.summary for c in found.checks), *(each.text for each in (*found.caveats, *found.advisories))]
-    assert [text for text in told if text not in page] == []
+    reported = [*found.subject.warnings, *found.placed.dropped, *found.cautions, *found.placed.greedy.pending.values()]
+    reported += [*(c.summary for c in found.checks), *(each.text for each in (*found.caveats, *found.advisories))]
+    assert [text for text in reported if text not in page] == []
 
 
 def test_names_that_are_repeated_elsewhere() -> None:
@@ -131,7 +131,7 @@ def test_kueue_admits(cluster: Cluster, pods: dict[str, int]) -> None:
 
 
 @given(rich_clusters(kueue.SUPPORTED_FEATURES))
-def test_the_judge_accepts_what_kueue_places(cluster: Cluster) -> None:
+def test_kueue_placements_are_valid(cluster: Cluster) -> None:
     assert validate(cluster, kueue.place(cluster)) == []
 
 
@@ -171,7 +171,7 @@ def test_the_maximum_of_a_ray_cluster_is_kept_and_the_optimum_not_claimed(tmp_pa
 
 @settings(max_examples=settings.default.max_examples // 4)
 @given(problems(decimals=True))
-def test_the_judge_accepts_what_ray_decides(tmp_path_factory: pytest.TempPathFactory, problem: dict) -> None:
+def test_ray_decisions_are_valid(tmp_path_factory: pytest.TempPathFactory, problem: dict) -> None:
     placed = place(ray(tmp_path_factory.mktemp("ray"), problem).question, "ray", 1)
     assert placed.cluster.problems() == []
     assert placed.refusals == ()

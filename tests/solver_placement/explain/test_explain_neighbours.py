@@ -1,4 +1,4 @@
-"""Pods that look at other pods, in words; test_explain_pending.py holds them against all subsets."""
+"""Explanations of inter-pod rules. test_explain_pending.py compares them with brute force."""
 
 from __future__ import annotations
 

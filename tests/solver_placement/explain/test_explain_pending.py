@@ -1,4 +1,4 @@
-"""Explanations against brute force: every subset of constraints, lifted by edits, every placement, the judge's word."""
+"""Compare explanations with brute force over all subsets of constraints and all valid placements."""
 
 from __future__ import annotations
 
@@ -87,7 +87,7 @@ def lifted(cluster: Cluster, some: frozenset[Constraint]) -> Cluster:
 
 
 def scarce(cluster: Cluster) -> Cluster:
-    """Less room: what the strategy draws fits too often."""
+    """Shrink the nodes, because the strategy's gangs fit too often."""
     nodes = tuple(
         replace(node, capacity=Resources({r: min(n, 4) if r == VCORE else n for r, n in node.capacity.items()}))
         for node in cluster.nodes
@@ -100,7 +100,7 @@ drawn = st.booleans().flatmap(
 )
 
 
-def hold_against_all_subsets(cluster: Cluster, most_constraints: int) -> None:
+def check_against_all_subsets(cluster: Cluster, most_constraints: int) -> None:
     (app,) = cluster.applications
     answer = explain_pending(cluster, app.name)
     if answer.status is Status.FITS:
@@ -136,13 +136,13 @@ def hold_against_all_subsets(cluster: Cluster, most_constraints: int) -> None:
 @settings(max_examples=60)
 @given(drawn)
 def test_blocking_sets_and_corrections_are_those_of_all_subsets(cluster: Cluster) -> None:
-    hold_against_all_subsets(cluster, 6)
+    check_against_all_subsets(cluster, 6)
 
 
 @pytest.mark.slow
 @given(drawn)
 def test_larger_sets_are_those_of_all_subsets(cluster: Cluster) -> None:
-    hold_against_all_subsets(cluster, 10)
+    check_against_all_subsets(cluster, 10)
 
 
 @settings(max_examples=40)
@@ -191,7 +191,7 @@ def explained(cluster: Cluster) -> Explanation:
 
 
 @pytest.mark.parametrize(
-    ("cluster", "kinds", "told", "step"),
+    ("cluster", "kinds", "reported", "step"),
     [
         (
             queues(maximum=Resources({VCORE: 6000})),
@@ -265,12 +265,14 @@ def explained(cluster: Cluster) -> Explanation:
     ],
     ids=lambda value: "-".join(sorted(k.name for k in value)) if isinstance(value, set) else None,
 )
-def test_what_blocks_is_said_in_the_users_words(cluster: Cluster, kinds: set[Kind], told: str, step: str) -> None:
+def test_blocking_constraints_are_described_in_the_users_terms(
+    cluster: Cluster, kinds: set[Kind], reported: str, step: str
+) -> None:
     answer = explained(cluster)
     assert answer.status is Status.BLOCKED
     assert {c.kind for c in answer.blocking} == kinds
     assert answer.other_blocking == ()
-    assert told in [c.text for c in answer.blocking]
+    assert reported in [c.text for c in answer.blocking]
     assert (step,) in [c.steps for c in answer.corrections]
     assert len(answer.corrections) == len(answer.blocking)
     assert fits(lifted(cluster, frozenset(answer.blocking)))
@@ -298,15 +300,17 @@ def test_each_of_two_quotas_blocks_and_both_have_to_be_raised() -> None:
     ]
 
 
-def test_running_pods_of_many_gangs_are_told_apart_by_their_queues() -> None:
+def test_running_pods_of_many_gangs_are_grouped_by_queue() -> None:
     """Pods in the gang's own queue, below its parent, and in no queue that the tree has."""
     held = Resources({VCORE: 4000, PODS: 1})
     nodes = tuple(Node(f"n{i}", Resources({VCORE: 4000, PODS: 4})) for i in range(6))
     places = ("root.ml", "root.ml", "root.web", "root.web", "", "")
     pods = tuple(RunningPod(f"p{i}", f"n{i}", queue, held, f"job{i}") for i, queue in enumerate(places))
     answer = explained(replace(worker(min_member=6), nodes=nodes, running=pods))
-    told = {c.text for each in (answer.blocking, *answer.other_blocking) for c in each if c.kind is Kind.RUNNING_PODS}
-    assert told == {
+    reported = {
+        c.text for each in (answer.blocking, *answer.other_blocking) for c in each if c.kind is Kind.RUNNING_PODS
+    }
+    assert reported == {
         "2 running pods of queue root.ml",
         "2 running pods of other queues in root",
         "2 running pods of other queues",
@@ -360,7 +364,7 @@ def test_a_gang_that_does_not_wait_is_refused() -> None:
     with pytest.raises(InputError, match="a gang that waits: train"):
         explain_pending(PLAIN, "strain")
     running = replace(PLAIN, running=(RunningPod("p", "n0", "root.ml", Resources({PODS: 1}), "old"),))
-    with pytest.raises(InputError, match="'old', which runs"):
+    with pytest.raises(InputError, match="'old' is running"):
         explain_pending(running, "old")
 
 

@@ -56,7 +56,7 @@ def test_gangs_of_a_large_cluster_are_explained_in_time(seed: int, gangs: list[s
 
 @pytest.mark.slow
 @pytest.mark.parametrize("demand", ["node", "rack", "affinity", "spread"])
-def test_demands_on_neighbours_are_explained_on_a_large_cluster(demand: str) -> None:
+def test_inter_pod_rules_are_explained_on_a_large_cluster(demand: str) -> None:
     mine, labels = (Requirement("job", Operator.EXISTS),), (("job", "this"),)
     own = {
         "affinity": InterPodConstraints(labels, affinity=(PodAffinityTerm("rack", mine),)),

@@ -1,7 +1,8 @@
-"""The table of small worlds: its truth against the solver, its data against a sample played again."""
+"""Check the small-scope results against the solver and against a fresh sample."""
 
 from __future__ import annotations
 
+import functools
 import itertools
 import json
 from collections.abc import Iterator
@@ -26,6 +27,11 @@ QUICK = ["affinity of equal pods"]
 
 def row(name: str) -> dict[str, Any]:
     return next(row for row in ROWS if row["name"] == name)
+
+
+@functools.cache
+def worlds_of(name: str) -> list[World]:
+    return SCOPES[name].worlds()
 
 
 def witnesses() -> Iterator[tuple[str, str, str, World]]:
@@ -67,10 +73,10 @@ def test_equal_pods_are_found_and_unequal_ones_may_not_be() -> None:
         assert all(found[name].values()), name
 
 
-def test_every_witness_is_missed_as_it_is_told() -> None:
-    told = list(witnesses())
-    assert len(told) > 60
-    for scope, policy, kind, world in told:
+def test_every_witness_is_missed_as_recorded() -> None:
+    reported = list(witnesses())
+    assert len(reported) > 60
+    for scope, policy, kind, world in reported:
         play, most = SCOPES[scope].plays[policy], most_gangs(world)
         assert play(world) < most, (scope, policy, words(world))
         reached, _ = outcome(play, [world, *world.arrangements()], most)
@@ -78,10 +84,11 @@ def test_every_witness_is_missed_as_it_is_told() -> None:
 
 
 def test_no_smaller_world_of_a_sample_is_missed() -> None:
-    first = {(scope, policy): min(w.size for s, p, _, w in witnesses() if (s, p) == (scope, policy))
-             for scope, policy, _, _ in witnesses()}  # fmt: skip
+    first: dict[tuple[str, str], tuple[int, ...]] = {}
+    for scope, policy, _, world in witnesses():
+        first[scope, policy] = min(first.get((scope, policy), world.size), world.size)
     for (scope, policy), size in list(first.items())[::4]:
-        smaller = [world for world in SCOPES[scope].worlds() if world.size < size]
+        smaller = [world for world in worlds_of(scope) if world.size < size]
         for world in smaller[:: len(smaller) // 8 + 1]:
             assert outcome(SCOPES[scope].plays[policy], world.arrangements(), most_gangs(world))[1] is None
 
@@ -93,15 +100,15 @@ def test_a_scope_counted_again_is_the_row_of_the_data(name: str) -> None:
 
 
 @pytest.mark.parametrize("name", PLAIN)
-def test_the_truth_is_the_optimum_of_the_solver(name: str) -> None:
-    worlds = SCOPES[name].worlds()
+def test_the_exhaustive_search_agrees_with_the_solver(name: str) -> None:
+    worlds = worlds_of(name)
     for world in worlds[:: len(worlds) // 12]:
         assert most_gangs(world) == solve(cluster_of(world)).objective.weight, words(world)
 
 
 @pytest.mark.parametrize("name", sorted(SCOPES))
-def test_no_policy_places_more_than_the_truth(name: str) -> None:
-    worlds = SCOPES[name].worlds()
+def test_no_policy_places_more_than_the_exhaustive_search(name: str) -> None:
+    worlds = worlds_of(name)
     for world in worlds[:: len(worlds) // 12]:
         most = most_gangs(world)
         for arranged in itertools.islice(world.arrangements(), 3):
@@ -112,7 +119,7 @@ def test_no_policy_places_more_than_the_truth(name: str) -> None:
 
 
 @pytest.mark.parametrize(("kinds", "most", "renamings"), [(RACKS, 3, SWAP), (ZONES, 2, NESTED), (ONE, 3, ())])
-def test_of_nodes_that_only_names_tell_apart_one_is_enumerated(
+def test_node_sets_are_enumerated_once_up_to_renaming(
     kinds: list[Machine], most: int, renamings: tuple[dict[str, str], ...]
 ) -> None:
     found = machines(kinds, most, renamings)
@@ -152,12 +159,12 @@ EVEN = Member((1,), role="a", spread=(("rack", 1),))
         ("2", [Member((1,), role="a", near=(("rack", "b"),)), Member((1,), role="b", near=(("rack", "a"),))], False),
     ],
 )
-def test_the_truth_about_pods_that_mind_each_other(rooms: str, members: list[Member], expected: bool) -> None:
+def test_exhaustive_search_with_inter_pod_rules(rooms: str, members: list[Member], expected: bool) -> None:
     nodes = [Machine((int(room),), rack=f"r{i}") for i, room in enumerate(rooms.split())]
     assert fits(nodes, pods(*members)) is expected
 
 
-def test_the_truth_about_groups() -> None:
+def test_exhaustive_search_with_groups() -> None:
     one = Member((1,))
     pair, single = Group((one, one), 2), Group((one,), 1)
     nodes = [Machine((1,), rack="r1", zone="a"), Machine((2,), rack="r2", zone="b")]
@@ -169,7 +176,7 @@ def test_the_truth_about_groups() -> None:
     assert not fits([Machine((2,))], (Gang((replace(single, within="rack"),)),))
 
 
-def test_what_a_cluster_cannot_say_is_refused() -> None:
+def test_only_plain_gangs_convert_to_a_cluster() -> None:
     with pytest.raises(ValueError, match="plain"):
         cluster_of(World((Machine((2,)),), pods(HERE, HERE)))
     assert pod_groups(World((Machine((2,), rack="r1"),), pods(HERE, HERE)), next(iter_strategies())) == 1
