@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import bisect
 import time
-from collections.abc import Iterator, Sequence
+from collections.abc import Hashable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from functools import cached_property, partial
 from pathlib import Path
@@ -24,6 +24,8 @@ from solver_placement.verification import Question, Result, Verdict, verify
 MAX_ALTERNATIVES: Final = 3
 _TRIAL_SECONDS: Final = 3.0
 """One undecidable candidate must not use up the time of all the others."""
+_MAX_CACHED: Final = 50_000
+"""The most nodes and pods to keep in the clusters of earlier trials."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -118,6 +120,8 @@ class _Search:
     def __init__(self, source: Source, deadline: float) -> None:
         self._source, self._deadline, self._before = source, deadline, _Outcome(source.cluster)
         self._patience = _TRIAL_SECONDS
+        self._tried: dict[Hashable, _Outcome] = {}
+        """Related problems try the same changes."""
         self.base = base_directory([root.document.file for root in source.collection.documents])
 
     @cached_property
@@ -180,8 +184,12 @@ class _Search:
     def _try(self, problem: Problem, changes: Sequence[Change]) -> _Outcome | None:
         self._seconds()
         try:
-            edits = outermost(edit for each in changes for edit in each.edits)
-            after = _Outcome(self._source.changed(edits, [new for each in changes for new in each.additions]))
+            key = tuple((each.text, *(edit.path for edit in each.edits)) for each in changes)
+            if (after := self._tried.get(key)) is None:
+                edits = outermost(edit for each in changes for edit in each.edits)
+                after = _Outcome(self._source.changed(edits, [new for each in changes for new in each.additions]))
+                if len(self._tried) * (len(after.cluster.nodes) + len(after.cluster.running)) < _MAX_CACHED:
+                    self._tried[key] = after
             return after if self._resolves(problem, after) else None
         except (InputError, NotEditable):
             return None

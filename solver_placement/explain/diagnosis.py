@@ -163,6 +163,7 @@ class _Forecast:
             if hold.code is ReasonCode.GATED and gangs[name].lifetime is not Lifetime.SERVICE
         )
         """Gated gangs that would finish, and so release any quota that they hold."""
+        self._evicted: set[str] = set()
         self._started_without: dict[frozenset[str], set[str]] = {}
 
     def outlooks(self, reasons: Mapping[str, Reason]) -> dict[str, tuple[Outlook, str]]:
@@ -200,7 +201,10 @@ class _Forecast:
             cluster = _with_enqueued(only_gangs(_with_services(cluster, run), left, kept), run)
             run = self._run(cluster)
             started = frozenset(n for n in left if first[n] != self._holds.get(n) and self._starts(n, run))
-            finished = started or left & self._elastic
+            # A waiting gang that loses its pods releases what it held, and they are assumed not to return.
+            evicted = {n for n in left - started if _is_preempted(run.placement.pending.get(n, ""))}
+            self._evicted |= evicted
+            finished = (started | evicted) or left & self._elastic
             left -= finished
             yield _Round(cluster, run, started, left)
             if not finished:
@@ -220,6 +224,8 @@ class _Forecast:
             subject = "Its remaining pods stay" if name in self._elastic else "It stays"
             text = f"No. {subject} pending on the current nodes even after all other gangs have finished"
             return Outlook.NEVER, _with_cause(text, alone.placement.pending[name], reason)
+        if name in self._evicted and name not in last.left:
+            return Outlook.EXTERNAL, "Only if its controller creates the evicted pods again."
         if name in self._elastic:
             return Outlook.WAIT, "Yes. It has its minimum, and can grow when other gangs are gone."
         if advice := self._awaited_gates(name, last):
@@ -264,6 +270,10 @@ class _Forecast:
         if time.monotonic() >= self._deadline:
             raise _OutOfTime
         return get_policy(self._first.policy).run(cluster, self._options)
+
+
+def _is_preempted(why: str) -> bool:
+    return Reason.of(why).code is ReasonCode.PREEMPTED
 
 
 def _with_services(cluster: Cluster, run: PolicyRun) -> Cluster:

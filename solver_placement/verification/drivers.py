@@ -127,7 +127,9 @@ class Drivers:
         started = [job for job in jobs if job.bound or job.name not in {*state.now.waiting, *state.absent}]
         begun = [job for job in started if job.name in split and job.name in state.now.pods]
         state = replace(state, now=self._with_late_pods(state.now, begun))
-        return _drained(runs, runs.arrive(state, sorted(name for job in started for name in job.late)))
+        state = _drained(runs, runs.arrive(state, sorted(name for job in started for name in job.late)))
+        # An elastic gang that has just grown is not pending yet, even if its late pod found no room.
+        return _drained(runs, state) if state.now.left.keys() - state.pending.keys() else state
 
     def _with_late_pods(self, now: Inventory, jobs: Sequence[StagedJob]) -> Inventory:
         apps, gangs = dict(now.left), dict(now.gangs)

@@ -46,6 +46,9 @@ class Progress:
                 raise
         if not found and (last := next((each for each in self._other_states(suspects) if each.stuck), None)):
             found.append(self._starvation(last))
+        # The runs drop a gang whose pods are evicted, which must not hide that it could never have started.
+        for name in (name for name in self._now.holders if not found and not self._starts_alone(name)):
+            found.append(self._starvation_alone(name))
         if found:
             return Result.violated(question, *found)
         return Result(question, Verdict.HOLDS, "every order of arrival and completion was tried")
@@ -88,6 +91,10 @@ class Progress:
     def _starvation(self, state: State) -> Violation:
         text = f"{listed(state.stuck)} can wait forever, even after all other work has finished"
         return self._now.violation(text, state.stuck, state.steps)
+
+    def _starvation_alone(self, name: str) -> Violation:
+        reason = Reason.of(self._runs.alone(self._now, name).pending[name])
+        return self._now.violation(f"{name} does not start even after all other work has finished", {name: reason})
 
     def _likely_states(self, blocked: Sequence[str], suspects: Sequence[str]) -> Iterator[State]:
         yield from self._runs.play([suspects], drained=True)

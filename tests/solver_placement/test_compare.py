@@ -161,7 +161,7 @@ def test_every_solver_result_is_validated(monkeypatch: pytest.MonkeyPatch) -> No
     monkeypatch.setattr(sys.modules["solver_placement.solve"], "as_resources", roomier)
     assert solve(crowded()).refusals
     assert compare(crowded(), {}, time_limit=20).refused
-    with pytest.raises(Unsound, match="the judge refuses the solver's placement"):
+    with pytest.raises(Unsound, match="failed validation"):
         gangproof.place(crowded())
 
 

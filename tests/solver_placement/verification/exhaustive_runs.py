@@ -209,6 +209,10 @@ class Sessions:
         short = {job.name for job in jobs if job.pods and self.waits(job) and not job.pods[0].is_placeholder}
         if short and short & self.policy.schedule(self.cluster).placement.pending.keys():
             self.found.add(MINIMUM)
+        staying = [job for job in jobs if job.pods and not self.waits(job) and not self.can_end(job)]
+        for job in (job for job in jobs if job.name in short):
+            if any(each.name == job.name and self.waits(each) for each in self.schedule([*staying, job], set())):
+                self.found.add(START)
         present = tuple(job for job in jobs if job.pods or job.enqueued)
         visit((present, frozenset(jobs) - set(present)), self.successors)
         return self.found
