@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+from functools import cache
 from importlib.resources import files
 from pathlib import Path
 from typing import Any
@@ -46,11 +47,16 @@ def toy(jobs: int = 2, slots: int = 1, leak: bool = False) -> Machine:
 """
 
 
+@cache
+def validator(name: str) -> jsonschema.Draft202012Validator:
+    """Unlike ``jsonschema.validate``, this does not check the schema itself each time. test_cli.py does that once."""
+    return jsonschema.Draft202012Validator(json.loads((files("gangproof") / "schemas" / f"{name}.json").read_text()))
+
+
 def answer(capsys: pytest.CaptureFixture[str], *arguments: str) -> tuple[int, Any, str]:
-    """Exit status, parsed JSON and stderr of a command with ``--json``, held against its schema."""
+    """Run a command with ``--json``, validate its answer, and return the status, the answer and stderr."""
     status = run([*arguments, "--json"])
     out = capsys.readouterr()
     parsed = json.loads(out.out)
-    schema = json.loads((files("gangproof") / "schemas" / f"{arguments[0]}.json").read_text())
-    jsonschema.validate(parsed, schema, cls=jsonschema.Draft202012Validator)
+    validator(arguments[0]).validate(parsed)
     return status, parsed, out.err

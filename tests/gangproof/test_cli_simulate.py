@@ -3,13 +3,11 @@
 from __future__ import annotations
 
 import json
-from importlib.resources import files
 from pathlib import Path
 from typing import Any
 
-import jsonschema
 import pytest
-from command_line import EXAMPLE
+from command_line import EXAMPLE, validator
 
 from gangproof.cli import run
 
@@ -35,8 +33,7 @@ def told(capsys: pytest.CaptureFixture[str], *arguments: object) -> tuple[int, A
     status = run(["simulate", *map(str, arguments), "--json"])
     out = capsys.readouterr()
     answer = json.loads(out.out)
-    schema = json.loads((files("gangproof") / "schemas" / "simulate_cluster.json").read_text())
-    jsonschema.validate(answer, schema, cls=jsonschema.Draft202012Validator)
+    validator("simulate_cluster").validate(answer)
     return status, answer, out.err
 
 
@@ -252,9 +249,9 @@ def test_bad_settings_are_reported_in_one_line(
     [
         (
             [EXAMPLE, "--policy", "lifo"],
-            "'lifo', expected one of yunikorn, yunikorn-current, volcano, kubernetes, kueue, first-fit",
+            "'lifo'; choose one of yunikorn, yunikorn-current, volcano, kubernetes, kueue, first-fit",
         ),
-        ([EXAMPLE, "--policy", "first-fit", "--order", "random"], "'random', expected one of fifo, size, density"),
+        ([EXAMPLE, "--policy", "first-fit", "--order", "random"], "'random'; choose one of fifo, size, density"),
         ([EXAMPLE, "--policy", "yunikorn", "--order", "size"], "yunikorn does not support --order"),
         ([EXAMPLE, "--policy", "volcano", "--order", "size"], "volcano does not support --order"),
         ([EXAMPLE, "--policy", "kubernetes", "--strict"], "kubernetes does not support --strict"),

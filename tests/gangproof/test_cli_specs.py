@@ -3,12 +3,10 @@
 from __future__ import annotations
 
 import json
-from importlib.resources import files
 from pathlib import Path
 
-import jsonschema
 import pytest
-from command_line import answer
+from command_line import answer, validator
 
 import gangproof
 from gangproof.cli import run
@@ -18,9 +16,8 @@ from gangproof.cli import run
 def test_only_the_trace(capsys: pytest.CaptureFixture[str], toy: str, form: str, schema: str) -> None:
     assert run(["check", toy, "leak=true", "--trace-format", form]) == 1
     out = capsys.readouterr()
-    told = json.loads((files("gangproof") / "schemas" / f"{schema}.json").read_text())
     whole = json.loads(out.out)
-    jsonschema.validate(whole, told, cls=jsonschema.Draft202012Validator)
+    validator(schema).validate(whole)
     assert len(whole["trace" if form == "json" else "states"]) == 3
     assert out.err.startswith("VIOLATED: slots_suffice")
 
@@ -182,7 +179,7 @@ def test_explaining_at_a_property_whose_budget_ran_out_is_unknown(capsys: pytest
     assert capsys.readouterr().out.startswith("UNKNOWN: no_starving_gangs: state budget of 10 ran out")
     assert run([*asked, "--json"]) == 3
     answer = json.loads(capsys.readouterr().out)
-    jsonschema.validate(answer, json.loads((files("gangproof") / "schemas" / "explain.json").read_text()))
+    validator("explain").validate(answer)
     assert answer["state"]["verdict"] == "unknown"
 
 

@@ -37,15 +37,13 @@ def spec(folder: Path, before: str = "", inside: str = "") -> str:
 
 def shell(command: str) -> int:
     """The exit status of ``command``, in which GP is the command line in a process of its own."""
-    python = f"{sys.executable} -m gangproof.cli"
+    python = f"{sys.executable} -m gangproof"
     return subprocess.run(["bash", "-c", command.replace("GP", python)], check=False, capture_output=True).returncode
 
 
 def test_a_reader_that_goes_away_does_not_look_like_a_verdict() -> None:
-    assert shell("GP example | true; exit ${PIPESTATUS[0]}") in (
-        0,
-        141,
-    )  # 0 where all was written before the reader left
+    # 0 if everything was written before the reader left
+    assert shell("GP example | true; exit ${PIPESTATUS[0]}") in (0, 141)
     assert shell("GP check gang nosuch 2>&-") == 2
     assert shell("GP check gang --max-states 5 >&-") == 3
 
