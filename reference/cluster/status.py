@@ -31,6 +31,8 @@ class Lifetime(enum.Enum):
     BATCH = "batch"
     SERVICE = "service"
     """Its controller keeps it running, as that of a Deployment or a DaemonSet does."""
+    UNCERTAIN = "uncertain"
+    """There is a reason to expect either, as for a notebook. An answer must hold whether it ends or stays."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -40,6 +40,7 @@ _ONE_NAMESPACE: Final = Caveat(
     "use `gangproof snapshot` or `kubectl get pods --all-namespaces`",
 )
 _Claims = Mapping[QueueSystem | None, Sequence[Pod]]
+_LASTING: Final = (Lifetime.SERVICE, Lifetime.UNCERTAIN)
 
 
 def read_cluster(collection: Collection, system: System | None = None) -> Cluster:
@@ -198,7 +199,7 @@ def _note_other(builder: ClusterBuilder, chosen: QueueSystem, other: QueueSystem
     name = (other or KUBERNETES).system.value
     if waiting and other in (None, KUBERNETES):
         _note_preemptor(builder, pods)
-    if service := next((p for p in pods if p.is_waiting and not p.hold and p.lifetime is Lifetime.SERVICE), None):
+    if service := next((p for p in pods if p.is_waiting and not p.hold and p.lifetime in _LASTING), None):
         text = f"pod {service.full_name} of another scheduler waits, and may keep the room that it gets"
         builder.notices.caveat(service.source, Caveat("foreign service", text))
     groups = other.waiting(builder.collection) if other and not waiting else 0

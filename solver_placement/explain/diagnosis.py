@@ -21,7 +21,14 @@ from reference.cluster.status import Lifetime
 from reference.errors import sample
 from reference.framework import PolicyRun, get_policy
 from reference.schedulers.volcano import Step, StepKind
-from solver_placement.explain.edits import leaves, settled_pods, stays, without_foreign
+from solver_placement.explain.edits import (
+    if_uncertain_work_stays,
+    leaves,
+    settled_pods,
+    stays,
+    uncertain_work,
+    without_foreign,
+)
 from solver_placement.explain.jobs import elastic_jobs, has_executor, labelled_jobs, staged_jobs
 from solver_placement.explain.minimal import minimal_subset
 from solver_placement.reservations import with_reservations
@@ -84,7 +91,15 @@ def diagnose(
     """
     run = run or get_policy(policy).run(cluster, options)
     reasons = {name: Reason.of(why) for name, why in run.placement.pending.items() if gangs is None or name in gangs}
-    outlooks = _Forecast(cluster, run, options, time.monotonic() + time_limit).outlooks(reasons)
+    deadline = time.monotonic() + time_limit
+    outlooks = _Forecast(cluster, run, options, deadline).outlooks(reasons)
+    hopeful = {name: reasons[name] for name, (outlook, _) in outlooks.items() if outlook is Outlook.WAIT}
+    if hopeful and (uncertain := uncertain_work(cluster)):
+        otherwise = _Forecast(if_uncertain_work_stays(cluster), run, options, deadline).outlooks(hopeful)
+        for name in hopeful:
+            if name not in otherwise or otherwise[name][0] is not Outlook.WAIT:
+                others = sample([each for each in uncertain if each != name] or uncertain)
+                outlooks[name] = Outlook.UNKNOWN, f"Only if work ends that may also keep its resources: {others}."
     statuses, bound = cluster.gangs(), _bound_pods(cluster)
     late = Outlook.UNKNOWN, "Unknown: the time limit was reached."
     return tuple(

@@ -5,12 +5,14 @@ from __future__ import annotations
 import functools
 from collections.abc import Callable, Container, Sequence
 from dataclasses import replace
+from typing import TypeVar
 
 from reference.cluster import (
     PODS,
     Application,
     Cluster,
     Constraints,
+    GangStatus,
     InterPodConstraints,
     Node,
     PodAffinityTerm,
@@ -25,6 +27,7 @@ from reference.cluster.status import Lifetime
 from reference.cluster.topology import TopologyConstraint
 
 Edit = Callable[[Cluster], Cluster]
+_Work = TypeVar("_Work", RunningPod, GangStatus)
 
 
 def all_of(edits: Sequence[Edit]) -> Edit:
@@ -193,8 +196,28 @@ def stays(pod: RunningPod) -> bool:
 
 
 def leaves(pod: RunningPod) -> bool:
-    """Return whether the pod is known to finish."""
-    return pod.lifetime is Lifetime.BATCH or pod.is_terminating
+    """Return whether the pod is taken to finish. `if_uncertain_work_stays` covers the other case."""
+    return pod.lifetime in (Lifetime.BATCH, Lifetime.UNCERTAIN) or pod.is_terminating
+
+
+def uncertain_work(cluster: Cluster) -> list[str]:
+    """Return the gangs, and the pods outside gangs, that may end or stay."""
+    gangs = [each.name for each in cluster.statuses if each.lifetime is Lifetime.UNCERTAIN]
+    pods = [
+        p for p in (*cluster.running, *cluster.foreign) if p.lifetime is Lifetime.UNCERTAIN and not p.is_terminating
+    ]
+    return sorted({*gangs, *(pod.application or pod.name for pod in pods)})
+
+
+def if_uncertain_work_stays(cluster: Cluster) -> Cluster:
+    """Return the cluster in which that work is a service."""
+
+    def staying(items: tuple[_Work, ...]) -> tuple[_Work, ...]:
+        return tuple(replace(x, lifetime=Lifetime.SERVICE) if x.lifetime is Lifetime.UNCERTAIN else x for x in items)
+
+    return replace(
+        cluster, running=staying(cluster.running), foreign=staying(cluster.foreign), statuses=staying(cluster.statuses)
+    )
 
 
 def without_foreign(cluster: Cluster, names: Container[str]) -> Cluster:

@@ -28,6 +28,7 @@ _EVICTING: Final = frozenset(
 _FILTERING: Final = frozenset(
     {
         "extenders",
+        "ReadWriteOncePod",
         "spec.affinity",
         "spec.resourceClaims",
         "spec.scheduling.resourceClaims",

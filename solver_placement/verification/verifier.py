@@ -12,12 +12,12 @@ from reference.cluster import Caveat, Cluster
 from reference.cluster.features import reduce_with_caveats
 from reference.framework import Policy, get_policy
 from reference.schedulers.limits import refuse_too_many_pods
-from solver_placement.explain.edits import leaves, without_foreign
+from solver_placement.explain.edits import if_uncertain_work_stays, leaves, uncertain_work, without_foreign
 from solver_placement.verification import safety
 from solver_placement.verification.assumptions import qualified
 from solver_placement.verification.budget import Budget, Exhausted
 from solver_placement.verification.drivers import Drivers
-from solver_placement.verification.inventory import Inventory
+from solver_placement.verification.inventory import Inventory, listed
 from solver_placement.verification.placeholders.analysis import Placeholders
 from solver_placement.verification.progress import Progress
 from solver_placement.verification.results import Question, Result, Verdict, Verification
@@ -53,9 +53,23 @@ def verify(
     name, rules = _SYSTEMS[system]
     policy = get_policy(name)
     reduced, dropped = reduce_with_caveats(replace(cluster, system=system), policy.supported(), name)
-    verifier = _Verifier(rules(Inventory(_with_leaving_pods(reduced))), policy, lambda: Budget(time_limit, max_states))
-    results = (verifier.answer(question, (*cluster.caveats, *dropped)) for question in questions)
-    return Verification(system, name, tuple(results))
+    caveats, uncertain = (*cluster.caveats, *dropped), uncertain_work(reduced)
+
+    def verifier_of(variant: Cluster) -> _Verifier:
+        return _Verifier(rules(Inventory(_with_leaving_pods(variant))), policy, lambda: Budget(time_limit, max_states))
+
+    ending = verifier_of(reduced)
+    staying = verifier_of(if_uncertain_work_stays(reduced)) if uncertain and reduced.applications else None
+
+    def answer(question: Question) -> Result:
+        result = ending.answer(question, caveats)
+        may_depend = result.verdict is Verdict.HOLDS and question in (Question.DEADLOCK, Question.NEVER_STARTS)
+        if may_depend and staying and staying.answer(question, caveats).verdict is not Verdict.HOLDS:
+            text = f"it holds if {listed(uncertain, 'ends', 'end')}, but that work may keep its resources"
+            return Result(question, Verdict.UNKNOWN, text, caveats=result.caveats)
+        return result
+
+    return Verification(system, name, tuple(map(answer, questions)))
 
 
 def _with_leaving_pods(cluster: Cluster) -> Cluster:

@@ -37,6 +37,7 @@ from reference.manifests.core.objects import Object, is_stored, timestamp
 from reference.manifests.core.pods import Pod, PodState
 from reference.manifests.core.priorities import Priorities
 from reference.manifests.core.shapes import Shapes
+from reference.manifests.core.volumes import ExclusiveClaims
 from reference.manifests.fields import object_caveats, pod_caveats, template_caveats
 from reference.manifests.notices import PlaceOf
 from reference.parsing.document import Field, ManifestError
@@ -85,6 +86,7 @@ class ClusterBuilder:
         self.finished: set[tuple[str, str, str]] = set()
         """The namespace, kind and name of each workload that has finished."""
         self._entries: dict[str, _Entry] = {}
+        self._exclusive_claims = ExclusiveClaims(pods, self.index)
 
     def add(
         self,
@@ -115,6 +117,9 @@ class ClusterBuilder:
         group_of = {pod: part.name for part in parts for pod in part.pods}
         bound = [pod for pod in pods if pod.is_bound]
         succeeded = pod_count(pod for pod in pods if pod.state is PodState.SUCCEEDED)
+        if bound and bound[0].workload and not any(pod.is_waiting for pod in pods):
+            # A scheduler counts only existing pods, but it has none of this gang left to place.
+            succeeded = max(succeeded, bound[0].workload.succeeded)
         size = sum(part.size for part in parts)
         waiting = sum(max(part.size - placed[part.name], 0) for part in parts)
         left = None
@@ -291,6 +296,7 @@ class ClusterBuilder:
         for pod in pods:
             if pod.is_waiting:
                 found += [(pod.source, each) for each in pod_caveats(pod.source)]
+                found += [(pod.source, each) for each in self._exclusive_claims.caveats(pod)]
                 if not is_stored(pod.source):
                     found += [(pod.source, each) for each in admission_caveats(pod.spec, self.index)]
                     marks = {**pod.annotations.raw, **pod.labels.raw}

@@ -49,6 +49,7 @@ def link_workloads(index: Index, pods: Sequence[Pod]) -> tuple[list[Pod], list[W
             if (workload.source.kind, workload.source.name) not in pod.owners:
                 pod.owners += owners.lineage(workload.source)
             members[id(workload)].append(pod)
+    _mark_rollouts(pods)
     result = list(pods)
     for workload in workloads:
         with _isolated(workload.source, index):
@@ -56,6 +57,21 @@ def link_workloads(index: Index, pods: Sequence[Pod]) -> tuple[list[Pod], list[W
                 pod.owners = owners.lineage(workload.source)
                 result.append(pod)
     return result, workloads
+
+
+def _mark_rollouts(pods: Sequence[Pod]) -> None:
+    """A ReplicaSet is named after its Deployment and revision, so neither has to be in the input."""
+    deployments: dict[tuple[str, str], list[Pod]] = {}
+    for pod in pods:
+        if pod.owners and pod.owners[0][0] == "ReplicaSet" and pod.is_active and not pod.is_terminating:
+            name = pod.owners[0][1].removesuffix(f"-{pod.labels.raw.get('pod-template-hash')}")
+            deployments.setdefault((pod.namespace, name), []).append(pod)
+    for own in deployments.values():
+        workload = own[0].workload
+        has_surplus = workload is not None and len(own) > sum(each.count for each in workload.pod_sets)
+        if has_surplus or len({pod.owners[0] for pod in own}) > 1:
+            for pod in own:
+                pod.is_rolling_out = True
 
 
 @contextlib.contextmanager

@@ -21,6 +21,8 @@ _SERVICES: Final = frozenset({
     "DaemonSet", "Deployment", "LeaderWorkerSet", "Node", "RayService", "ReplicaSet", "ReplicationController",
     "StatefulSet", "VirtualMachineInstance",
 })  # fmt: skip
+# These run their pods as Deployments or StatefulSets, and may remove them when their work is done.
+_TEMPORARY: Final = ("Job", "DaskCluster", "DaskWorkerGroup", "FlinkDeployment", "Workflow")
 _SYSTEMS: Final = {
     "volcano": "volcano",
     "yunikorn": "yunikorn",
@@ -70,6 +72,8 @@ class Pod:
     """The name of its pod set in ``workload``."""
     owners: tuple[tuple[str, str], ...] = ()
     """Kind and name of its owner, that object's owner, and so on."""
+    is_rolling_out: bool = False
+    """Whether its Deployment has pods of several revisions, or more pods than replicas."""
 
     @property
     def full_name(self) -> str:
@@ -96,9 +100,12 @@ class Pod:
         """Whether it ends by itself, according to its owners and its restart policy."""
         kinds = [kind for kind, _ in self.owners]
         if not _SERVICES.isdisjoint(kinds):
-            return Lifetime.SERVICE
+            may_end = self.is_rolling_out or any(kind.endswith(_TEMPORARY) for kind in kinds)
+            return Lifetime.UNCERTAIN if may_end else Lifetime.SERVICE
         if self.workload is not None and self.workload.keeps_pods:
-            return Lifetime.SERVICE if self.workload.finished else Lifetime.UNKNOWN
+            return Lifetime.SERVICE if self.workload.finished else Lifetime.UNCERTAIN
+        if self.labels.raw.get("component") == "singleuser-server":  # JupyterHub may stop idle notebooks
+            return Lifetime.UNCERTAIN
         if "RayCluster" in kinds:  # its pods are replaced whatever their restart policy
             return Lifetime.BATCH if "RayJob" in kinds else Lifetime.UNKNOWN
         policy = self.spec.mapping().get("restartPolicy")

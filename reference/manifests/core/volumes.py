@@ -5,12 +5,13 @@ Volcano and YuniKorn run the same plugin. A claim that is not fully applied stay
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from typing import Final
 
-from reference.cluster import Reason, ReasonCode
+from reference.cluster import Caveat, Reason, ReasonCode
 from reference.manifests.core.index import Index
 from reference.manifests.core.objects import CORE, Object, is_stored
+from reference.manifests.core.pods import Pod
 from reference.manifests.core.templates import merged, patched, section, text_at
 from reference.parsing.document import Field
 
@@ -18,6 +19,7 @@ CLAIM: Final = (CORE, "PersistentVolumeClaim")
 VOLUME: Final = (CORE, "PersistentVolume")
 STORAGE_CLASS: Final = ("storage.k8s.io", "StorageClass")
 _SHARED: Final = frozenset({"ReadWriteMany", "ReadOnlyMany"})
+_EXCLUSIVE: Final = "ReadWriteOncePod"
 _REQUIRED: Final = "requiredDuringSchedulingIgnoredDuringExecution"
 
 
@@ -56,6 +58,32 @@ def unusable_claim(pod: Field, namespace: str, index: Index) -> Reason | None:
             full_name = f"{namespace}/{name}"
             return Reason(f"PersistentVolumeClaim {full_name} {problem}", ReasonCode.MISSING_OBJECT, name=full_name)
     return None
+
+
+class ExclusiveClaims:
+    """The ReadWriteOncePod claims. kube-scheduler lets only one pod at a time use each."""
+
+    def __init__(self, pods: Sequence[Pod], index: Index) -> None:
+        claims = [
+            each for each in index.of(*CLAIM) if _EXCLUSIVE in map(Field.string, each.spec.list_of("accessModes"))
+        ]
+        self._users = {(each.namespace, each.name): 0 for each in claims}
+        for pod in pods:
+            for key in self._used_by(pod):
+                self._users[key] += pod.count
+
+    def caveats(self, pod: Pod) -> Iterator[Caveat]:
+        """Yield a caveat for each such claim that the pod shares with another."""
+        for namespace, name in self._used_by(pod):
+            if (count := self._users[namespace, name]) > 1:
+                text = (
+                    f"{count} pods use PersistentVolumeClaim {namespace}/{name}, but {_EXCLUSIVE} admits one at a time"
+                )
+                yield Caveat(_EXCLUSIVE, text)
+
+    def _used_by(self, pod: Pod) -> list[tuple[str, str]]:
+        keys = ((pod.namespace, name) for _, name in _claims(pod.spec)) if self._users and pod.is_active else ()
+        return [key for key in dict.fromkeys(keys) if key in self._users]
 
 
 def _claims(spec: Field) -> Iterator[tuple[Field, str]]:

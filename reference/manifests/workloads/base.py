@@ -78,6 +78,8 @@ class Workload:
     finished: bool = False
     keeps_pods: bool = False
     """Whether its controller leaves pods running after it has finished."""
+    succeeded: int = 0
+    """The pods that its status reports as succeeded. They may have been deleted since."""
     hold: Reason | None = None
     """Why the controller cannot create the pods, for example a missing TrainingRuntime."""
     caveats: tuple[Caveat, ...] = ()

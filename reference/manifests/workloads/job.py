@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from dataclasses import replace
 
 from reference.cluster import Caveat
 from reference.manifests.core.index import Index
@@ -19,12 +20,13 @@ def job(obj: Object, index: Index) -> Iterator[Workload]:
     """Read a Job, with the gang that ``spec.scheduling`` asks for."""
     spec = obj.field.need("spec", "a spec with a pod template")
     finished = any(map(obj.has_condition, ("Complete", "Failed", "SuccessCriteriaMet", "FailureTarget")))
-    count = parallel_pods(spec, 0 if finished else whole_number(obj.status.get("succeeded"), 0))
+    succeeded = 0 if finished else whole_number(obj.status.get("succeeded"), 0)
     request, caveats = _pod_group(obj, spec)
-    pods = PodSet("main", count, pod_template(spec, job_labels(obj.name)))
+    pods = PodSet("main", parallel_pods(spec, succeeded), pod_template(spec, job_labels(obj.name)))
     suspended = spec.optional("suspend", Field.boolean, False)
     selector = {"job-name": obj.name}
-    yield Workload(obj, obj.name, (pods,), request, selector, suspended=suspended, finished=finished, caveats=caveats)
+    workload = Workload(obj, obj.name, (pods,), request, selector, caveats=caveats)
+    yield replace(workload, suspended=suspended, finished=finished, succeeded=succeeded)
 
 
 def _pod_group(obj: Object, spec: Field) -> tuple[GangRequest | None, tuple[Caveat, ...]]:

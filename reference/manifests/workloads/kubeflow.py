@@ -36,6 +36,7 @@ _PORTS: Final = {
     "PaddleJob": ("master", 36543),
     "JAXJob": ("jaxjob-port", 6666),
 }
+_TTL: Final = "ttlSecondsAfterFinished"
 _PREFIX: Final = "training.kubeflow.org/"
 
 
@@ -73,6 +74,8 @@ def training_job(obj: Object, index: Index) -> Iterator[Workload]:
     # MPI workers and parameter servers never exit by themselves.
     has_servers = any(each.count and each.name == ("worker" if is_mpi else "ps") for each in pod_sets)
     cleanup = text_at(obj.spec, "runPolicy", "cleanPodPolicy") or text_at(obj.spec, "cleanPodPolicy")
-    if has_servers and cleanup in ("", "None"):
+    # mpi-operator applies the TTL to the launcher alone.
+    expires = text_at(obj.field, "apiVersion") == "kubeflow.org/v1" and at(obj.spec, "runPolicy", _TTL) is not None
+    if has_servers and cleanup in ("", "None") and not expires:
         workload = replace(workload, keeps_pods=True, caveats=(kept_pods("spec.runPolicy.cleanPodPolicy"),))
     yield workload

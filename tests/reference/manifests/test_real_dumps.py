@@ -337,7 +337,7 @@ def test_pods_outlive_a_job_that_asks_for_no_cleanup(kind, cleanup, load_objects
         return running.lifetime
 
     found = [lifetime(cleanup, {}), lifetime({}, {}), lifetime({}, kind().ended)]
-    assert found == [Lifetime.BATCH, Lifetime.UNKNOWN, Lifetime.SERVICE]
+    assert found == [Lifetime.BATCH, Lifetime.UNCERTAIN, Lifetime.SERVICE]
 
 
 @pytest.mark.parametrize(

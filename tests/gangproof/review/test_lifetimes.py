@@ -1,0 +1,91 @@
+"""Whether a gang can start often depends on whether other pods end. Expected values are model-labelled."""
+
+import pytest
+from review_objects import node, obj, pod, pod_group, queue, spec, volcano_group, written, yunikorn_conf, yunikorn_pod
+
+from reference.manifests import load
+from solver_placement.explain import Outlook, diagnose
+from solver_placement.verification import Question, Verdict, verify
+
+HOLDS, UNKNOWN = (Verdict.HOLDS, Outlook.WAIT), (Verdict.UNKNOWN, Outlook.UNKNOWN)
+VIOLATED = Verdict.VIOLATED, Outlook.NEVER
+GANGS = {
+    "kubernetes": lambda size: pod_group("g", size, size),
+    "volcano": lambda size: [queue("a"), *volcano_group("g", size, size)],
+    "yunikorn": lambda size: [yunikorn_conf(a=9), yunikorn_pod("g", members=size)],
+}
+
+
+def owned_by(kind, name):
+    return {"ownerReferences": [{"apiVersion": "v1", "kind": kind, "name": name, "controller": True}]}
+
+
+def deployment(replicas, *revisions, **metadata):
+    labels = {"app": "web"}
+    template = {"metadata": {"labels": labels}, "spec": spec()}
+    wanted = {"replicas": replicas, "selector": {"matchLabels": labels}, "template": template}
+    marks = [{"labels": labels | {"pod-template-hash": r}, **owned_by("ReplicaSet", f"web-{r}")} for r in revisions]
+    pods = [pod(f"web-{i}", "", each, nodeName="n1") for i, each in enumerate(marks)]
+    return [obj("apps/v1", "Deployment", "web", metadata, spec=wanted), *pods]
+
+
+def tf_job(condition, **policy):
+    wanted = {"tfReplicaSpecs": {"PS": {"replicas": 1, "template": {"spec": spec()}}}, "runPolicy": policy}
+    status = {"conditions": [{"type": condition, "status": "True"}]}
+    server = pod("ps", "", owned_by("TFJob", "tf"), nodeName="n1")
+    return [obj("kubeflow.org/v1", "TFJob", "tf", spec=wanted, status=status), server]
+
+
+NOTEBOOK = pod("nb", "", {"labels": {"component": "singleuser-server"}}, nodeName="n1", restartPolicy="OnFailure")
+BATCH = pod("once", "Job", nodeName="n1")
+
+
+def answers(path, objects):
+    cluster = load(written(path / "cluster.json", objects)).cluster
+    found = verify(cluster, questions=[Question.NEVER_STARTS])
+    [diagnosis] = diagnose(cluster, found.policy)
+    return found.results[0].verdict, diagnosis.outlook
+
+
+@pytest.mark.parametrize("system", GANGS)
+@pytest.mark.parametrize(
+    ("others", "size", "expected"),
+    [
+        (deployment(2, "a", "a"), 3, VIOLATED),
+        (deployment(1, "a", "b"), 3, UNKNOWN),
+        (deployment(1, "a", "b")[1:], 3, UNKNOWN),
+        (deployment(1, "a", "a"), 3, UNKNOWN),
+        (deployment(1, "a", "b"), 5, VIOLATED),
+        (deployment(1, "a", **owned_by("DaskWorkerGroup", "d")), 4, UNKNOWN),
+        (deployment(1, "a", **owned_by("InferenceService", "s")), 4, VIOLATED),
+        ([NOTEBOOK], 4, UNKNOWN),
+        ([NOTEBOOK, BATCH], 3, HOLDS),
+        (tf_job("Running"), 4, UNKNOWN),
+        (tf_job("Succeeded"), 4, VIOLATED),
+        (tf_job("Succeeded", ttlSecondsAfterFinished=60), 4, HOLDS),
+    ],
+)
+def test_an_answer_holds_whether_uncertain_work_ends_or_stays(system, others, size, expected, tmp_path):
+    assert answers(tmp_path, [node(4), *others, *GANGS[system](size)]) == expected
+
+
+def test_a_job_may_have_lost_its_succeeded_pods(tmp_path):
+    wanted = {"parallelism": 4, "completions": 4, "template": {"spec": spec()}}
+    job = obj("batch/v1", "Job", "a", spec=wanted, status={"succeeded": 3})
+    last = pod("a-3", "", owned_by("Job", "a"), nodeName="n1", schedulingGroup={"podGroupName": "a"})
+    assert answers(tmp_path, [node(4), job, *pod_group("a", 4, 0), last, *pod_group("g", 4, 4)]) == HOLDS
+
+
+@pytest.mark.parametrize(
+    ("mode", "pods", "expected"),
+    [
+        ("ReadWriteOncePod", 2, Verdict.UNKNOWN),
+        ("ReadWriteOncePod", 1, Verdict.HOLDS),
+        ("ReadWriteMany", 2, Verdict.HOLDS),
+    ],
+)
+def test_a_claim_for_one_pod_may_not_serve_a_gang(mode, pods, expected, tmp_path):
+    claim = obj("v1", "PersistentVolumeClaim", "c", spec={"accessModes": [mode]})
+    gang = volcano_group("g", pods, pods, volumes=[{"name": "v", "persistentVolumeClaim": {"claimName": "c"}}])
+    cluster = load(written(tmp_path / "cluster.json", [node(4), queue("a"), claim, *gang])).cluster
+    assert verify(cluster, questions=[Question.NEVER_STARTS]).results[0].verdict is expected
