@@ -70,7 +70,7 @@ def test_mistakes() -> None:
         (f'{head}\n{{"by": "yunikorn", "event": "dance"}}', "line 2: not an event of a simulation: 'dance'"),
         (
             f'{head}\n{{"by": "yunikorn", "event": "ask_placeholders", "application": []}}',
-            "submit of .*, expected a name",
+            "of submit is not a name",
         ),
     ):
         with pytest.raises(FileError, match=expected):

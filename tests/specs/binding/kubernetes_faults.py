@@ -60,13 +60,13 @@ def gate_is_open(patch: pytest.MonkeyPatch) -> None:
 
 
 def condition_is_no_latch(patch: pytest.MonkeyPatch) -> None:
-    tell = Scheduler._tell
+    set_condition = Scheduler._set_condition
 
     def forgetful(self: Scheduler, group: str, reason: object) -> None:
         self.conditions.pop(group, None)
-        tell(self, group, reason)  # type: ignore[arg-type]
+        set_condition(self, group, reason)  # type: ignore[arg-type]
 
-    patch.setattr(Scheduler, "_tell", forgetful)
+    patch.setattr(Scheduler, "_set_condition", forgetful)
 
 
 FAULTS = [
