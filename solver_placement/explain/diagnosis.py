@@ -29,7 +29,7 @@ from solver_placement.explain.edits import (
     uncertain_work,
     without_foreign,
 )
-from solver_placement.explain.jobs import elastic_jobs, has_executor, labelled_jobs, staged_jobs
+from solver_placement.explain.jobs import can_finish, elastic_jobs, independent_jobs, labelled_jobs, staged_jobs
 from solver_placement.explain.minimal import minimal_subset
 from solver_placement.reservations import with_reservations
 
@@ -157,19 +157,26 @@ class _Round:
 
 class _Forecast:
     def __init__(self, cluster: Cluster, run: PolicyRun, options: Mapping[str, object] | None, deadline: float) -> None:
-        self._cluster, self._first, self._options, self._deadline = cluster, run, options, deadline
+        self._independent = independent_jobs(cluster)
+        self._cluster = _with_succeeded(cluster, self._independent)
+        self._first, self._options, self._deadline = run, options, deadline
         self._holds = cluster.on_hold()
         labelled, pods = labelled_jobs(cluster), cluster.pods_by_gang()
         self._unsure = {name for job in labelled for name in job.waiting} | elastic_jobs(cluster)
         self._unfinished = [(job.bound, job.late) for job in staged_jobs(cluster) if job.bound]
         """Pairs of pods and gangs. The pods cannot finish while all those gangs wait."""
+        self._unsure.difference_update(*(names for _, names in self._unfinished))
         self._unfinished += [({pod.name for pod in job.bound}, {name}) for job in labelled for name in job.waiting]
         bound, gangs = _bound_pods(cluster), cluster.gangs()
+        left = {app.name: app for app in cluster.applications}
         self._elastic = {
             name
             for name, gang in gangs.items()
             if gang.state is GangState.PARTLY_PLACED
-            and (bound[name] + gang.succeeded >= gang.minimum or has_executor(pods.get(name, ())))
+            and (
+                bound[name] + gang.succeeded >= gang.minimum
+                or (name in left and can_finish(left[name], pods.get(name, ())))
+            )
         }.difference(*(names for _, names in self._unfinished))
         """Gangs that have their minimum. They finish even if their other pods never start."""
         self._gated = frozenset(
@@ -199,7 +206,9 @@ class _Forecast:
             while len(found) < len(reasons) and (following := next(rounds, None)):
                 last = following
                 for name in last.started & reasons.keys():
-                    if reasons[name].code is ReasonCode.PLACEHOLDER_TIMEOUT:
+                    if name in self._independent:
+                        found[name] = Outlook.WAIT, "Yes. Its pods start one by one as running pods finish."
+                    elif reasons[name].code is ReasonCode.PLACEHOLDER_TIMEOUT:
                         found[name] = Outlook.WAIT, "Only if other gangs finish before its placeholders time out."
                     else:
                         found[name] = Outlook.WAIT, "Yes. It starts after other gangs finish."
@@ -228,13 +237,12 @@ class _Forecast:
     def _lasting_outlook(self, name: str, reason: Reason, last: _Round) -> tuple[Outlook, str]:
         """Return the outlook of a gang that starts in no round."""
         unsure = Outlook.UNKNOWN, "Only if a job that has some of its pods can finish without the rest."
-        own = only_gangs(
-            self._cluster, {name}, {pod for pods, names in self._unfinished if name in names for pod in pods}
-        )
+        kept = {pod for pods, names in self._unfinished if name in names for pod in pods}
+        own = only_gangs(self._cluster, {name}, kept)
         if not self._starts(name, alone := self._run(own)):
             if sick := self._awaited_nodes(name, own):
                 return Outlook.EXTERNAL, f"Only if nodes recover: {sample(sick)}."
-            if name in elastic_jobs(self._cluster):
+            if name in self._unsure and (kept or name in elastic_jobs(self._cluster)):
                 return unsure
             subject = "Its remaining pods stay" if name in self._elastic else "It stays"
             text = f"No. {subject} pending on the current nodes even after all other gangs have finished"
@@ -279,12 +287,24 @@ class _Forecast:
 
     def _starts(self, name: str, run: PolicyRun) -> bool:
         """A gang whose pods are created only after admission counts as started once only its hold is left."""
+        if name in self._independent and any(each.application == name for each in run.placement.partial):
+            return True
         return run.placement.pending.get(name) in (None, self._holds.get(name))
 
     def _run(self, cluster: Cluster) -> PolicyRun:
         if time.monotonic() >= self._deadline:
             raise _OutOfTime
         return get_policy(self._first.policy).run(cluster, self._options)
+
+
+def _with_succeeded(cluster: Cluster, names: Collection[str]) -> Cluster:
+    """Let the bound pods of these gangs succeed."""
+    if not names:
+        return cluster
+    bound = _bound_pods(cluster)
+    statuses = (replace(g, succeeded=g.succeeded + bound[g.name]) if g.name in names else g for g in cluster.statuses)
+    running = tuple(pod for pod in cluster.running if pod.application not in names)
+    return replace(cluster, running=running, statuses=tuple(statuses))
 
 
 def _is_preempted(why: str) -> bool:

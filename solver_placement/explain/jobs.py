@@ -1,16 +1,17 @@
 """Jobs whose pods need each other, although the scheduler places them one by one.
 
-A Spark driver cannot finish without an executor, nor a RayJob without its submitter. A training job or a
-LeaderWorkerSet group needs all its pods.
+A Spark driver cannot finish without an executor, a RayJob without its submitter, or an MPIJob without its launcher. A
+training job or a LeaderWorkerSet group needs all its pods.
 """
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 from typing import Final
 
-from reference.cluster import Cluster, GangStatus, InterPodConstraints, RunningPod, TaskGroup
+from reference.cluster import Application, Cluster, GangStatus, InterPodConstraints, RunningPod, TaskGroup
+from reference.manifests.assembly.ownership import DRIVER_LABEL
 
 _NEED_ALL_PODS: Final = frozenset(
     {
@@ -26,18 +27,38 @@ _NEED_ALL_PODS: Final = frozenset(
         "XGBoostJob",
     }
 )
-_SUBMITTERS: Final = ("submitter", "submittergroup")
+_LATE_GROUPS: Final = {"submitter": "RayJob", "submittergroup": "RayJob", "launcher": "MPIJob"}
+_LATE_PODS: Final = {"Spark driver": "executor", "RayJob": "submitter", "MPIJob": "launcher"}
+_PLAIN_JOB: Final = frozenset({"job-name", "batch.kubernetes.io/job-name"})
 _JOB_LABELS: Final = (
     ("training.kubeflow.org/job-name",),
+    ("jobset.sigs.k8s.io/jobset-name",),
     ("leaderworkerset.sigs.k8s.io/name", "leaderworkerset.sigs.k8s.io/group-index"),
 )
 
 
 def elastic_jobs(cluster: Cluster) -> set[str]:
     """Return the gangs with running pods whose job may finish with fewer than the gang's minimum."""
-    names = {each.gang for each in cluster.caveats if each.subject == "spec.elasticPolicy"}
-    names &= {each.name for each in cluster.statuses if each.definition.is_gang}
+    gangs = {each.name for each in cluster.statuses if each.definition.is_gang}
+    names = (_with_caveat(cluster, "spec.elasticPolicy") & gangs) | _with_caveat(cluster, "elastic job")
     return {pod.application for pod in cluster.running if pod.application in names and not pod.is_placeholder}
+
+
+def _with_caveat(cluster: Cluster, subject: str) -> set[str]:
+    return {each.gang for each in cluster.caveats if each.subject == subject}
+
+
+def independent_jobs(cluster: Cluster) -> set[str]:
+    """Return the waiting gangs that are plain Jobs, whose pods finish one by one and so make room for the rest."""
+    gangs, pods = cluster.gangs(), cluster.pods_by_gang()
+    return {
+        app.name
+        for app in cluster.applications
+        if not _PLAIN_JOB.isdisjoint((own := app.task_groups[0].neighbours).label_map)
+        if not _labelled(own, app.namespace) and len(gangs[app.name].definition.task_groups) == 1
+        if not needs_minimum(gangs[app.name]) or gangs[app.name].minimum <= max(len(pods.get(app.name, ())), 1)
+        if sum(group.most for group in gangs[app.name].definition.task_groups) > 1
+    }
 
 
 def needs_minimum(gang: GangStatus) -> bool:
@@ -47,7 +68,7 @@ def needs_minimum(gang: GangStatus) -> bool:
 
 @dataclass(slots=True)
 class LabelledJob:
-    """A job that is known only from the labels of its pods. It probably needs them all, but it may be elastic."""
+    """A job that probably needs all its pods, although no gang states that as its minimum."""
 
     name: str
     waiting: list[str] = field(default_factory=list)
@@ -58,13 +79,16 @@ class LabelledJob:
 def labelled_jobs(cluster: Cluster) -> list[LabelledJob]:
     """Return the jobs of several pods that have waiting pods, and no gang that states their minimum."""
     gangs, jobs = cluster.gangs(), dict[str, LabelledJob]()
+    marked = _with_caveat(cluster, "job minimum")
+    elastic = _with_caveat(cluster, "spec.elasticPolicy") | _with_caveat(cluster, "elastic job")
     for app in cluster.applications:
-        gang = gangs[app.name]
-        if gang.minimum == 1 and gang.kind not in _NEED_ALL_PODS:
-            if name := _labelled(app.task_groups[0].neighbours, app.namespace):
+        name = _labelled(app.task_groups[0].neighbours, app.namespace) or app.counts_as * (app.name in marked)
+        if name and app.name not in elastic and not _only_evaluators(app):
+            gang = gangs[app.name]
+            if not (needs_minimum(gang) and gang.minimum >= max(sum(g.most for g in gang.definition.task_groups), 2)):
                 jobs.setdefault(name, LabelledJob(name)).waiting.append(app.name)
     for pod in (*cluster.running, *cluster.foreign) if jobs else ():
-        if not pod.is_terminating and (name := _labelled(pod.neighbours, pod.namespace)) in jobs:
+        if not pod.is_terminating and (name := _labelled(pod.neighbours, pod.namespace) or pod.application) in jobs:
             jobs[name].bound.append(pod)
     sizes = {app.name: sum(group.most for group in app.task_groups) for app in cluster.applications}
     return [job for job in jobs.values() if len(job.bound) + sum(sizes[name] for name in job.waiting) > 1]
@@ -86,59 +110,90 @@ class StagedJob:
     """The first pods, if they have started."""
     late: set[str] = field(default_factory=set)
     """The gangs with its late pods, which may include that of the first ones. Empty if the input has none."""
-    is_spark: bool = True
+    kind: str = "Spark driver"
+
+    @property
+    def is_spark(self) -> bool:
+        """Whether the first pod is a Spark driver."""
+        return self.kind == "Spark driver"
+
+    @property
+    def late_pod(self) -> str:
+        """The name of a late pod's role."""
+        return _LATE_PODS[self.kind]
 
     def is_late(self, pods: TaskGroup | RunningPod) -> bool:
         """Return whether these are late pods."""
         if self.is_spark:
-            return _role(pods) != "driver"
-        return (pods.name if isinstance(pods, TaskGroup) else pods.task_group) in _SUBMITTERS
+            return _role(pods) != "driver" and pods.name not in self.bound
+        return (pods.name if isinstance(pods, TaskGroup) else pods.task_group) in _LATE_GROUPS
 
 
 def staged_jobs(cluster: Cluster) -> list[StagedJob]:
-    """Return the Spark jobs without an executor and the RayJobs without a submitter, unless their minimum has one."""
+    """Return the Spark jobs, RayJobs and MPIJobs whose late pods all wait and are not part of the gang's minimum."""
+    return [*_spark_jobs(cluster), *_launched_jobs(cluster)]
+
+
+def _spark_jobs(cluster: Cluster) -> list[StagedJob]:
     jobs: dict[str, StagedJob] = {}
-    ray: dict[str, StagedJob] = {}
+    owners: dict[str, str] = {}
     for app in cluster.applications:
-        if any(group.name in _SUBMITTERS for group in app.task_groups):
-            ray[app.name] = StagedJob(app.name, late={app.name}, is_spark=False)
-        job, roles = _spark_job(app.task_groups[0].neighbours, app.namespace), [_role(g) for g in app.task_groups]
+        first, roles = app.task_groups[0].neighbours, [_role(group) for group in app.task_groups]
+        job = _spark_job(first, app.namespace)
         if not job or (app.is_gang and "driver" in roles and max(app.members, app.min_members or 0) > 1):
             continue
-        own = jobs.setdefault(job, StagedJob())
+        own, owners[first.label_map.get(DRIVER_LABEL, "")] = jobs.setdefault(job, StagedJob()), job
         if "driver" in roles:
             own.name = app.name
         # A task group of equal drivers and executors has no role. Only an executor can still be waiting in it.
         if roles != ["driver"]:
             own.late.add(app.name)
-    if not jobs and not ray:
+    if not jobs:
         return []
     gangs, reserving = cluster.gangs(), {pod.application for pod in cluster.running if pod.is_placeholder}
     for pod in (*cluster.running, *cluster.foreign):
-        if pod.application in ray and not pod.is_terminating:
-            ray[pod.application].bound.add(pod.name)
-        if (job := _spark_job(pod.neighbours, pod.namespace)) in jobs and not pod.is_terminating:
+        if (
+            job := owners.get(pod.name) or _spark_job(pod.neighbours, pod.namespace)
+        ) in jobs and not pod.is_terminating:
             gang = gangs.get(pod.application)
             is_reserved = pod.application in reserving or (gang and gang.definition.is_gang and gang.minimum > 1)
             if _role(pod) == "executor" or is_reserved:
                 del jobs[job]
-            elif _role(pod) == "driver":
+            elif _role(pod) == "driver" or pod.name in owners:
                 jobs[job].name, jobs[job].bound = pod.name, {pod.name}
-    return [*(each for each in jobs.values() if each.name), *(j for j in ray.values() if _is_staged(j, gangs[j.name]))]
+    return [each for each in jobs.values() if each.name]
 
 
-def _is_staged(job: StagedJob, gang: GangStatus) -> bool:
-    """KubeRay creates the submitter once the RayCluster is ready, and leaves it out of Volcano's minMember."""
-    first = [group for group in gang.definition.task_groups if not job.is_late(group)]
-    is_ray = any("ray.io/cluster" in group.neighbours.label_map for group in first)
-    is_optional = all(not group.min_member for group in gang.definition.task_groups if job.is_late(group))
-    fits = gang.minimum <= (len(job.bound) or sum(group.most for group in first))
-    return is_ray and is_optional and fits
+def _launched_jobs(cluster: Cluster) -> Iterator[StagedJob]:
+    """KubeRay always creates the submitter after the other pods. mpi-operator does so with WaitForWorkersReady."""
+    late = [
+        (app, _LATE_GROUPS[g.name]) for app in cluster.applications for g in app.task_groups if g.name in _LATE_GROUPS
+    ]
+    gangs, pods = (cluster.gangs(), cluster.pods_by_gang()) if late else ({}, {})
+    for app, kind in late:
+        bound = {pod.name for pod in pods.get(app.name, ()) if not pod.is_terminating}
+        job, gang = StagedJob(app.name, bound, {app.name}, kind), gangs[app.name]
+        first = [group for group in gang.definition.task_groups if not job.is_late(group)]
+        label = "ray.io/cluster" if kind == "RayJob" else "training.kubeflow.org/job-name"
+        if (
+            any(label in group.neighbours.label_map for group in first)
+            and (kind == "RayJob" or bound or app.name in _with_caveat(cluster, "spec.launcherCreationPolicy"))
+            and all(not group.min_member for group in gang.definition.task_groups if job.is_late(group))
+            and gang.minimum <= (len(bound) or sum(group.most for group in first))
+        ):
+            yield job
 
 
-def has_executor(pods: Sequence[RunningPod]) -> bool:
-    """Return whether these pods are a Spark driver with an executor, which is enough to finish."""
-    return {"driver", "executor"} <= {_role(pod) for pod in pods if not pod.is_placeholder}
+def can_finish(left: Application, pods: Sequence[RunningPod]) -> bool:
+    """Return whether a job can finish with these pods, whatever its minimum. ``left`` is the part that waits."""
+    roles = {_role(pod) for pod in pods if not pod.is_placeholder}
+    return {"driver", "executor"} <= roles or (bool(roles) and _only_evaluators(left))
+
+
+def _only_evaluators(left: Application) -> bool:
+    """A TFJob succeeds without its evaluator."""
+    types = (group.neighbours.label_map.get("training.kubeflow.org/replica-type", "") for group in left.task_groups)
+    return all(each.lower() == "evaluator" for each in types)
 
 
 def _role(pods: TaskGroup | RunningPod) -> str:

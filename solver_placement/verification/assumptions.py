@@ -97,6 +97,7 @@ def _against_holding(
             ):
                 yield f"{name} has not reached the scheduler: {hold}"
         yield from _unplaceable_extras(now)
+        yield from (f"{each.gang}: {each.text}" for each in caveats if each.subject == "spec.completions")
         if any(each.subject == "foreign service" for each in caveats) and now.waiting:
             yield "another scheduler's waiting service may keep the room that a gang needs"
     if question is Question.BELOW_MINIMUM:
@@ -179,6 +180,7 @@ def _without_gangs(question: Question, now: Inventory) -> Iterator[str]:
         name
         for name, app in now.waiting.items()
         if not app.is_gang and needs_minimum(now.gangs[name]) and now.gangs[name].minimum > 1
+        if not any(name in job.waiting for job in jobs)
     ]
     if not jobs and len(known) < 2:
         return
@@ -190,8 +192,8 @@ def _without_gangs(question: Question, now: Inventory) -> Iterator[str]:
     stalling = room.blockable([*claims.values()], [*claims.values()], stuck=True)
     names = sorted(name for name, claim in claims.items() if claim.name in stalling)
     if len(names) > 1 or (question is Question.NEVER_STARTS and set(names) - set(known)):
-        subject = listed(names, "is not scheduled as a gang, so it", "are not scheduled as gangs, so each")
-        yield f"{subject} may get some pods and wait for the rest"
+        subject = listed(names, "can start with only some of its pods", "can each start with only some of their pods")
+        yield f"{subject}, and may then wait for the rest"
 
 
 def _may_stall(now: Inventory, names: Iterable[str]) -> list[str]:
@@ -208,7 +210,7 @@ def _against_violation(result: Result, now: Inventory, caveats: Sequence[Caveat]
         loose = elastic_jobs(now.cluster)
         if all(loose & each.reasons.keys() for each in result.violations):
             subject = listed(sorted(loose.intersection(result.gangs)), "is", "are")
-            yield f"{subject} elastic and may finish with fewer pods, but elasticPolicy is not modelled"
+            yield f"{subject} elastic and may finish with fewer pods, which is not modelled"
     if result.question is not Question.NEVER_STARTS or not result.violations:
         return
     if all(_needs_others(now, name) for name in result.gangs):

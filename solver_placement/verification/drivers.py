@@ -1,4 +1,4 @@
-"""Find Spark drivers that leave no room for any executor, and RayClusters that leave none for their submitters."""
+"""Find Spark drivers that leave no room for any executor, and workers that leave none for their launchers."""
 
 from __future__ import annotations
 
@@ -142,12 +142,12 @@ class Drivers:
 
 
 def _first(jobs: Sequence[StagedJob]) -> str:
-    nouns = dict.fromkeys("Spark driver" if job.is_spark else "RayJob" for job in jobs)
+    nouns = dict.fromkeys(job.kind for job in jobs)
     return " and ".join(noun + "s" * (len(jobs) > 1) for noun in nouns)
 
 
 def _late(jobs: Sequence[StagedJob]) -> str:
-    return " or ".join(dict.fromkeys("executor" if job.is_spark else "submitter" for job in jobs))
+    return " or ".join(dict.fromkeys(job.late_pod for job in jobs))
 
 
 def _needed(group: TaskGroup) -> int:

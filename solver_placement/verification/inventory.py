@@ -10,7 +10,7 @@ from reference.cluster import Cluster, GangState, GangStatus, Reason, ReasonCode
 from reference.cluster.status import Lifetime, is_whole
 from reference.errors import sample
 from solver_placement.explain.edits import stays
-from solver_placement.explain.jobs import has_executor, needs_minimum
+from solver_placement.explain.jobs import can_finish, needs_minimum
 from solver_placement.verification.results import Event, Step, Violation
 
 
@@ -37,7 +37,7 @@ class Inventory:
             name: app
             for name, app in self.left.items()
             if name not in self.pods
-            or not (has_minimum(self.gangs[name], self.pods[name]) or has_executor(self.pods[name]))
+            or not (has_minimum(self.gangs[name], self.pods[name]) or can_finish(app, self.pods[name]))
         }
         """The gangs that still need their minimum, oldest first."""
         self.holders = [name for name in self.waiting if name in self.pods]

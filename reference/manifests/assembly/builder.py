@@ -144,7 +144,10 @@ class ClusterBuilder:
             else:
                 self.notices.finding(field, f"gang {gang.name}: {hold}", hold)
         if state is GangState.RUNNING:
-            hold = None
+            hold, workload = None, pods[0].workload if pods else None
+            for each in workload.caveats if workload else ():
+                if each.subject == "spec.completions":  # it is about pods that do not exist yet
+                    self.notices.caveat(field, replace(each, gang=gang.name))
         elif state is not GangState.FINISHED:
             self._note_caveats(source, gang.name, parts, pods)
             message = message or next((text for pod in pods if pod.is_waiting and (text := pod.message)), "")

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+import copy
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
@@ -18,6 +19,8 @@ from reference.manifests.workloads import ADAPTERS, PodSet, Workload
 from reference.manifests.workloads.cron import RUN_KINDS
 from reference.parsing.document import Field, ManifestError
 
+DRIVER_LABEL: Final = "gangproof.dev/spark-driver"
+"""Added to a waiting Spark executor in client mode: the pod that owns it."""
 _MAX_DEPTH: Final = 16
 # These name an owner even if the objects between it and the pod are not in the input.
 _OWNER_LABELS: Final = {
@@ -50,6 +53,7 @@ def link_workloads(index: Index, pods: Sequence[Pod]) -> tuple[list[Pod], list[W
                 pod.owners += owners.lineage(workload.source)
             members[id(workload)].append(pod)
     _mark_rollouts(pods)
+    _name_client_drivers(pods)
     result = list(pods)
     for workload in workloads:
         with _isolated(workload.source, index):
@@ -72,6 +76,17 @@ def _mark_rollouts(pods: Sequence[Pod]) -> None:
         if has_surplus or len({pod.owners[0] for pod in own}) > 1:
             for pod in own:
                 pod.is_rolling_out = True
+
+
+def _name_client_drivers(pods: Sequence[Pod]) -> None:
+    """In client mode the driver has no Spark labels, and only the owner of its executors shows which pod it is."""
+    spark = [pod for pod in pods if "spark-role" in pod.labels.raw]
+    known = {pod.full_name for pod in spark}
+    for pod in spark:
+        if pod.is_waiting and pod.owners and pod.owners[0][0] == "Pod":
+            if (driver := f"{pod.namespace}/{pod.owners[0][1]}") not in known:
+                pod.labels = copy.copy(pod.labels)
+                pod.labels.raw = {**pod.labels.raw, DRIVER_LABEL: driver}
 
 
 @contextlib.contextmanager

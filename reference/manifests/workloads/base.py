@@ -101,6 +101,11 @@ def kept_pods(field: str) -> Caveat:
     return Caveat(field, f"{field} is not enabled, so its pods keep their resources after the job until it is deleted")
 
 
+def needs_more(why: str) -> Caveat:
+    """Return the caveat of a workload that cannot finish with only its gang's minimum."""
+    return Caveat("job minimum", f"{why}, so it may need more pods than the gang's minimum")
+
+
 def unique(pod_sets: Iterable[tuple[Field, PodSet]], what: str) -> tuple[PodSet, ...]:
     """Return the pod sets, each given with its position. Raises ManifestError if two have the same name."""
     found: dict[str, PodSet] = {}

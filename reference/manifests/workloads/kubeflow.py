@@ -6,6 +6,7 @@ from collections.abc import Iterator
 from dataclasses import replace
 from typing import Final
 
+from reference.cluster import Caveat
 from reference.manifests.core.amounts import kubernetes_resources
 from reference.manifests.core.index import Index
 from reference.manifests.core.objects import Object, whole_number
@@ -78,4 +79,19 @@ def training_job(obj: Object, index: Index) -> Iterator[Workload]:
     expires = text_at(obj.field, "apiVersion") == "kubeflow.org/v1" and at(obj.spec, "runPolicy", _TTL) is not None
     if has_servers and cleanup in ("", "None") and not expires:
         workload = replace(workload, keeps_pods=True, caveats=(kept_pods("spec.runPolicy.cleanPodPolicy"),))
-    yield workload
+    yield replace(workload, caveats=(*workload.caveats, *_elasticity(obj, pod_sets)))
+
+
+def _elasticity(obj: Object, pod_sets: tuple[PodSet, ...]) -> Iterator[Caveat]:
+    """Yield a caveat if the job can finish without some workers, but states no minimum."""
+    if obj.spec.optional("enableDynamicWorker", Field.boolean, False):
+        yield Caveat("elastic job", "enableDynamicWorker lets the job finish with fewer workers, which is not modelled")
+    launchers = (section(each.template, "spec") for each in pod_sets if each.name == "launcher")
+    words = (
+        str(word.value)
+        for spec in launchers
+        for container in spec.list_of("containers")
+        for word in (*container.list_of("command"), *container.list_of("args"))
+    )
+    if any("--min-np" in word or "discover_hosts.sh" in word for word in words):
+        yield Caveat("elastic job", "elastic Horovod can finish with fewer workers, which is not modelled")

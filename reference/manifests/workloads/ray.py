@@ -19,7 +19,7 @@ from reference.manifests.core.templates import (
     with_labels,
     with_port,
 )
-from reference.manifests.workloads.base import GangRequest, PodSet, Workload, kept_pods, requests_of, unique
+from reference.manifests.workloads.base import GangRequest, PodSet, Workload, kept_pods, needs_more, requests_of, unique
 from reference.parsing.document import Field
 
 _YUNIKORN_LABELS: Final = ("yunikorn.apache.org/app-id", "yunikorn.apache.org/queue")
@@ -77,6 +77,12 @@ def job(obj: Object, index: Index) -> Iterator[Workload]:
         name = text_at(obj.status, "rayClusterName")
         workload = _workload(obj, _scaled(obj, spec, name, index), name or obj.name, submitters)
     finished = text_at(obj.status, "jobDeploymentStatus") in ("Complete", "Failed", "ValidationFailed")
+    is_elastic = any(each.required < each.count and not each.starts_late for each in workload.pod_sets)
+    if obj.status.mapping():  # its PodGroup exists, and may have been sized by minReplicas
+        is_elastic |= any((each.elastic_minimum or each.count) < each.count for each in workload.pod_sets)
+    if is_elastic and not finished and text_at(obj.status, "jobDeploymentStatus") != "Running":
+        waits = needs_more("KubeRay submits the job only when all replicas run")
+        workload = replace(workload, caveats=(*workload.caveats, waits))
     is_deleted = any(obj.spec.mapping().get(key) for key in _DELETION_FIELDS)
     if spec is not None and not is_deleted:
         caveats = (*workload.caveats, kept_pods("spec.shutdownAfterJobFinishes"))

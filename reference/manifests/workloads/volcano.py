@@ -16,7 +16,7 @@ from reference.manifests.core.templates import (
     section,
     text_at,
 )
-from reference.manifests.workloads.base import GangRequest, PodSet, Workload, requests_of, unique
+from reference.manifests.workloads.base import GangRequest, PodSet, Workload, needs_more, requests_of, unique
 from reference.parsing.document import Field
 
 _ENDED: Final = ("Completed", "Completing", "Aborted", "Aborting", "Terminated", "Terminating", "Failed")
@@ -54,6 +54,11 @@ def job(obj: Object, index: Index) -> Iterator[Workload]:
         for name in ("mpi", "pytorch", "ray")
         if on_host and name in section(spec, "plugins").mapping()
     )
+    frameworks = [name for name in ("mpi", "pytorch", "tensorflow") if name in section(spec, "plugins").mapping()]
+    if minimum < size and frameworks:
+        caveats += (needs_more(f"the {frameworks[0]} plugin counts all replicas"),)
+    elif minimum < size and any(each.starts_late for each in pod_sets):
+        caveats += (needs_more("it has a task with dependsOn"),)
     yield Workload(obj, obj.name, pod_sets, gang, {"volcano.sh/job-name": obj.name}, finished=finished, caveats=caveats)
 
 

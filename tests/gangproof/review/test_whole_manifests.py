@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import re
+from collections import Counter
 from pathlib import Path
 
 import pytest
@@ -90,6 +91,33 @@ def training(name: str, bound: int, waiting: int, *, is_defined: bool = False, *
     return pods + [obj("kubeflow.org/v1", "PyTorchJob", name, spec=WORKERS)] * is_defined
 
 
+def operated(kind: str, name: str, bound: dict[str, int], waiting: dict[str, int], **more: object) -> list[dict]:
+    """A Kubeflow job with so many bound and waiting pods of each role."""
+    sizes, pods = Counter(bound) + Counter(waiting), []
+    owner = {"apiVersion": "kubeflow.org/v1", "kind": kind, "name": name, "controller": True}
+    for role, size in sizes.items():
+        labels = {"training.kubeflow.org/job-name": name, "training.kubeflow.org/replica-type": role}
+        metadata = {"labels": labels, "ownerReferences": [owner]}
+        pods += [pod(f"{name}-{role}-{i}", "", metadata, nodeName="n1" * (i < bound.get(role, 0))) for i in range(size)]
+    replicas = {role: {"replicas": size, "template": {"spec": spec()}} for role, size in sizes.items()}
+    own = {f"{kind.removesuffix('Job').lower()}ReplicaSpecs": replicas, "runPolicy": {"cleanPodPolicy": "All"}}
+    return [*pods, obj("kubeflow.org/v1", kind, name, spec=own | more)]
+
+
+def plain_job(name: str, bound: int, waiting: int, **labels: str) -> list[dict]:
+    owner = {"apiVersion": "batch/v1", "kind": "Job", "name": name, "controller": True}
+    metadata = {"labels": {"job-name": name, **labels}, "ownerReferences": [owner]}
+    pods = [pod(f"{name}-{i}", "", metadata, nodeName="n1" * (i < bound)) for i in range(bound + waiting)]
+    own = {"parallelism": bound + waiting, "completions": bound + waiting, "template": {"spec": spec()}}
+    return [*pods, obj("batch/v1", "Job", name, spec=own)]
+
+
+def client_mode(name: str) -> list[dict]:
+    owner = {"apiVersion": "v1", "kind": "Pod", "name": name, "controller": True}
+    metadata = {"labels": {"spark-app-selector": name, "spark-role": "executor"}, "ownerReferences": [owner]}
+    return [pod(name, nodeName="n1", restartPolicy="Never"), pod(f"{name}-executor", "", metadata)]
+
+
 def with_plugin(name: str) -> dict:
     conf = volcano_conf("enqueue, allocate")
     conf["data"]["volcano-scheduler.conf"] += f"- plugins: [{{name: {name}}}]\n"
@@ -158,6 +186,37 @@ CASES = {
         [],
     ),
     "one submitter fits": ([spark_node(3), volcano_conf("allocate"), *map(ray_job, "xy")], "HHHH", []),
+    "a Job's pods make room for each other": ([node(4), plain_job("g", 4, 2)], "HHHH", ["wait"]),
+    "a JobSet's pods may not": (
+        [node(4), plain_job("g", 4, 2, **{"jobset.sigs.k8s.io/jobset-name": "s"})],
+        "HHHU",
+        ["unknown"],
+    ),
+    "drivers in client mode": ([node(2), *map(client_mode, "xy")], "VHHV", ["stuck"] * 2),
+    "minAvailable is below the world size": (
+        [
+            node(2),
+            operated(
+                "PyTorchJob", "g", {"worker": 2}, {"worker": 2}, runPolicy={"schedulingPolicy": {"minAvailable": 2}}
+            ),
+        ],
+        "HHHU",
+        ["unknown"],
+    ),
+    "only the evaluator waits": ([node(1), operated("TFJob", "g", {"chief": 1}, {"evaluator": 1})], "HHHH", ["never"]),
+    "dynamic workers": (
+        [node(2), operated("TFJob", "g", {"worker": 2}, {"worker": 2}, enableDynamicWorker=True)],
+        "HHHU",
+        ["unknown"],
+    ),
+    "a framework plugin counts all replicas": (
+        [
+            *VOLCANO,
+            {**(job := volcano_job("g", 6)), "spec": job["spec"] | {"minAvailable": 1, "plugins": {"pytorch": []}}},
+        ],
+        "HHHU",
+        [],
+    ),
     "an unmodelled plugin may refuse": ([*VOLCANO, with_plugin("nodegroup"), volcano_job("g", 2)], "HHHU", []),
     "an unmodelled plugin only scores": ([*VOLCANO, with_plugin("task-topology"), volcano_job("g", 2)], "HHHH", []),
     "no pod shares a device": ([*VOLCANO, with_plugin("deviceshare"), volcano_job("g", 2)], "HHHH", []),
