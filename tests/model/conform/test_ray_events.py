@@ -37,6 +37,11 @@ def test_decisions_keep_to_the_limits(parameters: str, log: list[str], diverges:
     assert (found.budget, found.divergence and found.divergence.where) == (None, diverges)
 
 
+def test_the_minimum_of_workers_may_be_older_than_the_log() -> None:
+    log = read(load_spec("ray", ["min_workers=2"]), lines(ONE, END), "events")
+    assert list(map(str, log.records)) == ["a gap", ONE, END]
+
+
 def test_copies_are_read_once_and_a_restart_is_a_gap() -> None:
     log = read(load_spec("ray"), [*lines(ONE, END) * 2, *lines(TWO, IDLE, pid=2)], "events")
     assert list(map(str, log.records)) == [ONE, END, "a gap", IDLE, TWO, TWO]

@@ -19,7 +19,7 @@ from model.language import Machine
 from specs._support.loading import build_spec
 from specs._support.logs import read as read_file
 from specs.ray import Edition
-from specs.ray.logs.instances import read
+from specs.ray.logs.instances import infer, read
 
 SCOPES: dict[str, dict[str, Any]] = {
     "current": {"instances": 2, "jobs": 1},
@@ -158,6 +158,25 @@ def test_older_instances_are_not_checked(lines: list[str], parameters: dict[str,
     assert (found.ending, found.parameters, bool(found.not_checked)) == (Ending.CONFORMS, {}, True)
 
 
+def after_allocation(statuses: str) -> list[str]:
+    history = ["QUEUED", "REQUESTED", "ALLOCATED", *statuses.split()]
+    changes = ["New instance QUEUED", *(f"Update instance {a}->{b}" for a, b in itertools.pairwise(history))]
+    return [HEAD, *(told(43 + 3 * n, each) for n, each in enumerate(changes))]
+
+
+@pytest.mark.parametrize(
+    ("statuses", "parameter"),
+    [
+        ("ALLOCATION_TIMEOUT TERMINATED", "errors=true"),
+        ("RAY_INSTALLING RAY_INSTALL_FAILED TERMINATED", "errors=true"),
+        ("TERMINATING TERMINATED", "edition=design"),
+    ],
+)
+def test_a_rare_transition_adds_its_parameter_to_the_last_attempt(statuses: str, parameter: str) -> None:
+    name, value = parameter.split("=")
+    assert [scope.get(name) for scope in infer(after_allocation(statuses), "log", {})] == [None, None, value]
+
+
 @pytest.mark.slow
 @pytest.mark.parametrize(
     ("statuses", "inferred"),
@@ -168,9 +187,7 @@ def test_older_instances_are_not_checked(lines: list[str], parameters: dict[str,
     ],
 )
 def test_rare_transitions_need_no_parameters(statuses: str, inferred: str, tmp_path: Path) -> None:
-    history = ["QUEUED", "REQUESTED", "ALLOCATED", *statuses.split()]
-    changes = ["New instance QUEUED", *(f"Update instance {a}->{b}" for a, b in itertools.pairwise(history))]
     path = tmp_path / "monitor.log"
-    path.write_text("\n".join([HEAD, *(told(43 + 3 * n, each) for n, each in enumerate(changes))]))
+    path.write_text("\n".join(after_allocation(statuses)))
     found = gangproof.conform("ray", path)
     assert (found.ending, inferred in found.inferred) == (Ending.CONFORMS, True)
