@@ -270,5 +270,5 @@ def plain_value(text: str) -> object:
     # plain digits with a leading zero are octal to some readers and decimal to others: leave them as text
     if _FLOAT.fullmatch(text) and not re.fullmatch(r"[-+]?0[0-9]+", text):
         # kubectl does not quote text that overflows a float, such as the commit hash 1234e567
-        return Decimal(text) if math.isfinite(float(text)) else text
+        return Decimal(text) if math.isfinite(float(text)) else text  # float: only its range counts
     return text
