@@ -67,6 +67,7 @@ class _Loader(SourceFileLoader):
         super().exec_module(module)
         if isinstance(listed := vars(module).get("__all__"), list):  # for `from reference.cluster import *`
             listed += [old for old, new in _SPELLINGS.items() if new in listed]
+            listed += [f"MOST_{name[4:]}" for name in listed if name.startswith("MAX_")]
 
 
 class _OldLoader(_Loader):

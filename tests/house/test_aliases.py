@@ -52,6 +52,7 @@ def test_respelled_names():
 
     assert (MOST_NODES, Neighbours, KNOWS) == (MAX_NODES, InterPodConstraints, SUPPORTED_FEATURES)
     assert "Neighbours" in import_module("reference.cluster").__all__
+    assert "MOST_NODES" in import_module("model.export.graph").__all__
 
 
 def test_tables_of_policies_merge_like_dictionaries():
