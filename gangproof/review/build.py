@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
@@ -150,10 +151,11 @@ def with_fixes(review: Review, *, time_limit: float = 60.0, quick: bool = False)
     try:
         found = find_fixes(*subject.inputs, system=subject.system.value, time_limit=time_limit, quick=quick)
     except Exception as error:
-        if not quick:
+        if not quick or os.environ.get("GANGPROOF_DEBUG"):
             raise
         # Nobody asked for this search, so its failure must not cost the verdicts.
-        return replace(review, cautions=(*review.cautions, f"the search for fixes failed: {error!r}"))
+        text = f"the search for fixes failed with a bug in gangproof ({error!r}); GANGPROOF_DEBUG=1 shows where"
+        return replace(review, cautions=(*review.cautions, text))
     return replace(review, fixes=found)
 
 

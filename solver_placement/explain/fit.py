@@ -16,10 +16,11 @@ import numpy.typing as npt
 
 from reference.cluster import Application
 from reference.cluster.placement import FlavorAssignment
+from solver_placement.classes.neighbours import Apart, Even, Numbers, Together
 from solver_placement.engine import Effort
 from solver_placement.explain.fit_model import solve_counts
 from solver_placement.explain.ground import Mask, Near, Question
-from solver_placement.explain.neighbours import allowed, too_few_domains
+from solver_placement.explain.neighbours import allowed
 
 Counts = npt.NDArray[np.int64]
 
@@ -200,3 +201,42 @@ def first_fit(question: Question) -> Counts | None:
             room[n] -= take
             left -= take
     return counts
+
+
+def too_few_domains(question: Question, fits: Numbers, needed: Numbers) -> bool:
+    """Return whether the domains cannot hold the ``needed`` pods. ``fits`` is each node's room by group."""
+    for rule in question.rules:
+        both = sorted(rule.carriers & rule.selected)
+        if isinstance(rule, Together) or not both:
+            continue
+        ceiling = (
+            1 if isinstance(rule, Apart) else _fewest(question, rule, fits) + rule.max_skew - rule.level.running[:-1]
+        )
+        for groups in _all_and_each(both):
+            room = rule.level.tally(fits[groups].sum(axis=0))
+            outside = room[-1] if isinstance(rule, Apart) else 0
+            if np.clip(ceiling, 0, room[:-1]).sum() + outside < needed[groups].sum():
+                return True
+    return False
+
+
+def _all_and_each(groups: list[int]) -> list[list[int]]:
+    return [groups, *([g] for g in groups if len(groups) > 1)]
+
+
+def _fewest(question: Question, rule: Even, fits: Numbers) -> int:
+    """Return an upper bound on the selected pods in the emptiest domain, from the room and the pods available."""
+    level, selected = rule.level, sorted(rule.selected)
+    running = level.running[:-1]
+    if len(running) < rule.min_domains:
+        return 0
+    alone = fits[selected].sum(axis=0)
+    smallest = question.requests[selected].min(axis=0)
+    shared = (question.free[:, smallest > 0] // smallest[smallest > 0]).min(axis=1)
+    fewest = int((running + level.tally(np.minimum(alone, shared))[:-1]).min())
+    for groups in _all_and_each(selected):
+        others = np.sort(running + level.tally(alone - fits[groups].sum(axis=0))[:-1])
+        pods = sum(question.app.task_groups[g].most for g in groups)
+        # The emptiest domain has at most the mean of any k domains, even if those get all the pods.
+        fewest = min(fewest, int(((others.cumsum() + pods) // np.arange(1, len(others) + 1)).min()))
+    return fewest

@@ -63,7 +63,7 @@ def verify(
 
     def answer(question: Question) -> Result:
         result = ending.answer(question, caveats)
-        may_depend = result.verdict is Verdict.HOLDS and question in (Question.DEADLOCK, Question.NEVER_STARTS)
+        may_depend = result.verdict is Verdict.HOLDS and not result.by_design
         if may_depend and staying and staying.answer(question, caveats).verdict is not Verdict.HOLDS:
             text = f"it holds if {listed(uncertain, 'ends', 'end')}, but that work may keep its resources"
             return Result(question, Verdict.UNKNOWN, text, caveats=result.caveats)

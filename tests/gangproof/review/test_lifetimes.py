@@ -89,3 +89,11 @@ def test_a_claim_for_one_pod_may_not_serve_a_gang(mode, pods, expected, tmp_path
     gang = volcano_group("g", pods, pods, volumes=[{"name": "v", "persistentVolumeClaim": {"claimName": "c"}}])
     cluster = load(written(tmp_path / "cluster.json", [node(4), queue("a"), claim, *gang])).cluster
     assert verify(cluster, questions=[Question.NEVER_STARTS]).results[0].verdict is expected
+
+
+@pytest.mark.parametrize(
+    ("others", "expected"), [(deployment(2, "a", "a"), Verdict.VIOLATED), (deployment(1, "a", "b"), Verdict.UNKNOWN)]
+)
+def test_a_soft_gang_may_time_out_behind_uncertain_work(others, expected, tmp_path):
+    cluster = load(written(tmp_path / "cluster.json", [node(4), *others, *GANGS["yunikorn"](3)])).cluster
+    assert verify(cluster, questions=[Question.BELOW_MINIMUM]).results[0].verdict is expected

@@ -8,8 +8,8 @@ from html.parser import HTMLParser
 from importlib.resources import files
 from pathlib import Path
 
-import jsonschema
 import pytest
+from command_line import validator
 from hypothesis import given, settings
 
 from gangproof.cli import run
@@ -71,7 +71,7 @@ def test_review_of_the_example(tmp_path: Path, capsys: pytest.CaptureFixture[str
     page = tmp_path / "report.html"
     assert run(["review", str(EXAMPLE), "-o", str(page), "--json"]) == 0
     parsed = json.loads(capsys.readouterr().out)
-    jsonschema.validate(parsed, json.loads((files("gangproof") / "schemas" / "review.json").read_text()))
+    validator("review").validate(parsed)
     assert parsed["gap"] > 0
     assert [c["verdict"] for c in parsed["checks"]] == ["violated", "violated", "holds", "holds"]
     assert parsed["checks"][0]["trace_property"] == "no_deadlock"

@@ -4,11 +4,10 @@ from __future__ import annotations
 
 import json
 import shutil
-from importlib.resources import files
 from pathlib import Path
 
-import jsonschema
 import pytest
+from command_line import validator
 
 from gangproof.cli import run
 from gangproof.review import changes, review
@@ -41,7 +40,7 @@ def edited(source: str | Path, target: Path, file: str, old: str, new: str) -> s
 def test_one_weight_stops_every_job(capsys: pytest.CaptureFixture[str], paths: list[str]) -> None:
     assert run(["review", *paths, "--json"]) == 0
     answer = json.loads(capsys.readouterr().out)
-    jsonschema.validate(answer, json.loads((files("gangproof") / "schemas" / "review.json").read_text()))
+    validator("review").validate(answer)
     assert [(c["name"], c["before"], c["after"], c["regression"]) for c in answer["changes"]] == [
         ("ml/pretrain", "admitted", "pending", True),
         ("ml/ablation", "pending", "blocked", True),

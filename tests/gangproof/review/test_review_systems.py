@@ -5,11 +5,10 @@ from __future__ import annotations
 import json
 from dataclasses import replace
 from html import unescape
-from importlib.resources import files
 from pathlib import Path
 
-import jsonschema
 import pytest
+from command_line import validator
 from hypothesis import given, settings
 
 from gangproof.cli import run
@@ -34,7 +33,6 @@ from reference.validate import validate
 
 ROOT = Path(__file__).resolve().parents[3]
 EXAMPLES = ROOT / "examples"
-SCHEMA = json.loads((files("gangproof") / "schemas" / "review.json").read_text())
 SUBOPTIMAL = [each["problem"] for each in json.loads((ROOT / "tests/reference/ray/ray_suboptimal.json").read_text())]
 
 
@@ -51,7 +49,7 @@ SUBOPTIMAL = [each["problem"] for each in json.loads((ROOT / "tests/reference/ra
 )
 def test_own_checks_and_policy(example: str, system: str | None, policy: str, checked: int) -> None:
     found = review(EXAMPLES / example, system=system)
-    jsonschema.validate(review_json(found), SCHEMA)
+    validator("review").validate(review_json(found))
     assert (found.placed.policy, len(found.checks)) == (policy, checked)
     # If serve arrives second, it preempts batch below its minCount.
     broken = [c.result.gangs for c in found.checks if c.outcome is not Outcome.HOLDS]
@@ -211,7 +209,7 @@ def test_any_cluster_gets_a_page_under_any_system(cluster: Cluster) -> None:
     for system in System:
         if system is not System.RAY:
             found = build(Subject(cluster, "any", system), budget=Budget(max_states=20_000, place_seconds=2))
-            jsonschema.validate(review_json(found), SCHEMA)
+            validator("review").validate(review_json(found))
             assert found.placed.refusals == ()
             assert found.checks or "NOT CHECKED" in render(found)
             assert "No gang, property or lint finding changes" in render(found, changes(found, found))

@@ -26,7 +26,7 @@ from review_objects import (
 
 from gangproof import explain_pending
 from gangproof.fixes import find_fixes
-from gangproof.review import changes, review
+from gangproof.review import changes, review, with_fixes
 from reference.cluster import Reason
 from reference.manifests import load
 from solver_placement.explain import Diagnosis, Outlook
@@ -382,6 +382,16 @@ def test_elastic_jobs_below_their_placeholder_minimum_are_not_called_deadlocked(
         objects += [*pods, {**job, "spec": WORKERS | {"elasticPolicy": {"minReplicas": 1}}}]
     found = review(written(tmp_path / "cluster.json", objects))
     assert "".join(check.outcome.name[0] for check in found.checks) == "UVHU"
+
+
+def test_a_failed_automatic_search_for_fixes_keeps_the_review(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    found = review(written(tmp_path / "cluster.json", [node(1), pod_group("g", 2, 2)]))
+    monkeypatch.setattr("gangproof.fixes.search.remedies", lambda scope: {}["missing"])
+    with pytest.raises(KeyError):
+        with_fixes(found, quick=True)
+    monkeypatch.delenv("GANGPROOF_DEBUG")
+    kept = with_fixes(found, quick=True)
+    assert (kept.checks, kept.fixes, len(kept.cautions)) == (found.checks, None, len(found.cautions) + 1)
 
 
 def test_both_sides_of_a_deadlock_are_stuck_although_one_starts_after_the_timeout() -> None:
