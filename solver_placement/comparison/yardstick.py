@@ -150,6 +150,8 @@ class Yardstick:
             weights[app.priority] += max(app.weight, 0) * (app.name in admitted)
         if name in ("admission", "priority"):
             return [sum(weights.values())] if name == "admission" else list(weights.values())
+        if name == "moves":  # a packing would not show that two equal pods have changed places
+            return [len(self._placement.moves)]
         question = Question(Offer(self.cluster), self._objectives)
         packing = question.pack(self._placement)
         return [goal.value(packing) for goal in PHASES[name](question)]

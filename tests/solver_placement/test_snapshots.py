@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import random
+from collections.abc import Iterable
 from dataclasses import replace
 from fractions import Fraction
 
@@ -96,8 +97,8 @@ def check(seed: int) -> None:
     assert row.standing.falls_short == bool(row.gap) == (every[i][decisive] < max(every)[decisive]), seed
 
 
-@pytest.mark.parametrize("seeds", [range(40), pytest.param(range(40, 1000), marks=pytest.mark.slow)])
-def test_the_optimum_and_the_gap_are_exact(seeds: range) -> None:
+@pytest.mark.parametrize("seeds", [range(40), [628], pytest.param(range(40, 1000), marks=pytest.mark.slow)])
+def test_the_optimum_and_the_gap_are_exact(seeds: Iterable[int]) -> None:
     for seed in seeds:
         check(seed)
 
