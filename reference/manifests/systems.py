@@ -136,7 +136,9 @@ def _check_scheduler_names(collection: Collection, pods: Sequence[Pod], claimed:
     for name in sorted(unknown):
         stem, own = name.removesuffix("-scheduler"), [pod for pod in pods if pod.scheduler == name and pod.is_waiting]
         close = difflib.get_close_matches(stem, stems, 1, 0.8)  # float: a similarity of names
-        if close and close[0] not in stem:
+        is_default = name in ("default", "kube-scheduler")
+        close = ["default"] if is_default else close
+        if is_default or (close and close[0] not in stem):
             text = f"no scheduler is known by the name {name}: did you mean {stems[close[0]]}?"
             for pod in own:
                 pod.hold = Reason(text, ReasonCode.MISSING_OBJECT, name=name)

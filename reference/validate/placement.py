@@ -307,7 +307,9 @@ class _Validator:
         """No user or group exceeds its limit in a queue."""
         pods = ((a, _pod(self.groups[a.application, a.task_group])) for a in self.known)
         placed = ((self.apps[a.application], {name: n * a.count for name, n in pod.items()}) for a, pod in pods)
-        for where, message in limits_broken(_walk(self.cluster.queues.root), self.cluster.running, placed, counted):
+        # As for a queue's maxapplications, an admitted gang counts even if it needs no pod.
+        started = [*placed, *((self.apps[name], {}) for name in self.placement.admitted if name in self.apps)]
+        for where, message in limits_broken(_walk(self.cluster.queues.root), self.cluster.running, started, counted):
             yield Violation(Rule.USER_LIMIT, where, message)
 
     def pending(self) -> Iterator[Violation]:

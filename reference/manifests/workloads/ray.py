@@ -15,6 +15,7 @@ from reference.manifests.core.templates import (
     extended,
     patched,
     pod_template,
+    section,
     text_at,
     with_labels,
     with_port,
@@ -24,7 +25,7 @@ from reference.parsing.document import Field
 
 _YUNIKORN_LABELS: Final = ("yunikorn.apache.org/app-id", "yunikorn.apache.org/queue")
 _GANG: Final = "ray.io/gang-scheduling-enabled"
-_DELETION_FIELDS: Final = ("shutdownAfterJobFinishes", "deletionStrategy", "deletionPolicy")
+_DELETE_ALL: Final = ("DeleteCluster", "DeleteSelf")
 _AUTOSCALER: Final = {"limits": {"cpu": "500m", "memory": "512Mi"}}
 _SUBMITTER: Final = {
     "name": "ray-job-submitter",
@@ -83,11 +84,28 @@ def job(obj: Object, index: Index) -> Iterator[Workload]:
     if is_elastic and not finished and text_at(obj.status, "jobDeploymentStatus") != "Running":
         waits = needs_more("KubeRay submits the job only when all replicas run")
         workload = replace(workload, caveats=(*workload.caveats, waits))
-    is_deleted = any(obj.spec.mapping().get(key) for key in _DELETION_FIELDS)
-    if spec is not None and not is_deleted:
+    if spec is not None and not _deletes_cluster(obj):
         caveats = (*workload.caveats, kept_pods("spec.shutdownAfterJobFinishes"))
         workload = replace(workload, keeps_pods=True, caveats=caveats)
     yield replace(workload, suspended=obj.spec.optional("suspend", Field.boolean, False), finished=finished)
+
+
+def _deletes_cluster(job: Object) -> bool:
+    """Return whether all pods are deleted after the job's outcome, or after either one if it has none yet."""
+    strategy = section(job.spec, "deletionStrategy")
+    rules = strategy.list_of("deletionRules")
+
+    def deletes(outcome: str, legacy: str) -> bool:
+        own = (rule for rule in rules if (text_at(rule, "condition", "jobStatus") or "FAILED") == outcome)
+        policies = [text_at(rule, "policy") for rule in own]
+        if stated := text_at(strategy, legacy, "policy") or text_at(job.spec, "deletionPolicy"):
+            policies.append(stated)
+        if rules or policies:
+            return any(each in _DELETE_ALL for each in policies)
+        return bool(job.spec.mapping().get("shutdownAfterJobFinishes"))
+
+    outcomes, ended = {"SUCCEEDED": "onSuccess", "FAILED": "onFailure"}, text_at(job.status, "jobStatus")
+    return all(deletes(*each) for each in outcomes.items() if ended == each[0] or ended not in outcomes)
 
 
 def _scaled(obj: Object, spec: Field, name: str, index: Index) -> Field:

@@ -37,6 +37,7 @@ def tf_job(condition, **policy):
 
 
 NOTEBOOK = pod("nb", "", {"labels": {"component": "singleuser-server"}}, nodeName="n1", restartPolicy="OnFailure")
+SUCCEEDED = {"jobStatus": "SUCCEEDED"}
 BATCH = pod("once", "Job", nodeName="n1")
 
 
@@ -97,3 +98,28 @@ def test_a_claim_for_one_pod_may_not_serve_a_gang(mode, pods, expected, tmp_path
 def test_a_soft_gang_may_time_out_behind_uncertain_work(others, expected, tmp_path):
     cluster = load(written(tmp_path / "cluster.json", [node(4), *others, *GANGS["yunikorn"](3)])).cluster
     assert verify(cluster, questions=[Question.BELOW_MINIMUM]).results[0].verdict is expected
+
+
+@pytest.mark.parametrize(
+    ("cleanup", "expected"),
+    [
+        ({"deletionPolicy": "DeleteNone"}, VIOLATED),
+        ({"deletionPolicy": "DeleteCluster"}, HOLDS),
+        ({"deletionStrategy": {"onSuccess": {"policy": "DeleteSelf"}, "onFailure": {"policy": "DeleteNone"}}}, HOLDS),
+        ({"deletionStrategy": {"deletionRules": [{"policy": "DeleteWorkers", "condition": SUCCEEDED}]}}, VIOLATED),
+        ({"deletionStrategy": {"deletionRules": [{"policy": "DeleteCluster", "condition": SUCCEEDED}]}}, HOLDS),
+    ],
+)
+def test_only_some_deletion_policies_remove_the_head_of_a_ray_job(cleanup, expected, tmp_path):
+    wanted = {"rayClusterSpec": {"headGroupSpec": {"template": {"spec": spec()}}}, "submissionMode": "HTTPMode"}
+    status = {"jobDeploymentStatus": "Complete", "rayClusterName": "rc", **SUCCEEDED}
+    job = obj("ray.io/v1", "RayJob", "r", spec=wanted | cleanup, status=status)
+    head = pod("head", "", {"labels": {"ray.io/cluster": "rc"}, **owned_by("RayCluster", "rc")}, nodeName="n1")
+    assert answers(tmp_path, [node(4), job, head, *pod_group("g", 4, 4)]) == expected
+
+
+@pytest.mark.parametrize("name", ["default", "kube-scheduler"])
+def test_a_wrong_name_for_the_default_scheduler_is_no_pass(name, tmp_path):
+    group, member = pod_group("g", 1, 1)
+    member["spec"]["schedulerName"] = name
+    assert answers(tmp_path, [node(4), group, member]) == (Verdict.UNKNOWN, Outlook.EXTERNAL)
