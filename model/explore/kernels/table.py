@@ -149,17 +149,17 @@ def start_pipeline(block: I64, given: I64, count: int, guesses: U32) -> None:
 def wrong_guesses(block: I64, given: I64, count: int, guesses: U32, first: int) -> int:
     """Advance the pipeline by a group. Returns a bit for each record from ``first`` whose guess is wrong.
 
-    Nothing here branches on a record, as that could not be predicted.
+    Nothing here branches on a record, as that could not be predicted. It runs ahead of ``count``, into the padding of
+    the buffers: any bits are a valid hash.
     """
     table, bits, states, hashes = U32(block[c.TABLE]), block[c.BITS], I64(block[c.STATES]), given + WORDS
-    wrong, last = 0, count - 1
+    wrong = 0
     for j in range(first, min(first + AHEAD, count)):
-        ahead = hashes + min(j + 2 * AHEAD, last) * (WORDS + 1)
+        ahead = hashes + (j + 2 * AHEAD) * (WORDS + 1)
         prefetch_far(bucket_of(table, bits, ahead[0]))
         # Another thread may have written the records.
         prefetch_far(ahead + 2 * AHEAD * (WORDS + 1))
-        following = min(j + AHEAD, last)
-        guesses[following] = guess(table, bits, states, hashes[following * (WORDS + 1)])
+        guesses[j + AHEAD] = guess(table, bits, states, hashes[(j + AHEAD) * (WORDS + 1)])
         wrong |= 1 - same(states + guesses[j] * WORDS, given + j * (WORDS + 1)) << j - first
     return wrong if block[c.COUNT] else -1 >> 64 - min(AHEAD, count - first)
 

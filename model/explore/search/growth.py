@@ -14,6 +14,8 @@ from model.explore.search.shard import FULL, Shard
 from model.explore.search.spill import Spill
 
 MAX_BITS = 32
+_SMALL_BITS = 21
+_PLENTY = 1 << 30
 _SHARED_BITS = 16  # smaller tables are rebuilt on one thread
 _UNLIMITED = 1 << 62
 _REFRESH_SECONDS = 0.05
@@ -149,14 +151,19 @@ class Growth:
     def _room(self, number: int) -> int:
         """The number of states that shard ``number`` can hold without growing."""
         shard = self._shards[number]
-        return min(shard.capacity, shard.limit_of_table, max(shard.count, self._share(number)))
+        return min(shard.capacity, self._table_limit(shard), max(shard.count, self._share(number)))
+
+    def _table_limit(self, shard: Shard) -> int:
+        """Small tables grow when half full if memory is plentiful: fewer buckets overflow, and rehashing is cheaper."""
+        is_cheap = shard.bits <= _SMALL_BITS and self.limit >= _PLENTY
+        return 1 << shard.bits - 1 if is_cheap else shard.limit_of_table
 
     # ---- growth
 
     def grow(self) -> None:
         """Grow the tables and state arrays that the next round could overfill."""
         try:
-            if self._final is None and any(s.count + s.most > s.limit_of_table for s in self._shards):
+            if self._final is None and any(s.count + s.most > self._table_limit(s) for s in self._shards):
                 self._grow_tables()
             if self._final is None and self._crowded and not (self._move() and not self._crowded):
                 self._final = self._memory_message()
