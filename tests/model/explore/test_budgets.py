@@ -143,7 +143,7 @@ def test_no_memory_at_all() -> None:
 
 def test_possible_needs_memory_too() -> None:
     machine = line(10_000)
-    whole = Exploration(machine)
+    whole = Exploration(machine, max_memory=1 << 26)  # with more, tables grow early
     assert whole.verdict["arriving"].outcome is Outcome.HOLDS
     verdict = Exploration(machine, max_memory=whole.search.peak_memory + 50_000).verdict
     assert verdict.coverage.complete
