@@ -56,7 +56,7 @@ def translate(entries: Sequence[Kernel], constants: Mapping[str, int]) -> str:
         inlining = "alwaysinline" if hasattr(function, "inline") else "noinline"
         parameters = ", ".join(f"i64 %{name}" for name in names)
         head = f"define {linkage}i64 @{function.__name__}({parameters}) {inlining} nounwind"
-        texts.append(f"{head} {{\n{body if isinstance(body, str) else body()}\n}}")
+        texts.append(f"{head} {{\n{body if isinstance(body, str) else body(constants)}\n}}")
     return string.Template("\n\n".join(texts)).substitute(constants)
 
 

@@ -23,6 +23,8 @@ from model.lowering.grounding import Grounder
 from model.lowering.lower import Instance, Write
 from model.semantics import Semantics
 
+_SAMPLE: Final = 4_000
+_SAMPLE_STRIDE: Final = 251
 _MIN_CASES: Final = 20_000_000
 _CASES_PER_STEP: Final = 2  # a case is much cheaper than a step of the search
 
@@ -33,13 +35,20 @@ def unseen(search: Search, recovery: Recovery, budget: Budget) -> Unseen:
     values = Values(machine, search.program.layout)
     shards = range(len(search.shards))
 
-    def values_of(shard: int) -> NDArray[np.uint64]:
-        seen = values.blank()
-        values.look_into(search.shards[shard].states, seen)
-        return seen
+    def collect_values(stride: int) -> None:
+        def values_of(shard: int) -> NDArray[np.uint64]:
+            seen = values.blank()
+            values.look_into(search.shards[shard].states[::stride], seen)
+            return seen
 
-    for seen in search.map(values_of, shards):
-        values.merge(seen)
+        for seen in search.map(values_of, shards):
+            values.merge(seen)
+
+    # A sample often shows every value.
+    if is_large := search.count > _SAMPLE * _SAMPLE_STRIDE:
+        collect_values(_SAMPLE_STRIDE)
+    if not is_large or any(each.never for each in values.taken()):
+        collect_values(1)
     if not search.complete:
         return Unseen((), values.taken() if search.count else (), (), None, search.budget)
     grounder = Grounder(machine, search.program.graph)

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 
 from model.explore.kernels import opcodes as op
 from model.explore.kernels.primitives import inline, llvm
@@ -146,7 +146,7 @@ def _and() -> str:
     return "\n".join([*lines, "br label %next"])
 
 
-def _text() -> str:
+def _text(constants: Mapping[str, int]) -> str:
     cases = dict([*_arithmetic(0, 8, 64), *_arithmetic(op.WIDE, 64, 8), *_conversions(), (op.AND, _and())])
     targets = " ".join(f"i64 {opcode}, label %op{opcode}" for opcode in cases)
     return f"""entry:

@@ -19,7 +19,7 @@ from model.explore.kernels.primitives import (
     unrolled,
     update_state,
 )
-from model.explore.kernels.table import hash_of, same, shard_of
+from model.explore.kernels.table import hash_eight, same, shard_of
 from model.explore.layout import INSTANCE_BITS
 
 
@@ -207,11 +207,13 @@ def drop_idle(states: I64, workspace: int, count: int) -> int:
 def route(block: I64, workspace: int, count: int, origin: int) -> int:
     """Append the successors to the buffers of their shards. Returns 0 if one overflows into its margin."""
     successors, chosen, cursors = I64(workspace + op.SUCCESSORS), U32(workspace + op.CHOSEN), block + c.CURSORS
+    hashes = I64(workspace + op.PLACES)
+    for j in range(0, count, 8):
+        hash_eight(successors + j * WORDS, hashes + j)
     # 16 bits for each shard count its new records. Updating the cursors in memory would stall the processor.
     counts = 0
     for j in range(count):
-        state = successors + j * WORDS
-        hashed = hash_of(state)
+        state, hashed = successors + j * WORDS, hashes[j]
         shard = shard_of(hashed)
         to = I64(cursors[shard]) + (counts >> 16 * shard & 0xFFFF) * (WORDS + 1)
         counts += 1 << 16 * shard

@@ -61,5 +61,5 @@ VALID: Final = 0
 SAVED: Final = LANES // 8  # the cursors at the start of the tile
 PRODUCED: Final = SAVED + 128  # the number of successors of the tile
 CHOSEN: Final = PRODUCED + 128  # the lanes of the states that take the current step, 32 bits each
-PLACES: Final = CHOSEN + 4 * LANES + 128  # 32 bits for each row: scratch space for `record_edges`
+PLACES: Final = CHOSEN + 4 * LANES + 128  # 32 bits for each row: scratch space for `record_edges` and `route`
 SUCCESSORS: Final = PLACES + 4 * ROWS  # the successors of the chosen states; the registers follow

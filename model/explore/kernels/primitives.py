@@ -2,16 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from typing import ClassVar, Self, TypeVar
 
 F = TypeVar("F", bound=Callable[..., object])
 
 WORDS: int = 0
-"""64-bit words of a state. This and the next two are replaced when a kernel is compiled."""
+"""64-bit words of a state. This and SHARDS are replaced when a kernel is compiled."""
 SHARDS: int = 0
-COLLIDE: int = 0
-"""1 gives all states the same hash, for tests."""
 
 
 class Pointer(int):
@@ -72,10 +70,10 @@ def inline(function: F) -> F:
     return function
 
 
-def llvm(body: str | Callable[[], str]) -> Callable[[F], F]:
+def llvm(body: str | Callable[[Mapping[str, int]], str]) -> Callable[[F], F]:
     """Give a function its body as LLVM text. Parameters are ``i64 %name``, and it returns an ``i64``.
 
-    ``$WORDS`` stands for the number of words of a state.
+    ``$WORDS`` stands for the number of words of a state. A callable ``body`` is given all such constants.
     """
 
     def decorate(function: F) -> F:

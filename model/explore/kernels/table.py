@@ -9,11 +9,11 @@ A lookup misses the cache twice, for the bucket and for the state. Records go th
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from typing import Final
 
 from model.explore.kernels import context as c
 from model.explore.kernels.primitives import (
-    COLLIDE,
     I64,
     SHARDS,
     U32,
@@ -32,21 +32,54 @@ AHEAD: Final = 64
 """Records between two stages of the pipeline."""
 
 # Odd numbers with well-mixed bits. Checkpoints depend on the hash, as it selects the shard of a state.
-_MIX0: Final = 0x9E3779B97F4A7C15
-_MIX1: Final = 0xBF58476D1CE4E5B9
-_MIX2: Final = 0x94D049BB133111EB
-_MIX3: Final = 0xD6E8FEB86659FD93
+_MIX: Final = (0x9E3779B97F4A7C15, 0xBF58476D1CE4E5B9, 0x94D049BB133111EB, 0xD6E8FEB86659FD93)
+
+
+def _hash_text(constants: Mapping[str, int], count: int) -> str:
+    """LLVM text that computes ``%hash`` of the ``count`` states at ``%states``. The top bits are mixed best.
+
+    The constant COLLIDE gives all states the same hash, for tests.
+    """
+    words, kind = constants["WORDS"], f"<{count} x i64>"
+    whole = f"<{count * words} x i64>"
+
+    def each(number: int) -> str:
+        return f"<{', '.join([f'i64 {number - (number >> 63 << 64)}'] * count)}>"
+
+    lines = ["%p = inttoptr i64 %states to ptr", f"%all = load {whole}, ptr %p, align 8"]
+    total = "zeroinitializer"
+    for k in range(words):
+        places = ", ".join(f"i32 {j * words + k}" for j in range(count))
+        lines += [
+            f"%word{k} = shufflevector {whole} %all, {whole} poison, <{count} x i32> <{places}>",
+            f"%term{k} = mul {kind} %word{k}, {each(_MIX[k & 3] * (2 * (k >> 2) + 1) % 2**64)}",
+            f"%sum{k} = add {kind} {total}, %term{k}",
+        ]
+        total = f"%sum{k}"
+    for name, shift, factor in (("mixed", 32, _MIX[3]), ("hash", 29, 0 if constants.get("COLLIDE") else _MIX[0])):
+        lines += [
+            f"%{name}.high = lshr {kind} {total}, {each(shift)}",
+            f"%{name}.folded = xor {kind} {total}, %{name}.high",
+            f"%{name} = mul {kind} %{name}.folded, {each(factor)}",
+        ]
+        total = f"%{name}"
+    return "\n".join(lines)
 
 
 @inline
-def hash_of(state: I64) -> int:
-    """64 bits, of which the top ones are mixed best."""
-    total = 0
-    for k in unrolled(WORDS):
-        factor = (_MIX3 if k & 1 else _MIX2) if k & 2 else (_MIX1 if k & 1 else _MIX0)
-        total += state[k] * (factor * (2 * (k >> 2) + 1))
-    total = (total ^ total >> 32) * _MIX3
-    return 0 if COLLIDE else (total ^ total >> 29) * _MIX0
+@llvm(lambda constants: f"{_hash_text(constants, 1)}\n%one = extractelement <1 x i64> %hash, i64 0\nret i64 %one")
+def hash_of(states: int) -> int:
+    """The hash of one state."""
+    raise NotImplementedError
+
+
+_STORE_HASHES: Final = "%out = inttoptr i64 %to to ptr\nstore <8 x i64> %hash, ptr %out, align 8\nret i64 0"
+
+
+@inline
+@llvm(lambda constants: f"{_hash_text(constants, 8)}\n{_STORE_HASHES}")
+def hash_eight(states: int, to: int) -> None:
+    """Write the hashes of eight states."""
 
 
 @inline

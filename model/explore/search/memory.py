@@ -6,17 +6,18 @@ arrays ask for huge pages, because TLB misses dominate random access to a large 
 
 from __future__ import annotations
 
+import contextlib
 import ctypes
 import functools
 import mmap
 import os
+import re
 import resource
 import sys
 from pathlib import Path
 from typing import Any
 
 import numpy as np
-import psutil
 from numpy.typing import NDArray
 
 _HUGE = 2 << 20
@@ -167,12 +168,22 @@ def sparse(rows: int, columns: int, kind: np.dtype[Any]) -> NDArray[Any]:
 @functools.cache
 def reserve(beyond: bool = False) -> int:
     """The address reserve of one array: the physical memory, or with ``beyond`` a multiple of it."""
-    return int(psutil.virtual_memory().total) * (_BEYOND if beyond else 1)
+    return os.sysconf("SC_PHYS_PAGES") * mmap.PAGESIZE * (_BEYOND if beyond else 1)
+
+
+def _free_memory() -> int:
+    """Importing psutil takes longer than most searches, so Linux is asked directly."""
+    with contextlib.suppress(OSError):
+        if found := re.search(r"MemAvailable: +(\d+) kB", Path("/proc/meminfo").read_text()):
+            return int(found[1]) << 10
+    import psutil
+
+    return int(psutil.virtual_memory().available)
 
 
 def available_memory() -> int:
     """Bytes available to this process: the least of free memory, the cgroup limit and the ulimit."""
-    free = int(psutil.virtual_memory().available)
+    free = _free_memory()
     for limit, used in zip(_CGROUP_LIMITS, _CGROUP_USED, strict=True):
         try:
             most, now = Path(limit).read_text().strip(), Path(used).read_text().strip()
@@ -193,6 +204,8 @@ def _below_ulimit() -> int:
     left = sys.maxsize
     for kind, taken in ((resource.RLIMIT_AS, "vms"), (resource.RLIMIT_DATA, "data")):
         if (allowed := resource.getrlimit(kind)[0]) != resource.RLIM_INFINITY:
+            import psutil
+
             left = min(left, allowed - getattr(psutil.Process().memory_info(), taken) - _HEADROOM)
     return max(0, left)
 
