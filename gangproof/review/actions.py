@@ -39,7 +39,7 @@ def actions(review: Review) -> Iterator[Action]:
     problems = {each.question or each.name: each for each in review.fixes.problems} if review.fixes else {}
     covered: set[str] = set()
     for number, check in enumerate(review.checks, 1):
-        if violations := check.result.violations:
+        if (violations := check.result.violations) and not check.repeats(review.checks[: number - 1]):
             first = violations[0]
             evidence = [f"{gang}: {reason}" for gang, reason in first.reasons.items()][:_EXAMPLES]
             covered.update(check.result.gangs)

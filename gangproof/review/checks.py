@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
+from collections.abc import Iterable
 from dataclasses import dataclass, field
 from functools import cached_property
 from typing import Final, NamedTuple
@@ -51,6 +52,12 @@ class Check:
     def summary(self) -> str:
         """The reason for the outcome, marked if it does not depend on the workload."""
         return ("by design: " if self.result.by_design else "") + self.result.summary
+
+    def repeats(self, earlier: Iterable[Check]) -> Check | None:
+        """Return the earlier check whose violations have the same gangs and reasons, as after a deadlock."""
+        own = [each.reasons for each in self.result.violations]
+        same = (check for check in earlier if [each.reasons for each in check.result.violations] == own)
+        return next(same, None) if own and all(own) else None
 
     @cached_property
     def verdict(self) -> Verdict:

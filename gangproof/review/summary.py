@@ -74,7 +74,10 @@ def review_text(review: Review) -> str:
             explained.add(gang)
         return f"- {gang}: {why}"
 
-    for check in review.checks:
+    for number, check in enumerate(review.checks):
+        if earlier := check.repeats(review.checks[:number]):
+            parts += ["", f"Violation of '{check.title}': as for '{earlier.title}'."]
+            continue
         violations = check.result.violations
         reasons = [pair for each in violations for pair in each.reasons.items()]
         lines = [line(*pair) if i < LINES else "" for i, pair in enumerate(reasons)]

@@ -56,7 +56,8 @@ NOT_OURS = {".git", ".venv", "__pycache__", "build", "dist", ".hypothesis", "nod
 
 def undocumented(root: Path) -> Iterator[str]:
     for path, text in modules(root, *PACKAGES):
-        if not (ast.get_docstring(ast.parse(text)) or "").strip():
+        # Nearly every file starts with its docstring, and need not be parsed.
+        if not re.match(r'"""\w', text) and not (ast.get_docstring(ast.parse(text)) or "").strip():
             yield str(path)
 
 
@@ -110,7 +111,7 @@ def hidden_helpers(root: Path) -> Iterator[str]:
 def changed_paths(root: Path) -> Iterator[str]:
     """Tests that put a folder on the path: it stays there for all others, and for the processes that they start."""
     for path, text in modules(root, "tests"):
-        for node in ast.walk(ast.parse(text)):
+        for node in ast.walk(ast.parse(text)) if "sys.path" in text else ():
             match node:
                 case ast.Call(func=ast.Attribute(value=ast.Attribute(value=ast.Name("sys"), attr="path"), attr=_)):
                     yield f"{path}:{node.lineno} changes sys.path"

@@ -15,7 +15,8 @@ from hypothesis import given, settings
 from gangproof.cli import run
 from gangproof.render.amounts import show_amount
 from gangproof.render.answers.review import review_json
-from gangproof.review import Budget, changes
+from gangproof.review import Budget, changes, review
+from gangproof.review.actions import actions
 from gangproof.review.build import build
 from gangproof.review.page import render
 from gangproof.review.pictures import node_pictures
@@ -171,3 +172,11 @@ def test_pictures_show_every_node_once(any_cluster: Cluster) -> None:
 )
 def test_amounts_read_as_people_write_them(resource: str, amount: int, shown: str) -> None:
     assert show_amount(resource, amount) == shown
+
+
+def test_one_deadlock_is_one_thing_to_act_on() -> None:
+    found = review(Path(__file__).resolve().parents[3] / "examples" / "stuck-gangs")
+    violated = [check for check in found.checks if check.outcome is Outcome.VIOLATED]
+    assert len(violated) == 2
+    assert len(list(actions(found))) == 1
+    assert review_text(found).count(violated[0].result.violations[0].reasons["speech"][:28]) == 2  # once for each gang
