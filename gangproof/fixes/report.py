@@ -94,21 +94,24 @@ def fixes_json(fixes: Fixes) -> list[ProblemJson]:
 def write_fixes(fixes: Fixes, directory: Path) -> None:
     """Write each fix into an existing directory, with a README.txt that says how to apply it."""
     lines = ["Each fix is verified alone. Apply one, then review again." if fixes.problems else "No fix is proposed."]
+    first: dict[tuple[str, ...], str] = {}
     for number, problem in enumerate(fixes.problems, 1):
         lines += ["", f"== {one_line(problem.name)}", *([] if problem.fixes else [without_fix(problem)])]
         for stem, fix in _named(number, problem):
-            lines += ["", paragraph(describe(fix))]
+            steps = ["", paragraph(describe(fix))]
             if fix.diff:
                 write_text(file := directory.resolve() / f"{stem}.diff", fix.diff)
                 command = ["patch", "-p1", "--binary", "-d", str(fixes.base), "-i", str(file)]
-                lines.append(f"  To your files:  {shlex.join(command)}")
+                steps.append(f"  To your files:  {shlex.join(command)}")
             for i, patch in enumerate(fix.patches, 1):
                 # Not named *.json, so that it is not read as input if the directory is inside the input.
                 write_text(
                     file := directory.resolve() / f"{stem}-{i}.jsonpatch", json.dumps(patch.operations, indent=2) + "\n"
                 )
-                lines.append(f"  To the cluster: {patch.command(str(file))}")
-            lines += [f"  By hand:        {one_line(each)}" for each in fix.manual]
+                steps.append(f"  To the cluster: {patch.command(str(file))}")
+            steps += [f"  By hand:        {one_line(each)}" for each in fix.manual]
+            same = first.setdefault(fix.changes, stem)
+            lines += steps if same == stem else ["", f"{stem} is the same as {same}."]
     write_text(directory / "README.txt", "\n".join(lines) + "\n")
 
 

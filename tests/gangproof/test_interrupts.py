@@ -29,7 +29,7 @@ from model.language import Machine, require
 builds = []
 
 def large():
-    return gang(apps=5, size=3, nodes=2, capacity=4, quota=8)
+    return gang(apps=5, size=2, nodes=3, capacity=4, quota=8)
 
 def interrupted():
     builds.append(None)
@@ -133,7 +133,7 @@ def test_the_default_checkpoint_is_in_the_working_directory_and_resumes(tmp_path
     status, out, err = run(tmp_path, "spec.py:large", "--json", "--resume", name)
     found = json.loads(out)
     assert (status, err, found["checkpoint"]) == (0, "", None)
-    assert (found["distinct_states"], found["transitions"], found["depth"]) == (939_194, 5_192_755, 40)
+    assert (found["distinct_states"], found["transitions"], found["depth"]) == (8_180_824, 53_149_730, 30)
 
 
 def test_a_signal_ends_the_mutants_too(tmp_path: Path) -> None:
