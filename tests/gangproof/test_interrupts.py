@@ -38,7 +38,7 @@ def interrupted():
     return gang()
 
 def soon_interrupted():
-    threading.Timer(1, os.kill, (os.getpid(), signal.SIGINT)).start()
+    threading.Timer(3, os.kill, (os.getpid(), signal.SIGINT)).start()
     return yunikorn()
 
 def far():
