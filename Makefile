@@ -80,6 +80,7 @@ $(READY): pyproject.toml requirements.lock
 	@echo "Installing the development tools into $(VENV)"
 	@$(INSTALL) --requirement requirements.lock
 	@$(BIN)/python -m pip check --disable-pip-version-check
+	@$(BIN)/python -m compileall -qq -j0 -x '/tests?/' $(VENV)/lib || true  # or each test worker would
 	@$(BIN)/python -c 'import solver_placement.methods.phase'  # compiles the solver's kernels, once
 	@touch $@
 

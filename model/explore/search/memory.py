@@ -156,6 +156,16 @@ def _ask_for_huge_pages(where: mmap.mmap, first: int, size: int) -> None:
             return
 
 
+@functools.cache
+def keep_freed_memory() -> None:
+    """Make glibc reuse freed arrays of up to 32 MiB, instead of unmapping them and faulting new pages in.
+
+    Freeing one block of that size raises its thresholds. Other allocators are not affected.
+    """
+    if addresses_are_free():
+        np.empty(31 << 20, np.uint8)
+
+
 def sparse(rows: int, columns: int, kind: np.dtype[Any]) -> NDArray[Any]:
     """Zeros that take memory only where they are written. Each row starts in small pages, as it may stay short."""
     row = columns * kind.itemsize
@@ -222,6 +232,7 @@ __all__ = [
     "addresses_are_free",
     "available_memory",
     "default_budget",
+    "keep_freed_memory",
     "reserve",
     "sparse",
 ]

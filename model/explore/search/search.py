@@ -24,6 +24,7 @@ from model.explore.search.edges import Edges, Recording
 from model.explore.search.growth import Growth
 from model.explore.search.initial import initial_batches
 from model.explore.search.limits import Limits, Progress
+from model.explore.search.memory import keep_freed_memory
 from model.explore.search.shard import Block, Rows, Shard
 from model.explore.search.spill import Spill
 
@@ -105,6 +106,7 @@ class Search:
     ) -> None:
         if threads < 1:
             raise ValueError(f"threads must be at least 1, got {threads}")
+        keep_freed_memory()
         self.program: Final = program
         self.native: Final = native
         self.limits: Final = limits
