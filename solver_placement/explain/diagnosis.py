@@ -255,6 +255,10 @@ class _Forecast:
             return Outlook.EXTERNAL, advice
         if name in self._unsure:
             return unsure
+        # Without its gang plugin, Volcano keeps the parts that it binds, but each round here binds them anew.
+        parts = self._first.placement.partial
+        if self._first.policy == "volcano" and not set(parts) <= set(last.run.placement.partial):
+            return Outlook.UNKNOWN, "Unknown: pods are bound one by one, so it depends on which gang gets them first."
         text = "No. It would start alone, but workloads that cannot finish block it"
         return Outlook.STUCK, _with_cause(text, last.run.placement.pending[name], reason)
 

@@ -3,14 +3,15 @@
 from __future__ import annotations
 
 from collections import Counter
+from random import Random
 
 import pytest
 from exhaustive_runs import violated
 from hypothesis import HealthCheck, Phase, given, settings
-from small_clusters import snapshots
+from small_clusters import snapshot, snapshots
 
 from reference.cluster import Cluster
-from solver_placement.explain import diagnose
+from solver_placement.explain import Outlook, diagnose
 from solver_placement.verification import Question, Verdict, verify
 from solver_placement.verification.deadlocked import reconciled
 
@@ -62,3 +63,9 @@ def test_a_thousand_clusters(system: str) -> None:
     assert len(found) == 1000
     assert min(holding, broken) >= 100
     assert unknown <= 20
+
+
+def test_pods_that_volcano_binds_singly_do_not_make_a_gang_stuck() -> None:
+    cluster = snapshot("volcano", Random(297032).choice)
+    assert Question.NEVER_STARTS.value not in violated(cluster)
+    assert {each.outlook for each in diagnose(cluster, "volcano")} == {Outlook.UNKNOWN}
