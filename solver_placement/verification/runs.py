@@ -89,7 +89,9 @@ class Runs:
         change, placement = _Change(now), result.placement
         change.enqueue(s.job for s in result.log if isinstance(s, VolcanoStep) and s.kind is StepKind.ENQUEUE)
         change.evict(placement.evictions)
-        change.bind(sorted((*placement.assignments, *placement.partial)))
+        # In order of arrival: a scheduler takes later pods for newer ones when it chooses victims.
+        bound = sorted((*placement.assignments, *placement.partial))
+        change.bind(sorted(bound, key=lambda each: now.gangs[each.application].definition.submitted))
         broken = change.below_minimum(placement.pending)
         return State(
             Inventory(change.cluster()), state.absent, (*state.steps, *change.steps), placement.pending, broken

@@ -7,8 +7,6 @@ from collections.abc import Callable, Sequence
 from dataclasses import replace
 from typing import Any
 
-from hypothesis import strategies as st
-
 from reference.cluster import (
     NOTHING,
     Application,
@@ -39,11 +37,6 @@ from reference.cluster.topology import TopologyConstraint
 GI = 2**30
 TAINT = Taint("dedicated", "", TaintEffect.NO_SCHEDULE)
 Pick = Callable[[Sequence[Any]], Any]
-
-
-def snapshots(system: str) -> st.SearchStrategy[Cluster]:
-    # Uniform choices: Hypothesis's own draws favour the first option, and repeat near-identical clusters.
-    return st.randoms(use_true_random=True).map(lambda random: snapshot(system, random.choice))
 
 
 def snapshot(system: str, pick: Pick) -> Cluster:

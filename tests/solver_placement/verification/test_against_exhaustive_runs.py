@@ -7,10 +7,8 @@ from random import Random
 
 import pytest
 from exhaustive_runs import violated
-from hypothesis import HealthCheck, Phase, given, settings
-from small_clusters import snapshot, snapshots
+from small_clusters import snapshot
 
-from reference.cluster import Cluster
 from solver_placement.explain import Outlook, diagnose
 from solver_placement.verification import Question, Verdict, verify
 from solver_placement.verification.deadlocked import reconciled
@@ -21,26 +19,17 @@ SYSTEMS = ("yunikorn", "volcano", "kubernetes")
 def compare(system: str, examples: int) -> list[tuple[Verdict, ...]]:
     """Return the verdicts for each cluster, after checking them."""
     found = []
-
-    @settings(
-        max_examples=examples,
-        derandomize=True,
-        deadline=None,
-        phases=[Phase.generate],
-        suppress_health_check=list(HealthCheck),
-    )
-    @given(snapshots(system))
-    def check(cluster: Cluster) -> None:
+    # Plain seeds: the examples of Hypothesis depend on which modules the process has imported.
+    for seed in range(examples):
+        cluster = snapshot(system, Random(seed).choice)
         verified, expected = verify(cluster, time_limit=200), violated(cluster)
         results = verified.results
         for each in results:
             wrong = Verdict.HOLDS if each.question.value in expected else Verdict.VIOLATED
-            assert each.verdict is not wrong, each
+            assert each.verdict is not wrong, (seed, each)
         if verified[Question.NEVER_STARTS].verdict is Verdict.HOLDS:
-            assert reconciled(cluster, results, diagnose(cluster, verified.policy, time_limit=200)) == results
+            assert reconciled(cluster, results, diagnose(cluster, verified.policy, time_limit=200)) == results, seed
         found.append(tuple(each.verdict for each in results))
-
-    check()
     return found
 
 
@@ -69,3 +58,9 @@ def test_pods_that_volcano_binds_singly_do_not_make_a_gang_stuck() -> None:
     cluster = snapshot("volcano", Random(297032).choice)
     assert Question.NEVER_STARTS.value not in violated(cluster)
     assert {each.outlook for each in diagnose(cluster, "volcano")} == {Outlook.UNKNOWN}
+
+
+def test_the_pods_of_a_later_gang_are_the_newer_victims() -> None:
+    cluster = snapshot("yunikorn", Random(787).choice)
+    assert Question.BELOW_MINIMUM.value not in violated(cluster)
+    assert verify(cluster)[Question.BELOW_MINIMUM].verdict is not Verdict.VIOLATED
