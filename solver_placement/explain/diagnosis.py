@@ -162,7 +162,8 @@ class _Forecast:
         self._first, self._options, self._deadline = run, options, deadline
         self._holds = cluster.on_hold()
         labelled, pods = labelled_jobs(cluster), cluster.pods_by_gang()
-        self._unsure = {name for job in labelled for name in job.waiting} | elastic_jobs(cluster)
+        self._may_shrink = elastic_jobs(cluster)
+        self._unsure = {name for job in labelled for name in job.waiting} | self._may_shrink
         self._unfinished = [(job.bound, job.late) for job in staged_jobs(cluster) if job.bound]
         """Pairs of pods and gangs. The pods cannot finish while all those gangs wait."""
         self._unsure.difference_update(*(names for _, names in self._unfinished))
@@ -242,7 +243,7 @@ class _Forecast:
         if not self._starts(name, alone := self._run(own)):
             if sick := self._awaited_nodes(name, own):
                 return Outlook.EXTERNAL, f"Only if nodes recover: {sample(sick)}."
-            if name in self._unsure and (kept or name in elastic_jobs(self._cluster)):
+            if name in self._unsure and (kept or name in self._may_shrink):
                 return unsure
             subject = "Its remaining pods stay" if name in self._elastic else "It stays"
             text = f"No. {subject} pending on the current nodes even after all other gangs have finished"

@@ -170,6 +170,7 @@ def _launched_jobs(cluster: Cluster) -> Iterator[StagedJob]:
         (app, _LATE_GROUPS[g.name]) for app in cluster.applications for g in app.task_groups if g.name in _LATE_GROUPS
     ]
     gangs, pods = (cluster.gangs(), cluster.pods_by_gang()) if late else ({}, {})
+    launch_late = _with_caveat(cluster, "spec.launcherCreationPolicy")
     for app, kind in late:
         bound = {pod.name for pod in pods.get(app.name, ()) if not pod.is_terminating}
         job, gang = StagedJob(app.name, bound, {app.name}, kind), gangs[app.name]
@@ -177,7 +178,7 @@ def _launched_jobs(cluster: Cluster) -> Iterator[StagedJob]:
         label = "ray.io/cluster" if kind == "RayJob" else "training.kubeflow.org/job-name"
         if (
             any(label in group.neighbours.label_map for group in first)
-            and (kind == "RayJob" or bound or app.name in _with_caveat(cluster, "spec.launcherCreationPolicy"))
+            and (kind == "RayJob" or bound or app.name in launch_late)
             and all(not group.min_member for group in gang.definition.task_groups if job.is_late(group))
             and gang.minimum <= (len(bound) or sum(group.most for group in first))
         ):

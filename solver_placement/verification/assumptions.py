@@ -176,11 +176,12 @@ def _short_of_pods(now: Inventory, holds: dict[str, Reason]) -> Iterator[str]:
 def _without_gangs(question: Question, now: Inventory) -> Iterator[str]:
     """The runs submit all pods of a job together, and let a job that is known only from labels finish with any."""
     jobs = labelled_jobs(now.cluster)
+    in_jobs = {name for job in jobs for name in job.waiting}
     known = [
         name
         for name, app in now.waiting.items()
         if not app.is_gang and needs_minimum(now.gangs[name]) and now.gangs[name].minimum > 1
-        if not any(name in job.waiting for job in jobs)
+        if name not in in_jobs
     ]
     if not jobs and len(known) < 2:
         return
