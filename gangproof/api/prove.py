@@ -15,7 +15,7 @@ from model.proof import Claimed, Method, Proof
 from model.prove.certificate.check import Checked, check_certificate
 from model.prove.certificate.read import read_certificate
 from model.prove.needs import Limits
-from model.prove.solving import INTERRUPTED, Deadline, OutOfTime
+from model.prove.solving import Deadline, OutOfTime
 from model.verdict import Outcome
 from specs._support.families import SpecFamily, load_family
 from specs._support.loading import load_spec
@@ -115,13 +115,11 @@ def _any_size(
 
     family = load_family(instance.spec, instance.assignments)
     check_properties(family.machine.with_auxiliary(), properties)
-    is_interrupted = False
-    deadline, report, unchecked = Deadline(time_limit, lambda: is_interrupted or bool(stop and stop())), None, None
+    deadline, report, unchecked = Deadline(time_limit, stop), None, None
     try:
         report = family.compare(progress and (lambda now: progress(f"refinement: {now.states:,} states")), deadline)
     except OutOfTime as out:
         unchecked = str(out)
-        is_interrupted = unchecked == INTERRUPTED  # z3 may have received the signal instead of us
     proof = prove_any_size(
         family.build,
         family.parameters,

@@ -10,6 +10,7 @@ from typing import Final
 import z3
 
 from model.prove.arithmetic import Formula
+from model.prove.ctrl_c import ended_by_ctrl_c
 
 _NO_TIMEOUT: Final = 2**32 - 1
 INTERRUPTED: Final = "interrupted"
@@ -26,6 +27,11 @@ class Deadline:
         self.started: Final = time.perf_counter()
         self.seconds: Final = seconds
         self.stop: Final = stop or (lambda: False)
+        self._is_interrupted = False
+
+    def interrupt(self) -> None:
+        """Make every later check fail."""
+        self._is_interrupted = True
 
     @property
     def spent(self) -> float:
@@ -39,7 +45,7 @@ class Deadline:
 
     def check(self) -> None:
         """Raise OutOfTime if the time is up or a stop is requested."""
-        if self.stop():
+        if self._is_interrupted or self.stop():
             raise OutOfTime(INTERRUPTED)
         if self.left == 0:
             raise OutOfTime(f"time limit of {self.seconds:g} s ran out")
@@ -47,17 +53,18 @@ class Deadline:
 
 @contextlib.contextmanager
 def limited(context: z3.Context, deadline: Deadline) -> Iterator[None]:
-    """Make z3 give up at ``deadline`` inside the block.
+    """Make z3 give up at ``deadline`` or on Ctrl-C inside the block.
 
     The limit is set on the context. Setting any parameter of a solver changes its search, so a time limit that is never
     reached would change the invariants.
     """
-    deadline.check()
     left = deadline.left
     if left is not None:
         z3.Z3_update_param_value(context.ref(), "timeout", str(int(min(left * 1000 + 1, _NO_TIMEOUT))))
     try:
-        yield
+        with ended_by_ctrl_c(context, deadline.interrupt):
+            deadline.check()
+            yield
     finally:
         if left is not None:
             z3.Z3_update_param_value(context.ref(), "timeout", str(_NO_TIMEOUT))
@@ -69,9 +76,6 @@ def ask(solver: z3.Solver, deadline: Deadline, assumptions: Sequence[Formula] = 
         answer = solver.check(*assumptions)
     if answer == z3.unknown:
         deadline.check()
-        # z3 handles Ctrl-C itself during a query, and only reports it.
-        if "interrupted" in solver.reason_unknown():
-            raise OutOfTime(INTERRUPTED)
         raise OutOfTime(f"z3 gave up after {deadline.spent:.1f} s: {solver.reason_unknown()}")
     return solver.model() if answer == z3.sat else None
 
@@ -95,10 +99,8 @@ def is_refuted(solver: z3.Solver, deadline: Deadline) -> bool:
     Ctrl-C."""
     try:
         return ask(solver, deadline) is None
-    except OutOfTime as why:
+    except OutOfTime:
         deadline.check()
-        if str(why) == INTERRUPTED:
-            raise
         return False
 
 

@@ -38,7 +38,17 @@ def interrupted():
     return gang()
 
 def soon_interrupted():
-    threading.Timer(3, os.kill, (os.getpid(), signal.SIGINT)).start()
+    import z3
+
+    queries, check = [], z3.Solver.check
+
+    def counted(*arguments):
+        queries.append(None)
+        if len(queries) == 20:
+            threading.Timer(0, os.kill, (os.getpid(), signal.SIGINT)).start()
+        return check(*arguments)
+
+    z3.Solver.check = counted
     return yunikorn()
 
 def far():
@@ -280,7 +290,6 @@ def test_a_missing_checkpoint_is_reported(tmp_path: Path) -> None:
 
 
 def test_an_interrupted_proof_reports_its_results_so_far(tmp_path: Path) -> None:
-    """The signal arrives while the solver runs, which has its own handler."""
     (tmp_path / "spec.py").write_text(SPEC)
     status, out, err = run(tmp_path, "spec.py:soon_interrupted", "--json", command="prove")
     found = json.loads(out)

@@ -16,7 +16,7 @@ from model.prove.arithmetic import Formula, Integers
 from model.prove.claims import Claim, violated_in
 from model.prove.encoding import Encoding, View
 from model.prove.horn.answers import nodes_of
-from model.prove.solving import INTERRUPTED, Deadline, OutOfTime, limited, work_done
+from model.prove.solving import Deadline, OutOfTime, limited
 
 _FIRST_WORK = 10_000_000
 """In z3's resource units, which do not depend on load: about 3 seconds."""
@@ -45,15 +45,10 @@ class Horn:
         engine.set("spacer.random_seed", turn)
         words, work = self._encoding.words, _FIRST_WORK << turn
         z3.Z3_update_param_value(words.context.ref(), "rlimit", str(work))
-        before = work_done(words.solver())
         try:
             with limited(words.context, deadline):
                 answer = engine.query(words.every([*self._somewhere(known), self._violated(claim)]))
-        except z3.Z3Exception as error:
-            deadline.check()
-            # z3 handles Ctrl-C itself, and may report it like an exhausted resource limit.
-            if "canceled" in str(error) and work_done(words.solver()) - before < work:
-                raise OutOfTime(INTERRUPTED) from None
+        except z3.Z3Exception:  # how Spacer reports a limit or an interrupt
             answer = z3.unknown
         if answer == z3.sat:
             return None

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import signal
 from collections.abc import Sequence
 from pathlib import Path
 
@@ -11,6 +12,7 @@ from certificates import checked, lights
 from few_examples import a_few
 from hypothesis import given
 
+from gangproof.commands.terminal import Interrupts
 from model.language import Expr, Machine, implies, require
 from model.lowering.ground import Node
 from model.proof import Method
@@ -163,12 +165,16 @@ def test_a_shipped_spec_is_never_answered_wrongly(spec: str) -> None:
     assert proof.claimed[0].verdict.outcome is Outcome.HOLDS
 
 
-def test_ctrl_c_that_spacer_takes_ends_the_proof(monkeypatch: pytest.MonkeyPatch) -> None:
-    def canceled(*_: object) -> None:
-        raise z3.Z3Exception(b"canceled")
+def test_ctrl_c_during_a_query_ends_the_proof(monkeypatch: pytest.MonkeyPatch) -> None:
+    query = z3.Fixedpoint.query
 
-    monkeypatch.setattr(z3.Fixedpoint, "query", canceled)
-    proof = prove(load_spec("gang", []), method=Method.SPACER)
+    def interrupted(*arguments: object) -> object:
+        signal.raise_signal(signal.SIGINT)
+        return query(*arguments)
+
+    monkeypatch.setattr(z3.Fixedpoint, "query", interrupted)
+    with Interrupts(signal.SIGINT) as interrupts:
+        proof = prove(load_spec("gang", []), method=Method.SPACER, stop=interrupts.stop)
     assert {c.verdict.how for c in proof.claimed} == {"no runs were searched; interrupted"}
 
 

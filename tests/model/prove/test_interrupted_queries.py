@@ -1,0 +1,78 @@
+"""Ctrl-C during a z3 query."""
+
+import contextlib
+import itertools
+import os
+import signal
+import socket
+import threading
+
+import pytest
+import z3
+
+from model.prove.solving import INTERRUPTED, Deadline, OutOfTime, ask
+
+
+@pytest.fixture
+def received():
+    signals = []
+    before = signal.signal(signal.SIGINT, lambda number, _: signals.append(number))
+    yield signals
+    signal.signal(signal.SIGINT, before)
+
+
+def pigeonhole(holes):
+    """A solver whose query takes time exponential in ``holes``."""
+    context = z3.Context()
+    solver = z3.SimpleSolver(context)
+    rows = [[z3.Bool(f"p{pigeon}_{hole}", context) for hole in range(holes)] for pigeon in range(holes + 1)]
+    solver.add(*map(z3.Or, rows))
+    for one, other in itertools.combinations(rows, 2):
+        solver.add(*(z3.Or(z3.Not(a), z3.Not(b)) for a, b in zip(one, other, strict=True)))
+    return solver
+
+
+def ctrl_c_soon():
+    threading.Timer(0.05, os.kill, (os.getpid(), signal.SIGINT)).start()
+
+
+def test_a_long_query_ends_and_so_do_later_ones(received):
+    solver, deadline = pigeonhole(30), Deadline(None, lambda: bool(received))
+    ctrl_c_soon()
+    for _ in range(2):
+        with pytest.raises(OutOfTime, match=INTERRUPTED):
+            ask(solver, deadline)
+    assert received == [signal.SIGINT]
+    solver.push()
+    solver.add(False)
+    assert ask(solver, Deadline(None)) is None
+
+
+def test_the_default_handler_raises_keyboard_interrupt():
+    solver, before = pigeonhole(30), signal.signal(signal.SIGINT, signal.default_int_handler)
+    try:
+        with pytest.raises(KeyboardInterrupt):  # noqa: PT012 - the signal may come before the query
+            ctrl_c_soon()
+            ask(solver, Deadline(None))
+    finally:
+        signal.signal(signal.SIGINT, before)
+    assert (signal.set_wakeup_fd(-1), z3.get_param("ctrl_c")) == (-1, "true")
+
+
+def test_a_signal_at_the_end_of_a_query_reaches_python_and_an_event_loop(received):
+    solver = z3.SimpleSolver(z3.Context())
+    last_moment = z3.UserPropagateBase(solver)
+    last_moment.push, last_moment.pop = lambda: None, lambda _: None
+    last_moment.add_final(lambda: signal.raise_signal(signal.SIGINT))
+    last_moment.add(z3.Bool("any", solver.ctx))
+    loop, wakeup = socket.socketpair()
+    with loop, wakeup:
+        wakeup.setblocking(False)
+        loop.settimeout(60)
+        before = signal.set_wakeup_fd(wakeup.fileno())
+        try:
+            with contextlib.suppress(OutOfTime):
+                ask(solver, Deadline(None))
+            assert (received, loop.recv(1)) == ([signal.SIGINT], bytes([signal.SIGINT]))
+        finally:
+            signal.set_wakeup_fd(before)
