@@ -102,7 +102,7 @@ def wait_for(path: Path, process: subprocess.Popen[str]) -> None:
 @pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM])
 def test_a_signal_leaves_a_checkpoint(tmp_path: Path, number: signal.Signals) -> None:
     mark = tmp_path / "mark"
-    process = start(tmp_path, *LARGE, "--json", "--checkpoint", "mark", "--checkpoint-every", "0.2")
+    process = start(tmp_path, *LARGE, "--json", "--checkpoint", "mark", "--checkpoint-every", "0.05")
     wait_for(mark, process)
     process.send_signal(number)
     out, err = process.communicate(timeout=60)
@@ -111,7 +111,7 @@ def test_a_signal_leaves_a_checkpoint(tmp_path: Path, number: signal.Signals) ->
     assert (found["verdict"], found["budget"], found["checkpoint"]) == ("unknown", "interrupted", "mark")
     assert 0 < found["distinct_states"] < 8_180_824
     size = mark.stat().st_size
-    command = f"gangproof check {' '.join(LARGE)} --checkpoint-every 0.2 --json --resume mark"
+    command = f"gangproof check {' '.join(LARGE)} --checkpoint-every 0.05 --json --resume mark"
     assert err == f"checkpoint of {size:,} bytes: mark\nto resume: {command}\n"
     assert [p.name for p in tmp_path.iterdir()] == ["mark"]
 
