@@ -21,6 +21,7 @@ class Grounder:
         self.graph = graph if graph is not None else Graph()
         self.cells = machine.cells()
         self.index = {(c.variable.name, c.indices): i for i, c in enumerate(self.cells)}
+        self._values = {v.name: machine.values(v.domain) for v in machine.variables}
         # Keep the expression alive, because an id is unique only among live objects.
         self._free: dict[int, tuple[Expr, tuple[int, ...]]] = {}
         self._done: dict[tuple[int, tuple[int, ...], bool], Node] = {}
@@ -54,8 +55,8 @@ class Grounder:
 
     def read(self, cell: int, after: bool = False) -> Node:
         """The value of cell number ``cell``."""
-        domain = self.cells[cell].variable.domain
-        return self.graph.cell(cell, self.machine.values(domain), domain is bool, after)
+        variable = self.cells[cell].variable
+        return self.graph.cell(cell, self._values[variable.name], variable.domain is bool, after)
 
     def position(self, indices: tuple[Expr, ...], env: Environment) -> tuple[int, ...]:
         """Concrete element positions: a variable is indexed by symbols only."""

@@ -89,6 +89,7 @@ class LiveClaim:
     shown: str
     trigger: Node | None
     goal: Node
+    arguments: tuple[int, ...] = ()
 
 
 @dataclass(frozen=True, slots=True)
@@ -171,7 +172,7 @@ class _Lowering:
             for env in self.grounder.bindings(p.parameters, {}):
                 shown = ", ".join(f"{q.name} = {machine.show(q.domain, env[q.uid])}" for q in p.parameters)
                 trigger = None if p.trigger is None else ground(p.trigger, env)
-                yield LiveClaim(p, shown, trigger, ground(p.condition, env))
+                yield LiveClaim(p, shown, trigger, ground(p.condition, env), tuple(env[q.uid] for q in p.parameters))
 
     def _check_size(self) -> None:
         in_all = 0

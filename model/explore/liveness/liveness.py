@@ -20,6 +20,7 @@ from model.explore.liveness.fair import Demanded, FairParts, any_bit, demanded_o
 from model.explore.liveness.region import Region
 from model.explore.liveness.shortest import loops_of
 from model.explore.liveness.stems import simple_way
+from model.explore.liveness.symmetric import representatives
 from model.explore.search.budget import Budget, OutOfBudget
 from model.explore.search.edges import smallest
 from model.explore.search.search import Search
@@ -74,6 +75,7 @@ class Liveness:
         ]
         self._budget: Final = budget
         self._core: Core | None = None
+        self._representatives: Final = representatives(machine, search.program.live)
         self._findings: Final[dict[int, _Finding | OutOfBudget]] = {}
         # Bit i: the instance meets a fairness demand of property i.
         asks = np.zeros(max(1, len(instances)), np.uint64)
@@ -96,12 +98,12 @@ class Liveness:
         worst: _Violation | None = None
         doubts: list[tuple[int, str]] = []
         triggered, at_once = False, True
-        for i, claim in enumerate(self._search.program.live):
+        for i, claim in zip(self._representatives, self._search.program.live, strict=True):
             if claim.property is not p:
                 continue
             if i not in self._findings:
                 self._decide(self._core, i)
-            finding = self._findings.pop(i)
+            finding = self._findings[i]
             if isinstance(finding, OutOfBudget):
                 raise finding
             triggered |= finding.triggered
@@ -126,8 +128,9 @@ class Liveness:
         return PropertyVerdict(p.name, kind, Outcome.HOLDS, how)
 
     def _decide(self, core: Core, first: int) -> None:
-        """Examine the claims from number ``first`` on, of any property, several at a time if memory allows."""
-        some = self._search.program.live[first : first + (_MAX_CLAIMS if core.whole else _FEW_CLAIMS)]
+        """Examine the representative claims from ``first`` on, of any property, several at a time if memory allows."""
+        numbers = sorted({i for i in self._representatives if i >= first})[: _MAX_CLAIMS if core.whole else _FEW_CLAIMS]
+        some = [self._search.program.live[i] for i in numbers]
         claims = _Claims(self._search, self._steps, some, self._budget.part())
 
         def examine(i: int) -> _Finding | OutOfBudget:
@@ -146,7 +149,7 @@ class Liveness:
         )
         # Largest first, so the threads finish together.
         order = sorted(range(len(some)), key=claims.size, reverse=True)
-        self._findings.update(zip([first + i for i in order], self._search.map(examine, order, most), strict=True))
+        self._findings.update(zip([numbers[i] for i in order], self._search.map(examine, order, most), strict=True))
 
     def _number(self, claim: LiveClaim) -> int:
         return next(number for number, p in enumerate(self._properties) if p is claim.property)

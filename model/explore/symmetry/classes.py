@@ -8,10 +8,10 @@ from __future__ import annotations
 
 import itertools
 import math
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 
 from model.explore.symmetry.group import Class, Symmetry
-from model.language import Expr, Machine, Op, PropertyKind, Sort, SpecError
+from model.language import Const, Expr, Machine, Op, PropertyKind, Sort, SpecError
 from model.language.types import SortType, Type, domain_type
 from model.language.walking import walk
 
@@ -19,6 +19,7 @@ MAX_PERMUTATIONS = 5_040
 """The most permutations tried per state."""
 
 _EQUALITY = ("==", "!=")
+_Table = tuple[str, tuple[type[Sort], ...], Mapping[tuple[int, ...], object]]
 
 
 def symmetry_of(machine: Machine) -> Symmetry:
@@ -83,11 +84,19 @@ def _classes(machine: Machine, sort: type[Sort]) -> list[Class]:
     return [Class(sort, tuple(g)) for g in alike(machine, sort) if len(g) > 1]
 
 
-def alike(machine: Machine, sort: type[Sort]) -> list[list[int]]:
-    """Group the elements of a symmetric ``sort`` that have the same constants in every table."""
+def alike(machine: Machine, sort: type[Sort], *, initially: bool = False) -> list[list[int]]:
+    """Group the elements of a symmetric ``sort`` that have the same constants in every table.
+
+    With ``initially`` they must also have the same initial values.
+    """
+    tables = _tables(machine)
+    if initially:
+        for v in (v for v in machine.variables if sort in v.sorts):
+            choices = {at: {Const(x).raw for x in one_of.values} for at, one_of in machine.initial_choices(v)}
+            tables.append((v.name, v.sorts, choices))
     groups: list[list[int]] = []
     for element in range(machine.sorts[sort].size):
-        like = next((g for g in groups if not _differing(machine, sort, g[0], element)), None)
+        like = next((g for g in groups if not _differing(tables, sort, g[0], element)), None)
         if like is None:
             groups.append([element])
         else:
@@ -95,17 +104,19 @@ def alike(machine: Machine, sort: type[Sort]) -> list[list[int]]:
     return groups
 
 
-def _differing(machine: Machine, sort: type[Sort], one: int, other: int) -> str:
+def _tables(machine: Machine) -> list[_Table]:
+    return [(table.name, table.sorts, table.values) for table in machine.tables]
+
+
+def _differing(tables: Sequence[_Table], sort: type[Sort], one: int, other: int) -> str:
     """The name of a table that changes when ``one`` and ``other`` are swapped, or an empty string."""
     exchange = {one: other, other: one}
-    for table in machine.tables:
-        if sort in table.sorts:
-            for position, value in table.values.items():
-                image = tuple(
-                    exchange.get(e, e) if s is sort else e for s, e in zip(table.sorts, position, strict=True)
-                )
-                if table.values[image] != value:
-                    return table.name
+    for name, sorts, values in tables:
+        if sort in sorts:
+            for position, value in values.items():
+                image = tuple(exchange.get(e, e) if s is sort else e for s, e in zip(sorts, position, strict=True))
+                if values[image] != value:
+                    return name
     return ""
 
 
@@ -113,7 +124,7 @@ def _why_none(machine: Machine, sort: type[Sort]) -> str:
     size = machine.sorts[sort].size
     if size < 2:
         return f"{sort.__name__} has {size}"
-    tables = {_differing(machine, sort, a, b) for a, b in itertools.combinations(range(size), 2)}
+    tables = {_differing(_tables(machine), sort, a, b) for a, b in itertools.combinations(range(size), 2)}
     return f"those of {sort.__name__} differ in {', '.join(sorted(tables))}"
 
 
