@@ -141,7 +141,7 @@ class Writer:
             case Op(op="=>", args=(premise, conclusion)):
                 return [*self._premise(premise, names, room), *indented(self._inner(conclusion, names, room - 2))]
             case Op(op="~", args=(arg,)):
-                return hanging("~", self._inner(arg, names, room - 1))
+                return hanging("~", self._inner(arg, names, room - 1, _ATOM - 1))
             case Op(op=op) if op in _SIGNS and _options(expr) is None and not _orders(expr):
                 first, *rest = operands(expr, op) if op == "+" else list(expr.args)
                 lines = self._inner(first, names, room - 1, _LEVELS[op])

@@ -183,10 +183,12 @@ class Updates:
         return [line for part in parts for line in hanging("/\\ ", part)]
 
     def _flat_condition(self, place: Place) -> str:
-        parts = list(place.where)
-        if not parts or not _is_true(place.update.condition):
-            parts.append(self.writer.flat(place.update.condition, place.names, 3 if parts else 0))
-        return " /\\ ".join(parts)
+        condition = place.update.condition
+        if not place.where:
+            return self.writer.flat(condition, place.names)
+        parts = [] if _is_true(condition) else operands(condition, "&")
+        # TLA+ gives /\ and \/ the same precedence, and rejects a mix of them without parentheses.
+        return " /\\ ".join([*place.where, *(self.writer.flat(each, place.names, 4) for each in parts)])
 
     # ---- faults
 
