@@ -20,16 +20,23 @@ from reference.cluster import Cluster, GangState, Reason, ReasonCode
 from reference.cluster.status import Lifetime
 from reference.errors import sample
 from reference.framework import PolicyRun, get_policy
-from reference.schedulers.volcano import Step, StepKind
+from solver_placement.binding import enqueued, with_bound
 from solver_placement.explain.edits import (
     if_uncertain_work_stays,
     leaves,
-    settled_pods,
     stays,
     uncertain_work,
     without_foreign,
+    without_pods,
 )
-from solver_placement.explain.jobs import can_finish, elastic_jobs, independent_jobs, labelled_jobs, staged_jobs
+from solver_placement.explain.jobs import (
+    can_finish,
+    elastic_jobs,
+    independent_jobs,
+    labelled_jobs,
+    needs_minimum,
+    staged_jobs,
+)
 from solver_placement.explain.minimal import minimal_subset
 from solver_placement.reservations import with_reservations
 
@@ -65,6 +72,8 @@ _CONDITIONS: Final = frozenset(
     f"node.kubernetes.io/{name}"
     for name in ("disk-pressure", "memory-pressure", "network-unavailable", "not-ready", "pid-pressure", "unreachable")
 )
+_KEEPING_PARTS: Final = frozenset({"kubernetes", "volcano"})
+"""The policies under which no timeout takes back the bound part of a gang."""
 _NEXT_STEP: Final = {
     ReasonCode.GATED: "Only if a controller removes the scheduling gate.",
     ReasonCode.SUSPENDED: "No. The workload must be resumed.",
@@ -223,7 +232,7 @@ class _Forecast:
         cluster, run, left, first = start.cluster, start.run, start.left, self._first.placement.pending
         while True:
             kept = {pod for pods, names in self._unfinished if names <= left for pod in pods}
-            cluster = _with_enqueued(only_gangs(_with_services(cluster, run), left, kept), run)
+            cluster = only_gangs(_after(cluster, run), left, kept)
             run = self._run(cluster)
             started = frozenset(n for n in left if first[n] != self._holds.get(n) and self._starts(n, run))
             # A waiting gang that loses its pods releases what it held, and they are assumed not to return.
@@ -256,10 +265,6 @@ class _Forecast:
             return Outlook.EXTERNAL, advice
         if name in self._unsure:
             return unsure
-        # Without its gang plugin, Volcano keeps the parts that it binds, but each round here binds them anew.
-        parts = self._first.placement.partial
-        if self._first.policy == "volcano" and not set(parts) <= set(last.run.placement.partial):
-            return Outlook.UNKNOWN, "Unknown: pods are bound one by one, so it depends on which gang gets them first."
         text = "No. It would start alone, but workloads that cannot finish block it"
         return Outlook.STUCK, _with_cause(text, last.run.placement.pending[name], reason)
 
@@ -316,34 +321,18 @@ def _is_preempted(why: str) -> bool:
     return Reason.of(why).code is ReasonCode.PREEMPTED
 
 
-def _with_services(cluster: Cluster, run: PolicyRun) -> Cluster:
-    """Bind the pods of the services that the run admits. They stay in later rounds."""
+def _after(cluster: Cluster, run: PolicyRun) -> Cluster:
+    """Apply what outlasts the run: enqueued PodGroups, started services, and parts of gangs that wait for the rest."""
     gangs, placement = cluster.gangs(), run.placement
     names = {name for name in placement.admitted if gangs[name].lifetime is Lifetime.SERVICE}
-    if not names:
-        return cluster
-    groups = {(app.name, group.name): (app, group) for app in cluster.applications for group in app.task_groups}
-    pods = (
-        replace(pod, lifetime=Lifetime.SERVICE)
-        for each in placement.assignments
-        if each.application in names
-        for pod in settled_pods(*groups[each.application, each.task_group], each.node, each.count)
-    )
-    victims = {each.victim for each in placement.evictions if each.preemptor in names}
-    return replace(
-        without_foreign(
-            with_reservations(cluster, (f for f in placement.flavors if f.application in names), ()), victims
-        ),
-        running=(*(pod for pod in cluster.running if pod.name not in victims), *pods),
-        statuses=tuple(replace(g, state=GangState.RUNNING) if g.name in names else g for g in gangs.values()),
-    )
-
-
-def _with_enqueued(cluster: Cluster, run: PolicyRun) -> Cluster:
-    """A PodGroup that Volcano has enqueued keeps its quota in later rounds."""
-    enqueued = {step.job for step in run.log if isinstance(step, Step) and step.kind is StepKind.ENQUEUE}
-    statuses = (replace(each, holds_quota=True) if each.name in enqueued else each for each in cluster.statuses)
-    return replace(cluster, statuses=tuple(statuses))
+    if run.policy in _KEEPING_PARTS:
+        names |= {each.application for each in placement.partial if needs_minimum(gangs[each.application])}
+    cluster = without_pods(cluster, {each.victim for each in placement.evictions if each.preemptor in names})
+    cluster = with_reservations(cluster, (each for each in placement.flavors if each.application in names), ())
+    cells = (each for each in (*placement.assignments, *placement.partial) if each.application in names)
+    after, old = with_bound(cluster, cells, enqueued(run)), len(cluster.running)
+    new = (replace(pod, application=gangs[pod.application].definition.counts_as) for pod in after.running[old:])
+    return replace(after, running=(*cluster.running, *new))
 
 
 def _with_cause(text: str, lasting: str, present: str) -> str:

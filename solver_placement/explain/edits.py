@@ -230,6 +230,11 @@ def without_foreign(cluster: Cluster, names: Container[str]) -> Cluster:
     return replace(cluster, nodes=tuple(nodes.values()), foreign=staying)
 
 
+def without_pods(cluster: Cluster, names: Container[str]) -> Cluster:
+    """Remove these bound pods, inside or outside the queues."""
+    return replace(without_foreign(cluster, names), running=tuple(p for p in cluster.running if p.name not in names))
+
+
 def roomy(app: Application, resource: str) -> Edit:
     """Give every node enough of ``resource`` for the whole gang."""
     most = sum(group.pod_resource.amount(resource) * group.most for group in app.task_groups)
@@ -268,6 +273,7 @@ def settled_pods(app: Application, group: TaskGroup, node: str, count: int) -> l
             group.neighbours,
             app.namespace,
             group.constraints,
+            app.user,
         )
         for i in range(count)
     ]
