@@ -102,7 +102,7 @@ class VolcanoRules(Rules):
     @cached_property
     def _services(self) -> dict[str, Resources]:
         now = self.inventory
-        sizes = [(pod.queue, pod.resources) for name in now.staying for pod in now.pods[name]]
+        sizes = [(pod.queue, pod.resources) for name in now.services for pod in now.pods.get(name, ())]
         sizes += [(now.left[name].queue, full_size(now.left[name])) for name in now.coming]
         found: dict[str, Resources] = {}
         for queue, size in sizes:
@@ -147,7 +147,7 @@ class VolcanoRules(Rules):
         used, found = self._by_queue(sizes.items()), set[str]()
         for claim in claims:
             leaf, more = self._queue(claim.name), claim.size - sizes.get(claim.name, NOTHING)
-            if claim.name in self.inventory.coming and not claim.bound:
+            if claim.name in self.inventory.coming:
                 more *= 0  # it is counted already
             if not (self._is_within(leaf, more, used) and self._deserves(leaf, more + used[leaf], requests)):
                 found.add(claim.name)
@@ -201,6 +201,7 @@ class VolcanoRules(Rules):
         reserved = self._by_queue([*reserving.items(), *excess.items()])
         bound = [full_size(now.gangs[name].definition) for name in blocked if name in now.pods or not self.is_atomic]
         bound += [full_size(now.left[name]) for name in now.coming]
+        bound += [pod.resources for name in now.services.intersection(now.holders) for pod in now.pods[name]]
         idle = total(Resources(node.idle) for node in self._session.nodes.values())
         idle -= total([*reserving.values(), *excess.values(), *bound])
 

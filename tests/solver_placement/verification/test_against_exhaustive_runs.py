@@ -57,10 +57,16 @@ def test_a_thousand_clusters(system: str) -> None:
 def test_pods_that_volcano_binds_singly_do_not_make_a_gang_stuck() -> None:
     cluster = snapshot("volcano", Random(297032).choice)
     assert Question.NEVER_STARTS.value not in violated(cluster)
-    assert {each.outlook for each in diagnose(cluster, "volcano")} == {Outlook.UNKNOWN}
+    assert {each.outlook for each in diagnose(cluster, "volcano")} == {Outlook.WAIT}
 
 
 def test_the_pods_of_a_later_gang_are_the_newer_victims() -> None:
     cluster = snapshot("yunikorn", Random(787).choice)
     assert Question.BELOW_MINIMUM.value not in violated(cluster)
     assert verify(cluster)[Question.BELOW_MINIMUM].verdict is not Verdict.VIOLATED
+
+
+def test_a_partly_placed_service_keeps_the_quota_of_its_bound_pods() -> None:
+    cluster = snapshot("volcano", Random(2589).choice)
+    assert Question.NEVER_STARTS.value in violated(cluster)
+    assert verify(cluster)[Question.NEVER_STARTS].verdict is Verdict.VIOLATED
