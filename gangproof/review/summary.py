@@ -11,12 +11,17 @@ from gangproof.review.build import Review
 from gangproof.review.difference import Changes
 from model.display import counted
 from model.verdict import Outcome
+from reference.manifests.assembly.gangs import WEIGHT
 from solver_placement import Status
 
 LINES = 10
 """The most gangs or changes that the terminal lists."""
 _SHORT = 80
 """A reason up to this long is repeated instead of referred to."""
+_TERMS = (
+    f"The weight counts admitted gangs, each as 1 unless it has the annotation {WEIGHT}. "
+    "The gap is the distance to the bound, which no placement can beat."
+)
 
 
 @dataclass(frozen=True, slots=True)
@@ -42,13 +47,24 @@ def answers(review: Review) -> Iterator[Answer]:
     gangs = counted(len(placed.cluster.applications), "gang")
     phase = placed.result.standing.open_phase if placed.result else None
     where = f" in {phase.name}" if phase and phase.name != "admission" else ""
-    more = f"weight {placed.weight}, gap {percent(placed.gap)}{where}{_launches(placed.launched)}"
+    is_weighted = any(app.weight != 1 for app in placed.cluster.applications)
+
+    def detail(text: str, weight: int, launched: Mapping[str, int]) -> str:
+        return text + f"; these gangs have a total weight of {weight}" * is_weighted + _launches(launched)
+
+    text = f"{'' if placed.proven else 'up to '}{percent(placed.gap)} short of the best possible{where}"
+    if not placed.gap:
+        text = "a placement with fewer nodes exists" if placed.falls_short else "no placement does better"
+    more = detail("its placement failed validation" if placed.refusals else text, placed.weight, placed.launched)
     tone = (
         Outcome.VIOLATED if placed.falls_short or placed.refusals else Outcome.UNKNOWN if placed.gap else Outcome.HOLDS
     )
     yield Answer(f"greedy ({placed.policy})", f"{len(placed.greedy.admitted):,} of {gangs}", more, tone, "placements")
-    more = f"weight {best.objective.weight} of at most {best.bound}, {best.status.value}{_launches(best.launched)}"
-    name, doubt = ("optimal", None) if best.status is Status.OPTIMAL else ("best found", Outcome.UNKNOWN)
+    name, doubt, text = "optimal", None, "the best possible, proved by the solver"
+    if best.status is not Status.OPTIMAL:
+        most = f"a weight of {best.bound}" if is_weighted else counted(best.bound, "gang")
+        name, doubt, text = "best found", Outcome.UNKNOWN, f"not proved best; no placement admits more than {most}"
+    more = detail(text, best.objective.weight, best.launched)
     yield Answer(name, f"{len(best.placement.admitted):,} of {gangs}", more, doubt, "placements")
     findings = review.subject.findings
     rules = ", ".join(dict.fromkeys(each.rule.value for each in findings))
@@ -89,7 +105,7 @@ def review_text(review: Review) -> str:
         if each.gang.name not in placed.greedy.admitted
     ]
     parts += ["", f"Pending under {placed.policy}:", *_first_lines(pending)] if pending else []
-    notes = [placed.gap_text] if placed.gap and placed.gap_text else []
+    notes = [f"{placed.gap_text} {_TERMS}"] if placed.gap and placed.gap_text else []
     notes += [f"caution: {each}" for each in review.cautions]
     notes += [f"advisory for {each}" for each in review.advisories]
     parts += ["", *_first_lines(notes)] if notes else []
