@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import itertools
 from collections.abc import Mapping
 
 from model.language import After, Const, Expr, Ite, Lookup, Machine, Op, Quantified, Read, Symbol
@@ -29,6 +30,8 @@ class Wording:
 
     def __init__(self, machine: Machine) -> None:
         self._machine = machine
+        self._bound: dict[int, str] = {}
+        """The names of the open quantifiers' symbols, by uid. Generated quantifiers reuse a name."""
 
     def text(self, expr: Expr, env: Mapping[int, int]) -> str:
         """``expr`` with the values of the symbols in ``env`` (raw, by uid); other symbols by their names."""
@@ -47,7 +50,7 @@ class Wording:
                 shown = getattr(value, "name", None) or (str(value).lower() if isinstance(value, bool) else str(value))
                 return str(shown), _ATOM
             case Symbol(uid=uid, name=name, domain=domain):
-                return (self._machine.show(domain, env[uid]) if uid in env else name), _ATOM
+                return (self._machine.show(domain, env[uid]) if uid in env else self._bound.get(uid, name)), _ATOM
             case Read(variable=variable, indices=indices):
                 return self._indexed(variable.label, indices, env), _ATOM
             case Lookup(table=table, indices=indices):
@@ -66,8 +69,13 @@ class Wording:
                 first = self._within(left, env, strength + (strength == _COMPARISON))
                 return f"{first} {_WORDS.get(op, op)} {self._within(right, env, strength + 1)}", strength
             case Quantified(kind=kind, symbols=symbols, body=body):
-                loops = " ".join(f"for {s.name} in {self._domain(s)}" for s in symbols)
-                return f"{kind}({self.text(body, env)} {loops})", _ATOM
+                outer, self._bound = self._bound, dict(self._bound)
+                for symbol in symbols:
+                    names = itertools.chain([symbol.name], (f"{symbol.name}_{i}" for i in itertools.count(2)))
+                    self._bound[symbol.uid] = next(n for n in names if n not in self._bound.values())
+                loops = " ".join(f"for {self._bound[s.uid]} in {self._domain(s)}" for s in symbols)
+                text, self._bound = self.text(body, env), outer
+                return f"{kind}({text} {loops})", _ATOM
         raise TypeError(f"not an expression: {expr!r}")
 
     def _within(self, expr: Expr, env: Mapping[int, int], strength: int) -> str:

@@ -8,6 +8,7 @@ The text is a Python expression, read but never executed: of Python's syntax onl
                  in (A, B), in SET, not in
     functions    all any count sum min max (... for a in App), implies(p, q), ite(c, x, y)
     held         len(SET), len(CHANNEL), SET == {}, CHANNEL == []
+    elements     holder == app1, node[p] != none, holder == boss[a]
 
 It is read into the expressions of `model.language`, so every engine can ask it.
 """
@@ -22,6 +23,7 @@ from typing import Final
 
 from model.errors import QueryError
 from model.language import Const, Expr, Ite, Lookup, Machine, Quantified, Read, Sort, SpecError, Symbol, Table
+from model.language.data.elements import ElementValue
 from model.language.expressions import arithmetic, boolean, compare, divide, integer, ite, lift, logic
 from model.language.types import BOOL, INT, EnumType, SortType, Type, domain_type
 from model.language.variables import Scalar, VariableBase
@@ -136,6 +138,8 @@ class _Reader:
         self._variables |= {v.label: v for v in machine.variables}
         self._variables |= {t.name: t for t in machine.tables}
         self._holders = Holders(machine)
+        pointers = [view.variables[0] for view in machine.views if view.is_element]
+        self._pointers = {name: each for each in pointers for name in (each.name, each.label)}
         domains = [v.domain for v in machine.variables] + [s.domain for a in machine.actions for s in a.choices]
         kinds = [kind for d in domains if isinstance(kind := domain_type(d), EnumType)]
         self._enums = {kind.cls.__name__: kind for kind in kinds}
@@ -240,6 +244,7 @@ class _Reader:
         if name in ("true", "false"):
             return Const(name == "true")
         self._holders.check_use(name)
+        self._check_no_pointer(name, [])
         variable = self._variables.get(name)
         if isinstance(variable, Scalar):
             return Read(variable, ())
@@ -249,6 +254,7 @@ class _Reader:
 
     def _cell(self, name: str, given: list[ast.expr], scope: _Scope) -> Expr:
         self._holders.check_no_channel(name)
+        self._check_no_pointer(name, given)
         variable = self._variables.get(name)
         if variable is None or isinstance(variable, Scalar):
             known = ", ".join(n for n, v in self._variables.items() if not isinstance(v, Scalar))
@@ -258,7 +264,7 @@ class _Reader:
         found = tuple(self._index(i, sort, scope) for i, sort in zip(given, variable.sorts, strict=True))
         return Lookup(variable, found) if isinstance(variable, Table) else Read(variable, found)
 
-    def _index(self, node: ast.expr, sort: type[Sort], scope: _Scope) -> Expr:
+    def _index(self, node: ast.expr, sort: type[Sort], scope: _Scope) -> Symbol:
         index = self.value(node, scope, SortType(sort))
         if index.type != SortType(sort) or not isinstance(index, Symbol):
             raise QueryError(f"an index is an element of {sort.__name__}, found {ast.unparse(node)}")
@@ -280,6 +286,12 @@ class _Reader:
         for op, right in zip(ops, others, strict=True):
             if (empty := self._emptiness(left, op, right, scope)) is not None:
                 parts.append(empty)
+            elif isinstance(op, (ast.Eq, ast.NotEq)):
+                equal = self._points_to(left, right, scope)
+                if equal is None:
+                    parts.append(compare(_COMPARISON[type(op)], *self._pair(left, right, scope)))
+                else:
+                    parts.append(equal if isinstance(op, ast.Eq) else logic("~", equal))
             elif isinstance(op, (ast.In, ast.NotIn)):
                 among = self._member(left, right, scope)
                 parts.append(among if isinstance(op, ast.In) else logic("~", among))
@@ -289,6 +301,35 @@ class _Reader:
                 raise QueryError("'is' has no meaning here; use ==")
             left = right
         return self._all("&", parts)
+
+    def _pointer(self, node: ast.expr, scope: _Scope) -> ElementValue[Sort] | None:
+        """``holder`` or ``node[p]``, if it is a variable that holds an element."""
+        name, given = subscripted(node)
+        variable = self._pointers.get(name)
+        if variable is None or name in scope or len(given) != len(variable.sorts) - 1:
+            return None
+        over = [self._index(i, sort, scope) for i, sort in zip(given, variable.sorts, strict=False)]
+        return ElementValue(ast.unparse(node), variable, tuple(over))
+
+    def _points_to(self, left: ast.expr, right: ast.expr, scope: _Scope) -> Expr | None:
+        """``left == right``, if one of them is a variable that holds an element."""
+        for one, other in ((left, right), (right, left)):
+            if (pointer := self._pointer(one, scope)) is not None:
+                if ast.unparse(other) in ("none", "None"):
+                    return pointer.is_none()
+                second = self._pointer(other, scope)
+                return pointer == (self._index(other, pointer._sort, scope) if second is None else second)
+        return None
+
+    def _check_no_pointer(self, name: str, given: list[ast.expr]) -> None:
+        variable = self._pointers.get(name)
+        if variable is not None and len(given) != len(variable.sorts):
+            *over, sort = (each.__name__ for each in variable.sorts)
+            shown = f"{name}[{', '.join(over).lower()}]" if over else name
+            raise QueryError(
+                f"{shown} holds an element of {sort} or none; compare it with == or !=, as in "
+                f"any({shown} == e and ... for e in {sort})"
+            )
 
     def _emptiness(self, left: ast.expr, op: ast.cmpop, right: ast.expr, scope: _Scope) -> Expr | None:
         """``inbox == []``: a set or channel compared with an empty literal."""
@@ -306,8 +347,7 @@ class _Reader:
     def _size(self, name: str, given: list[ast.expr], scope: _Scope) -> Expr:
         """The size of the set or channel ``name``, at the indices ``given``."""
         held = self._holders.at(name, given)
-        at = [self._index(i, s, scope) for i, s in zip(given, held.over, strict=True)]
-        return held.size(tuple(each for each in at if isinstance(each, Symbol)))
+        return held.size(tuple(self._index(i, s, scope) for i, s in zip(given, held.over, strict=True)))
 
     def _member(self, left: ast.expr, right: ast.expr, scope: _Scope) -> Expr:
         """``left in right``: in a list, or in a set, which is a boolean variable with a place for each element."""

@@ -44,26 +44,35 @@ class Holder:
 class View:
     """Shows the cells of ``variables`` as compound values, with the names and values that ``show`` returns.
 
-    ``words`` overrides the labels of variables. ``holder`` is the set or channel that they represent.
+    ``words`` overrides the labels of variables. ``holder`` is the set or channel that they represent. With
+    ``is_element``, the one variable holds an element of its last sort.
     """
 
     variables: tuple[VariableBase, ...]
     show: Callable[[CellValues], Shown]
     words: Mapping[str, str] = field(default_factory=dict)
     holder: Holder | None = None
+    is_element: bool = False
 
 
-class Handle:
-    """A data construct. Assigning to its Python name in an action is an error."""
+class ReadOnly:
+    """An object whose attributes a body cannot set, because that would not change the state."""
 
     __slots__ = ()
 
     if not TYPE_CHECKING:
 
         def __setattr__(self, name, value):
-            if OPEN.recording is not None and name != "next" and not is_language(sys._getframe(1).f_code):
+            is_write = name == "next" and hasattr(type(self), name)
+            if OPEN.recording is not None and not is_write and not is_language(sys._getframe(1).f_code):
                 raise SpecError(f"{self!r}.{name} cannot be set, and would not change the state", where())
             super().__setattr__(name, value)
+
+
+class Handle(ReadOnly):
+    """A data construct. Assigning to its Python name in an action is an error."""
+
+    __slots__ = ()
 
 
 class Derived(Handle):
@@ -115,7 +124,7 @@ class Derived(Handle):
             self._misused("is not assigned")
 
         def __setattr__(self, name, value):
-            if OPEN.recording is not None and name != "next":
+            if OPEN.recording is not None:
                 raise SpecError(f"{self.name}.{name} cannot be set{self._hint}", where())
             super().__setattr__(name, value)
 

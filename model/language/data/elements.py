@@ -17,6 +17,7 @@ from model.language.data.base import (
     Derived,
     Handle,
     Indices,
+    ReadOnly,
     Shown,
     View,
     before,
@@ -34,7 +35,7 @@ from model.language.errors import SpecError, where
 from model.language.expressions import Const, Expr, Symbol, compare
 from model.language.indexing import ComputedElement, Selection, element_of
 from model.language.sorts import Sort
-from model.language.variables import Initial, VariableBase
+from model.language.variables import Initial, OneOf, VariableBase
 from model.language.walking import conjunction
 
 if TYPE_CHECKING:
@@ -44,7 +45,7 @@ S = TypeVar("S", bound=Sort)
 I = TypeVar("I")  # noqa: E741
 
 
-class ElementValue(ComputedElement[S]):
+class ElementValue(ComputedElement[S], ReadOnly):
     """The element that a variable holds before the step, or none: ``== a``, ``== other``, ``is_none()``."""
 
     def __init__(self, name: str, variable: VariableBase, over: Indices, selection: Selection | None = None) -> None:
@@ -142,12 +143,13 @@ def declare_element(
     if init is not None:
         size = machine.sorts[of[0]].size
         if type(init) is not int or not -size <= init < size:
-            raise SpecError(f"{name}: init must be a position from {-size} to {size - 1}, not {init!r}", where())
+            hint = "; to start at any element, let a first action choose it" if isinstance(init, OneOf) else ""
+            raise SpecError(f"{name}: init must be a position from {-size} to {size - 1}, not {init!r}{hint}", where())
         initial = [position == init % size for position in range(size)]
         for outer in reversed(sorts):
             initial = [initial] * machine.sorts[outer].size
     variable = variable_over(machine, name, (*sorts, *of), bool, initial, label)
-    machine.views.append(View((variable,), lambda values: _show(machine, variable, values)))
+    machine.views.append(View((variable,), lambda values: _show(machine, variable, values), is_element=True))
     if sorts:
         return ElementArray(machine, name, variable.label, variable)
     return ElementScalar(variable.label, variable, ())

@@ -12,7 +12,7 @@ from hypothesis import strategies as st
 from model.errors import QueryError
 from model.explain.guards import Part, explain_call
 from model.explain.wording import Wording
-from model.language import Machine, Sort, choose, implies, require
+from model.language import Machine, Sort, choose, implies, require, successor
 from model.query import read_query
 from model.semantics import Fault, Semantics, explore
 from model.strategies import machines
@@ -169,3 +169,21 @@ def test_every_guard_of_the_shipped_specs_can_be_explained() -> None:
         for instance in s.instances:
             call = f"{instance.action.name}({', '.join(v for _, v in s.arguments(instance))})"
             assert explain_call(m, call, state).enabled == s.is_enabled(instance, state)
+
+
+def test_generated_quantifiers_do_not_shadow_each_other() -> None:
+    m = Machine("row")
+    m.sort(App, 3, ordered=True)
+    up = m.variable("up", App, bool, init=[False, False, True])
+
+    @m.action
+    def follow(a: App) -> None:
+        require(~successor(a).is_none(), up[successor(a)])
+        up[a] = True
+
+    s = Semantics(m)
+    (state,) = s.initial_states()
+    for app in m.sorts[App].names:
+        for conjunct in explain_call(m, f"follow({app})", state).conjuncts:
+            query = read_query(m, conjunct.part.text)
+            assert s.evaluate(query.expr, state, dict(query.elements)) == conjunct.holds

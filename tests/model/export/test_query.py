@@ -246,3 +246,36 @@ def test_calls() -> None:
     ]:
         with pytest.raises(QueryError, match=told.replace("(", r"\(")):
             read_call(machine(), text)
+
+
+def pointers() -> Machine:
+    m = machine()
+    m.element("holder", App, init=0)
+    m.element("level", Level, over=App, init=1)
+    m.element("top", Level, init=1)
+    m.record("pod", App, record(owner=App), {})
+    return m
+
+
+@pytest.mark.parametrize(
+    ("text", "value"),
+    [
+        ("holder == app1", True),
+        ("'spark driver' == holder", False),
+        ("holder != none", True),
+        ("pod.owner[app1] == none", True),
+        ("pod.owner[app1] == holder", False),
+        ("level[app1] == top", True),
+        ("any(holder == a and phase[a] == BUSY for a in App)", True),
+    ],
+)
+def test_a_variable_that_holds_an_element(text: str, value: bool) -> None:
+    semantics, query = Semantics(m := pointers()), read_condition(m, text)
+    (state,) = semantics.initial_states()
+    assert semantics.evaluate(query.expr, state, dict(query.elements)) == value
+
+
+@pytest.mark.parametrize("text", ["phase[holder] == BUSY", "level == top", "holder == level1"])
+def test_an_element_variable_that_is_misused(text: str) -> None:
+    with pytest.raises(QueryError, match="element of"):
+        read_condition(pointers(), text)
