@@ -9,6 +9,7 @@ import linecache
 import os
 import sys
 from collections.abc import Iterator
+from contextvars import ContextVar
 from dataclasses import dataclass
 from pathlib import Path
 from types import CodeType, FrameType, TracebackType
@@ -49,7 +50,13 @@ class SpecError(UserError):
     def __init__(self, message: str, at: Location | None) -> None:
         self.message = message
         self.at = at
+        if (created := CREATED.get()) is not None:
+            created.append(self)
         super().__init__(f"{at}: {message}" if at else message)
+
+
+CREATED: ContextVar[list[SpecError] | None] = ContextVar("errors of the open body", default=None)
+"""Collects errors while a body is read, so that the body's own ``except`` cannot hide one."""
 
 
 def is_language(code: CodeType) -> bool:
@@ -128,4 +135,6 @@ def explained(error: BaseException) -> str:
         members: list[enum.Enum] = list(error.obj)
         names = ", ".join(member.name for member in members)
         return f"{error.obj.__name__} has no member {error.name}; it has {names or 'none'}"
+    if isinstance(error, AttributeError) and type(error.obj).__module__.startswith("model.language"):
+        return f"{error.obj!r} has no attribute {error.name}"
     return f"{type(error).__name__}: {error}"

@@ -274,7 +274,8 @@ def lift(value: object) -> Expr:
         return value.operand()
     if isinstance(value, (bool, int, enum.Enum)):
         return Const(value)
-    raise SpecError(f"expected an expression, an int, a bool or an enum member, found {value!r}", where())
+    hint = getattr(type(value), "_hint", "")
+    raise SpecError(f"expected an expression, an int, a bool or an enum member, found {value!r}{hint}", where())
 
 
 def _expect(value: object, type_: Type, use: str) -> Expr:

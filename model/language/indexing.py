@@ -35,6 +35,7 @@ class ComputedElement(NoPythonValue, ABC, Generic[S_co]):
 
     _name: str
     _sort: type[Sort]
+    _hint = "; compare it with an element first, as in after(holder == a)"
     _may_be_none = True
     _compares_with_symbols = True
 

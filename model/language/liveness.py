@@ -32,7 +32,7 @@ def declaration(machine: Machine, kind: PropertyKind, misplaced: object, fairnes
         function, at = checks.property_function(machine, body)
         name = function.__name__
         parameters = checks.parameters(machine, function, sys._getframe(1), at, "property")
-        check_code(function, ())
+        check_code(function, (), machine._scopes.values())
         _, result = record(name, Kind.PROPERTY, function, parameters, machine)
         trigger = None
         bound = frozenset(p.uid for p in parameters)

@@ -17,6 +17,7 @@ from model.language.errors import Location, SpecError, definition, user_frame, w
 from model.language.expressions import Expr, Symbol
 from model.language.fairness import Fairness
 from model.language.mutation import beside, edited, written
+from model.language.per_element import ActionState
 from model.language.properties import Property, PropertyKind, premises
 from model.language.sorts import Sort, is_sort
 from model.language.tracing import Guard, Kind, Recording, Update, closed, record
@@ -261,8 +262,9 @@ class Machine(DataDeclarations, Displayed):
         at = definition(function.__code__)
         self._check_new_action(name, at)
         parameters = checks.parameters(self, function, sys._getframe(1), at)
-        check_code(function, checks.handles(self, sys._getframe(1)))
-        body.__gangproof_action__ = self._add_action(name, parameters, declared, at)  # type: ignore[attr-defined]
+        check_code(function, checks.handles(self, sys._getframe(1)), self._scopes.values())
+        action = self._add_action(name, parameters, declared, at, ActionState(function, at))
+        body.__gangproof_action__ = action  # type: ignore[attr-defined]
         for other in beside(self, name):
             self.action(other)
         return body
@@ -278,8 +280,17 @@ class Machine(DataDeclarations, Displayed):
                 f"action {name} comes after {before}, which refers to all actions; declare the action first", at
             )
 
-    def _add_action(self, name: str, parameters: tuple[Symbol, ...], body: Callable[..., Any], at: Location) -> Action:
+    def _add_action(
+        self,
+        name: str,
+        parameters: tuple[Symbol, ...],
+        body: Callable[..., Any],
+        at: Location,
+        python_state: ActionState | None = None,
+    ) -> Action:
         recorded, result = record(name, Kind.ACTION, body, parameters, self)
+        if python_state is not None:
+            python_state.check()
         if result is not None:
             raise SpecError(f"action {name} returns {result!r}; an action must not return a value", at)
         if not recorded.updates:
@@ -298,7 +309,7 @@ class Machine(DataDeclarations, Displayed):
         self._note_scope()
         if inspect.signature(function).parameters:
             raise SpecError(f"property {name} takes no parameters; quantify with all_(... for a in App)", at)
-        check_code(function, ())
+        check_code(function, (), self._scopes.values())
         reads_after = Kind.STEP if kind is PropertyKind.STEP else Kind.PROPERTY
         _, result = record(name, reads_after, function, (), self)
         expr = checks.claim(self, name, result, frozenset(), at)

@@ -1,7 +1,8 @@
-"""Rejects Python values that seem to differ from element to element.
+"""Rejects Python values that seem to differ from element to element, or from step to step.
 
 A loop or generator over a sort runs once, for a symbol. So ``str(a)``, ``next(weights)`` and ``weights.pop()`` give one
-value for all elements, and the spec would silently mean something else.
+value for all elements, and the spec would silently mean something else. An action runs once too, so a Python counter
+that it increments is not part of the state.
 """
 
 from __future__ import annotations
@@ -9,19 +10,22 @@ from __future__ import annotations
 import ast
 import contextlib
 import functools
+import itertools
 import linecache
 import operator
 import random
 import sys
+from abc import ABC, abstractmethod
 from collections import Counter, defaultdict, deque
 from collections.abc import Iterable, Iterator, Mapping
 from types import CellType, CodeType, FrameType, FunctionType
 
 from model.language import bytecode
 from model.language.discarded import STATEMENTS
-from model.language.errors import SpecError, folder_of, line_of
+from model.language.errors import Location, SpecError, folder_of, line_of
 
 _HINT = "for a value per element use m.constant(name, Sort, [...])"
+_GONE = object()
 _TRUSTED = ("model", "logging", "pdb", "bdb")
 _CONTAINERS = (list, deque, set, dict, CellType)
 
@@ -58,23 +62,24 @@ def _is_diagnostic(frame: FrameType) -> bool:
     return False
 
 
-class LoopState:
-    """The mutable Python objects that the loop starting in ``frame`` names, directly or through helpers.
+class _PythonState(ABC):
+    """A snapshot of the mutable Python objects that some code names, directly or through helpers."""
 
-    Raises SpecError if one of them is an iterator or a random number generator.
-    """
-
-    def __init__(self, frame: FrameType, sort: str) -> None:
-        self._at, self._sort = line_of(frame), sort
-        self._folder = folder_of(frame.f_code.co_filename)
+    def __init__(self, at: Location) -> None:
+        self._at, self._folder = at, folder_of(at.file)
         self._seen: set[tuple[int, int]] = set()
         self._before: list[tuple[str, object, list[object]]] = []
-        if _is_trusted(frame):
-            return
-        variables, attributes, carried = _names(frame.f_code, bytecode.executing(frame)[1])
-        if carried and frame.f_code.co_name == "<genexpr>":
-            raise self._error(carried[0])
-        self._visit(variables, attributes, frame.f_locals, frame.f_globals, {"id": id})
+
+    @abstractmethod
+    def _error(self, name: str) -> SpecError:
+        """The error for a change of ``name``."""
+
+    @abstractmethod
+    def _found_source(self, name: str) -> None:
+        """Handle an iterator or a random number generator, whose changes cannot be seen."""
+
+    def _is_harmless(self, before: list[object], now: list[object]) -> bool:
+        return False
 
     def _visit(self, names: Iterable[str], attributes: tuple[str, ...], *scopes: Mapping[str, object]) -> None:
         for name in names:
@@ -90,8 +95,8 @@ class LoopState:
         self._seen.add(key)
         is_source = isinstance(getattr(value, "__self__", value), (Iterator, random.Random))
         if value is id or (is_source and not hasattr(value, "write")):  # sys.stderr is an iterator too
-            raise self._error(name)
-        if isinstance(value, _CONTAINERS):
+            self._found_source(name)
+        elif isinstance(value, _CONTAINERS):
             self._before.append((name, value, _contents(value)))
             for inner in _contents(value) if isinstance(value, CellType) else ():
                 self._watch(name, inner, attributes, scope)
@@ -100,7 +105,9 @@ class LoopState:
             if folder_of(code.co_filename) == self._folder:
                 variables, own, _ = _names(code, None)
                 cells = dict(zip(code.co_freevars, value.__closure__ or (), strict=True))
-                self._visit(variables, own, cells, value.__globals__)
+                self._visit((*variables, *cells), own, cells, value.__globals__)
+                for stored in _stored_globals(code):
+                    self._watch(stored, value.__globals__, own, scope)
                 if "self" in variables:  # ``scope`` holds the attributes of the method's object
                     self._visit(own, own, scope)
         elif hasattr(value, "__dict__"):
@@ -108,18 +115,63 @@ class LoopState:
             self._visit(attributes, attributes, vars(value), vars(kind))
 
     def check(self) -> None:
-        """Raise SpecError if the loop has changed a value, a sequence or a counter. A cache may grow."""
+        """Raise SpecError if the code has changed a value, a sequence or a counter. A cache may grow."""
         for name, value, before in self._before:
             now = _contents(value)
+            if self._is_harmless(before, now):
+                continue
             is_counter = isinstance(value, Counter) or (isinstance(value, defaultdict) and value.default_factory is int)
             if len(now) > len(before) and (is_counter or isinstance(value, (list, deque))):
                 raise self._error(name)
             if len(now) < len(before) or not (isinstance(value, set) or all(map(operator.is_, before, now))):
                 raise self._error(name)
 
+
+class LoopState(_PythonState):
+    """The state of the loop that starts in ``frame``. Raises SpecError if it has an iterator or a random generator."""
+
+    def __init__(self, frame: FrameType, sort: str) -> None:
+        super().__init__(line_of(frame))
+        self._sort = sort
+        if _is_trusted(frame):
+            return
+        variables, attributes, carried = _names(frame.f_code, bytecode.executing(frame)[1])
+        if carried and frame.f_code.co_name == "<genexpr>":
+            raise self._error(carried[0])
+        self._visit(variables, attributes, frame.f_locals, frame.f_globals, {"id": id})
+
+    def _found_source(self, name: str) -> None:
+        raise self._error(name)
+
     def _error(self, name: str) -> SpecError:
         once = f"a loop or generator over {self._sort} runs once, for a symbol"
         return SpecError(f"{name} would give every element the same value: {once}; {_HINT}", self._at)
+
+
+class ActionState(_PythonState):
+    """The state outside the action ``body``, which it must not use as a variable."""
+
+    def __init__(self, body: FunctionType, at: Location) -> None:
+        super().__init__(at)
+        self._action = body.__name__
+        self._watch(body.__name__, body, (), {})
+
+    def _found_source(self, name: str) -> None:
+        """One value for the whole action is a constant."""
+
+    def _is_harmless(self, before: list[object], now: list[object]) -> bool:
+        """An action may hand out an expression, such as its guard for a property: that does depend on the state."""
+        from model.language.expressions import Expr, Symbol
+
+        new = [each for each, old in itertools.zip_longest(now, before, fillvalue=_GONE) if each is not old]
+        return all(isinstance(each, Expr) and not isinstance(each, Symbol) for each in new)
+
+    def _error(self, name: str) -> SpecError:
+        return SpecError(
+            f"action {self._action} changes {name}, a Python value that is not part of the state: the body runs once, "
+            "while the spec is read; declare it with m.scalar, m.variable or m.set",
+            self._at,
+        )
 
 
 def _contents(value: object) -> list[object]:
@@ -129,6 +181,11 @@ def _contents(value: object) -> list[object]:
     if isinstance(value, dict):
         return list(value.values())
     return list(value) if isinstance(value, Iterable) else []
+
+
+@bytecode.per_code
+def _stored_globals(code: CodeType) -> list[str]:
+    return [each.argval for each in bytecode.instructions(code) if each.opname == "STORE_GLOBAL"]
 
 
 @functools.lru_cache(maxsize=4096)

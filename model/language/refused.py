@@ -78,3 +78,12 @@ class NoPythonValue:
             raise SpecError(f"{self!r} is one value: it has no elements", where())
 
         __iter__ = __getitem__ = __setitem__ = __contains__ = _no_container
+
+        def _no_next(self, *_: object) -> NoReturn:
+            raise SpecError(
+                f"{self!r} has no .next, which is for variables of one cell; write x[a] = ... or waiting.assign(...) "
+                "in an action, and after(...) in a step property",
+                where(),
+            )
+
+        next = property(_no_next, _no_next)

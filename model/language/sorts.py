@@ -9,7 +9,7 @@ from __future__ import annotations
 import sys
 from collections.abc import Iterator
 from types import FrameType
-from typing import NoReturn, TypeVar
+from typing import TYPE_CHECKING, NoReturn, TypeVar
 
 from model.language import bytecode
 from model.language.blocks import Names
@@ -67,7 +67,22 @@ class Sort(Symbol, metaclass=SortMeta):
     __slots__ = ()
 
     def __init__(self, name: str) -> None:
+        if type(name) is not str:
+            message = f"{type(self).__name__}({name!r}): elements are not numbered; take one as a parameter"
+            raise SpecError(message, line_of(sys._getframe(1)))
         super().__init__(name, type(self))
+
+    if not TYPE_CHECKING:  # a type checker would then let any attribute be set
+
+        def __setattr__(self, name, value):
+            if OPEN.recording is not None and not hasattr(Symbol, name):
+                sort, element = type(self).__name__, self._name
+                raise SpecError(
+                    f"{element}.{name} cannot be set: an element has no fields; "
+                    f'declare m.variable("{name}", {sort}, ...) and write {name}[{element}] = ...',
+                    line_of(sys._getframe(1)),
+                )
+            super().__setattr__(name, value)
 
 
 def _one_symbol(cls: type[S]) -> Iterator[S]:

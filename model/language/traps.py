@@ -12,28 +12,36 @@ from collections.abc import Collection, Iterator, Mapping
 from types import CodeType, FunctionType
 
 from model.language import bytecode
+from model.language.blocks import is_read
 from model.language.data.base import Handle
 from model.language.data.elements import ElementArray
+from model.language.data.records import Record
 from model.language.errors import Location, SpecError, folder_of, is_language
 from model.language.expressions import Expr
+from model.language.indexing import ComputedElement
+from model.language.order import predecessor, successor
 from model.language.variables import Table, VariableBase
 
 _NAMES = {"LOAD_LOCAL", "LOAD_GLOBAL"}
 
 
-def check_code(body: FunctionType, variables: Collection[str]) -> None:
-    """Raise SpecError for a slip in ``body`` or its helpers. ``variables`` are the names of the machine's variables."""
-    for instruction in _assignments(body.__code__):
+def check_code(body: FunctionType, variables: Collection[str], scopes: Collection[CodeType] = ()) -> None:
+    """Raise SpecError for a slip in ``body`` or its helpers.
+
+    ``variables`` are the names of the machine's variables, and ``scopes`` the code that declares its parts.
+    """
+    for i in _assignments(body.__code__):
+        instruction = bytecode.instructions(body.__code__)[i]
         if (name := instruction.argval) in variables:
             raise SpecError(
                 f"{name} is a variable of the machine, and this only sets a Python name; write {name}[...] = ... "
-                f"or, for a single cell, {name}.next = ...",
+                f"or, for a single cell, {name}.next = ...; a set has add(), discard() and assign()",
                 _location(instruction, body.__code__),
             )
     if is_language(body.__code__):
         return
     for code, values in _codes(body, set(), None):
-        _Code(code, values, is_body=code is body.__code__).check()
+        _Code(code, values, scopes, is_body=code is body.__code__).check()
 
 
 @bytecode.per_code
@@ -98,6 +106,8 @@ def _attribute(owner: object, name: str) -> object:
     """Return an attribute, or None, without running a property. `inspect.getattr_static` alone is slow."""
     if owner is None:
         return None
+    if isinstance(owner, Record) and name in owner._variables:
+        return owner._variables[name]
     if isinstance(owner, type):
         return inspect.getattr_static(owner, name, None)
     shared = next((vars(cls)[name] for cls in type(owner).__mro__ if name in cls.__dict__), None)
@@ -107,10 +117,10 @@ def _attribute(owner: object, name: str) -> object:
 
 
 @bytecode.per_code
-def _assignments(code: CodeType) -> list[bytecode.Instruction]:
-    """The assignments to local names, without the targets of loops."""
-    pairs = itertools.pairwise(bytecode.instructions(code))
-    return [each for before, each in pairs if each.opname == "STORE_LOCAL" and before.opname != "FOR_ITER"]
+def _assignments(code: CodeType) -> list[int]:
+    """The indices of the assignments to local names, without the targets of loops."""
+    pairs = enumerate(itertools.pairwise(bytecode.instructions(code)), 1)
+    return [i for i, (before, each) in pairs if each.opname == "STORE_LOCAL" and before.opname != "FOR_ITER"]
 
 
 @bytecode.per_code
@@ -120,11 +130,32 @@ def _suspects(code: CodeType) -> list[int]:
     return [i for i, each in enumerate(bytecode.instructions(code)) if each.opname in kinds]
 
 
+def _is_always_an_element(name: str, scopes: Collection[CodeType]) -> bool:
+    """Whether ``name = m.element(...)`` runs unconditionally and nothing else sets ``name``.
+
+    Otherwise ``name is None`` may ask whether an optional variable was declared.
+    """
+    verdicts = []
+    for scope in scopes:
+        if name in scope.co_varnames[: scope.co_argcount + scope.co_kwonlyargcount]:
+            return False
+        found = bytecode.instructions(scope)
+        for i, each in enumerate(found):
+            if each.opname.startswith("STORE_") and each.argval == name:
+                value = _operand(found, _operand(found, i).start if each.opname == "STORE_ATTR" else i)
+                is_declared = any(found[k].opname == "LOAD_ATTR" and found[k].argval == "element" for k in value)
+                verdicts.append(is_declared and all((earlier.target or 0) < i for earlier in found[:i]))
+    return verdicts == [True]
+
+
 class _Code:
     """The instructions of one function, and the known values of its names."""
 
-    def __init__(self, code: CodeType, values: Mapping[str, object], is_body: bool) -> None:
+    def __init__(
+        self, code: CodeType, values: Mapping[str, object], scopes: Collection[CodeType], is_body: bool
+    ) -> None:
         self.code = code
+        self.scopes = scopes
         self.values = values
         self.is_body = is_body
         self.instructions = bytecode.instructions(code)
@@ -137,7 +168,7 @@ class _Code:
             if each.opname == "IS_OP":
                 right = _operand(self.instructions, i)
                 left = _operand(self.instructions, right.start)
-                if self._is_of_the_state(left, right) or self._is_of_the_state(right, left):
+                if any(self._is_of_the_state(a, b) or self._is_element(a) for a, b in ((left, right), (right, left))):
                     at = _location(each, self.code)
                     raise SpecError("'is' compares Python objects, not values of the state; use == or !=", at)
             elif (each.opname == "COMPARE_OP" and each.argval in ("==", "!=")) or each.opname == "CONTAINS_OP":
@@ -145,20 +176,38 @@ class _Code:
                 self._check_called(_operand(self.instructions, right.start), each)
                 self._check_called(right, each)
             elif each.opname == "TEST_NONE":
-                operand = _operand(self.instructions, i)
-                is_indexed = self.instructions[i - 1].opname == "BINARY_SUBSCR"
-                if is_indexed and isinstance(self._held(operand)[0], ElementArray):
+                if self._is_element(_operand(self.instructions, i)):
                     at = _location(each, self.code)
                     raise SpecError("'is' compares Python objects, not values of the state; use .is_none()", at)
             elif each.opname == "TEST_TRUTH":
                 self._check_called(_operand(self.instructions, i), each)
-            elif each.opname == "POP_TOP" and each.positions == self.instructions[i - 1].positions:
+            elif each.opname == "POP_TOP":
                 self._check_statement(i)
+        self._check_aliases()
+
+    def _check_aliases(self) -> None:
+        """Reject ``n = x[a]; n = n + 1`` if the new ``n`` is never read: it was meant as a write."""
+        cells = set()
+        for i in _assignments(self.code):
+            each, value = self.instructions[i], _operand(self.instructions, i)
+            held, length = self._held(value)
+            if (name := each.argval) in cells and not is_read(self.code, each.offset, name):
+                message = f"this only sets the Python name {name}, not the cell that {name} was read from"
+                raise SpecError(f"{message}; assign to the cell itself", _location(each, self.code))
+            is_cell = length == len(value) or self.instructions[i - 1].opname == "BINARY_SUBSCR"
+            if is_cell and isinstance(held, (VariableBase, ElementArray)) and name.isidentifier():  # not pytest's
+                cells.add(name)
 
     def _check_statement(self, end: int) -> None:
-        """Reject a bare name or generator. Neither builds an expression, so `discarded` cannot see it."""
+        """Reject a bare name, annotation or generator. None builds an expression, so `discarded` cannot see it."""
         last = self.instructions[end - 1]
-        if last.opname in _NAMES or last.opname == "LOAD_ATTR":
+        if last.positions != self.instructions[end].positions:
+            operand = _operand(self.instructions, end)
+            held, length = self._held(operand)
+            if length != len(operand) or not isinstance(held, (VariableBase, Handle)):
+                return
+            problem = f"':' annotates {last.argval}; use = for a write"
+        elif last.opname in _NAMES or last.opname == "LOAD_ATTR":
             problem = f"{last.argval} is not called, assigned, returned or passed to require()"
         elif last.opname == "CALL" and any(
             isinstance(each.argval, CodeType)
@@ -177,6 +226,24 @@ class _Code:
             name = self.instructions[operand.stop - 1].argval
             message = f"{name} is a function; call it: {name}(...)"
             raise SpecError(message, _location(use, self.code))
+
+    def _is_element(self, operand: range) -> bool:
+        """Whether ``operand`` is certainly an element that depends on the state, which is never Python's None."""
+        if not operand:
+            return False
+        (held, length), last = self._held(operand), self.instructions[operand.stop - 1]
+        if last.opname == "BINARY_SUBSCR":
+            return isinstance(held, ElementArray)
+        if last.opname == "CALL":
+            return held is successor or held is predecessor
+        if isinstance(held, ComputedElement):
+            return length == len(operand) and _is_always_an_element(last.argval, self.scopes)
+        if len(operand) > 1 or last.opname != "LOAD_LOCAL" or last.argval in self.parameters:
+            return False
+        stores = [i for i in _assignments(self.code) if self.instructions[i].argval == last.argval]
+        is_single = len(stores) == 1 and stores[0] < operand.start
+        is_certain = is_single and all(each.target != stores[0] for each in self.instructions)
+        return is_certain and self._is_element(_operand(self.instructions, stores[0]))
 
     def _is_of_the_state(self, operand: range, other: range) -> bool:
         """Whether ``operand`` may be a value of the state or an element, and ``other`` is not None."""

@@ -3,20 +3,46 @@ spec with a violation may hold."""
 
 from __future__ import annotations
 
+import linecache
 from collections.abc import Callable, Collection, Iterator
 from types import CodeType
 
 from model.language import bytecode
-from model.language.errors import SpecError, definition
+from model.language.errors import Location, SpecError, definition
 
 
 def check_declared(spec: Callable[..., object]) -> None:
-    """Raise SpecError if ``spec`` defines a function that calls ``require`` but is neither decorated nor used."""
+    """Raise SpecError if ``spec`` has a declaration after its last ``return``, or a function that calls ``require`` but
+    is neither decorated nor used."""
     code = getattr(spec, "__code__", None)
-    for function in () if code is None else _unused(code):
+    if code is None:
+        return
+    _check_end(code)
+    for function in _unused(code):
         if "require" in _loaded(function):
             message = f"{function.co_name} calls require() but is never used; add @m.action, or remove it"
             raise SpecError(message, definition(function))
+
+
+def _check_end(code: CodeType) -> None:
+    """The compiler drops what follows the last ``return``, so only the source shows it."""
+    lines = linecache.getlines(code.co_filename)
+    last = max(end or 0 for _, end, _, _ in code.co_positions())
+    if not 0 < last < len(lines):
+        return
+    margin = _indent(lines[last - 1])
+    for number, line in enumerate(lines[last:], last + 1):
+        if not line.strip() or line.lstrip().startswith("#"):
+            continue
+        if _indent(line) <= _indent(lines[code.co_firstlineno - 1]):
+            return
+        if line.lstrip().startswith("@") and _indent(line) <= margin:
+            message = f"this comes after the return of {code.co_name}, so it is never declared; move the return down"
+            raise SpecError(message, Location(code.co_filename, number))
+
+
+def _indent(line: str) -> int:
+    return len(line) - len(line.lstrip())
 
 
 def warnings_about(scopes: Collection[CodeType], variables: Collection[str]) -> tuple[str, ...]:

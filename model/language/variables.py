@@ -26,6 +26,9 @@ class OneOf:
 
     values: tuple[Value, ...]
 
+    def __repr__(self) -> str:
+        return f"one_of({', '.join(map(repr, self.values))})"
+
 
 def one_of(*values: Value) -> OneOf:
     """Any of ``values`` at the start; each cell chooses on its own. Narrow it down with ``@m.initially``."""
@@ -88,6 +91,7 @@ class _NoValue:
     """Base of indexed objects. Using one without an index is an error while a body is open."""
 
     name: str
+    _hint = " without its index"
 
     if not TYPE_CHECKING:  # to a type checker such a use stays the mistake that it is
 

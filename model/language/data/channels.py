@@ -18,7 +18,7 @@ import enum
 from typing import TYPE_CHECKING, Any, Generic, TypeVar
 
 from model.language.data.bag import Bag
-from model.language.data.base import Derived, Handle, Indices, at_top, elements_of, in_action
+from model.language.data.base import Derived, Handle, Indices, ReadOnly, at_top, elements_of, in_action
 from model.language.data.fifo import Fifo
 from model.language.data.records import RecordType, record_type
 from model.language.data.store import Store
@@ -39,7 +39,7 @@ class Order(enum.Enum):
     ANY = "any"
 
 
-class Message:
+class Message(ReadOnly):
     """A received message: its fields by name. Fields over a sort are elements, and index variables."""
 
     def __init__(self, channel: str, of: RecordType, fields: dict[str, Any]) -> None:

@@ -55,6 +55,8 @@ I = TypeVar("I")  # noqa: E741
 class SetValue(NoPythonValue, Generic[T]):
     """A set in the state before the step: one of the spec's, or what ``| & -`` make of two."""
 
+    _hint = "; ask contains(), size() or is_empty() first, as in after(waiting.contains(a))"
+
     def __init__(self, name: str, sorts: tuple[type[Sort], ...], holds: Callable[[Indices], Expr]) -> None:
         self._name = name
         self._sorts = sorts
@@ -255,6 +257,11 @@ class SetFamily(Derived, Generic[I, T]):
         return BoundedSet(
             f"{self.name}[{', '.join(map(repr, selection.given))}]", self._handle.variable, over, selection
         )
+
+    if not TYPE_CHECKING:
+
+        def __setitem__(self, index, value):
+            raise SpecError(f"a set is not assigned with =; write {self.name}[...].assign(...)", where())
 
 
 def declare_set(machine: Machine, name: str, of: object, over: object, full: bool) -> Any:

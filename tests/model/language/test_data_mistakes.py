@@ -97,7 +97,7 @@ def proper_subset() -> None:
         return s.waiting < s.members  # ERR
 
 
-@mistakes("members is not assigned; index it to get one set")
+@mistakes("write members[...].assign(...)")
 def family_in_place_of_a_set() -> None:
     s = rich()
 

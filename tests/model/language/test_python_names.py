@@ -182,11 +182,11 @@ def value_used_after_its_loop() -> None:
 @mistakes("a is used outside the generator, loop or action that binds it")
 def element_kept_for_another_action() -> None:
     s = small()
-    kept = []
+    kept = {}
 
     @s.m.action
     def act(a: App) -> None:
-        kept.append(a)
+        kept[0] = a
         s.tasks[a] = 1
 
     @s.m.action
@@ -323,7 +323,7 @@ def scalar_written_with_another_attribute() -> None:
         s.clock.value = 1  # ERR
 
 
-@mistakes("act: AttributeError", "next")
+@mistakes("tasks[a] has no .next", "x[a] = ...")
 def cell_written_with_next() -> None:
     s = small()
 

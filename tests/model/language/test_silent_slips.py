@@ -17,6 +17,8 @@ SPEC = """
 import collections, itertools, random, sys
 from model.language import *
 class Job(Sort): pass
+class Slot(Sort): pass
+runs = 0
 class Dealer:
     def __init__(self): self.cards, self.dealt = iter([4, 1]), 0
     def draw(self): return next(self.cards)
@@ -29,6 +31,9 @@ def spec():
     x = m.variable("x", Job, range(9), init=0)
     done, waiting, holder = m.scalar("done", bool, init=False), m.set("waiting", Job), m.element("holder", Job)
     boss = m.element("boss", Job, over=Job)
+    spare, pod = m.element("spare", Job) if m.name else None, m.record("pod", Job, record(owner=Job), {{}})
+    m.sort(Slot, 2, ordered=True)
+    line, kept, limits_by_name = m.channel("line", record(up=bool), 1), [], {{"big": 1}}
     weights, numbers, queue, dealer, calls = [4, 1], itertools.count(), collections.deque([4, 1]), Dealer(), 0
     def idle(j):
         found = x[j] == 0
@@ -38,6 +43,9 @@ def spec():
         return x[j] + 1
     def collect(into, j): into.append(x[j] < 3)
     def draw(): return next(numbers)
+    def note():
+        global runs
+        runs += 1
     def counted():
         nonlocal calls
         calls += 1
@@ -130,6 +138,77 @@ def test_a_python_value_per_element(tmp_path: Path, place: str, line: str, value
     assert "m.constant" in message or "runs once" in message
 
 
+@pytest.mark.parametrize(
+    "line",
+    [
+        "if holder is None: x[j] = 1",
+        "x[j] = 1 if holder is not None else 0",
+        "if pod.owner[j] is None: x[j] = 1",
+        "b = boss[j]; x[j] = 1 if b is None else 0",
+        "require(all_(successor(s) is not None for s in Slot))",
+        "if predecessor(choose(Slot)) is None: x[j] = 1",
+    ],
+)
+def test_an_element_compared_with_none_by_identity(tmp_path: Path, line: str) -> None:
+    assert "'is' compares" in error_of(tmp_path, "action", line)
+
+
+@pytest.mark.parametrize(
+    "line",
+    [
+        "j.done = True",
+        "waiting.next = waiting",
+        "boss[j].next = j",
+        "boss[j].value = j",
+        "x[j].next = 1",
+        "pod.next = j",
+        "line.next = True",
+        "line.receive().up = True",
+        "x[j]: 1",
+        "holder.next: j",
+        "n = x[j]; n = n + 1",
+        "b = boss[j]; b = j",
+    ],
+)
+def test_a_write_that_would_not_reach_the_state(tmp_path: Path, line: str) -> None:
+    error_of(tmp_path, "action", line)
+
+
+@pytest.mark.parametrize(
+    ("line", "name"),
+    [
+        ("nonlocal calls; calls += 1", "calls"),
+        ("nonlocal calls; calls = j", "calls"),
+        ("counted()", "calls"),
+        ("note()", "runs"),
+        ("kept.append(j)", "kept"),
+        ("queue.popleft()", "queue"),
+        ("limits_by_name['big'] += 1", "limits_by_name"),
+        ("dealer.dealt += 1", "dealer"),
+        ("dealer.count()", "dealer"),
+    ],
+)
+def test_a_python_value_used_as_state(tmp_path: Path, line: str, name: str) -> None:
+    with pytest.raises(SpecError, match=rf"slip.py:\d+: action act changes {name},"):
+        build(tmp_path, "action", line)
+
+
+def test_an_except_clause_does_not_hide_a_mistake(tmp_path: Path) -> None:
+    with pytest.raises(SpecError, match="no truth value"):
+        build(tmp_path, "action", "try: x[j] = 1 if done else 2\n        except Exception: pass")
+
+
+def test_a_declaration_after_the_return(tmp_path: Path) -> None:
+    source = SPEC.format(action="pass", claim="pass")
+    path = tmp_path / "late.py"
+    path.write_text(f"{source}\n# Added later.\n    @m.always\n    def late(): return ~done\n")
+    with pytest.raises(SpecError, match=rf"late.py:{len(source.splitlines()) + 3}: .*after the return"):
+        check_declared(runpy.run_path(str(path))["spec"])
+    path = tmp_path / "outside.py"
+    path.write_text(f"{source}@staticmethod\ndef other(): pass\n")
+    check_declared(runpy.run_path(str(path))["spec"])
+
+
 def test_a_counter_inside_a_generator(tmp_path: Path) -> None:
     assert "runs once" in error_of(tmp_path, "claim", "n = 0; return sum_((n := n + 1) * x[k] for k in Job) < 5")
 
@@ -142,6 +221,11 @@ def test_a_counter_inside_a_generator(tmp_path: Path) -> None:
         ("for k in Job: x[k] = sum([w for w in weights])", 0),
         ("require(all_(x[k] < sum([w for w in weights]) for k in Job))", 1),
         ("unused = idle(j)", 0),
+        ("n = x[j]; n = n + 1; require(n < 3)", 1),
+        ("if spare is not None: require(spare == j)", 1),
+        ("b = boss[j] if weights else None; require(True if b is None else b == j)", 1),
+        ("kept.append(~done); require(*kept)", 1),
+        ("require(x[j] < limits_by_name.setdefault('small', 2))", 1),
         ("print(j, f'{x[j]}')", 0),
         ("for k in Job: print(k, file=sys.stderr)", 0),
         ("parts = []; collect(parts, j); require(*parts)", 1),

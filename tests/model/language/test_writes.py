@@ -277,11 +277,11 @@ def scalar_assigned_in_a_loop() -> None:
 @mistakes("writing tasks is allowed only in an action, not in a property")
 def write_in_a_property() -> None:
     s = small()
-    kept = []
+    kept = {}
 
     @s.m.action
     def act(a: App) -> None:
-        kept.append(a)
+        kept[0] = a
         s.tasks[a] = 1
 
     @s.m.always
