@@ -160,11 +160,12 @@ class ActionState(_PythonState):
         """One value for the whole action is a constant."""
 
     def _is_harmless(self, before: list[object], now: list[object]) -> bool:
-        """An action may hand out an expression, such as its guard for a property: that does depend on the state."""
+        """An action may append text to a log, or hand out an expression, such as its guard for a property."""
         from model.language.expressions import Expr, Symbol
 
         new = [each for each, old in itertools.zip_longest(now, before, fillvalue=_GONE) if each is not old]
-        return all(isinstance(each, Expr) and not isinstance(each, Symbol) for each in new)
+        is_log = len(new) == len(now) - len(before) and all(type(each) is str for each in new)
+        return is_log or all(isinstance(each, Expr) and not isinstance(each, Symbol) for each in new)
 
     def _error(self, name: str) -> SpecError:
         return SpecError(

@@ -225,6 +225,7 @@ def test_a_counter_inside_a_generator(tmp_path: Path) -> None:
         ("if spare is not None: require(spare == j)", 1),
         ("b = boss[j] if weights else None; require(True if b is None else b == j)", 1),
         ("kept.append(~done); require(*kept)", 1),
+        ("kept.append('act is declared')", 0),
         ("require(x[j] < limits_by_name.setdefault('small', 2))", 1),
         ("print(j, f'{x[j]}')", 0),
         ("for k in Job: print(k, file=sys.stderr)", 0),
