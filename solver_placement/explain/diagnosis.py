@@ -10,6 +10,7 @@ from __future__ import annotations
 
 import contextlib
 import enum
+import functools
 import time
 from collections import Counter
 from collections.abc import Collection, Iterator, Mapping
@@ -33,6 +34,7 @@ from solver_placement.explain.jobs import (
     can_finish,
     elastic_jobs,
     independent_jobs,
+    is_volcano_job,
     labelled_jobs,
     needs_minimum,
     staged_jobs,
@@ -195,6 +197,10 @@ class _Forecast:
             if hold.code is ReasonCode.GATED and gangs[name].lifetime is not Lifetime.SERVICE
         )
         """Gated gangs that would finish, and so release any quota that they hold."""
+        self._broken = frozenset(
+            n for n, hold in self._holds.items() if hold.code is ReasonCode.SHORT_OF_PODS and bound[n]
+        )
+        """Gangs that run without some of their pods, and may end all the same."""
         self._evicted: set[str] = set()
         self._started_without: dict[frozenset[str], set[str]] = {}
 
@@ -254,6 +260,9 @@ class _Forecast:
                 return Outlook.EXTERNAL, f"Only if nodes recover: {sample(sick)}."
             if name in self._unsure and (kept or name in self._may_shrink):
                 return unsure
+            if name in self._elastic and is_volcano_job(own.applications[0]):
+                if self._starts(name, self._run(_with_succeeded(own, {name}))):
+                    return Outlook.UNKNOWN, "Only if some of its own running pods finish first."
             subject = "Its remaining pods stay" if name in self._elastic else "It stays"
             text = f"No. {subject} pending on the current nodes even after all other gangs have finished"
             return Outlook.NEVER, _with_cause(text, alone.placement.pending[name], reason)
@@ -263,7 +272,7 @@ class _Forecast:
             return Outlook.WAIT, "Yes. It has its minimum, and can grow when other gangs are gone."
         if advice := self._awaited_gates(name, last):
             return Outlook.EXTERNAL, advice
-        if name in self._unsure:
+        if name in self._unsure or self._starts_without(name, self._broken & last.left, last):
             return unsure
         text = "No. It would start alone, but workloads that cannot finish block it"
         return Outlook.STUCK, _with_cause(text, last.run.placement.pending[name], reason)
@@ -277,23 +286,23 @@ class _Forecast:
 
     def _awaited_gates(self, name: str, last: _Round) -> str:
         """Return advice that names the gated gangs whose quota the gang needs, or "" if they do not block it."""
-
-        def starts_without(gone: frozenset[str]) -> bool:
-            if gone not in self._started_without:
-                rounds = self._rounds(replace(last, left=last.left - gone))
-                self._started_without[gone] = {started for each in rounds for started in each.started}
-            return name in self._started_without[gone]
-
+        starts_without = functools.partial(self._starts_without, name, last=last)
         gated = (self._gated & last.left) - {name}
-        if not gated or not starts_without(gated):
+        if not starts_without(gated):
             return ""
         try:
-            enough = minimal_subset(gated, lambda gone: bool(gone) and starts_without(gone))
+            enough = minimal_subset(gated, starts_without)
             if any(starts_without(gated - {each}) for each in sorted(enough)):
                 return f"Only after a controller lets gated gangs start, for example {sample(sorted(enough))}."
         except _OutOfTime:
             return "Only after a controller lets gated gangs start."
         return f"Only after a controller lets {sample(sorted(enough))} start."
+
+    def _starts_without(self, name: str, gone: frozenset[str], last: _Round) -> bool:
+        if gone and gone not in self._started_without:
+            rounds = self._rounds(replace(last, left=last.left - gone))
+            self._started_without[gone] = {started for each in rounds for started in each.started}
+        return name in self._started_without.get(gone, ())
 
     def _starts(self, name: str, run: PolicyRun) -> bool:
         """A gang whose pods are created only after admission counts as started once only its hold is left."""

@@ -203,21 +203,22 @@ def leaves(pod: RunningPod) -> bool:
 def uncertain_work(cluster: Cluster) -> list[str]:
     """Return the gangs, and the pods outside gangs, that may end or stay."""
     gangs = [each.name for each in cluster.statuses if each.lifetime is Lifetime.UNCERTAIN]
-    pods = [
-        p for p in (*cluster.running, *cluster.foreign) if p.lifetime is Lifetime.UNCERTAIN and not p.is_terminating
-    ]
-    return sorted({*gangs, *(pod.application or pod.name for pod in pods)})
+    pods = [pod for pod in (*cluster.running, *cluster.foreign) if pod.lifetime is Lifetime.UNCERTAIN]
+    return sorted({*gangs, *(pod.name if pod.is_terminating else pod.application or pod.name for pod in pods)})
 
 
 def if_uncertain_work_stays(cluster: Cluster) -> Cluster:
     """Return the cluster in which that work is a service."""
 
-    def staying(items: tuple[_Work, ...]) -> tuple[_Work, ...]:
-        return tuple(replace(x, lifetime=Lifetime.SERVICE) if x.lifetime is Lifetime.UNCERTAIN else x for x in items)
+    def staying(work: _Work) -> _Work:
+        if work.lifetime is not Lifetime.UNCERTAIN:
+            return work
+        if isinstance(work, RunningPod) and work.is_terminating:  # it stays, but not as a member of its gang
+            work = replace(work, is_terminating=False, application="", task_group="")
+        return replace(work, lifetime=Lifetime.SERVICE)
 
-    return replace(
-        cluster, running=staying(cluster.running), foreign=staying(cluster.foreign), statuses=staying(cluster.statuses)
-    )
+    running, foreign = (tuple(map(staying, pods)) for pods in (cluster.running, cluster.foreign))
+    return replace(cluster, running=running, foreign=foreign, statuses=tuple(map(staying, cluster.statuses)))
 
 
 def without_foreign(cluster: Cluster, names: Container[str]) -> Cluster:

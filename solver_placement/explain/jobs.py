@@ -11,6 +11,7 @@ from dataclasses import dataclass, field
 from typing import Final
 
 from reference.cluster import Application, Cluster, GangStatus, InterPodConstraints, RunningPod, TaskGroup
+from reference.cluster.status import Lifetime
 from reference.manifests.assembly.ownership import DRIVER_LABEL
 
 _NEED_ALL_PODS: Final = frozenset(
@@ -29,7 +30,8 @@ _NEED_ALL_PODS: Final = frozenset(
 )
 _LATE_GROUPS: Final = {"submitter": "RayJob", "submittergroup": "RayJob", "launcher": "MPIJob"}
 _LATE_PODS: Final = {"Spark driver": "executor", "RayJob": "submitter", "MPIJob": "launcher"}
-_PLAIN_JOB: Final = frozenset({"job-name", "batch.kubernetes.io/job-name"})
+_VOLCANO_JOB: Final = "volcano.sh/job-name"
+_PLAIN_JOB: Final = frozenset({"job-name", "batch.kubernetes.io/job-name", _VOLCANO_JOB})
 _JOB_LABELS: Final = (
     ("training.kubeflow.org/job-name",),
     ("jobset.sigs.k8s.io/jobset-name",),
@@ -38,10 +40,17 @@ _JOB_LABELS: Final = (
 
 
 def elastic_jobs(cluster: Cluster) -> set[str]:
-    """Return the gangs with running pods whose job may finish with fewer than the gang's minimum."""
+    """Return the jobs that have or can get running pods, and may finish with fewer than the gang's minimum."""
     gangs = {each.name for each in cluster.statuses if each.definition.is_gang}
     names = (_with_caveat(cluster, "spec.elasticPolicy") & gangs) | _with_caveat(cluster, "elastic job")
-    return {pod.application for pod in cluster.running if pod.application in names and not pod.is_placeholder}
+    names |= _with_caveat(cluster, "launcher command")
+    started = {pod.application for pod in cluster.running if not pod.is_placeholder}
+    return {
+        app.name
+        for app in cluster.applications
+        if app.name in names and (app.name in started or app.name not in gangs)
+        if any(group.name != "launcher" for group in app.task_groups)
+    }
 
 
 def _with_caveat(cluster: Cluster, subject: str) -> set[str]:
@@ -50,15 +59,21 @@ def _with_caveat(cluster: Cluster, subject: str) -> set[str]:
 
 def independent_jobs(cluster: Cluster) -> set[str]:
     """Return the waiting gangs that are plain Jobs, whose pods finish one by one and so make room for the rest."""
-    gangs, pods = cluster.gangs(), cluster.pods_by_gang()
+    gangs, pods, marked = cluster.gangs(), cluster.pods_by_gang(), _with_caveat(cluster, "job minimum")
     return {
         app.name
         for app in cluster.applications
         if not _PLAIN_JOB.isdisjoint((own := app.task_groups[0].neighbours).label_map)
         if not _labelled(own, app.namespace) and len(gangs[app.name].definition.task_groups) == 1
+        if app.name not in marked and gangs[app.name].lifetime is not Lifetime.SERVICE
         if not needs_minimum(gangs[app.name]) or gangs[app.name].minimum <= max(len(pods.get(app.name, ())), 1)
         if sum(group.most for group in gangs[app.name].definition.task_groups) > 1
     }
+
+
+def is_volcano_job(app: Application) -> bool:
+    """Return whether these are tasks of a Volcano Job, whose pods may finish one by one."""
+    return _VOLCANO_JOB in app.task_groups[0].neighbours.label_map
 
 
 def needs_minimum(gang: GangStatus) -> bool:

@@ -211,7 +211,7 @@ def _against_violation(result: Result, now: Inventory, caveats: Sequence[Caveat]
         loose = elastic_jobs(now.cluster)
         if all(loose & each.reasons.keys() for each in result.violations):
             subject = listed(sorted(loose.intersection(result.gangs)), "is", "are")
-            yield f"{subject} elastic and may finish with fewer pods, which is not modelled"
+            yield f"{subject} possibly elastic and may finish with fewer pods, which is not modelled"
     if result.question is not Question.NEVER_STARTS or not result.violations:
         return
     if all(_needs_others(now, name) for name in result.gangs):

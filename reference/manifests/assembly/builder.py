@@ -48,6 +48,7 @@ if TYPE_CHECKING:
 DEFAULT_QUEUE: Final = "root.default"
 MAX_REPLICAS: Final = 200_000
 _ONE_POD: Final = Resources({PODS: 1})
+_OVERDUE_MICROSECONDS: Final = 10 * 60 * 10**6
 _DANGLING: Final = (ReasonCode.MISSING_QUEUE, ReasonCode.MISSING_OBJECT)
 
 
@@ -86,6 +87,7 @@ class ClusterBuilder:
         self.finished: set[tuple[str, str, str]] = set()
         """The namespace, kind and name of each workload that has finished."""
         self._entries: dict[str, _Entry] = {}
+        self._latest = max((pod.created or 0 for pod in pods), default=0)
         self._exclusive_claims = ExclusiveClaims(pods, self.index)
 
     def add(
@@ -100,12 +102,14 @@ class ClusterBuilder:
         holds_quota: bool = False,
         finished: bool = False,
         message: str = "",
+        outlives_owner: bool = False,
     ) -> GangStatus:
         """Add a gang in whatever state it is.
 
         ``header`` is the gang without task groups, which come from ``parts``. Its queue may be a ``Reason``, which
         puts the gang on hold. ``pods`` are all of its pods, including those that are in no part. ``minimum`` is how
-        many must run in all, by default the sum of the parts' minima.
+        many must run in all, by default the sum of the parts' minima. With ``outlives_owner``, a group without pods
+        still counts after its workload has finished.
         """
         field = _field(source)
         kind = source.kind if isinstance(source, Object) else "Pod"
@@ -124,7 +128,7 @@ class ClusterBuilder:
         waiting = sum(max(part.size - placed[part.name], 0) for part in parts)
         left = None
         has_ended = bool(pods) and not any(pod.is_active for pod in pods) and (not waiting or pods[0].is_template)
-        if finished or (not pods and not size and self._is_left_over(source, minimum)) or has_ended:
+        if finished or has_ended or (not (pods or size or outlives_owner) and self._is_left_over(source, minimum)):
             state, hold = GangState.FINISHED, None
         elif bound and not any(pod.is_waiting for pod in pods) and not waiting and len(bound) + succeeded >= least:
             state = GangState.RUNNING
@@ -151,11 +155,17 @@ class ClusterBuilder:
         elif state is not GangState.FINISHED:
             self._note_caveats(source, gang.name, parts, pods)
             message = message or next((text for pod in pods if pod.is_waiting and (text := pod.message)), "")
+        lifetime = pods[0].lifetime if pods else Lifetime.UNKNOWN
+        if lifetime is not Lifetime.SERVICE and (broken := next((pod for pod in bound if pod.failure), None)):
+            text = f"pod {broken.full_name} is in {broken.failure}, so the gang may never finish"
+            self.notices.caveat(broken.source, Caveat("container status", text, gang.name))
+            lifetime = Lifetime.UNCERTAIN
+            for pod in bound:
+                pod.has_failing_peer = True
         for pod in bound if gang.queue else ():
             self.run(pod, gang.queue, gang, group_of.get(pod, ""))
         if len(pods) > 1:
             self._note_taint_eviction(bound)
-        lifetime = pods[0].lifetime if pods else Lifetime.UNKNOWN
         status = GangStatus(gang, state, least, succeeded, hold, holds_quota, kind, message, lifetime)
         self.record(field, source.created, source.number, status, left)
         return status
@@ -373,8 +383,15 @@ class ClusterBuilder:
             created=pod.created or 0,
             started=(timestamp(status.get("startTime")) if status else None) or 0,
             priority_class=pod.spec.optional("priorityClassName", Field.string, ""),
-            lifetime=pod.lifetime,
+            lifetime=self._lifetime(pod),
         )
+
+    def _lifetime(self, pod: Pod) -> Lifetime:
+        """A terminating pod ends, unless newer pods show that its deadline passed long ago."""
+        if not pod.is_terminating:
+            return pod.lifetime
+        deadline = timestamp(pod.source.need("metadata", "metadata").get("deletionTimestamp")) or 0
+        return Lifetime.UNCERTAIN if deadline + _OVERDUE_MICROSECONDS < self._latest else Lifetime.BATCH
 
 
 def short_of_pods(present: int, needed: int, what: str = "pods") -> Reason:

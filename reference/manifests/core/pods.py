@@ -3,13 +3,17 @@
 from __future__ import annotations
 
 import enum
+import itertools
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Final
 
 from reference.cluster import Reason, ReasonCode
 from reference.cluster.status import Lifetime
 from reference.manifests.core.objects import Texts, created_at, namespace_of, object_name, texts
+from reference.manifests.core.requests import CONTAINER_STATUSES
+from reference.manifests.core.templates import section
 from reference.parsing.document import Field
+from reference.parsing.pruning import never_exits
 
 if TYPE_CHECKING:
     from reference.manifests.workloads import PodSet, Workload
@@ -23,6 +27,11 @@ _SERVICES: Final = frozenset({
 })  # fmt: skip
 # These run their pods as Deployments or StatefulSets, and may remove them when their work is done.
 _TEMPORARY: Final = ("Job", "DaskCluster", "DaskWorkerGroup", "FlinkDeployment", "Workflow")
+# The kubelet retries these without end, and the pod keeps its resources meanwhile.
+_FAILURES: Final = (
+    "CrashLoopBackOff", "CreateContainerConfigError", "CreateContainerError", "ErrImageNeverPull", "ErrImagePull",
+    "ImagePullBackOff", "InvalidImageName", "RunContainerError",
+)  # fmt: skip
 _SYSTEMS: Final = {
     "volcano": "volcano",
     "yunikorn": "yunikorn",
@@ -74,6 +83,8 @@ class Pod:
     """Kind and name of its owner, that object's owner, and so on."""
     is_rolling_out: bool = False
     """Whether its Deployment has pods of several revisions, or more pods than replicas."""
+    has_failing_peer: bool = False
+    """Whether a pod of its gang has a ``failure``."""
 
     @property
     def full_name(self) -> str:
@@ -97,7 +108,7 @@ class Pod:
 
     @property
     def lifetime(self) -> Lifetime:
-        """Whether it ends by itself, according to its owners and its restart policy."""
+        """Whether it ends by itself, according to its owners, its restart policy and its containers."""
         kinds = [kind for kind, _ in self.owners]
         if not _SERVICES.isdisjoint(kinds):
             may_end = self.is_rolling_out or any(kind.endswith(_TEMPORARY) for kind in kinds)
@@ -106,12 +117,35 @@ class Pod:
             return Lifetime.SERVICE if self.workload.finished else Lifetime.UNCERTAIN
         if self.labels.raw.get("component") == "singleuser-server":  # JupyterHub may stop idle notebooks
             return Lifetime.UNCERTAIN
-        if "RayCluster" in kinds:  # its pods are replaced whatever their restart policy
-            return Lifetime.BATCH if "RayJob" in kinds else Lifetime.UNKNOWN
+        if "RayCluster" in kinds and "RayJob" not in kinds:  # it runs until a user deletes it
+            return Lifetime.UNCERTAIN
         policy = self.spec.mapping().get("restartPolicy")
-        if policy in ("Never", "OnFailure") or any(kind.endswith("Job") for kind in kinds):
-            return Lifetime.BATCH
-        return Lifetime.SERVICE if policy == "Always" else Lifetime.UNKNOWN
+        is_batch = policy in ("Never", "OnFailure") or any(kind.endswith("Job") for kind in kinds)
+        if policy == "Always" and not is_batch:
+            return Lifetime.SERVICE
+        if self.has_failing_peer or self.failure or self._never_exits:
+            return Lifetime.UNCERTAIN
+        return Lifetime.BATCH if is_batch else Lifetime.UNKNOWN
+
+    @property
+    def failure(self) -> str:
+        """Why one of its containers cannot run, such as ImagePullBackOff. Empty if none is failing."""
+        status = self.source.get("status")
+        for key in CONTAINER_STATUSES:
+            for each in status.mappings_of(key) if status else ():
+                match each:
+                    case {"state": {"waiting": {"reason": str(reason)}}} if reason in _FAILURES:
+                        return reason
+        return ""
+
+    @property
+    def _never_exits(self) -> bool:
+        """Idle workers are removed when another role ends, so all roles must be idle."""
+        others = (section(each.template, "spec") for each in (self.workload.pod_sets if self.workload else ()))
+        return all(
+            any(map(never_exits, spec.mappings_of("containers"))) and spec.get("activeDeadlineSeconds") is None
+            for spec in itertools.chain([self.spec], others)
+        )
 
     @property
     def requested_system(self) -> str:

@@ -101,6 +101,7 @@ class VolcanoGangs:
             holds_quota=group.phase in ("Inqueue", "Running", "Unknown"),
             finished=group.phase == "Completed" and not any(p.is_active and not p.is_template for p in group.pods),
             message=group.message,
+            outlives_owner=group.outlives_owner,
         )
         running = self._builder.running
         for pod in group.pods:

@@ -17,7 +17,7 @@ from reference.manifests.assembly.gangs import workload_parts
 from reference.manifests.assembly.queue_system import Groups, by_workload
 from reference.manifests.core.amounts import kubernetes_resources
 from reference.manifests.core.objects import Object, is_stored, whole_number
-from reference.manifests.core.pods import Pod
+from reference.manifests.core.pods import Pod, PodState
 from reference.manifests.volcano.queues import DEFAULT, GROUP
 from reference.manifests.workloads.volcano import min_resources
 from reference.parsing.document import Field
@@ -47,6 +47,8 @@ class PodGroup:
     phase: str = ""
     message: str = ""
     hold: Reason | None = None
+    outlives_owner: bool = False
+    """Whether it has no live pods and yet is or will be enqueued. It then reserves its minResources until deleted."""
 
     @property
     def place(self) -> Field:
@@ -75,7 +77,18 @@ def pod_groups(builder: ClusterBuilder, pods: Sequence[Pod]) -> list[PodGroup]:
 
 
 def _stored(group: Object, pods: list[Pod], builder: ClusterBuilder) -> PodGroup:
-    spec, workload = group.spec, pods[0].workload if pods else None
+    spec, phase = group.spec, group.status.optional("phase", Field.string, "")
+    minimum = whole_number(spec.get("minMember"), 0 if is_stored(group.field) else 1)  # Go omits a zero
+    # Volcano calls a PodGroup complete only while minMember of its ended pods still exist.
+    outlives_owner = (
+        phase in ("Pending", "Inqueue")
+        and all(pod.state in (PodState.SUCCEEDED, PodState.FAILED) and not pod.is_terminating for pod in pods)
+        and sum(not pod.is_template for pod in pods) < minimum
+        and spec.get("minResources") is not None
+        and group.metadata.get("deletionTimestamp") is None
+    )
+    pods = [] if outlives_owner else pods
+    workload = pods[0].workload if pods else None
     if workload and (workload.gang is None or (workload.source.kind, workload.name) not in group.owners()):
         workload = None
     minima, condition = spec.get("minTaskMember"), group.condition("Unschedulable")
@@ -84,7 +97,7 @@ def _stored(group: Object, pods: list[Pod], builder: ClusterBuilder) -> PodGroup
         group,
         workload.full_name if workload else group.full_name,
         pods,
-        whole_number(spec.get("minMember"), 0 if is_stored(group.field) else 1),  # Go omits a zero
+        minimum,
         spec.optional("queue", Field.string, "") or DEFAULT,
         builder.priorities.value(spec),
         {role: whole_number(count, 0) for role, count in minima.members()} if minima else {},
@@ -92,8 +105,9 @@ def _stored(group: Object, pods: list[Pod], builder: ClusterBuilder) -> PodGroup
         spec.get("networkTopology"),
         () if partitions else spec.list_of("subGroupPolicy"),
         partitions,
-        group.status.optional("phase", Field.string, ""),
+        phase,
         condition.optional("message", Field.string, "") if condition else "",
+        outlives_owner=outlives_owner,
     )
 
 

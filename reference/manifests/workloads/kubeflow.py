@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator
 from dataclasses import replace
 from typing import Final
@@ -20,6 +21,7 @@ from reference.manifests.core.templates import (
 from reference.manifests.workloads.base import GangRequest, PodSet, Workload, kept_pods, unique
 from reference.manifests.workloads.volcano import min_resources
 from reference.parsing.document import Field
+from reference.parsing.pruning import command_line
 
 REPLICA_SPECS: Final = {
     "PyTorchJob": "pytorchReplicaSpecs",
@@ -37,6 +39,8 @@ _PORTS: Final = {
     "PaddleJob": ("master", 36543),
     "JAXJob": ("jaxjob-port", 6666),
 }
+_ELASTIC_LAUNCH: Final = re.compile(r"--min-np|--min-num-proc|--host-discovery-script|discover_hosts\.sh")
+_FIXED_LAUNCH: Final = re.compile(r"\b(mpirun|mpiexec|horovodrun|deepspeed)\b")
 _TTL: Final = "ttlSecondsAfterFinished"
 _PREFIX: Final = "training.kubeflow.org/"
 
@@ -86,12 +90,9 @@ def _elasticity(obj: Object, pod_sets: tuple[PodSet, ...]) -> Iterator[Caveat]:
     """Yield a caveat if the job can finish without some workers, but states no minimum."""
     if obj.spec.optional("enableDynamicWorker", Field.boolean, False):
         yield Caveat("elastic job", "enableDynamicWorker lets the job finish with fewer workers, which is not modelled")
-    launchers = (section(each.template, "spec") for each in pod_sets if each.name == "launcher")
-    words = (
-        str(word.value)
-        for spec in launchers
-        for container in spec.list_of("containers")
-        for word in (*container.list_of("command"), *container.list_of("args"))
-    )
-    if any("--min-np" in word or "discover_hosts.sh" in word for word in words):
-        yield Caveat("elastic job", "elastic Horovod can finish with fewer workers, which is not modelled")
+    for launcher in (each for each in pod_sets if each.name == "launcher"):
+        command = " ".join(map(command_line, section(launcher.template, "spec").mappings_of("containers")))
+        if _ELASTIC_LAUNCH.search(command):
+            yield Caveat("elastic job", "elastic Horovod can finish with fewer workers, which is not modelled")
+        elif not launcher.starts_late and not _FIXED_LAUNCH.search(command):
+            yield Caveat("launcher command", "the launcher's command does not show whether it needs all workers")

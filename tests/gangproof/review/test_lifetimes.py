@@ -39,6 +39,17 @@ def tf_job(condition, **policy):
 NOTEBOOK = pod("nb", "", {"labels": {"component": "singleuser-server"}}, nodeName="n1", restartPolicy="OnFailure")
 SUCCEEDED = {"jobStatus": "SUCCEEDED"}
 BATCH = pod("once", "Job", nodeName="n1")
+IDLE = [{**spec()["containers"][0], "command": ["sh", "-c"], "args": ["setup && sleep infinity"]}]
+NEWER = pod("newer", "Job", {"creationTimestamp": "2026-01-01T12:00:00Z"}, nodeName="n1")
+RAY_HEAD = pod("head", "RayCluster", nodeName="n1", restartPolicy="Always")
+
+
+def with_waiting_container(obj, reason, key="containerStatuses"):
+    return {**obj, "status": {key: [{"name": "c", "state": {"waiting": {"reason": reason}}}]}}
+
+
+def deleted(at):
+    return pod("old", "ReplicaSet", {"deletionTimestamp": f"2026-01-01T{at}:00Z"}, nodeName="n1")
 
 
 def answers(path, objects):
@@ -64,10 +75,24 @@ def answers(path, objects):
         (tf_job("Running"), 4, UNKNOWN),
         (tf_job("Succeeded"), 4, VIOLATED),
         (tf_job("Succeeded", ttlSecondsAfterFinished=60), 4, HOLDS),
+        ([with_waiting_container(BATCH, "ImagePullBackOff")], 4, UNKNOWN),
+        ([with_waiting_container(BATCH, "CrashLoopBackOff", "initContainerStatuses")], 4, UNKNOWN),
+        ([with_waiting_container(BATCH, "ContainerCreating")], 4, HOLDS),
+        ([pod("idle", "Job", nodeName="n1", containers=IDLE)], 4, UNKNOWN),
+        ([pod("idle", "Job", nodeName="n1", containers=IDLE, activeDeadlineSeconds=60)], 4, HOLDS),
+        ([RAY_HEAD], 4, UNKNOWN),
+        ([deleted("09:00"), NEWER], 4, UNKNOWN),
+        ([deleted("11:59"), NEWER], 4, HOLDS),
     ],
 )
 def test_an_answer_holds_whether_uncertain_work_ends_or_stays(system, others, size, expected, tmp_path):
     assert answers(tmp_path, [node(4), *others, *GANGS[system](size)]) == expected
+
+
+def test_a_failing_pod_keeps_its_whole_gang_from_finishing(tmp_path):
+    group, first, *rest = volcano_group("r", 3, 3, owner="Job", nodeName="n1")
+    running = [group, first, *rest[:-1], with_waiting_container(rest[-1], "ErrImagePull")]
+    assert answers(tmp_path, [node(4), *running, *GANGS["volcano"](2)]) == UNKNOWN
 
 
 def test_a_job_may_have_lost_its_succeeded_pods(tmp_path):

@@ -133,6 +133,40 @@ def late_job(name: str) -> dict:
     return {**job, "spec": {**job["spec"], "minAvailable": 2}}
 
 
+def mpi_job(*command: str, is_running: bool = True) -> list[dict]:
+    """Four workers and a launcher, of which two workers wait."""
+    *pods, job = operated("MPIJob", "g", {"launcher": 1, "worker": 2}, {"worker": 2})
+    job["spec"]["mpiReplicaSpecs"]["launcher"]["template"]["spec"]["containers"][0]["command"] = command
+    return [*pods, job] if is_running else [job]
+
+
+def live_volcano_job(minimum: int, *tasks: tuple[int, int]) -> list[dict]:
+    """A Volcano Job with so many bound and waiting pods in each task."""
+    roles = [{"name": f"t{i}", "replicas": sum(n), "template": {"spec": spec()}} for i, n in enumerate(tasks)]
+    job = obj("batch.volcano.sh/v1alpha1", "Job", "j", spec={"queue": "a", "minAvailable": minimum, "tasks": roles})
+    pods = [
+        pod(
+            f"j-t{i}-{k}",
+            "",
+            {"labels": {"volcano.sh/job-name": "j", "volcano.sh/task-spec": f"t{i}"}},
+            schedulerName="volcano",
+            nodeName="n1" * (k < bound),
+        )
+        for i, (bound, waiting) in enumerate(tasks)
+        for k in range(bound + waiting)
+    ]
+    return [job, *pods]
+
+
+def left_over(phase: str) -> list[dict]:
+    """A failed Job and the PodGroup that Volcano has made for it."""
+    failed = {"conditions": [{"type": "Failed", "status": "True"}]}
+    job = obj("batch/v1", "Job", "done", spec={"template": {"spec": spec(schedulerName="volcano")}}, status=failed)
+    (group,) = volcano_group("done-group", 1, 0)
+    group["metadata"]["ownerReferences"] = [{"apiVersion": "batch/v1", "kind": "Job", "name": "done"}]
+    return [job, {**group, "spec": group["spec"] | {"minResources": {"cpu": "4"}}, "status": {"phase": phase}}]
+
+
 # The initials of the verdicts on deadlock, minimum, quota and start, and the outlook of each pending gang.
 CASES = {
     "a gated gang holds a part": (
@@ -209,6 +243,26 @@ CASES = {
         "HHHU",
         ["unknown"],
     ),
+    "mpirun needs all workers": ([node(3), mpi_job("mpirun", "-np", "4")], "HHHV", ["never"]),
+    "a launch script may be elastic": ([node(3), mpi_job("/train.sh")], "HHHU", ["unknown"]),
+    "elastic Horovod may start with some workers": (
+        [node(3), mpi_job("horovodrun", "--min-np", "2", is_running=False)],
+        "HHHU",
+        ["unknown"],
+    ),
+    "a Volcano Job's pods make room for each other": ([*VOLCANO, live_volcano_job(1, (4, 2))], "HHHH", ["wait"]),
+    "those of several tasks may": ([*VOLCANO, live_volcano_job(1, (1, 0), (3, 2))], "HHHH", ["unknown"]),
+    "a gang that has lost a pod may end": (
+        [*VOLCANO, volcano_group("r", 4, 3, owner="Job", nodeName="n1"), volcano_job("g", 2)],
+        "HVHU",
+        ["external", "unknown"],
+    ),
+    "a failed Job leaves an enqueued PodGroup": (
+        [*VOLCANO, left_over("Inqueue"), volcano_job("g", 2)],
+        "HHHV",
+        ["external", "stuck"],
+    ),
+    "a completed PodGroup reserves nothing": ([*VOLCANO, left_over("Completed"), volcano_job("g", 2)], "HHHH", []),
     "a framework plugin counts all replicas": (
         [
             *VOLCANO,
