@@ -73,7 +73,7 @@ def validate(
             return machine, follow(machine, _read(machine, found, stream, path))
         lines = list(stream)
     audited: Conformance = reader.audit(lines, str(path))
-    if audited.ending is Ending.VACUOUS or (found.audits_by_default and not assignments):
+    if audited.ending in (Ending.VACUOUS, Ending.UNKNOWN) or (found.audits_by_default and not assignments):
         return None, audited
     given = {name: value for name, _, value in (each.partition("=") for each in assignments)}
     try:
@@ -143,10 +143,10 @@ def _opened(
             file = TextIOWrapper(stream, "utf-16" if is_utf16 else "utf-8-sig")
             beginning = file.read(_PIECE)
             lines = chain(StringIO(beginning + file.readline()), file)  # a pipe can be read only once
-            fitting = (
-                name for name, each in formats.items() if importlib.import_module(each.module).looks_like(beginning)
-            )
-            found = next(fitting, "jsonl") if form == "auto" else form
+            found = _detect(beginning, formats) if form == "auto" else form
+            if found == "jsonl" and form == "auto" and (own := {n: f for n, f in formats.items() if f.spec == spec}):
+                text = "".join(lines)  # a rotated log can start with hours of other lines
+                found, lines = _detect(text, own), chain(StringIO(text))
             if found != "jsonl" and spec != formats[found].spec:
                 raise FileError(f"{path}: this is a log of {formats[found].spec}, not of {spec}")
             yield None if found == "jsonl" else formats[found], lines
@@ -154,6 +154,11 @@ def _opened(
         raise FileError(f"{path}: {error.strerror}") from None
     except UnicodeDecodeError as error:
         raise FileError(f"{path}: not a text file in UTF-8: {error.reason} at byte {error.start}") from None
+
+
+def _detect(text: str, formats: Mapping[str, Format]) -> str:
+    fitting = (name for name, each in formats.items() if importlib.import_module(each.module).looks_like(text))
+    return next(fitting, "jsonl")
 
 
 __all__ = ["FORMATS", "Format", "read", "validate"]

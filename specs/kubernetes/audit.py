@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 from datetime import datetime, timedelta
@@ -13,6 +14,7 @@ from model.conform.audit import verdict
 Key = tuple[str, str]
 """An object's namespace/name and UID. Names are reused."""
 _SAME_DECISION: Final = timedelta(seconds=5)
+_SAME_CYCLE: Final = timedelta(milliseconds=100)
 
 
 @dataclass(frozen=True, slots=True, order=True)
@@ -34,6 +36,13 @@ class Member:
     node: str
     deleted: datetime | None
     is_unschedulable: bool
+    created: datetime | None = None
+    rejected: datetime | None = None
+    """The latest time at which it may have been found unschedulable. The condition stays while the pod is binding."""
+
+    def stays_pending(self, binding: datetime) -> bool:
+        """Whether the decision that made ``binding`` left this pod out."""
+        return self.is_unschedulable and (self.rejected is None or self.rejected >= binding - _SAME_CYCLE)
 
 
 @dataclass(slots=True)
@@ -55,6 +64,15 @@ class History:
     def unrecorded(self) -> set[Key]:
         """Return the pods of groups that have a node but no event. Events expire after an hour."""
         return {key for key, pod in self.pods.items() if pod.group and pod.node} - {b.subject for b in self.bindings}
+
+    def scaled_up(self) -> set[str]:
+        """Return the groups that reached minCount pods only after their first binding, so it was lower then."""
+        first = {self.pods[each.subject].group: each.time for each in reversed(self.bindings)}
+        total = Counter(pod.group for pod in self.pods.values())
+        later = Counter(
+            pod.group for pod in self.pods.values() if pod.created and pod.created > first.get(pod.group, pod.created)
+        )
+        return {group for group, minimum in self.min_counts.items() if 0 < later[group] > total[group] - minimum}
 
     def not_checked(self) -> tuple[str, ...]:
         """Describe the bindings that cannot be attributed to a group."""
@@ -119,4 +137,4 @@ def _below_min_count(history: History) -> Iterator[tuple[Entry, bool]]:
             # Events expire. While those of the first decision are there, a deleted member would have left one too.
             is_recent = group in decided and first.time - decided[group] < _SAME_DECISION
             is_complete = is_recent and group.partition("/")[0] not in incomplete and group not in history.edited
-            yield last, is_complete and all(pod.is_unschedulable for pod in waiting)
+            yield last, is_complete and all(pod.stays_pending(last.time) for pod in waiting)

@@ -9,6 +9,7 @@ from __future__ import annotations
 import re
 from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping
+from dataclasses import replace
 from datetime import UTC, datetime, timedelta
 from typing import Any, Final
 
@@ -21,14 +22,14 @@ from model.errors import FileError
 from model.language import Machine
 from specs.kubernetes.audit import Entry, History, Key, Member, check
 
-_ASSIGNED: Final = re.compile(r"Successfully assigned (?P<pod>\S+) to (?P<node>\S+)")
+_ASSIGNED: Final = re.compile(r"Successfully assigned (?P<pod>\S+) to (?P<node>\S+)$")
 _CONDITION: Final = "PodGroupInitiallyScheduled"
 _REASONS: Final = {"Scheduled": "SCHEDULED", "Unschedulable": "UNSCHEDULABLE", "SchedulerError": "SCHEDULER_ERROR"}
 
 
 def looks_like(text: str) -> bool:
     """Return whether the start of a file has this format."""
-    return re.search(r'"kind": *"(Event|Pod|PodGroup)"|\bkind: (Event|Pod|PodGroup)\b', text) is not None
+    return re.search(r'"kind": *"(Event|Pod|PodGroup)(List)?"|\bkind: (Event|Pod|PodGroup)\b', text) is not None
 
 
 def read(machine: Machine, lines: Iterable[str], name: str) -> Log:
@@ -97,11 +98,21 @@ def _history(lines: Iterable[str], name: str) -> History:
                 if earlier != minimum or _at(each, "metadata", "generation") not in (None, 1):
                     history.edited.add(_named(each))
     uids = dict(history.pods.keys())
+    rejections: dict[Key, datetime] = {}
     for where, each in objects:
         if each["kind"] == "Event" and each.get("reason") == "Scheduled":
             _add_binding(history, each, uids, f"{name}: {where}")
+        elif each["kind"] == "Event" and each.get("reason") == "FailedScheduling":
+            key = _key({"metadata": _at(each, "involvedObject") or _at(each, "regarding")})
+            # Repeats are aggregated into one event.
+            last = _at(each, "series", "lastObservedTime") or each.get("lastTimestamp") or each.get("eventTime")
+            if key in history.pods and last:
+                time = _time(last, f"{name}: {where}")
+                rejections[key] = max(time, rejections.get(key, time))
+    history.pods |= {key: replace(history.pods[key], rejected=time) for key, time in rejections.items()}
     for entries in (history.bindings, history.conditions, history.orphans):
         entries[:] = sorted(set(entries))
+    history.edited |= history.scaled_up()  # a PodGroup of 1.37 has no generation
     if not history.bindings and not history.conditions:
         raise FileError(
             f"{name}: no scheduling records. The log needs PodGroups with the condition {_CONDITION}, "
@@ -117,6 +128,10 @@ def _objects(text: str, name: str) -> Iterator[tuple[str, Mapping[str, Any]]]:
         items = whole.get("items", [whole]) if isinstance(whole, dict) else whole
         for each in items if isinstance(items, list) else [items]:
             number += 1
+            if isinstance(each, dict) and "kind" not in each:
+                # The API's watches wrap each object, and its lists name the kind of their items once.
+                kind = str(_at(whole, "kind") or "").removesuffix("List")
+                each = each.get("object") or (each | {"kind": kind} if kind else each)
             if not isinstance(each, dict) or not isinstance(each.get("kind"), str):
                 raise FileError(f"{name}: object {number}: not a Kubernetes object: it has no kind")
             if not isinstance(each.get("metadata", {}), dict):
@@ -132,8 +147,7 @@ def _documents(text: str, name: str) -> list[object]:
 
 
 def _named(each: Mapping[str, Any]) -> str:
-    metadata = each.get("metadata", {})
-    return f"{metadata.get('namespace', 'default')}/{metadata.get('name', '')}"
+    return f"{_at(each, 'metadata', 'namespace') or 'default'}/{_at(each, 'metadata', 'name') or ''}"
 
 
 def _at(value: object, *path: str) -> object:
@@ -155,11 +169,15 @@ def _member(pod: Mapping[str, Any], where: str) -> Member:
     group, deleted = _at(pod, "spec", "schedulingGroup", "podGroupName"), None
     if deadline := _at(pod, "metadata", "deletionTimestamp"):
         deleted = _time(deadline, where, _at(pod, "metadata", "deletionGracePeriodSeconds"))
+    failed = [each for each in _conditions(pod, "PodScheduled") if each.get("reason") == "Unschedulable"]
+    created, rejected = _at(pod, "metadata", "creationTimestamp"), failed and failed[0].get("lastTransitionTime")
     return Member(
         f"{_named(pod).partition('/')[0]}/{group}" if isinstance(group, str) else None,
         str(_at(pod, "spec", "nodeName") or ""),
         deleted,
-        any(each.get("reason") == "Unschedulable" for each in _conditions(pod, "PodScheduled")),
+        bool(failed),
+        _time(created, where) if created else None,
+        _time(rejected, where, -1) if rejected else None,  # the end of that second
     )
 
 

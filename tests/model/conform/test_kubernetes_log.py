@@ -137,6 +137,46 @@ def test_a_group_whose_min_count_may_have_been_raised_is_not_checked() -> None:
     assert "edited" in found.not_checked[-1]
 
 
+def waiting(name: str, created: int, rejected: int) -> dict[str, Any]:
+    created_at, rejected_at = ((START + timedelta(seconds=second)).isoformat() for second in (created, rejected))
+    condition = {"type": "PodScheduled", "reason": "Unschedulable", "lastTransitionTime": rejected_at}
+    found = pod(name, "g") | {"status": {"conditions": [condition]}}
+    found["metadata"]["creationTimestamp"] = created_at
+    return found
+
+
+def test_a_group_that_was_scaled_up_is_not_checked() -> None:
+    objects = gang("g", 3)[:-2]
+    assert audited([*objects, waiting("new", 0, 0)]).broken
+    found = audited([*objects, waiting("new", 60, 60)])
+    assert (found.broken, "edited" in found.not_checked[-1]) == ((), True)
+
+
+@pytest.mark.parametrize(("last_rejected", "is_violated"), [(-30, False), (2, True)])
+def test_a_pod_that_waited_may_still_be_binding(last_rejected: int, is_violated: bool) -> None:
+    objects = [*gang("g", 3)[:-2], waiting("slow", -60, -60)]
+    assert audited(objects).broken == ()
+    event = {"kind": "Event", "reason": "FailedScheduling", "regarding": {"namespace": "ns", "name": "slow"}}
+    event["series"] = {"count": 5, "lastObservedTime": (START + timedelta(seconds=last_rejected)).isoformat()}
+    assert bool(audited([*objects, event]).broken) is is_violated
+
+
+def test_the_api_servers_own_lists_and_watches_are_read() -> None:
+    objects = gang("g", 2)
+    watch = [{"type": "ADDED", "object": each} for each in objects]
+    lists = [
+        {"kind": f"{each['kind']}List", "items": [{k: v for k, v in each.items() if k != "kind"}]} for each in objects
+    ]
+    for log in (watch, lists):
+        assert audit(map(json.dumps, log), "log") == audited(objects)
+
+
+def test_the_format_is_detected_after_many_other_objects(tmp_path: Path) -> None:
+    path = tmp_path / "log.json"
+    path.write_text(json.dumps([*[{"kind": "Node", "status": "x" * 1000}] * 100, *gang("g", 2)], indent=1))
+    assert gangproof.conform("kubernetes", path).records == 3
+
+
 def test_a_replacement_beside_terminating_pods_breaks_all_or_nothing() -> None:
     objects = [*gang("g", 2), pod("new", "g"), bound("new", "n3", 9)]
     assert audited(objects).broken == ()
