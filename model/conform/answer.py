@@ -11,7 +11,7 @@ from model.trace import NamedState, Trace
 
 
 class Ending(enum.Enum):
-    """The verdict. UNKNOWN: a budget ran out. VACUOUS: no record could have been refused."""
+    """The verdict. UNKNOWN: a budget ran out, or records may be lost. VACUOUS: no record could have been refused."""
 
     CONFORMS = "conforms"
     DIVERGES = "diverges"
@@ -68,7 +68,7 @@ class Divergence:
 class Conformance:
     """``matched`` of ``records`` records are explained by ``run``, and leave ``candidates`` possible states.
 
-    ``names`` maps the log's names to elements, where all candidates agree. ``budget`` names an exhausted budget.
+    ``names`` maps the log's names to elements, where all candidates agree. ``budget`` is the reason for UNKNOWN.
     ``most`` is the greatest number of candidates at any point.
     """
 

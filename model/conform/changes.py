@@ -104,6 +104,12 @@ class Changes(Follower):
                 field = self.states.field(cell, record.where)
                 told[field.word] |= np.uint64(field.mask)
             fits = possible & ~(changed & ~told).any(axis=1) & self.states.showing(targets, cells, record.where)
+            if record.cut:  # the missing records may change other cells, and overwrite transient values
+                is_begun = possible & changed.any(axis=1) & self.states.showing(targets, lasting, record.where)
+                for cell in cells.keys() - lasting.keys():
+                    field = self.states.field(cell, record.where)
+                    is_begun &= (cells[cell] is None) | (changed[:, field.word] & np.uint64(field.mask) != 0)
+                fits |= is_begun
             for row, instance, target in zip(
                 steps.rows[here[fits]].tolist(), steps.instances[here[fits]].tolist(), targets[fits], strict=True
             ):

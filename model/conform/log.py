@@ -40,7 +40,8 @@ class Record:
     a terminal state. Records with the same ``time``, other than None, may have happened in any order.
 
     ``at_once``: no unobserved step precedes this record, which has no ``time``. In a log of changes, ``transient`` lets
-    a later record of the same step overwrite the values, and ``new`` means that the values really changed.
+    a later record of the same step overwrite the values, and ``new`` means that the values really changed. After a
+    ``cut`` record, the log may lack the other records of its step.
     """
 
     where: str
@@ -54,6 +55,7 @@ class Record:
     at_once: bool = False
     transient: bool = False
     new: bool = False
+    cut: bool = False
 
     def __str__(self) -> str:
         if self.told:

@@ -36,6 +36,7 @@ def test_the_index_lists_every_page_by_its_title() -> None:
 def test_every_page_has_what_a_maintainer_needs() -> None:
     parts = ("Confirmed: ", "Assessment:", "## Steps", "## Observed", "## Impact", "## Suggested fix")
     assert [(name, part) for name in PAGES for part in parts if part not in text(name)] == []
+    assert [name for name in PAGES if name not in RAY and "tests/data/" not in text(name)] == []
 
 
 @pytest.mark.parametrize("name", one_in(8, (name for name in PAGES if SHOWN.search(text(name)))))

@@ -12,12 +12,13 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Final
 
-from model.conform import Broken, Conformance
+from model.conform import Broken, Conformance, Ending
 from model.conform.audit import RuleError, expect, verdict
 from specs.yunikorn.logs.common import EDGES
 from specs.yunikorn.logs.event_stream import ALLOCATION_REMOVALS, ASK_REMOVALS, STATES, Change, Detail, Event, Subject
 
 BEYOND: Final = "timers, gang sizes and the shim"
+_DROPS: Final = "the core may have dropped events (see its metric yunikorn_event_total_not_channeled)"
 _MAX_LISTED: Final = 3
 _CYCLE_NANOSECONDS: Final = 10**9
 """A scheduling cycle that is under way may still use a node that was removed this recently."""
@@ -51,6 +52,8 @@ class _Application:
     allocations: dict[str, _Pod] = field(default_factory=dict)
     replaced: Event | None = None
     """The release of the placeholder whose real pod is allocated next."""
+    replacements: set[str] = field(default_factory=set)
+    """The pods that took a placeholder's place, which proves them real."""
     requested: dict[str, Mapping[str, int]] = field(default_factory=dict)
     """The resources of every ask so far."""
     placing: str = ""
@@ -96,6 +99,15 @@ class _Ledger:
                     earlier.is_whole = False
                     for pod in earlier.allocations.values():
                         self._charge_queues(earlier, pod, -1)
+            # The ID may also belong to an application that is older than the log: a live one, of which this is a
+            # duplicate, or one that ended three days ago.
+            case Subject.APP, Change.SET, Detail.REJECTED if not self._is_from_start:
+                self._reused.add(name)
+                app = self.applications.setdefault(name, _Application(False))
+                expect(not app.is_whole or app.state == "NEW", f"no rejection after {app.state.title()}")
+                app.is_whole, app.state = False, ""
+            case Subject.APP, Change.SET, Detail.EXPIRED if not self._is_from_start:
+                pass
             case Subject.APP, _, _:
                 expect(name in self.applications or not self._is_from_start, "the record of a new application first")
                 self._application(self.applications.setdefault(name, _Application(False)), event)
@@ -185,6 +197,7 @@ class _Ledger:
         expect(app.placing in ("", key) or app.placing not in self._on_node, f"the allocation of {app.placing} first")
         app.placing = ""
         if placeholder is not None:
+            app.replacements.add(key)
             expect(key in app.requested or not app.is_whole, "an ask for the real pod first")
             larger = {name for name, amount in event.resources.items() if amount > placeholder.resources.get(name, 0)}
             resized = _differences(event.resources, app.requested.get(key, {})) & _RESIZABLE
@@ -258,6 +271,15 @@ def _placeholders(stream: Sequence[Event | str]) -> set[str]:
     return found
 
 
+def _violated(app: _Application, event: Event) -> str | None:
+    """Return the property that an application's record violates, if any."""
+    if (app.state, event.change, event.detail) == ("COMPLETED", Change.ADD, Detail.ALLOCATION):
+        return "terminal_holds_nothing"
+    if event.detail == Detail.TIMEOUT and event.key in app.replacements and app.is_whole:
+        return "only_placeholders_time_out"
+    return None
+
+
 def audit_events(stream: Sequence[Event | str]) -> Conformance:
     """Check events in order. A string stands for a gap."""
     found, unproven = _audit(stream)
@@ -273,12 +295,14 @@ def _audit(stream: Sequence[Event | str]) -> tuple[Conformance, tuple[str, ...]]
     placeholders = _placeholders(stream)
     excesses: dict[str, str] = {}
     first = stream[0] if stream else ""
-    is_from_start = isinstance(first, Event) and (first.change, first.subject, first.key) == (Change.ADD, "root", "")
+    is_from_start = isinstance(first, Event) and first.is_first
     ledger = _Ledger(placeholders, excesses, is_from_start)
     number, total = 0, sum(isinstance(each, Event) for each in stream)
-    broken: list[Broken] = []
+    broken: dict[str, Broken] = {}
     partial: set[str] = set()
     ended: list[tuple[_Application, Event]] = []
+    gaps = [each for each in stream if isinstance(each, str)]
+    may_be_incomplete = False
     for event in stream:
         if isinstance(event, str):
             ledger, ended = _Ledger(placeholders, excesses), []
@@ -287,26 +311,30 @@ def _audit(stream: Sequence[Event | str]) -> tuple[Conformance, tuple[str, ...]]
         try:
             ledger.add(event)
         except RuleError as error:
-            return verdict(total, (number, event.where, str(event), str(error)), broken[:1], [BEYOND]), ()
-        if event.type == Subject.APP:
-            app = ledger.applications[event.subject]
+            found = verdict(total, (number, event.where, str(event), str(error)), [*broken.values()], [BEYOND])
+            if event.follows_burst:
+                reason = f"expected {error} at {event.where} ({event}), but after a burst {_DROPS}"
+                found = replace(found, ending=Ending.UNKNOWN, divergence=None, budget=reason)
+            return found, ()
+        may_be_incomplete = event.follows_burst
+        if event.type == Subject.APP and (app := ledger.applications.get(event.subject)):
             if not app.is_whole:
                 partial.add(event.subject)
-            if (app.state, event.change, event.detail) == ("COMPLETED", Change.ADD, Detail.ALLOCATION):
-                broken.append(Broken("terminal_holds_nothing", event.where, str(event)))
-            elif STATES.get(event.detail) == "COMPLETED" and app.is_whole and not app.has_left and number < total:
+            if not may_be_incomplete and (violated := _violated(app, event)):
+                broken.setdefault(violated, Broken(violated, event.where, str(event)))
+            elif STATES.get(event.detail) == "COMPLETED" and app.is_whole and not app.has_left:
                 ended.append((app, event))
     # The release of the last placeholder follows the change of state, so this is certain only at the end.
-    broken += [
-        Broken("terminal_holds_nothing", event.where, str(event))
-        for app, event in ended
-        if app.is_whole and app.allocations
-    ]
+    for app, event in ended:
+        if app.is_whole and app.has_left and app.allocations and not may_be_incomplete:
+            broken.setdefault("terminal_holds_nothing", Broken("terminal_holds_nothing", event.where, str(event)))
     notes = [BEYOND, "queue maxima that the log omits"]
+    notes += [f"records that may be missing between pages ({len(gaps):,}), first before {gaps[0]}"] if gaps else []
+    notes += [f"violations of properties after a burst, because {_DROPS}"] if may_be_incomplete else []
     notes += [f"the earlier history of {len(partial):,} of the applications"] if partial else []
     unproven = [
         f"{what} ({first}), which exceeds the limit unless a running pod was shrunk"
         for what, first in list(excesses.items())[:_MAX_LISTED]
     ]
     unproven += [f"{len(excesses) - _MAX_LISTED:,} more such sums"] if len(excesses) > _MAX_LISTED else []
-    return verdict(total, None, broken[:1], notes), tuple(unproven)
+    return verdict(total, None, [*broken.values()], notes), tuple(unproven)

@@ -37,11 +37,26 @@ def with_transients(records: Iterable[Record]) -> tuple[Record, ...]:
     for number, record in enumerate(found):
         for cell, value in record.state.items():
             history.setdefault(cell, []).append((number, value))
+    is_cut = bool(found) and found[-1].cut
     for cell, told in history.items():
+        if (
+            is_cut
+            and len(told) > 1
+            and len(found[told[-1][0]].state) == 1
+            and _may_pass(cell, told[-2][1], told[-1][1])
+        ):
+            found[told[-1][0]] = replace(found[told[-1][0]], transient=True)
         for (_, before), (number, value), (_, after) in zip(told, told[1:], told[2:], strict=False):
             if len(found[number].state) == 1 and _passes(cell, before, value, after):
                 found[number] = replace(found[number], transient=True)
     return tuple(found)
+
+
+def _may_pass(cell: str, before: Told, value: Told) -> bool:
+    """Whether a record that the log lacks may overwrite ``value`` in the same step."""
+    if cell.startswith("core["):
+        return (before, value) in EDGES and value in _WAITS
+    return cell.startswith("reals[") and isinstance(value, int) and value > 0 and before == value + 1
 
 
 def _passes(cell: str, before: Told, value: Told, after: Told) -> bool:

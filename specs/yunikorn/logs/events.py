@@ -7,7 +7,7 @@ its placeholders. A pod's node comes from the node's own record. A replacement o
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import Final
 
 from model.conform import Conformance, Log, Record
@@ -73,8 +73,12 @@ def read(machine: Machine, lines: Iterable[str], name: str) -> Log:
             Detail.ON_NODE,
         ):
             nodes.setdefault(event.key, event.subject)
+    records = list(_records(told, nodes, machine.sorts[Member].names))
+    # The core writes the records of a step one by one. Nothing follows the one of an ended application that leaves.
+    if records and any(value is not None for value in records[-1].state.values()):
+        records[-1] = replace(records[-1], cut=True)
     return Log(
-        with_transients(_records(told, nodes, machine.sorts[Member].names)),
+        with_transients(records),
         observed=OBSERVED,
         not_checked=(*without_task_groups(plain), *unproven),
     )

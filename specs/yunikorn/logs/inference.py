@@ -38,7 +38,7 @@ def of_events(
     """Return sets of parameters to try in order. ``plain`` are the applications without task groups."""
     events = [each for each in stream if isinstance(each, Event)]
     refuse(given.get("groups", "1") not in ("1", given.get("size", "2")), "no names of task groups")
-    refuse(len(events) < len(stream), "gaps", given, "apps", "restarts")
+    refuse(len(events) < len(stream), "gaps")
     by_app: dict[str, list[Event]] = {}
     for event in events:
         if event.type == Subject.APP and event.subject not in plain:
@@ -49,7 +49,11 @@ def of_events(
     refuse(plain and any(gang.size == 1 for gang in gangs), "gangs of one beside plain applications", given, "size")
     keys = {event.key for own in by_app.values() for event in own}
     nodes = {e.subject for e in events if e.type == Subject.NODE and e.detail == Detail.ON_NODE and e.key in keys}
-    faults["node_removals"] = sum(e.detail == Detail.DECOMMISSION and e.subject in nodes for e in events)
+    removals = [
+        e for e in events if (e.subject in nodes and e.detail == Detail.DECOMMISSION) or e.detail == Detail.NODE_REMOVED
+    ]
+    # A node's own record follows those of its pods, so the log may end without it.
+    faults["node_removals"] = sum(e.detail == Detail.DECOMMISSION or e is removals[-1] for e in removals)
     refuse(faults["node_removals"] and _returns(events, nodes), "a node that is removed and added again")
     found = _sizes(gangs, len(nodes), given) | +faults
     return [found, found | _RACES]
@@ -68,8 +72,10 @@ def _returns(events: Iterable[Event], nodes: Collection[str]) -> bool:
 def _gang_of_events(events: Sequence[Event], faults: Counter[str], given: Mapping[str, str]) -> _Gang:
     news = [number for number, event in enumerate(events) if event.detail == Detail.NEW]
     opening = {e.detail for e in takewhile(lambda e: e.detail in (Detail.ASK, Detail.ACCEPTED), events)}
-    refuse(not news and len(opening) < 2, "an application whose first records are missing", given, "apps", "size")
-    refuse(news not in ([], [0]), "an application ID that is used twice")
+    refuse(not news and len(opening) < 2, "an application whose first records are missing")
+    states = [STATES[event.detail] for event in events if event.detail in STATES]
+    is_reused = "EXPIRED" in states and not {"COMPLETED", "FAILED", "REJECTED"} & {*states[: states.index("EXPIRED")]}
+    refuse(is_reused or news not in ([], [0]), "an application ID that is used twice")
     gang, is_replacing, is_removed = _Gang(), False, False
     asks: dict[str, bool] = {}  # whether the ask is a placeholder
     pending: set[str] = set()

@@ -4,7 +4,9 @@ from __future__ import annotations
 
 import json
 
-from model.conform import Conformance, Ending, conform
+import pytest
+
+from model.conform import Conformance, Ending, Log, Record, conform
 from model.conform.jsonl import parse_log
 from model.language import Expr, Machine, require
 
@@ -34,3 +36,19 @@ def test_a_wrong_value_before_the_right_one_is_refused_unless_it_is_transient() 
 def test_a_broken_property_has_its_record_also_before_a_divergence() -> None:
     for found, ending in ((counted(1, 2, 3), Ending.CONFORMS), (counted(1, 2, 5), Ending.DIVERGES)):
         assert (found.ending, [b.where for b in found.broken]) == (ending, ["line 3"])
+
+
+@pytest.mark.parametrize(
+    ("state", "cut", "ending"),
+    [({"x": 1}, False, Ending.DIVERGES), ({"x": 1}, True, Ending.CONFORMS), ({"x": 2}, True, Ending.DIVERGES)],
+)
+def test_a_cut_record_need_not_complete_its_step(state: dict[str, int], cut: bool, ending: Ending) -> None:
+    m = Machine("pair")
+    x, y = m.scalar("x", range(3), init=0), m.scalar("y", range(3), init=0)
+
+    @m.action
+    def up() -> None:
+        require(x < 2)
+        x.next, y.next = x + 1, y + 1
+
+    assert conform(m.finish(), Log((Record("line 1", state=state, cut=cut),), observed=("x", "y"))).ending is ending
