@@ -103,9 +103,9 @@ class _Ledger:
             # duplicate, or one that ended three days ago.
             case Subject.APP, Change.SET, Detail.REJECTED if not self._is_from_start:
                 self._reused.add(name)
-                app = self.applications.setdefault(name, _Application(False))
-                expect(not app.is_whole or app.state == "NEW", f"no rejection after {app.state.title()}")
-                app.is_whole, app.state = False, ""
+                known = self.applications.setdefault(name, _Application(False))
+                expect(not known.is_whole or known.state == "NEW", f"no rejection after {known.state.title()}")
+                known.is_whole, known.state = False, ""
             case Subject.APP, Change.SET, Detail.EXPIRED if not self._is_from_start:
                 pass
             case Subject.APP, _, _:
