@@ -12,7 +12,6 @@ import contextlib
 import enum
 import functools
 import time
-from collections import Counter
 from collections.abc import Collection, Iterator, Mapping
 from dataclasses import dataclass, replace
 from typing import Final
@@ -31,6 +30,7 @@ from solver_placement.explain.edits import (
     without_pods,
 )
 from solver_placement.explain.jobs import (
+    bound_pods,
     can_finish,
     elastic_jobs,
     independent_jobs,
@@ -111,7 +111,7 @@ def diagnose(
             if name not in otherwise or otherwise[name][0] is not Outlook.WAIT:
                 others = sample([each for each in uncertain if each != name] or uncertain)
                 outlooks[name] = Outlook.UNKNOWN, f"Only if work ends that may also keep its resources: {others}."
-    statuses, bound = cluster.gangs(), _bound_pods(cluster)
+    statuses, bound = cluster.gangs(), bound_pods(cluster)
     late = Outlook.UNKNOWN, "Unknown: the time limit was reached."
     return tuple(
         Diagnosis(name, why, *outlooks.get(name, late), statuses[name].message, bound[name], statuses[name].minimum)
@@ -148,8 +148,12 @@ def only_gangs(cluster: Cluster, names: Collection[str], pods: Collection[str] =
     )
 
 
-def _bound_pods(cluster: Cluster) -> Counter[str]:
-    return Counter(pod.application for pod in cluster.running if not pod.is_terminating)
+def _next_step(hold: Reason) -> str:
+    if exceeds_limit(hold):
+        return "No. The workload or its limit must be changed."
+    if "until" in hold.details:
+        return "It may. The workload is requeued automatically at that time."
+    return _NEXT_STEP.get(hold.code, "No. The workload or its queue must be changed.")
 
 
 class _OutOfTime(Exception):
@@ -179,7 +183,7 @@ class _Forecast:
         """Pairs of pods and gangs. The pods cannot finish while all those gangs wait."""
         self._unsure.difference_update(*(names for _, names in self._unfinished))
         self._unfinished += [({pod.name for pod in job.bound}, {name}) for job in labelled for name in job.waiting]
-        bound, gangs = _bound_pods(cluster), cluster.gangs()
+        bound, gangs = bound_pods(cluster), cluster.gangs()
         left = {app.name: app for app in cluster.applications}
         self._elastic = {
             name
@@ -211,11 +215,7 @@ class _Forecast:
             if reason.code is ReasonCode.UNSUPPORTED:
                 found[name] = Outlook.UNKNOWN, "Unknown: gangproof does not model this gang."
             elif reason == self._holds.get(name):
-                step = _NEXT_STEP.get(reason.code, "No. The workload or its queue must be changed.")
-                found[name] = (
-                    Outlook.EXTERNAL,
-                    "No. The workload or its limit must be changed." if exceeds_limit(reason) else step,
-                )
+                found[name] = Outlook.EXTERNAL, _next_step(reason)
         last = _Round(self._cluster, self._first, frozenset(), frozenset(self._first.placement.pending))
         rounds = self._rounds(last)
         with contextlib.suppress(_OutOfTime):
@@ -255,7 +255,8 @@ class _Forecast:
         unsure = Outlook.UNKNOWN, "Only if a job that has some of its pods can finish without the rest."
         kept = {pod for pods, names in self._unfinished if name in names for pod in pods}
         own = only_gangs(self._cluster, {name}, kept)
-        if not self._starts(name, alone := self._run(own)):
+        alone = self._run(own)
+        if not self._starts(name, alone) and not _is_preempted(alone.placement.pending[name]):
             if sick := self._awaited_nodes(name, own):
                 return Outlook.EXTERNAL, f"Only if nodes recover: {sample(sick)}."
             if name in self._unsure and (kept or name in self._may_shrink):
@@ -320,7 +321,7 @@ def _with_succeeded(cluster: Cluster, names: Collection[str]) -> Cluster:
     """Let the bound pods of these gangs succeed."""
     if not names:
         return cluster
-    bound = _bound_pods(cluster)
+    bound = bound_pods(cluster)
     statuses = (replace(g, succeeded=g.succeeded + bound[g.name]) if g.name in names else g for g in cluster.statuses)
     running = tuple(pod for pod in cluster.running if pod.application not in names)
     return replace(cluster, running=running, statuses=tuple(statuses))

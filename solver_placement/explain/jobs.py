@@ -6,6 +6,7 @@ training job or a LeaderWorkerSet group needs all its pods.
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 from typing import Final
@@ -57,16 +58,21 @@ def _with_caveat(cluster: Cluster, subject: str) -> set[str]:
     return {each.gang for each in cluster.caveats if each.subject == subject}
 
 
+def bound_pods(cluster: Cluster) -> Counter[str]:
+    """Count the bound pods of each gang, without those that are terminating."""
+    return Counter(pod.application for pod in cluster.running if not pod.is_terminating)
+
+
 def independent_jobs(cluster: Cluster) -> set[str]:
     """Return the waiting gangs that are plain Jobs, whose pods finish one by one and so make room for the rest."""
-    gangs, pods, marked = cluster.gangs(), cluster.pods_by_gang(), _with_caveat(cluster, "job minimum")
+    gangs, bound, marked = cluster.gangs(), bound_pods(cluster), _with_caveat(cluster, "job minimum")
     return {
         app.name
         for app in cluster.applications
         if not _PLAIN_JOB.isdisjoint((own := app.task_groups[0].neighbours).label_map)
         if not _labelled(own, app.namespace) and len(gangs[app.name].definition.task_groups) == 1
         if app.name not in marked and gangs[app.name].lifetime is not Lifetime.SERVICE
-        if not needs_minimum(gangs[app.name]) or gangs[app.name].minimum <= max(len(pods.get(app.name, ())), 1)
+        if not needs_minimum(gangs[app.name]) or gangs[app.name].minimum <= max(bound[app.name], 1)
         if sum(group.most for group in gangs[app.name].definition.task_groups) > 1
     }
 

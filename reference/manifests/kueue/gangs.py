@@ -413,7 +413,8 @@ def _awaited(workload: Object) -> Reason | None:
     if workload.status.get("admission") is None:
         until, condition = section(workload.status, "requeueState").get("requeueAt"), workload.condition("Requeued")
         if until and condition and not workload.has_condition("Requeued"):
-            return Reason(f"it was evicted and is not requeued before {until.scalar()}", ReasonCode.SUSPENDED)
+            time = until.scalar()
+            return Reason(f"it was evicted and is not requeued before {time}", ReasonCode.SUSPENDED, until=time)
     elif not workload.has_condition("Admitted"):
         for name, check in _by_name(workload.status.list_of("admissionChecks")).items():
             if (state := check.optional("state", Field.string, "Pending")) != "Ready":

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from dataclasses import replace
 from typing import Final
 
 from reference.cluster import Caveat, Resources
@@ -59,7 +60,20 @@ def job(obj: Object, index: Index) -> Iterator[Workload]:
         caveats += (needs_more(f"the {frameworks[0]} plugin counts all replicas"),)
     elif minimum < size and any(each.starts_late for each in pod_sets):
         caveats += (needs_more("it has a task with dependsOn"),)
-    yield Workload(obj, obj.name, pod_sets, gang, {"volcano.sh/job-name": obj.name}, finished=finished, caveats=caveats)
+    workload = Workload(obj, obj.name, pod_sets, gang, {"volcano.sh/job-name": obj.name}, caveats=caveats)
+    if not finished and _has_lasting_servers(spec, pod_sets):
+        text = "no policy completes the Job, so its servers may keep their resources after the work is done"
+        workload = replace(workload, keeps_pods=True, caveats=(*caveats, Caveat("spec.policies", text)))
+    yield replace(workload, finished=finished)
+
+
+def _has_lasting_servers(spec: Field, pod_sets: Sequence[PodSet]) -> bool:
+    """SSH workers, Ray nodes and parameter servers never exit, and a Job waits for all its pods by default."""
+    plugins, roles = section(spec, "plugins").mapping(), [each.name for each in pod_sets if each.count]
+    has_servers = len(roles) > 1 and ("ps" in roles or not plugins.keys().isdisjoint(("mpi", "ray", "ssh")))
+    policies = (policy for owner in (spec, *spec.list_of("tasks")) for policy in owner.list_of("policies"))
+    ends = any(text_at(each, "action") == "CompleteJob" for each in policies)
+    return has_servers and not ends and spec.get("minSuccess") is None
 
 
 def min_resources(pod_sets: Sequence[PodSet], minimum: int, index: Index) -> Resources:

@@ -1,7 +1,19 @@
 """Whether a gang can start often depends on whether other pods end. Expected values are model-labelled."""
 
 import pytest
-from review_objects import node, obj, pod, pod_group, queue, spec, volcano_group, written, yunikorn_conf, yunikorn_pod
+from review_objects import (
+    node,
+    obj,
+    pod,
+    pod_group,
+    queue,
+    spec,
+    volcano_group,
+    volcano_job,
+    written,
+    yunikorn_conf,
+    yunikorn_pod,
+)
 
 from reference.manifests import load
 from solver_placement.explain import Outlook, diagnose
@@ -93,6 +105,23 @@ def test_a_failing_pod_keeps_its_whole_gang_from_finishing(tmp_path):
     group, first, *rest = volcano_group("r", 3, 3, owner="Job", nodeName="n1")
     running = [group, first, *rest[:-1], with_waiting_container(rest[-1], "ErrImagePull")]
     assert answers(tmp_path, [node(4), *running, *GANGS["volcano"](2)]) == UNKNOWN
+
+
+@pytest.mark.parametrize(
+    ("more", "expected"),
+    [
+        ({}, UNKNOWN),
+        ({"policies": [{"event": "TaskCompleted", "action": "CompleteJob"}]}, HOLDS),
+        ({"minSuccess": 1}, HOLDS),
+        ({"plugins": {"svc": []}}, HOLDS),
+    ],
+)
+def test_ssh_workers_outlive_a_volcano_job_that_nothing_completes(more, expected, tmp_path):
+    job = volcano_job("j", 1, {"name": "master", "replicas": 1, "template": {"spec": spec()}})
+    job["spec"] |= {"plugins": {"ssh": []}} | more
+    marks = [{"labels": {"volcano.sh/job-name": "j", "volcano.sh/task-spec": task}} for task in ("w", "master")]
+    pods = [pod(f"j-{i}", "", each, nodeName="n1", schedulerName="volcano") for i, each in enumerate(marks)]
+    assert answers(tmp_path, [node(4), job, *pods, *GANGS["volcano"](4)]) == expected
 
 
 def test_a_job_may_have_lost_its_succeeded_pods(tmp_path):

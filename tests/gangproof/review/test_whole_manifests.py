@@ -528,3 +528,12 @@ def test_only_unequal_pods_of_one_role_expose_the_predicate_cache(cpu: str, expo
     job["spec"]["tasks"][0]["partitionPolicy"] = {"totalPartitions": 2, "partitionSize": 2}
     found = review(written(tmp_path / "cluster.json", [*VOLCANO, group, job]))
     assert [each.exposed for each in found.advisories if each.name == "volcano-predicate-cache"] == exposed
+
+
+def test_a_workload_that_is_being_evicted_is_not_said_never_to_start(tmp_path: Path) -> None:
+    evicted = workload("w", 2, checked=True)
+    evicted["status"]["conditions"] = [{"type": each, "status": "True"} for each in ("Admitted", "Evicted")]
+    objects = [node(9), kueue("ResourceFlavor", "f", {}), kueue_queue("q", 4), evicted]
+    assert [each.outlook for each in explain_pending(written(tmp_path / "c.json", objects)).pending] == [
+        Outlook.EXTERNAL
+    ]
