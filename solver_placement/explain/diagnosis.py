@@ -216,7 +216,8 @@ class _Forecast:
                 found[name] = Outlook.UNKNOWN, "Unknown: gangproof does not model this gang."
             elif reason == self._holds.get(name):
                 found[name] = Outlook.EXTERNAL, _next_step(reason)
-        last = _Round(self._cluster, self._first, frozenset(), frozenset(self._first.placement.pending))
+        pending = frozenset(self._first.placement.pending)
+        last = _Round(self._cluster, self._first, frozenset(), pending - self._evict(pending, self._first))
         rounds = self._rounds(last)
         with contextlib.suppress(_OutOfTime):
             while len(found) < len(reasons) and (following := next(rounds, None)):
@@ -241,14 +242,17 @@ class _Forecast:
             cluster = only_gangs(_after(cluster, run), left, kept)
             run = self._run(cluster)
             started = frozenset(n for n in left if first[n] != self._holds.get(n) and self._starts(n, run))
-            # A waiting gang that loses its pods releases what it held, and they are assumed not to return.
-            evicted = {n for n in left - started if _is_preempted(run.placement.pending.get(n, ""))}
-            self._evicted |= evicted
-            finished = (started | evicted) or left & self._elastic
+            finished = (started | self._evict(left - started, run)) or left & self._elastic
             left -= finished
             yield _Round(cluster, run, started, left)
             if not finished:
                 return
+
+    def _evict(self, names: frozenset[str], run: PolicyRun) -> set[str]:
+        """Return the waiting gangs that lose their pods. They release what they held, and the pods do not return."""
+        evicted = {name for name in names if _is_preempted(run.placement.pending.get(name, ""))}
+        self._evicted |= evicted
+        return evicted
 
     def _lasting_outlook(self, name: str, reason: Reason, last: _Round) -> tuple[Outlook, str]:
         """Return the outlook of a gang that starts in no round."""

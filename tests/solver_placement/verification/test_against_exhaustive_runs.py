@@ -70,3 +70,9 @@ def test_a_partly_placed_service_keeps_the_quota_of_its_bound_pods() -> None:
     cluster = snapshot("volcano", Random(2589).choice)
     assert Question.NEVER_STARTS.value in violated(cluster)
     assert verify(cluster)[Question.NEVER_STARTS].verdict is Verdict.VIOLATED
+
+
+def test_a_gang_that_loses_its_pods_in_the_first_run_is_not_stuck() -> None:
+    cluster = snapshot("volcano", Random(4017).choice)
+    assert Question.NEVER_STARTS.value not in violated(cluster)
+    assert {each.outlook for each in diagnose(cluster, "volcano")} == {Outlook.EXTERNAL}
