@@ -113,7 +113,10 @@ class Runs:
         """Yield every reachable state in which the scheduler is idle. Raises Exhausted if there are too many."""
         if len({*self.inventory.left, *self.inventory.running}) > MAX_EXPLORED_GANGS:
             raise Exhausted(TOO_LARGE)
-        frontier, seen = deque([self.initial]), {self.initial.key()}
+        # Later arrivals are the youngest, but in the snapshot a gang may be older than one that has arrived already.
+        snapshot = State(Inventory(self.inventory.without(self.inventory.uncreated)), (), arriving(self.initial.absent))
+        starts = {state.key(): state for state in (self.initial, snapshot)}
+        frontier, seen = deque(starts.values()), set(starts)
         while frontier:
             self._budget.spend()
             state = frontier.popleft()

@@ -215,6 +215,8 @@ class Sessions:
                 self.found.add(START)
         present = tuple(job for job in jobs if job.pods or job.enqueued)
         visit((present, frozenset(jobs) - set(present)), self.successors)
+        if present != tuple(jobs[: len(present)]):  # the snapshot's own order
+            visit((tuple(jobs), frozenset()), self.successors)
         return self.found
 
     def waits(self, job: Job) -> bool:

@@ -76,3 +76,10 @@ def test_a_gang_that_loses_its_pods_in_the_first_run_is_not_stuck() -> None:
     cluster = snapshot("volcano", Random(4017).choice)
     assert Question.NEVER_STARTS.value not in violated(cluster)
     assert {each.outlook for each in diagnose(cluster, "volcano")} == {Outlook.EXTERNAL}
+
+
+@pytest.mark.parametrize("seed", [5573, 7938])
+def test_an_older_service_can_go_before_an_enqueued_gang(seed: int) -> None:
+    cluster = snapshot("volcano", Random(seed).choice)
+    assert Question.NEVER_STARTS.value in violated(cluster)
+    assert verify(cluster)[Question.NEVER_STARTS].verdict is Verdict.VIOLATED
