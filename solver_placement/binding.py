@@ -8,13 +8,12 @@ from dataclasses import replace
 from reference.cluster import Application, Assignment, Cluster, GangState, GangStatus, RunningPod, Settings
 from reference.cluster.settings.kubernetes import DisruptionUnit
 from reference.cluster.status import remainder
-from reference.framework import PolicyRun
 from reference.schedulers.volcano import Step, StepKind
 
 
-def enqueued(run: PolicyRun) -> list[str]:
-    """Return the PodGroups that Volcano enqueues in the run, in order. They keep their quota afterwards."""
-    return [*dict.fromkeys(step.job for step in run.log if isinstance(step, Step) and step.kind is StepKind.ENQUEUE)]
+def enqueued(log: Iterable[object]) -> list[str]:
+    """Return the PodGroups that Volcano enqueues in the log of a run, in order. They keep their quota afterwards."""
+    return [*dict.fromkeys(step.job for step in log if isinstance(step, Step) and step.kind is StepKind.ENQUEUE)]
 
 
 def nodes_by_group(assignments: Iterable[Assignment]) -> dict[str, dict[str, list[str]]]:

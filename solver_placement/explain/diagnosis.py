@@ -344,7 +344,7 @@ def _after(cluster: Cluster, run: PolicyRun) -> Cluster:
     cluster = without_pods(cluster, {each.victim for each in placement.evictions if each.preemptor in names})
     cluster = with_reservations(cluster, (each for each in placement.flavors if each.application in names), ())
     cells = (each for each in (*placement.assignments, *placement.partial) if each.application in names)
-    after, old = with_bound(cluster, cells, enqueued(run)), len(cluster.running)
+    after, old = with_bound(cluster, cells, enqueued(run.log)), len(cluster.running)
     new = (replace(pod, application=gangs[pod.application].definition.counts_as) for pod in after.running[old:])
     return replace(after, running=(*cluster.running, *new))
 

@@ -5,14 +5,12 @@ from __future__ import annotations
 import functools
 from collections.abc import Callable, Container, Sequence
 from dataclasses import replace
-from typing import TypeVar
 
 from reference.cluster import (
     PODS,
     Application,
     Cluster,
     Constraints,
-    GangStatus,
     InterPodConstraints,
     Node,
     PodAffinityTerm,
@@ -27,7 +25,6 @@ from reference.cluster.status import Lifetime
 from reference.cluster.topology import TopologyConstraint
 
 Edit = Callable[[Cluster], Cluster]
-_Work = TypeVar("_Work", RunningPod, GangStatus)
 
 
 def all_of(edits: Sequence[Edit]) -> Edit:
@@ -210,15 +207,16 @@ def uncertain_work(cluster: Cluster) -> list[str]:
 def if_uncertain_work_stays(cluster: Cluster) -> Cluster:
     """Return the cluster in which that work is a service."""
 
-    def staying(work: _Work) -> _Work:
-        if work.lifetime is not Lifetime.UNCERTAIN:
-            return work
-        if isinstance(work, RunningPod) and work.is_terminating:  # it stays, but not as a member of its gang
-            work = replace(work, is_terminating=False, application="", task_group="")
-        return replace(work, lifetime=Lifetime.SERVICE)
+    def staying(pod: RunningPod) -> RunningPod:
+        if pod.lifetime is not Lifetime.UNCERTAIN:
+            return pod
+        if pod.is_terminating:  # it stays, but not as a member of its gang
+            pod = replace(pod, is_terminating=False, application="", task_group="")
+        return replace(pod, lifetime=Lifetime.SERVICE)
 
     running, foreign = (tuple(map(staying, pods)) for pods in (cluster.running, cluster.foreign))
-    return replace(cluster, running=running, foreign=foreign, statuses=tuple(map(staying, cluster.statuses)))
+    gangs = (replace(g, lifetime=Lifetime.SERVICE) if g.lifetime is Lifetime.UNCERTAIN else g for g in cluster.statuses)
+    return replace(cluster, running=running, foreign=foreign, statuses=tuple(gangs))
 
 
 def without_foreign(cluster: Cluster, names: Container[str]) -> Cluster:

@@ -84,7 +84,7 @@ class Runs:
         result = self._policy.schedule(now.cluster)
         self.caveats.update(dict.fromkeys(result.caveats))
         placement, steps = result.placement, list(state.steps)
-        if names := [name for name in enqueued(result) if name in now.gangs and not now.gangs[name].holds_quota]:
+        if names := [name for name in enqueued(result.log) if name in now.gangs and not now.gangs[name].holds_quota]:
             steps.append(Step(Event.ENQUEUE, tuple(names), listed(names, "is enqueued", "are enqueued")))
         victims, lost = {each.victim: each for each in placement.evictions}, dict[str, Eviction]()
         for owner, pods in now.pods.items() if victims else ():
