@@ -5,8 +5,9 @@ Only known fields are dropped, so a field that Kubernetes adds later still reach
 
 from __future__ import annotations
 
-import re
 from typing import Any, Final
+
+from reference.parsing.commands import stand_in
 
 _LAST_APPLIED: Final = "kubectl.kubernetes.io/last-applied-configuration"
 CONTAINER_RUNTIME_FIELDS: Final = (
@@ -14,7 +15,6 @@ CONTAINER_RUNTIME_FIELDS: Final = (
     "securityContext", "terminationMessagePath", "terminationMessagePolicy", "imagePullPolicy", "workingDir",
 )  # fmt: skip
 _CONTAINER_STATUS: Final = ("containerID", "image", "imageID", "lastState", "volumeMounts", "user")
-_ENDLESS: Final = re.compile(r"\b(sleep inf(inity)?|tail -[fF] /dev/null)\b")
 _POD_STATUS: Final = ("hostIP", "hostIPs", "podIP", "podIPs", "ephemeralContainerStatuses")
 _LOCAL_VOLUMES: Final = frozenset({"projected", "configMap", "secret", "downwardAPI"})
 
@@ -39,22 +39,12 @@ def prune(obj: Any, kind: str = "") -> Any:
     return obj
 
 
-def command_line(container: Any) -> str:
-    """Return the command and arguments of a container as one text."""
-    return " ".join(map(str, _listed(container, "command") + _listed(container, "args")))
-
-
-def never_exits(container: Any) -> bool:
-    """Return whether the container's command is one of the usual ways to keep a pod alive."""
-    return _ENDLESS.search(command_line(container)) is not None
-
-
 def _prune_pod(spec: Any, status: Any) -> None:
     for container in _listed(spec, "containers") + _listed(spec, "initContainers"):
-        is_endless = never_exits(container)
+        command = stand_in(container)
         _drop(container, CONTAINER_RUNTIME_FIELDS)
-        if is_endless:
-            container["command"] = ["sleep", "infinity"]
+        if command:
+            container.update(command)
     for volume in _listed(spec, "volumes"):
         for source in volume if type(volume) is dict else ():
             if source in _LOCAL_VOLUMES:

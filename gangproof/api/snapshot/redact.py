@@ -7,6 +7,7 @@ from typing import Any, Final
 
 from reference.manifests.systems import AUTOSCALER
 from reference.manifests.workloads import ADAPTERS
+from reference.parsing.commands import stand_in
 from reference.parsing.pruning import CONTAINER_RUNTIME_FIELDS
 
 _REMOVED: Final = frozenset({
@@ -69,7 +70,9 @@ def redact(obj: dict[str, Any]) -> dict[str, Any] | None:
 def _mapping(mapping: dict[str, Any], removed: frozenset[str]) -> dict[str, Any]:
     if mapping.get("type") == "Finished":  # Kueue copies the job's own message into this condition
         removed |= {"message"}
-    return {key: _value(key, value, removed) for key, value in mapping.items() if key not in removed}
+    return {key: _value(key, value, removed) for key, value in mapping.items() if key not in removed} | stand_in(
+        mapping
+    )
 
 
 def _value(key: str, value: Any, removed: frozenset[str]) -> Any:

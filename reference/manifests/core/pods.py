@@ -12,8 +12,8 @@ from reference.cluster.status import Lifetime
 from reference.manifests.core.objects import Texts, created_at, namespace_of, object_name, texts
 from reference.manifests.core.requests import CONTAINER_STATUSES
 from reference.manifests.core.templates import section
+from reference.parsing.commands import Command, recognised
 from reference.parsing.document import Field
-from reference.parsing.pruning import never_exits
 
 if TYPE_CHECKING:
     from reference.manifests.workloads import PodSet, Workload
@@ -143,7 +143,8 @@ class Pod:
         """Idle workers are removed when another role ends, so all roles must be idle."""
         others = (section(each.template, "spec") for each in (self.workload.pod_sets if self.workload else ()))
         return all(
-            any(map(never_exits, spec.mappings_of("containers"))) and spec.get("activeDeadlineSeconds") is None
+            any(Command.ENDLESS in recognised(each) for each in spec.mappings_of("containers"))
+            and spec.get("activeDeadlineSeconds") is None
             for spec in itertools.chain([self.spec], others)
         )
 

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterator
 from dataclasses import replace
 from typing import Final
@@ -20,8 +19,8 @@ from reference.manifests.core.templates import (
 )
 from reference.manifests.workloads.base import GangRequest, PodSet, Workload, kept_pods, unique
 from reference.manifests.workloads.volcano import min_resources
+from reference.parsing.commands import Command, recognised
 from reference.parsing.document import Field
-from reference.parsing.pruning import command_line
 
 REPLICA_SPECS: Final = {
     "PyTorchJob": "pytorchReplicaSpecs",
@@ -39,8 +38,6 @@ _PORTS: Final = {
     "PaddleJob": ("master", 36543),
     "JAXJob": ("jaxjob-port", 6666),
 }
-_ELASTIC_LAUNCH: Final = re.compile(r"--min-np|--min-num-proc|--host-discovery-script|discover_hosts\.sh")
-_FIXED_LAUNCH: Final = re.compile(r"\b(mpirun|mpiexec|horovodrun|deepspeed)\b")
 _TTL: Final = "ttlSecondsAfterFinished"
 _PREFIX: Final = "training.kubeflow.org/"
 
@@ -91,8 +88,9 @@ def _elasticity(obj: Object, pod_sets: tuple[PodSet, ...]) -> Iterator[Caveat]:
     if obj.spec.optional("enableDynamicWorker", Field.boolean, False):
         yield Caveat("elastic job", "enableDynamicWorker lets the job finish with fewer workers, which is not modelled")
     for launcher in (each for each in pod_sets if each.name == "launcher"):
-        command = " ".join(map(command_line, section(launcher.template, "spec").mappings_of("containers")))
-        if _ELASTIC_LAUNCH.search(command):
+        containers = section(launcher.template, "spec").mappings_of("containers")
+        kinds = {kind for each in containers for kind in recognised(each)}
+        if Command.ELASTIC_LAUNCH in kinds:
             yield Caveat("elastic job", "elastic Horovod can finish with fewer workers, which is not modelled")
-        elif not launcher.starts_late and not _FIXED_LAUNCH.search(command):
+        elif not launcher.starts_late and Command.FIXED_LAUNCH not in kinds:
             yield Caveat("launcher command", "the launcher's command does not show whether it needs all workers")

@@ -17,6 +17,8 @@ from reference.errors import InputError
 from reference.manifests import load
 from reference.manifests.fields import ANNOTATIONS
 from reference.manifests.workloads import ADAPTERS
+from reference.parsing.commands import Command, recognised
+from reference.parsing.pruning import prune
 
 KUBECTL = """#!/bin/sh
 cd "$(dirname "$0")"
@@ -165,3 +167,20 @@ def test_wrapped_secrets_job_messages_and_keys_are_removed() -> None:
     assert "LEAK" not in str([redact(each) for each in objects])
     assert "weight: 1" in str(redact(config_map(scheduler)))
     assert redact(config_map("actions: allocate\ntiers:\n- plugins:\n  - name: gang\n")) is not None
+
+
+@pytest.mark.parametrize(
+    ("script", "kinds"),
+    [
+        ("login hunter2 && tail -f /dev/null", [Command.ENDLESS]),
+        ("mpiexec train --token hunter2", [Command.FIXED_LAUNCH]),
+        ("horovodrun --host-discovery-script hunter2", [Command.ELASTIC_LAUNCH, Command.FIXED_LAUNCH]),
+        ("train --token hunter2; sleep 5", []),
+    ],
+)
+def test_a_command_is_recognised_after_its_text_is_removed(script: str, kinds: list[Command]) -> None:
+    pod = {"kind": "Pod", "spec": {"containers": [{"name": "main", "command": ["sh", "-c"], "args": [script]}]}}
+    assert recognised(pod["spec"]["containers"][0]) == kinds
+    for reduced in (redact(pod), prune(pod)):
+        assert "hunter2" not in json.dumps(reduced)
+        assert recognised(reduced["spec"]["containers"][0]) == kinds
