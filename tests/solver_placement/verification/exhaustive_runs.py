@@ -254,7 +254,10 @@ class Sessions:
                 cells = (*placement.assignments, *placement.partial)
                 own = [cell for cell in cells if (cell.application, cell.task_group) == (job.name, group.name)]
                 nodes = [cell.node for cell in own for _ in range(cell.count)]
-                new += [bound_pod(gang, group, 20 - group.most + i, node) for i, node in enumerate(nodes)]
+                # Volcano orders victims by the number in their name, which counts from 0 in each role.
+                first = next(each.most for each in gang.task_groups if each.name == group.name) - group.most
+                made = (bound_pod(gang, group, i, node) for i, node in enumerate(nodes, first))
+                new += [replace(pod, name=pod.name.replace("-", "-new-", 1)) for pod in made]
             where = {pod.task_group: labels[pod.node] for pod in new}
             rest = job.rest and remainder(job.rest, Counter(pod.task_group for pod in new), where)
             pods = (*kept, *new)

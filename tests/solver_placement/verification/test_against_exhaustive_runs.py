@@ -83,3 +83,9 @@ def test_an_older_service_can_go_before_an_enqueued_gang(seed: int) -> None:
     cluster = snapshot("volcano", Random(seed).choice)
     assert Question.NEVER_STARTS.value in violated(cluster)
     assert verify(cluster)[Question.NEVER_STARTS].verdict is Verdict.VIOLATED
+
+
+def test_volcano_takes_victims_by_their_number_within_a_role() -> None:
+    cluster = snapshot("volcano", Random(11990).choice)
+    assert Question.BELOW_MINIMUM.value in violated(cluster)
+    assert verify(cluster)[Question.BELOW_MINIMUM].verdict is Verdict.VIOLATED
