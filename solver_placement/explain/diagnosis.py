@@ -217,7 +217,7 @@ class _Forecast:
             elif reason == self._holds.get(name):
                 found[name] = Outlook.EXTERNAL, _next_step(reason)
         pending = frozenset(self._first.placement.pending)
-        last = _Round(self._cluster, self._first, frozenset(), pending - self._evict(pending, self._first))
+        first = last = _Round(self._cluster, self._first, frozenset(), pending - self._evict(pending, self._first))
         rounds = self._rounds(last)
         with contextlib.suppress(_OutOfTime):
             while len(found) < len(reasons) and (following := next(rounds, None)):
@@ -229,10 +229,20 @@ class _Forecast:
                         found[name] = Outlook.WAIT, "Only if other gangs finish before its placeholders time out."
                     else:
                         found[name] = Outlook.WAIT, "Yes. It starts after other gangs finish."
+            lucky = self._started_without_victims(first) if len(found) < len(reasons) else set()
             for name, reason in reasons.items():
                 if name not in found:
                     found[name] = self._lasting_outlook(name, reason, last)
+                    if name in lucky and found[name][0] in (Outlook.NEVER, Outlook.STUCK):
+                        found[name] = Outlook.UNKNOWN, "Only if it gets the room of evicted pods before they return."
         return found
+
+    def _started_without_victims(self, first: _Round) -> set[str]:
+        """Return the gangs that start if the service pods that the first run evicts are not recreated."""
+        evicted = {each.victim for each in first.run.placement.evictions}
+        victims = {p.name for p in (*first.cluster.running, *first.cluster.foreign) if p.name in evicted and stays(p)}
+        rounds = self._rounds(replace(first, cluster=without_pods(first.cluster, victims))) if victims else ()
+        return {name for each in rounds for name in each.started}
 
     def _rounds(self, start: _Round) -> Iterator[_Round]:
         """Let the running gangs finish and schedule again, until no gang starts."""

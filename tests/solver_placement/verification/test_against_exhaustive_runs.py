@@ -89,3 +89,10 @@ def test_volcano_takes_victims_by_their_number_within_a_role() -> None:
     cluster = snapshot("volcano", Random(11990).choice)
     assert Question.BELOW_MINIMUM.value in violated(cluster)
     assert verify(cluster)[Question.BELOW_MINIMUM].verdict is Verdict.VIOLATED
+
+
+@pytest.mark.parametrize(("system", "seed"), [("volcano", 10428), ("kubernetes", 14850)])
+def test_a_gang_may_get_the_room_of_an_evicted_service(system: str, seed: int) -> None:
+    cluster = snapshot(system, Random(seed).choice)
+    assert Question.NEVER_STARTS.value not in violated(cluster)
+    assert {each.gang: each.outlook for each in diagnose(cluster, system)}["g2"] is Outlook.UNKNOWN
