@@ -98,7 +98,9 @@ class Array:
             except (OSError, ValueError) as error:
                 raise MemoryError(f"{size} bytes could not be mapped: {error}") from error
         self._size = size
-        _ask_for_huge_pages(self._map, self._first, size)
+        if size >= LARGE:
+            # Round up, or the end of the array would get small pages at each of its sizes.
+            _ask_for_huge_pages(self._map, self._first, -(-size // _HUGE) * _HUGE)
 
 
 @functools.cache
