@@ -13,7 +13,7 @@ from types import FrameType
 from typing import TYPE_CHECKING, Any, Protocol
 
 from model.language.discarded import STATEMENTS, Statements
-from model.language.errors import CREATED, Location, SpecError, explained, raised_at, where
+from model.language.errors import Location, SpecError, explained, raised_at, where
 from model.language.expressions import Expr, Symbol
 from model.language.walking import conjunction, walk
 
@@ -154,13 +154,9 @@ def record(
     recording = Recording(name, kind, arguments, machine=machine)
     OPEN.recording = recording
     statements = Statements(sys._getframe())
-    errors: list[SpecError] = []
-    token, errors_token = STATEMENTS.set(statements), CREATED.set(errors)
+    token = STATEMENTS.set(statements)
     try:
         result = body(*arguments)
-        for caught in errors:
-            if caught.__traceback__ is not None:
-                raise caught
         recording.finish()
         statements.check(recording.expressions(result))
     except SpecError:
@@ -169,7 +165,6 @@ def record(
         raise SpecError(f"{name}: {explained(error)}", raised_at(error.__traceback__)) from error
     finally:
         STATEMENTS.reset(token)
-        CREATED.reset(errors_token)
         OPEN.recording = None
         OPEN.quantifiers.clear()
     return recording, result

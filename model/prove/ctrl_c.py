@@ -63,21 +63,27 @@ def _watcher(process: int) -> _Watcher:
 
 @contextlib.contextmanager
 def ended_by_ctrl_c(context: z3.Context, on_interrupt: Callable[[], None]) -> Iterator[None]:
-    """Let Ctrl-C end the query that runs in the block, then reach Python's handler, and call ``on_interrupt``."""
-    if threading.current_thread() is not threading.main_thread():
-        yield
-        return
-    watcher, query, setting = _watcher(os.getpid()), _Query(context), z3.get_param("ctrl_c")
+    """Let Ctrl-C reach Python's handler. In the main thread it also ends the query and calls ``on_interrupt``."""
+    is_main, setting = threading.current_thread() is threading.main_thread(), z3.get_param("ctrl_c")
+    z3.Z3_global_param_set("ctrl_c", "false")
+    try:
+        with _watched(context, on_interrupt) if is_main else contextlib.nullcontext():
+            yield
+    finally:
+        z3.Z3_global_param_set("ctrl_c", setting)
+
+
+@contextlib.contextmanager
+def _watched(context: z3.Context, on_interrupt: Callable[[], None]) -> Iterator[None]:
+    watcher, query = _watcher(os.getpid()), _Query(context)
     watcher.replaced = signal.set_wakeup_fd(watcher.descriptor)
     try:
-        z3.Z3_global_param_set("ctrl_c", "false")
         watcher.query = query
         yield
     finally:
         with watcher.lock:
             watcher.query = None
         signal.set_wakeup_fd(watcher.replaced)
-        z3.Z3_global_param_set("ctrl_c", setting)
         if query.is_interrupted:
             z3.SimpleSolver(context).check()  # clears the request, which would make later calls fail
             on_interrupt()

@@ -63,7 +63,8 @@ def test_a_signal_at_the_end_of_a_query_reaches_python_and_an_event_loop(receive
     solver = z3.SimpleSolver(z3.Context())
     last_moment = z3.UserPropagateBase(solver)
     last_moment.push, last_moment.pop = lambda: None, lambda _: None
-    last_moment.add_final(lambda: signal.raise_signal(signal.SIGINT))
+    # z3 may call this again when it is interrupted.
+    last_moment.add_final(lambda: received or signal.raise_signal(signal.SIGINT))
     last_moment.add(z3.Bool("any", solver.ctx))
     loop, wakeup = socket.socketpair()
     with loop, wakeup:
