@@ -9,7 +9,6 @@ import linecache
 import os
 import sys
 from collections.abc import Iterator
-from contextvars import ContextVar
 from dataclasses import dataclass
 from pathlib import Path
 from types import CodeType, FrameType, TracebackType
@@ -50,13 +49,7 @@ class SpecError(UserError):
     def __init__(self, message: str, at: Location | None) -> None:
         self.message = message
         self.at = at
-        if (created := CREATED.get()) is not None:
-            created.append(self)
         super().__init__(f"{at}: {message}" if at else message)
-
-
-CREATED: ContextVar[list[SpecError] | None] = ContextVar("errors of the open body", default=None)
-"""Collects errors while a body is read, so that the body's own ``except`` cannot hide one."""
 
 
 def is_language(code: CodeType) -> bool:

@@ -160,12 +160,11 @@ class ActionState(_PythonState):
         """One value for the whole action is a constant."""
 
     def _is_harmless(self, before: list[object], now: list[object]) -> bool:
-        """An action may append text to a log, or hand out an expression, such as its guard for a property."""
-        from model.language.expressions import Expr, Symbol
-
-        new = [each for each, old in itertools.zip_longest(now, before, fillvalue=_GONE) if each is not old]
-        is_log = len(new) == len(now) - len(before) and all(type(each) is str for each in new)
-        return is_log or all(isinstance(each, Expr) and not isinstance(each, Symbol) for each in new)
+        """An action may initialise a value, sort a list, append text, or hand out an expression such as its guard."""
+        if sorted(map(id, before)) == sorted(map(id, now)):
+            return True
+        pairs = itertools.zip_longest(before, now, fillvalue=_GONE)
+        return all(old is new or _is_no_state(new, old) for old, new in pairs)
 
     def _error(self, name: str) -> SpecError:
         return SpecError(
@@ -173,6 +172,16 @@ class ActionState(_PythonState):
             "while the spec is read; declare it with m.scalar, m.variable or m.set",
             self._at,
         )
+
+
+def _is_no_state(new: object, old: object) -> bool:
+    from model.language.expressions import Expr, Symbol
+
+    if isinstance(new, Expr):
+        return not isinstance(new, Symbol)
+    if type(new) is tuple and old is _GONE:
+        return all(_is_no_state(each, old) for each in new)
+    return old is None or (old is _GONE and type(new) is str)
 
 
 def _contents(value: object) -> list[object]:

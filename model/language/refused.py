@@ -86,4 +86,4 @@ class NoPythonValue:
                 where(),
             )
 
-        next = property(_no_next, _no_next)
+        next = property(None, _no_next)

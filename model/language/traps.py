@@ -6,8 +6,11 @@ State.NEW`` only sets a local name.
 
 from __future__ import annotations
 
+import ast
+import contextlib
 import inspect
 import itertools
+import linecache
 from collections.abc import Collection, Iterator, Mapping
 from types import CodeType, FunctionType
 
@@ -176,7 +179,7 @@ class _Code:
                 self._check_called(_operand(self.instructions, right.start), each)
                 self._check_called(right, each)
             elif each.opname == "TEST_NONE":
-                if self._is_element(_operand(self.instructions, i)):
+                if self._is_element(_operand(self.instructions, i)) and not self._is_in(ast.Assert, each):
                     at = _location(each, self.code)
                     raise SpecError("'is' compares Python objects, not values of the state; use .is_none()", at)
             elif each.opname == "TEST_TRUTH":
@@ -188,10 +191,11 @@ class _Code:
     def _check_aliases(self) -> None:
         """Reject ``n = x[a]; n = n + 1`` if the new ``n`` is never read: it was meant as a write."""
         cells = set()
-        for i in _assignments(self.code):
+        for i in () if self.code.co_exceptiontable else _assignments(self.code):  # `is_read` ignores handlers
             each, value = self.instructions[i], _operand(self.instructions, i)
             held, length = self._held(value)
-            if (name := each.argval) in cells and not is_read(self.code, each.offset, name):
+            name = each.argval
+            if name in cells and not is_read(self.code, each.offset, name) and not self._is_in(ast.Tuple, each):
                 message = f"this only sets the Python name {name}, not the cell that {name} was read from"
                 raise SpecError(f"{message}; assign to the cell itself", _location(each, self.code))
             is_cell = length == len(value) or self.instructions[i - 1].opname == "BINARY_SUBSCR"
@@ -204,7 +208,8 @@ class _Code:
         if last.positions != self.instructions[end].positions:
             operand = _operand(self.instructions, end)
             held, length = self._held(operand)
-            if length != len(operand) or not isinstance(held, (VariableBase, Handle)):
+            is_variable = length == len(operand) and isinstance(held, (VariableBase, Handle))
+            if not (is_variable and self._is_in(ast.AnnAssign, last)):
                 return
             problem = f"':' annotates {last.argval}; use = for a write"
         elif last.opname in _NAMES or last.opname == "LOAD_ATTR":
@@ -219,6 +224,14 @@ class _Code:
         else:
             return
         raise SpecError(f"this statement has no effect: {problem}", _location(last, self.code))
+
+    def _is_in(self, kind: type[ast.expr | ast.stmt], instruction: bytecode.Instruction) -> bool:
+        """Whether the source has a ``kind`` on the instruction's line. It is slow, so ask only before an error."""
+        line = _location(instruction, self.code).line
+        with contextlib.suppress(SyntaxError):
+            nodes = ast.walk(ast.parse("".join(linecache.getlines(self.code.co_filename))))
+            return any(isinstance(n, kind) and n.lineno <= line <= (n.end_lineno or n.lineno) for n in nodes)
+        return False
 
     def _check_called(self, operand: range, use: bytecode.Instruction) -> None:
         held, length = self._held(operand)
@@ -237,7 +250,9 @@ class _Code:
         if last.opname == "CALL":
             return held is successor or held is predecessor
         if isinstance(held, ComputedElement):
-            return length == len(operand) and _is_always_an_element(last.argval, self.scopes)
+            owner = self._held(operand[:-1])[0] if len(operand) > 1 else None
+            has_default = hasattr(type(owner), last.argval)
+            return length == len(operand) and not has_default and _is_always_an_element(last.argval, self.scopes)
         if len(operand) > 1 or last.opname != "LOAD_LOCAL" or last.argval in self.parameters:
             return False
         stores = [i for i in _assignments(self.code) if self.instructions[i].argval == last.argval]

@@ -36,9 +36,20 @@ def _check_end(code: CodeType) -> None:
             continue
         if _indent(line) <= _indent(lines[code.co_firstlineno - 1]):
             return
-        if line.lstrip().startswith("@") and _indent(line) <= margin:
+        if line.lstrip().startswith("@") and _indent(line) <= margin and _is_source_of(code, lines):
             message = f"this comes after the return of {code.co_name}, so it is never declared; move the return down"
             raise SpecError(message, Location(code.co_filename, number))
+
+
+def _is_source_of(code: CodeType, lines: list[str]) -> bool:
+    """The file may have been edited between compiling it and reading these lines."""
+    try:
+        found = [compile("".join(lines), code.co_filename, "exec", dont_inherit=True)]
+    except SyntaxError:
+        return False
+    for each in found:
+        found += [inner for inner in each.co_consts if isinstance(inner, CodeType)]
+    return code in found
 
 
 def _indent(line: str) -> int:

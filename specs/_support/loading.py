@@ -8,6 +8,7 @@ from __future__ import annotations
 import functools
 import importlib.util
 import inspect
+import linecache
 import sys
 import traceback
 from collections.abc import Callable, Mapping, Sequence
@@ -129,6 +130,7 @@ def _load_file(path: Path) -> ModuleType:
     if loader is None or loader.loader is None:
         raise SpecLoadError(f"{path}: not a Python file")
     module = importlib.util.module_from_spec(loader)
+    linecache.checkcache(str(path.absolute()))  # the language's checks read the source
     sys.modules[name] = module  # type hints are resolved through it
     try:
         with neighbours_in(path.resolve().parent), redirect_stdout(sys.stderr):  # stdout is for the answer

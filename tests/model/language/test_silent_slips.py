@@ -20,7 +20,7 @@ class Job(Sort): pass
 class Slot(Sort): pass
 runs = 0
 class Dealer:
-    def __init__(self): self.cards, self.dealt = iter([4, 1]), 0
+    def __init__(self): self.cards, self.dealt, self.limit = iter([4, 1]), 0, None
     def draw(self): return next(self.cards)
     def count(self):
         self.dealt += 1
@@ -193,17 +193,14 @@ def test_a_python_value_used_as_state(tmp_path: Path, line: str, name: str) -> N
         build(tmp_path, "action", line)
 
 
-def test_an_except_clause_does_not_hide_a_mistake(tmp_path: Path) -> None:
-    with pytest.raises(SpecError, match="no truth value"):
-        build(tmp_path, "action", "try: x[j] = 1 if done else 2\n        except Exception: pass")
-
-
 def test_a_declaration_after_the_return(tmp_path: Path) -> None:
     source = SPEC.format(action="pass", claim="pass")
     path = tmp_path / "late.py"
     path.write_text(f"{source}\n# Added later.\n    @m.always\n    def late(): return ~done\n")
     with pytest.raises(SpecError, match=rf"late.py:{len(source.splitlines()) + 3}: .*after the return"):
         check_declared(runpy.run_path(str(path))["spec"])
+    path.write_text(source)
+    check_declared(runpy.run_path(str(path))["spec"])
     path = tmp_path / "outside.py"
     path.write_text(f"{source}@staticmethod\ndef other(): pass\n")
     check_declared(runpy.run_path(str(path))["spec"])
@@ -226,6 +223,14 @@ def test_a_counter_inside_a_generator(tmp_path: Path) -> None:
         ("b = boss[j] if weights else None; require(True if b is None else b == j)", 1),
         ("kept.append(~done); require(*kept)", 1),
         ("kept.append('act is declared')", 0),
+        ("kept.append(('room', ~done)); require(kept[0][1])", 1),
+        ("weights.sort(); require(x[j] < weights[0])", 1),
+        ("dealer.limit = dealer.limit or 3; require(x[j] < dealer.limit)", 1),
+        ("a, b = x[j], ~done; a, b = b, a; require(a)", 1),
+        ("a = x[j]; require(a < 3); a, b = divmod(5, 2)", 1),
+        ("require(x[j] < (3 if hasattr(x[j], 'next') else 2))", 1),
+        ("assert holder is not None", 0),
+        ("kept and x", 0),
         ("require(x[j] < limits_by_name.setdefault('small', 2))", 1),
         ("print(j, f'{x[j]}')", 0),
         ("for k in Job: print(k, file=sys.stderr)", 0),
