@@ -156,7 +156,8 @@ class ClusterBuilder:
             self._note_caveats(source, gang.name, parts, pods)
             message = message or next((text for pod in pods if pod.is_waiting and (text := pod.message)), "")
         lifetime = pods[0].lifetime if pods else Lifetime.UNKNOWN
-        if lifetime is not Lifetime.SERVICE and (broken := next((pod for pod in bound if pod.failure), None)):
+        broken = next((pod for pod in bound if not pod.is_terminating and pod.failure), None)
+        if broken and lifetime is not Lifetime.SERVICE:
             text = f"pod {broken.full_name} is in {broken.failure}, so the gang may never finish"
             self.notices.caveat(broken.source, Caveat("container status", text, gang.name))
             lifetime = Lifetime.UNCERTAIN

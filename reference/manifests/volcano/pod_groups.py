@@ -48,7 +48,7 @@ class PodGroup:
     message: str = ""
     hold: Reason | None = None
     outlives_owner: bool = False
-    """Whether it has no live pods and yet is or will be enqueued. It then reserves its minResources until deleted."""
+    """Whether it has no live pods and yet is enqueued. It then reserves its minResources until deleted."""
 
     @property
     def place(self) -> Field:
@@ -81,7 +81,7 @@ def _stored(group: Object, pods: list[Pod], builder: ClusterBuilder) -> PodGroup
     minimum = whole_number(spec.get("minMember"), 0 if is_stored(group.field) else 1)  # Go omits a zero
     # Volcano calls a PodGroup complete only while minMember of its ended pods still exist.
     outlives_owner = (
-        phase in ("Pending", "Inqueue")
+        phase == "Inqueue"
         and all(pod.state in (PodState.SUCCEEDED, PodState.FAILED) and not pod.is_terminating for pod in pods)
         and sum(not pod.is_template for pod in pods) < minimum
         and spec.get("minResources") is not None

@@ -70,10 +70,17 @@ def job(obj: Object, index: Index) -> Iterator[Workload]:
 def _has_lasting_servers(spec: Field, pod_sets: Sequence[PodSet]) -> bool:
     """SSH workers, Ray nodes and parameter servers never exit, and a Job waits for all its pods by default."""
     plugins, roles = section(spec, "plugins").mapping(), [each.name for each in pod_sets if each.count]
-    has_servers = len(roles) > 1 and ("ps" in roles or not plugins.keys().isdisjoint(("mpi", "ray", "ssh")))
+    uses_ssh = "mpi" in plugins or ("ssh" in plugins and "pytorch" not in plugins)
+    has_servers = uses_ssh or "ray" in plugins or "ps" in roles
     policies = (policy for owner in (spec, *spec.list_of("tasks")) for policy in owner.list_of("policies"))
-    ends = any(text_at(each, "action") == "CompleteJob" for each in policies)
-    return has_servers and not ends and spec.get("minSuccess") is None
+    ends = any(
+        event in ("TaskCompleted", "*")
+        for each in policies
+        if text_at(each, "action") in ("AbortJob", "CompleteJob", "TerminateJob")
+        for event in (text_at(each, "event"), *(listed.value for listed in each.list_of("events")))
+    )
+    size = sum(each.count for each in pod_sets)
+    return has_servers and len(roles) > 1 and not ends and whole_number(spec.get("minSuccess"), size) >= size
 
 
 def min_resources(pod_sets: Sequence[PodSet], minimum: int, index: Index) -> Resources:

@@ -101,10 +101,14 @@ def test_an_answer_holds_whether_uncertain_work_ends_or_stays(system, others, si
     assert answers(tmp_path, [node(4), *others, *GANGS[system](size)]) == expected
 
 
-def test_a_failing_pod_keeps_its_whole_gang_from_finishing(tmp_path):
-    group, first, *rest = volcano_group("r", 3, 3, owner="Job", nodeName="n1")
+@pytest.mark.parametrize(
+    ("metadata", "expected"), [({}, UNKNOWN), ({"deletionTimestamp": "2026-01-01T00:00:00Z"}, HOLDS)]
+)
+def test_a_failing_pod_keeps_its_whole_gang_from_finishing_until_it_is_deleted(metadata, expected, tmp_path):
+    group, first, *rest = volcano_group("r", 2, 3, owner="Job", nodeName="n1")
+    rest[-1]["metadata"] |= metadata
     running = [group, first, *rest[:-1], with_waiting_container(rest[-1], "ErrImagePull")]
-    assert answers(tmp_path, [node(4), *running, *GANGS["volcano"](2)]) == UNKNOWN
+    assert answers(tmp_path, [node(4), *running, *GANGS["volcano"](3)]) == expected
 
 
 @pytest.mark.parametrize(
@@ -112,7 +116,11 @@ def test_a_failing_pod_keeps_its_whole_gang_from_finishing(tmp_path):
     [
         ({}, UNKNOWN),
         ({"policies": [{"event": "TaskCompleted", "action": "CompleteJob"}]}, HOLDS),
+        ({"policies": [{"events": ["PodFailed", "TaskCompleted"], "action": "TerminateJob"}]}, HOLDS),
+        ({"policies": [{"event": "PodEvicted", "action": "CompleteJob"}]}, UNKNOWN),
         ({"minSuccess": 1}, HOLDS),
+        ({"minSuccess": 2}, UNKNOWN),
+        ({"plugins": {"ssh": [], "pytorch": []}}, HOLDS),
         ({"plugins": {"svc": []}}, HOLDS),
     ],
 )

@@ -158,13 +158,13 @@ def live_volcano_job(minimum: int, *tasks: tuple[int, int]) -> list[dict]:
     return [job, *pods]
 
 
-def left_over(phase: str) -> list[dict]:
+def left_over(phase: str, cpu: int = 4) -> list[dict]:
     """A failed Job and the PodGroup that Volcano has made for it."""
     failed = {"conditions": [{"type": "Failed", "status": "True"}]}
     job = obj("batch/v1", "Job", "done", spec={"template": {"spec": spec(schedulerName="volcano")}}, status=failed)
     (group,) = volcano_group("done-group", 1, 0)
     group["metadata"]["ownerReferences"] = [{"apiVersion": "batch/v1", "kind": "Job", "name": "done"}]
-    return [job, {**group, "spec": group["spec"] | {"minResources": {"cpu": "4"}}, "status": {"phase": phase}}]
+    return [job, {**group, "spec": group["spec"] | {"minResources": {"cpu": str(cpu)}}, "status": {"phase": phase}}]
 
 
 # The initials of the verdicts on deadlock, minimum, quota and start, and the outlook of each pending gang.
@@ -262,6 +262,7 @@ CASES = {
         "HHHV",
         ["external", "stuck"],
     ),
+    "a finished Job's PodGroup need not start": ([*VOLCANO, left_over("Pending", 99)], "HHHH", []),
     "a completed PodGroup reserves nothing": ([*VOLCANO, left_over("Completed"), volcano_job("g", 2)], "HHHH", []),
     "a framework plugin counts all replicas": (
         [
