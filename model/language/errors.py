@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import ast
 import contextlib
 import enum
 import functools
@@ -50,6 +51,16 @@ class SpecError(UserError):
         self.message = message
         self.at = at
         super().__init__(f"{at}: {message}" if at else message)
+
+
+def nodes_at(at: Location) -> list[ast.expr | ast.stmt]:
+    """The statements and expressions that span the line of ``at``; none if its file cannot be parsed."""
+    try:
+        tree = ast.parse("".join(linecache.getlines(at.file)))
+    except SyntaxError:
+        return []
+    nodes = (node for node in ast.walk(tree) if isinstance(node, (ast.expr, ast.stmt)))
+    return [node for node in nodes if node.lineno <= at.line <= (node.end_lineno or node.lineno)]
 
 
 def is_language(code: CodeType) -> bool:

@@ -11,7 +11,6 @@ import ast
 import contextlib
 import functools
 import itertools
-import linecache
 import operator
 import random
 import sys
@@ -22,7 +21,7 @@ from types import CellType, CodeType, FrameType, FunctionType
 
 from model.language import bytecode
 from model.language.discarded import STATEMENTS
-from model.language.errors import Location, SpecError, folder_of, line_of
+from model.language.errors import Location, SpecError, folder_of, line_of, nodes_at
 
 _HINT = "for a value per element use m.constant(name, Sort, [...])"
 _GONE = object()
@@ -53,12 +52,10 @@ def _is_trusted(frame: FrameType) -> bool:
 
 def _is_diagnostic(frame: FrameType) -> bool:
     """Return whether ``frame`` is executing a ``print`` or ``raise`` statement."""
-    with contextlib.suppress(SyntaxError):
-        for node in ast.walk(ast.parse("".join(linecache.getlines(frame.f_code.co_filename)))):
-            match node:
-                case ast.Raise() | ast.Expr(value=ast.Call(func=ast.Name(id="print"))):
-                    if node.lineno <= frame.f_lineno <= (node.end_lineno or node.lineno):
-                        return True
+    for node in nodes_at(Location(frame.f_code.co_filename, frame.f_lineno)):
+        match node:
+            case ast.Raise() | ast.Expr(value=ast.Call(func=ast.Name(id="print"))):
+                return True
     return False
 
 

@@ -7,10 +7,8 @@ State.NEW`` only sets a local name.
 from __future__ import annotations
 
 import ast
-import contextlib
 import inspect
 import itertools
-import linecache
 from collections.abc import Collection, Iterator, Mapping
 from types import CodeType, FunctionType
 
@@ -19,7 +17,7 @@ from model.language.blocks import is_read
 from model.language.data.base import Handle
 from model.language.data.elements import ElementArray
 from model.language.data.records import Record
-from model.language.errors import Location, SpecError, folder_of, is_language
+from model.language.errors import Location, SpecError, folder_of, is_language, nodes_at
 from model.language.expressions import Expr
 from model.language.indexing import ComputedElement
 from model.language.order import predecessor, successor
@@ -227,11 +225,7 @@ class _Code:
 
     def _is_in(self, kind: type[ast.expr | ast.stmt], instruction: bytecode.Instruction) -> bool:
         """Whether the source has a ``kind`` on the instruction's line. It is slow, so ask only before an error."""
-        line = _location(instruction, self.code).line
-        with contextlib.suppress(SyntaxError):
-            nodes = ast.walk(ast.parse("".join(linecache.getlines(self.code.co_filename))))
-            return any(isinstance(n, kind) and n.lineno <= line <= (n.end_lineno or n.lineno) for n in nodes)
-        return False
+        return any(isinstance(node, kind) for node in nodes_at(_location(instruction, self.code)))
 
     def _check_called(self, operand: range, use: bytecode.Instruction) -> None:
         held, length = self._held(operand)

@@ -70,9 +70,8 @@ def redact(obj: dict[str, Any]) -> dict[str, Any] | None:
 def _mapping(mapping: dict[str, Any], removed: frozenset[str]) -> dict[str, Any]:
     if mapping.get("type") == "Finished":  # Kueue copies the job's own message into this condition
         removed |= {"message"}
-    return {key: _value(key, value, removed) for key, value in mapping.items() if key not in removed} | stand_in(
-        mapping
-    )
+    kept = {key: _value(key, value, removed) for key, value in mapping.items() if key not in removed}
+    return kept | stand_in(mapping)
 
 
 def _value(key: str, value: Any, removed: frozenset[str]) -> Any:

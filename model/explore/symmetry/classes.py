@@ -124,8 +124,9 @@ def _why_none(machine: Machine, sort: type[Sort]) -> str:
     size = machine.sorts[sort].size
     if size < 2:
         return f"{sort.__name__} has {size}"
-    tables = {_differing(_tables(machine), sort, a, b) for a, b in itertools.combinations(range(size), 2)}
-    return f"those of {sort.__name__} differ in {', '.join(sorted(tables))}"
+    tables = _tables(machine)
+    names = {_differing(tables, sort, a, b) for a, b in itertools.combinations(range(size), 2)}
+    return f"those of {sort.__name__} differ in {', '.join(sorted(names))}"
 
 
 def _arranged(machine: Machine, classes: Sequence[Class]) -> Symmetry:
