@@ -88,6 +88,8 @@ class Cluster:
     caveats: tuple[Caveat, ...] = ()
     system: str = ""
     """The scheduler that the snapshot describes, such as ``volcano``. Empty if the input names none."""
+    taken_at: int | None = None
+    """When ``gangproof snapshot`` collected the input, in microseconds since 1970. None for any other input."""
 
     def gangs(self) -> dict[str, GangStatus]:
         """Return every gang by name, in any state.

@@ -14,7 +14,7 @@ from reference.cluster.node import Node
 from reference.manifests.core.admission import admitted, note_node, rejection
 from reference.manifests.core.index import Index
 from reference.manifests.core.nodes import read_node
-from reference.manifests.core.objects import CORE, Object, is_stored
+from reference.manifests.core.objects import CORE, Object, is_stored, timestamp
 from reference.manifests.core.pods import Pod, read_pod
 from reference.manifests.core.templates import at, merged, text_at
 from reference.manifests.native.read import MARK, read_native
@@ -41,6 +41,8 @@ _CLUSTER_INFO: Final = (
 )
 NOT_COLLECTED: Final = "gangproof.dev/not-collected"
 """The key in a List's metadata under which ``gangproof snapshot`` records what it could not list."""
+TAKEN_AT: Final = "gangproof.dev/taken-at"
+"""The key in a List's metadata under which ``gangproof snapshot`` records the time."""
 SCHEDULER_CONFIGURATION: Final = "KubeSchedulerConfiguration"
 
 
@@ -71,6 +73,8 @@ class Collection:
         self.unreadable: dict[str, str] = {}
         """Why each skipped live object cannot be read, by name."""
         self.named_files: set[str] = set()
+        self.taken_at: int | None = None
+        """The time of the latest snapshot in the input."""
         self.count = 0
         self._generated: dict[tuple[str, str, str], Iterator[int]] = {}
         self._skipped_kinds: dict[str, Field] = {}
@@ -146,7 +150,7 @@ class Collection:
             for obj, own, version in _objects(root, kind, _version(root, ""), self._spellings):
                 self._add_object(obj, own, version.rpartition("/")[0], is_named)
             if kind.endswith("List"):
-                self._note_not_collected(root)
+                self._read_list_metadata(root)
             if kind == "EventList":
                 self._events = root
         elif _are_objects(content):
@@ -174,8 +178,10 @@ class Collection:
             else:
                 self.notices.add(each, "skipping this queues.yaml: name its file to use it")
 
-    def _note_not_collected(self, root: Field) -> None:
+    def _read_list_metadata(self, root: Field) -> None:
         metadata = root.get("metadata")
+        if metadata and (taken_at := timestamp(metadata.get(TAKEN_AT))) is not None:
+            self.taken_at = max(taken_at, self.taken_at or taken_at)
         missing = metadata.get(NOT_COLLECTED) if metadata else None
         if missing is not None:
             names = ", ".join(f"{resource} ({reason})" for resource, reason in missing.string_map().items())

@@ -5,6 +5,7 @@ from __future__ import annotations
 import contextlib
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
+from datetime import UTC, datetime
 from pathlib import Path
 from typing import Any, Final
 
@@ -13,7 +14,7 @@ import msgspec
 from gangproof.api.snapshot.kubectl import Kubectl, KubectlError
 from gangproof.api.snapshot.redact import redact
 from reference.errors import InputError
-from reference.manifests.collect import NOT_COLLECTED, known_kinds
+from reference.manifests.collect import NOT_COLLECTED, TAKEN_AT, known_kinds
 from reference.manifests.core.objects import CORE
 from reference.manifests.systems import QUEUE_SYSTEMS
 from reference.parsing.progress import Progress
@@ -37,11 +38,15 @@ class Snapshot:
 
     objects: Mapping[str, list[dict[str, Any]]]
     missing: tuple[Missing, ...] = ()
+    taken_at: datetime | None = None
+    """When the pods were listed."""
 
     def lines(self) -> Iterator[str]:
         """Yield the snapshot as a Kubernetes List in JSON, with one object on each line."""
         encode = msgspec.json.Encoder(decimal_format="number").encode
-        metadata = {NOT_COLLECTED: {each.resource: each.reason for each in self.missing}} if self.missing else {}
+        metadata: dict[str, object] = {TAKEN_AT: self.taken_at} if self.taken_at else {}
+        if self.missing:
+            metadata[NOT_COLLECTED] = {each.resource: each.reason for each in self.missing}
         yield f'{{"apiVersion":"v1","kind":"List","metadata":{encode(metadata).decode()},"items":['
         for number, obj in enumerate(obj for listed in self.objects.values() for obj in listed):
             yield (",\n" if number else "\n") + encode(obj).decode()
@@ -57,6 +62,7 @@ def take_snapshot(
     served |= _ESSENTIAL
     objects: dict[str, list[dict[str, Any]]] = {}
     missing: list[Missing] = []
+    taken_at = datetime.now(UTC).replace(microsecond=0)
     with Progress() as progress:
         for group, kind in dict.fromkeys((*_ESSENTIAL, *known_kinds())):
             resource = served.get((group, kind))
@@ -73,7 +79,7 @@ def take_snapshot(
                 missing.append(Missing(resource, error.reason, str(error)))
                 listed = _config_maps_by_namespace(kubectl, objects["pods"], progress) if kind == "ConfigMap" else []
             objects[resource] = [redacted for obj in listed if (redacted := redact(obj)) is not None]
-    return Snapshot(objects, tuple(missing))
+    return Snapshot(objects, tuple(missing), taken_at)
 
 
 def _config_maps_by_namespace(kubectl: Kubectl, pods: list[dict[str, Any]], progress: Progress) -> list[dict[str, Any]]:

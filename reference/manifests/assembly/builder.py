@@ -247,6 +247,7 @@ class ClusterBuilder:
             settings=self.settings,
             caveats=tuple(sorted(self.notices.caveats)),
             system=self.system,
+            taken_at=self.collection.taken_at,
         )
 
     def _is_left_over(self, group: Object | Pod, minimum: int | None) -> bool:

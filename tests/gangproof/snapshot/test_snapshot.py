@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import json
 import os
+import time
+from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
@@ -53,7 +55,9 @@ def test_a_snapshot_has_no_secret_and_loads_as_the_same_cluster(server: Path) ->
     assert run(["snapshot", "-o", str(file), "--context", "a;b"]) == 0
     assert "CANARY" not in file.read_text()
     whole.write_text(json.dumps(live_objects()))
-    assert load(file).cluster == load(whole).cluster
+    cluster = load(file).cluster
+    assert abs(cluster.taken_at - time.time_ns() // 1000) < 600 * 10**6
+    assert replace(cluster, taken_at=None) == load(whole).cluster
     assert set(load(file).cluster.gangs()) == {"ml/half", "ml/big"}
     calls = [line.split() for line in (server / "calls").read_text().splitlines()]
     assert {(call[0], call[-1]) for call in calls} == {("api-resources", "--context=a;b"), ("get", "--context=a;b")}

@@ -6,6 +6,7 @@ import json
 import os
 import subprocess
 from collections.abc import Iterator
+from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
@@ -83,7 +84,7 @@ def test_the_list_verb_is_enough_for_a_review(plane: ControlPlane, tmp_path: Pat
         resources = "pods,nodes,namespaces,configmaps,priorityclasses,jobs.batch.volcano.sh,queues,podgroups"
         whole.write_bytes(kubectl(plane, "get", resources, "-A", "--show-managed-fields", "-o", form))
         assert "CANARY" in whole.read_text()
-        assert load(whole).cluster == cluster
+        assert load(whole).cluster == replace(cluster, taken_at=None)
     assert run(["review", str(file), "-o", str(page)]) in (0, 1)
     assert "ml/half" in page.read_text()
 
